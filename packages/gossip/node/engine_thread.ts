@@ -1,3 +1,4 @@
+import process from "node:process";
 import { Worker } from "node:worker_threads";
 import { BEAT_MS, type Engine, type EngineSettings, type Report } from "./engine.ts";
 import type { Answer, Call } from "./worker.ts";
@@ -14,7 +15,9 @@ export class EngineThread {
     const beats = new Int32Array(new SharedArrayBuffer(4));
     const workerData: EngineSettings = { ...settings, beats };
     this.#heart = setInterval(() => Atomics.add(beats, 0, 1), BEAT_MS);
-    this.#worker = new Worker(new URL("./worker.js", import.meta.url), { workerData });
+    // A thread inherits the options of `node`, and with this one it refuses to load a file.
+    const execArgv = process.execArgv.join().includes("--input-type") ? [] : undefined;
+    this.#worker = new Worker(new URL("./worker.js", import.meta.url), { workerData, execArgv });
     this.#worker.on("message", (message: { report: Report } | Answer) => {
       if ("report" in message) hear(message.report);
       else this.#calls.get(message.answer)?.(message);
