@@ -14,8 +14,8 @@ export const BUGS: Readonly<Record<string, Bug>> = {
   },
   "deletes are not told to others": {
     file: "store/dist/table.js",
-    code: "return known;",
-    instead: "return undefined;",
+    code: "withoutValue || known?.value === undefined)",
+    instead: "known?.value === undefined) return undefined; if (withoutValue)",
   },
   "a disk loses in a crash what it said it had": {
     file: "simulation/dist/simulated_disk.js",

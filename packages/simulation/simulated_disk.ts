@@ -43,14 +43,21 @@ export class SimulatedDisk implements Level {
     return keys.map((key) => this.#rows.get(key));
   }
 
-  async batch(
-    operations: ({ type: "put"; key: string; value: Buffer } | { type: "del"; key: string })[],
-  ): Promise<void> {
+  batch(): ReturnType<Level["batch"]> {
+    const changed = new Map<string, Buffer | undefined>();
+    return {
+      put: (key, value: Buffer) => changed.set(key, value),
+      del: (key) => changed.set(key, undefined),
+      write: () => this.#write(changed),
+    };
+  }
+
+  async #write(changed: Map<string, Buffer | undefined>): Promise<void> {
     await pass(1 + Math.random() * 5);
     this.#check();
-    for (const operation of operations) {
-      if (operation.type === "put") this.#rows.set(operation.key, operation.value);
-      else this.#rows.delete(operation.key);
+    for (const [key, value] of changed) {
+      if (value === undefined) this.#rows.delete(key);
+      else this.#rows.set(key, value);
     }
     // It is on disk, but a crash may come before anybody hears of it.
     await pass(Math.random() * 2);

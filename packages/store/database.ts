@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ClassicLevel } from "classic-level";
 import { afterClosing, beforeOpening } from "./first_aid.ts";
+import type { Range, Row } from "./rows.ts";
 import { StoreError } from "./store_error.ts";
 
 /** What a Level database can do, as far as it is needed here: `ClassicLevel`, `MemoryLevel`, a sublevel of one ... */
@@ -13,31 +14,25 @@ export interface Level {
   close(): Promise<void>;
   getSync(key: Buffer, options: object): unknown;
   getMany(keys: string[], options: object): Promise<unknown[]>;
-  batch(operations: Operation[], options: object): Promise<void>;
-  iterator(options: object): {
-    nextv(size: number): Promise<[unknown, unknown][]>;
-    close(): Promise<void>;
+  batch(): {
+    put(key: string, value: unknown, options?: object): unknown;
+    del(key: string, options?: object): unknown;
+    write(options: { sync: boolean }): Promise<void>;
   };
+  iterator(options: object): { nextv(size: number): Promise<unknown[]>; close(): Promise<void> };
 }
-
-type Operation = { type: "put"; key: string; value: Buffer } | { type: "del"; key: string };
-
-/** Rows to write: those without a value are removed. */
-export type Rows = Map<string, Buffer | undefined>;
 
 const ENCODING = { keyEncoding: "utf8", valueEncoding: "buffer" } as const;
 const BYTES = { keyEncoding: "buffer", valueEncoding: "buffer" } as const;
 const SCAN_ROWS = 1000;
 const LAST = "~";
-const MIB = 1024 * 1024;
 
 /** What it takes to open a database. */
-const OPEN_BYTES = 4 * MIB;
-const RESERVE_BYTES = 16 * MIB;
+const OPEN_BYTES = 4 * 1024 * 1024;
+const RESERVE_BYTES = 16 * 1024 * 1024;
 
-/** What LevelDB merges at once, if it has much to write, or when it is told to. */
-const MERGE_BYTES = 256 * MIB;
-const PART_BYTES = 16 * MIB;
+/** What LevelDB merges at once, if it has much to write. */
+const MERGE_BYTES = 256 * 1024 * 1024;
 
 /**
  * A Level database that survives a full disk and damaged files.
@@ -54,6 +49,8 @@ export class Database {
   wasRepaired = false;
   readonly #level: Level;
   readonly #sync: boolean;
+  /** Only a database of the caller is told the encodings with each row, for that is slow. */
+  readonly #rowOptions: object | undefined;
   /** Absent for a temporary folder and for a database of the caller. */
   readonly #folder: string | undefined;
   readonly #temporary: string | undefined;
@@ -64,47 +61,32 @@ export class Database {
   #isCompacting = false;
 
   private constructor(place: string | Level | undefined, sync: boolean) {
-    this.#folder = typeof place === "string" ? place : undefined;
-    this.#temporary = place === undefined ? mkdtempSync(join(tmpdir(), "dnd-")) : undefined;
-    const folder = this.#folder ?? this.#temporary;
-    this.#level = folder === undefined ? (place as Level) : new ClassicLevel(folder);
     this.#sync = sync && place !== undefined;
+    if (typeof place === "string") this.#folder = place;
+    place ??= this.#temporary = mkdtempSync(join(tmpdir(), "dnd-"));
+    this.#level = typeof place === "string" ? new ClassicLevel(place, ENCODING) : place;
+    if (this.#level === place) this.#rowOptions = ENCODING;
   }
 
-  /**
-   * Opens a database.
-   *
-   * @param place a folder, a Level database of the caller, or nothing for a temporary folder
-   * @param hasCopies whether to begin with an empty one if the files of the folder are beyond repair
-   * @throws {StoreError} `damaged` if not; `in-use` if it is open already, in this process or in another one
-   */
+  /** Opens a database. See `VersionedMap.open`. */
   static async open(
     place: string | Level | undefined,
-    sync: boolean,
-    hasCopies: boolean,
+    { sync = true, hasCopies = false }: { sync?: boolean; hasCopies?: boolean },
   ): Promise<Database> {
     const isNew = typeof place === "string" && (await beforeOpening(place, hasCopies));
     const database = new Database(place, sync);
-    await database.#openFirst();
+    await database.#open(false).catch(async (cause: unknown) => {
+      await database.close();
+      if (cause instanceof StoreError) throw cause;
+      // Whoever starts a program may read paths, so this tells what LevelDB said.
+      const { code, message } = reasonOf(cause);
+      const what = `Cannot open ${database.#folder ?? "the map"}`;
+      if (code !== "LEVEL_LOCKED") throw new StoreError("storage-failed", `${what}: ${message}`);
+      const why = "it is open elsewhere. Close it there, or choose another folder";
+      throw new StoreError("in-use", `${what}: ${why}`);
+    });
     database.wasRepaired ||= isNew;
     return database;
-  }
-
-  async #openFirst(): Promise<void> {
-    try {
-      await this.#open(false);
-    } catch (cause) {
-      if (this.#folder !== undefined) await afterClosing(this.#folder);
-      if (cause instanceof StoreError) throw cause;
-      const { code, message } = reasonOf(cause);
-      const place = this.#folder ?? "the map";
-      if (code === "LEVEL_LOCKED") {
-        const why = "it is open elsewhere. Close it there, or choose another folder";
-        throw new StoreError("in-use", `Cannot open ${place}: ${why}`, { cause });
-      }
-      // Whoever starts a program may read paths, so this tells what LevelDB said.
-      throw new StoreError("storage-failed", `Cannot open ${place}: ${message}`, { cause });
-    }
   }
 
   /** Reads a row, at once. */
@@ -113,50 +95,44 @@ export class Database {
       // As bytes, because classic-level 3.0.0 cuts text that has more bytes than characters.
       return this.#level.getSync(Buffer.from(row), BYTES) as Buffer | undefined;
     } catch (error) {
-      throw this.#explain(error);
+      return this.#fail(error);
     }
   }
 
   /** Reads many rows. However slow the disk is, it does not hold up the event loop. */
   async getMany(rows: string[]): Promise<(Buffer | undefined)[]> {
-    try {
-      return (await this.#level.getMany(rows, ENCODING)) as (Buffer | undefined)[];
-    } catch (error) {
-      throw this.#explain(error);
-    }
+    return (await this.#level.getMany(rows, ENCODING).catch(this.#fail)) as (Buffer | undefined)[];
   }
 
-  /** Goes through a range, some rows at a time, as it was at the start. */
-  async *scan(range: { gte: string; lt: string }): AsyncGenerator<[string, Buffer][]> {
-    const options = { ...range, ...ENCODING, highWaterMarkBytes: 65_536 };
+  /** Goes through a range, some rows at a time, as it was at the start. With `values: false` rows come without content. */
+  async *scan(range: Range & { values?: false }): AsyncGenerator<[string, Buffer][]> {
     let iterator: ReturnType<Level["iterator"]> | undefined;
     try {
-      iterator = this.#level.iterator(options);
-      for (;;) {
-        const rows = (await iterator.nextv(SCAN_ROWS)) as [string, Buffer][];
-        if (rows.length === 0) return;
-        yield rows;
-      }
+      iterator = this.#level.iterator({ ...range, ...ENCODING, highWaterMarkBytes: 65_536 });
+      let rows: unknown[];
+      while ((rows = await iterator.nextv(SCAN_ROWS)).length > 0) yield rows as [string, Buffer][];
     } catch (error) {
-      throw this.#explain(error);
+      this.#fail(error);
     } finally {
       await iterator?.close();
     }
   }
 
   /** Writes all rows or none; they are on disk when it resolves. After a failure nothing is written before `recover()`. */
-  async write(rows: Rows): Promise<void> {
-    const operations = Array.from(rows, ([key, value]): Operation => {
-      return value === undefined ? { type: "del", key } : { type: "put", key, value };
-    });
+  async write(rows: Row[]): Promise<void> {
     this.#hasWritten = true;
     try {
       // A disk that hangs is to stop this first. LevelDB would keep all readers out while it waits for a new file.
       if (this.#folder !== undefined) await utimes(this.#folder, new Date(), new Date());
-      await this.#level.batch(operations, { ...ENCODING, sync: this.#sync });
+      const batch = this.#level.batch();
+      for (const [row, content] of rows) {
+        if (content === undefined) batch.del(row, this.#rowOptions);
+        else batch.put(row, content, this.#rowOptions);
+      }
+      await batch.write({ sync: this.#sync });
     } catch (error) {
       if (this.#state === "sound") this.#state = "failed";
-      throw this.#explain(error);
+      this.#fail(error);
     }
   }
 
@@ -168,34 +144,28 @@ export class Database {
    */
   async recover(): Promise<boolean> {
     if (this.#state === "sound") return false;
-    if (this.#state === "closed") throw this.#explain(undefined);
-    try {
-      await this.#makeRoom();
-      await this.#level.close();
-      await this.#open(this.#state === "damaged");
-    } catch (error) {
-      throw this.#explain(error);
-    }
+    if (this.#state === "closed") this.#fail(undefined);
+    await this.#makeRoom().catch(this.#fail);
+    await this.#level.close().catch(this.#fail);
+    await this.#open(this.#state === "damaged").catch(this.#fail);
     return true;
   }
 
   /** How many bytes there are for more than deletes. If there are none, those of removed rows are given back to the disk. */
   async room(): Promise<number> {
     if (this.#folder === undefined) return Infinity;
-    try {
-      const { free, toMerge } = await measure(this.#folder);
-      if (!this.#hasReserve && free > 2 * OPEN_BYTES) {
-        // Random, because some file systems store nothing for zeros.
-        const reserve = randomBytes(Math.min(RESERVE_BYTES, free / 2));
-        await writeFile(reserveOf(this.#folder), reserve);
-        this.#hasReserve = true;
-      }
-      if (!this.#hasReserve) return 0;
-      if (free <= toMerge && free > RESERVE_BYTES) void this.#compact();
-      return Math.max(free - toMerge, 0);
-    } catch (error) {
-      throw this.#explain(error);
+    const { bavail, blocks, bsize } = await statfs(this.#folder).catch(this.#fail);
+    const free = bavail * bsize;
+    if (!this.#hasReserve) {
+      if (free <= 2 * OPEN_BYTES) return 0;
+      // Random, because some file systems store nothing for zeros.
+      const reserve = randomBytes(Math.min(RESERVE_BYTES, free / 2));
+      await writeFile(join(this.#folder, "reserve"), reserve).catch(this.#fail);
+      this.#hasReserve = true;
     }
+    const toMerge = Math.min(MERGE_BYTES, (blocks * bsize) / 2);
+    if (free <= toMerge && free > RESERVE_BYTES) void this.#compact();
+    return Math.max(free - toMerge, 0);
   }
 
   async close(): Promise<void> {
@@ -207,29 +177,27 @@ export class Database {
 
   /** Opens the database. From damaged files LevelDB saves what it can; rows may be missing then. */
   async #open(isDamaged: boolean): Promise<void> {
+    const level = this.#level;
     this.wasRepaired = isDamaged;
-    if (isDamaged && this.#level instanceof ClassicLevel) {
-      await ClassicLevel.repair(this.#level.location);
-    }
-    try {
-      await this.#level.open();
-    } catch (error) {
+    if (isDamaged && level instanceof ClassicLevel) await ClassicLevel.repair(level.location);
+    await level.open().catch(async (error: unknown) => {
       const { code, message } = reasonOf(error);
       const isBroken = code === "LEVEL_CORRUPTION" || message.includes("No such file");
       if (isBroken && !isDamaged) return this.#open(true);
       if (code !== "LEVEL_IO_ERROR") throw error;
       await this.#makeRoom();
-      await this.#level.open();
-    }
+      await level.open();
+    });
     this.#state = "sound";
   }
 
   /** Makes the room that it takes to open a database on a full disk. */
   async #makeRoom(): Promise<void> {
     if (this.#folder === undefined) return;
-    await rm(reserveOf(this.#folder), { force: true });
+    await rm(join(this.#folder, "reserve"), { force: true });
     this.#hasReserve = false;
-    if ((await measure(this.#folder)).free > OPEN_BYTES) return;
+    const { bavail, bsize } = await statfs(this.#folder);
+    if (bavail * bsize > OPEN_BYTES) return;
     throw new StoreError("storage-full", "Cannot write to the map: the disk is full");
   }
 
@@ -246,7 +214,7 @@ export class Database {
         const to = await this.#endOfPart(from);
         await this.#level.compactRange(from, to);
         // LevelDB does not say that it ran out of room, but it takes no writes then, and leaves what it has half done.
-        await this.#level.batch([{ type: "del", key: "-" }]);
+        await this.#level.del("-");
         from = to;
       }
     } catch {
@@ -255,40 +223,25 @@ export class Database {
     this.#isCompacting = false;
   }
 
-  /** Where the next part begins. */
+  /** Where the next part begins. A part is as large as the reserve. */
   async #endOfPart(from: string): Promise<string> {
     let bytes = 0;
     for await (const rows of this.scan({ gte: from, lt: LAST })) {
-      for (const [row, value] of rows) {
-        bytes += row.length + value.length;
-        if (bytes > PART_BYTES) return `${row}\0`;
-      }
+      for (const [row, value] of rows) bytes += row.length + value.length;
+      if (bytes > RESERVE_BYTES) return `${rows.at(-1)?.[0]}\0`;
     }
     return LAST;
   }
 
-  #explain(cause: unknown): StoreError {
-    if (cause instanceof StoreError) return cause;
-    if (this.#state === "closed") {
-      return new StoreError("closed", "Cannot use the map: it is closed", { cause });
-    }
+  /** Throws an error that names no path: clients get to see it. */
+  readonly #fail = (cause: unknown): never => {
+    if (cause instanceof StoreError) throw cause;
+    if (this.#state === "closed") throw new StoreError("closed", "Cannot use a closed map");
     // What a repair did not mend, another one will not.
     if (reasonOf(cause).code === "LEVEL_CORRUPTION" && !this.wasRepaired) this.#state = "damaged";
-    return new StoreError("storage-failed", "Cannot use the map: the disk refuses", { cause });
-  }
-}
-
-/** The file that is the reserve of a folder. */
-const reserveOf = (folder: string): string => join(folder, "reserve");
-
-/** How many bytes are free, and how many LevelDB may need to merge its files. */
-async function measure(folder: string): Promise<{ free: number; toMerge: number }> {
-  const { bavail, blocks, bsize } = await statfs(folder);
-  return { free: bavail * bsize, toMerge: Math.min(MERGE_BYTES, (blocks * bsize) / 2) };
+    throw new StoreError("storage-failed", "Cannot use the map: the disk refuses", { cause });
+  };
 }
 
 /** What LevelDB said, which may be the cause of what was thrown. */
-function reasonOf(error: unknown): NodeJS.ErrnoException {
-  const { cause = error } = error as Error;
-  return cause as NodeJS.ErrnoException;
-}
+const reasonOf = (error: unknown) => ((error as Error).cause ?? error) as NodeJS.ErrnoException;

@@ -9,7 +9,8 @@ import type { Entry } from "@dnd/protocol";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { newFolder } from "./_test_utils.ts";
-import { bucketOf, partitionOf } from "./partitions.ts";
+import { partitionOf } from "./partitions.ts";
+import { indexRow } from "./rows.ts";
 import { VersionedMap } from "./versioned_map.ts";
 
 const MODULE = new URL("./mod.js", import.meta.url).href;
@@ -93,13 +94,31 @@ describe("A map on disk", () => {
     const folder = newFolder();
     const { written } = await fill(folder);
     const level = new ClassicLevel<string, Buffer>(folder, { valueEncoding: "buffer" });
-    await level.put(`i/${bucketOf("key1").toString(16).padStart(4, "0")}key1`, randomBytes(30));
+    await level.put(indexRow("key1"), randomBytes(30));
     level.getSync = () => {
       Reflect.deleteProperty(level, "getSync");
       throw Object.assign(new Error("bad block"), { code: "LEVEL_CORRUPTION" });
     };
     const map = await VersionedMap.open(level);
     expect(() => map.get("key0")).to.throw("the disk refuses");
+    await copyAgain(map, written);
+    await map.close();
+  });
+
+  it("has the sums of its copies again after damage that came while it was open", async () => {
+    const level = new ClassicLevel(newFolder());
+    const map = await VersionedMap.open(level);
+    const written = [
+      await map.set("user1", randomBytes(9)),
+      await map.set("user2", randomBytes(9)),
+    ];
+    await map.counted;
+    // A write meets the first damaged row, a comparison with another map the second.
+    await level.put(indexRow("user1"), "damaged");
+    written[0] = await map.set("user1", randomBytes(9));
+    await copyAgain(map, written);
+    await level.put(indexRow("user2"), "damaged");
+    for await (const { key } of map.index(0, 0x10000)) expect(key).to.equal("user1");
     await copyAgain(map, written);
     await map.close();
   });

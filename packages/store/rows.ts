@@ -5,7 +5,6 @@
 //     d/<time><key>         nothing                            when it is to expire or to be forgotten
 import { crc32 } from "node:zlib";
 import { decode, encode, type Entry } from "@dnd/protocol";
-import type { Rows } from "./database.ts";
 import { dueAt } from "./entry.ts";
 import { bucketOf } from "./partitions.ts";
 import { toDigits } from "./version.ts";
@@ -18,10 +17,10 @@ const LAST = "\u{10ffff}".repeat(257);
 
 const NOTHING = Buffer.alloc(0);
 
-export interface Range {
-  gte: string;
-  lt: string;
-}
+export type Range = { gte: string; lt: string };
+
+/** A row to write. Without content it is removed. */
+export type Row = [row: string, content?: Buffer];
 
 export const entryRow = (key: string): string => `e/${key}`;
 export const indexRow = (key: string): string => bucketRow(bucketOf(key)) + key;
@@ -48,16 +47,17 @@ export const dueRange = (from: number, to: number): Range => ({
   lt: dueRow(to + 1, ""),
 });
 
-/** Adds what is to be written when what is known of a key changes. */
-export function addRows(rows: Rows, key: string, before?: Entry, after?: Entry): void {
-  const index = indexRow(key);
-  if (before && dueAt(before) < Infinity) rows.set(dueRow(dueAt(before), key), undefined);
-  rows.set(entryRow(key), after?.value && encodeRow(after));
-  rows.set(index, undefined);
-  if (after === undefined) return;
-  const { version, value, expiresAt, brief } = after;
-  rows.set(index, encodeRow({ key, version, value: value && NOTHING, expiresAt, brief }));
-  if (dueAt(after) < Infinity) rows.set(dueRow(dueAt(after), key), NOTHING);
+/** What is to be written when what is known of a key changes. */
+export function change(key: string, before?: Entry, after?: Entry): Row[] {
+  const rows: Row[] = [[entryRow(key), after?.value && encodeRow(after)]];
+  rows.push([indexRow(key), after && encodeRow(toIndex(after))]);
+  if (before && dueAt(before) < Infinity) rows.push([dueRow(dueAt(before), key)]);
+  if (after && dueAt(after) < Infinity) rows.push([dueRow(dueAt(after), key), NOTHING]);
+  return rows;
+}
+
+function toIndex({ key, version, value, expiresAt, brief }: Entry): Entry {
+  return { key, version, value: value && NOTHING, expiresAt, brief };
 }
 
 /** An entry behind its checksum. */

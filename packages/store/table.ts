@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 import type { EventEmitter } from "node:events";
 import type { Entry } from "@dnd/protocol";
 import { batched } from "./batched.ts";
-import type { Database, Rows } from "./database.ts";
+import type { Database } from "./database.ts";
 import { dueAt, entryAt } from "./entry.ts";
 import { bucketOf, BUCKETS, PARTITIONS, partitionOf } from "./partitions.ts";
 import * as rows from "./rows.ts";
@@ -49,22 +49,17 @@ export class Table {
   counted: Promise<void>;
   /** Does a step. Resolves once it is on disk, with the entry that is there now if it brought one. */
   readonly apply: (step: Step) => Promise<Entry | undefined> = batched(
-    async (steps) => {
-      this.#busySince = performance.now();
-      const results = this.#commit(steps);
-      return results.finally(() => (this.#busySince = Infinity));
-    },
+    (steps) => this.#commit(steps).finally(() => (this.#busySince = Infinity)),
     ({ value }) => value?.length ?? 0,
   );
-  // Reads that come together share one way to the disk.
-  readonly #loadEntry = batched((keys: string[]) => this.#find(keys, rows.entryRow));
-  readonly #loadIndex = batched((keys: string[]) => this.#find(keys, rows.indexRow));
+  /** Reads a row. Reads that come together share one way to the disk. */
+  readonly #load = batched((wanted: string[]) => this.#database.getMany(wanted));
   readonly #database: Database;
   readonly #now: () => number;
   readonly #events: EventEmitter<MapEvents>;
   #busySince = Infinity;
-  /** How often all was counted. */
-  #counts = 0;
+  /** The scan that is being counted. */
+  #counting: AsyncGenerator<Entry[]> | undefined;
 
   constructor(database: Database, now: () => number, events: EventEmitter<MapEvents>) {
     this.#database = database;
@@ -81,20 +76,18 @@ export class Table {
   /** Reads the entry of a key at once, expired or not. */
   read(key: string): Entry | undefined {
     const entry = this.#get(key, rows.entryRow);
-    if (entry === undefined && this.#get(key, rows.indexRow)?.value !== undefined) {
-      void this.#mend(key);
-    }
+    if (entry === undefined && this.#get(key, rows.indexRow)?.value) void this.#mend(key);
     return entry;
   }
 
   /** Tells what is known of a key, or all but its value, which is empty then. A slow disk does not hold up the event loop. */
   async load(key: string, withoutValue: boolean): Promise<Entry | undefined> {
-    const entry = withoutValue ? undefined : await this.#loadEntry(key);
+    const entry = withoutValue ? undefined : entryOf(key, await this.#load(rows.entryRow(key)));
     if (entry !== undefined) return entry;
-    const known = await this.#loadIndex(key);
+    const known = entryOf(key, await this.#load(rows.indexRow(key)));
     if (withoutValue || known?.value === undefined) return known;
     await this.#mend(key);
-    return this.#loadEntry(key);
+    return entryOf(key, await this.#load(rows.entryRow(key)));
   }
 
   /** The entries of a range of rows, some at a time. */
@@ -105,11 +98,8 @@ export class Table {
         const key = rows.keyOf(row);
         const entry = rows.decodeRow(content);
         if (entry?.key === key) entries.push(entry);
-        else {
-          await this.#mend(key);
-          // The row was that of another key, which is missing now.
-          if (entry !== undefined) await this.#mend(entry.key);
-        }
+        // If it was the row of another key, that one is missing now.
+        else for (const damaged of new Set([key, entry?.key ?? key])) await this.#mend(damaged);
       }
       yield entries;
     }
@@ -117,7 +107,8 @@ export class Table {
 
   /** The keys of a range of rows, some at a time. */
   async *keys(range: rows.Range): AsyncGenerator<string[]> {
-    for await (const some of this.#database.scan(range)) yield some.map(([row]) => rows.keyOf(row));
+    const scan = this.#database.scan({ values: false, ...range });
+    for await (const some of scan) yield some.map(([row]) => rows.keyOf(row));
   }
 
   /** Resolves when all that waits has been written, or has failed. */
@@ -127,67 +118,58 @@ export class Table {
 
   /** Writes a group of steps. Returns what has come of each. */
   async #commit(steps: Step[]): Promise<(Entry | undefined | Error)[]> {
+    this.#busySince = performance.now();
     if (await this.#database.recover()) this.counted = this.#countAll();
-    const hasRoom = (await this.#database.room()) > 0;
-    const keys = [...new Set(steps.map(({ key }) => key))];
-    const found = await this.#find(keys, rows.indexRow);
-    const before: Known = new Map(keys.map((key, at) => [key, found[at]]));
+    const [room, before] = await Promise.all([this.#database.room(), this.#lookUp(steps)]);
     const after: Known = new Map();
-    const results = steps.map((step) => {
+    const news: Entry[] = [];
+    const results = steps.map(({ key, value, decide }) => {
       try {
-        if (hasRoom || step.value === undefined) return this.#decide(step, before, after);
-        const message = `Cannot store ${JSON.stringify(step.key)}: the disk is full`;
-        return new StoreError("storage-full", message);
+        if (value && room === 0) {
+          throw new StoreError("storage-full", `Cannot store "${key}": the disk is full`);
+        }
+        const known = (after.has(key) ? after : before).get(key);
+        const decision = decide(known);
+        if (decision === "forget") after.set(key, undefined);
+        if (decision === undefined || decision === "forget") return undefined;
+        const now = this.#now();
+        const entry = entryAt(now, decision);
+        // An old delete that comes still removes what it beats, but nobody remembers it any more.
+        const isOld = entry.version !== known?.version && dueAt(entry) <= now;
+        if (isOld && known === undefined) return undefined;
+        after.set(key, isOld ? undefined : entry);
+        news.push(entry);
+        return entry;
       } catch (error) {
         return error as Error;
       }
     });
-    if (after.size === 0) return results;
-
-    const written: Rows = new Map();
-    for (const [key, entry] of after) rows.addRows(written, key, before.get(key), entry);
-    try {
-      await this.#database.write(written);
-      for (const [key, entry] of after) {
-        const replaced = before.get(key);
-        if (replaced !== undefined) this.#count(replaced, -1);
-        if (entry !== undefined) this.#count(entry, 1);
-      }
-    } catch {
-      // Nobody knows what is on disk now. So all of it is written again, and counted.
-      await this.#database.recover();
-      await this.#database.write(written);
-      this.counted = this.#countAll();
-    }
-    const news = results.filter(
-      (one): one is Entry => one !== undefined && !(one instanceof Error),
-    );
+    if (after.size > 0) await this.#write(before, after);
     if (news.length > 0) this.#events.emit("change", news);
     return results;
   }
 
-  #decide({ key, decide }: Step, before: Known, after: Known): Entry | undefined {
-    const known = after.has(key) ? after.get(key) : before.get(key);
-    const decision = decide(known);
-    if (decision === "forget") after.set(key, undefined);
-    if (decision === undefined || decision === "forget") return undefined;
-    const now = this.#now();
-    const entry = entryAt(now, decision);
-    // An old delete that comes still removes what it beats, but nobody remembers it any more.
-    const isNews = entry.version !== known?.version;
-    const isOld = isNews && entry.value === undefined && dueAt(entry) <= now;
-    if (isOld && known === undefined) return undefined;
-    after.set(key, isOld ? undefined : entry);
-    return entry;
+  /** What the index knows of the keys of some steps. */
+  async #lookUp(steps: Step[]): Promise<Known> {
+    const found = await this.#database.getMany(steps.map(({ key }) => rows.indexRow(key)));
+    const known = new Map(steps.map(({ key }, at) => [key, entryOf(key, found[at])]));
+    for (const [at, { key }] of steps.entries()) if (found[at] && !known.get(key)) this.#lost(key);
+    return known;
   }
 
-  /** Reads one kind of row of many keys. What is damaged is not there. */
-  async #find(
-    keys: readonly string[],
-    rowOf: (key: string) => string,
-  ): Promise<(Entry | undefined)[]> {
-    const found = await this.#database.getMany(keys.map(rowOf));
-    return keys.map((key, at) => entryOf(key, found[at]));
+  async #write(before: Known, after: Known): Promise<void> {
+    const changed: rows.Row[] = [];
+    for (const [key, entry] of after) changed.push(...rows.change(key, before.get(key), entry));
+    try {
+      await this.#database.write(changed);
+      for (const key of after.keys()) this.#count(before.get(key), -1);
+      for (const entry of after.values()) this.#count(entry, 1);
+    } catch {
+      // Nobody knows what is on disk now. So all of it is written again, and counted.
+      await this.#database.recover();
+      await this.#database.write(changed);
+      this.counted = this.#countAll();
+    }
   }
 
   #get(key: string, rowOf: (key: string) => string): Entry | undefined {
@@ -203,43 +185,51 @@ export class Table {
       // Who has just written it has mended it.
       if (known?.version !== this.#get(key, rows.indexRow)?.version) return undefined;
       const entry = this.#get(key, rows.entryRow);
-      if (entry !== undefined) return known === undefined ? entry : undefined;
-      if (known !== undefined && known.value === undefined) return undefined;
-      this.#events.emit("damage", partitionOf(key));
-      return "forget";
+      if (known !== undefined && (known.value === undefined || entry)) return undefined;
+      this.#lost(key);
+      return entry ?? "forget";
     };
     await this.apply({ key, decide }).catch(() => undefined);
   }
 
-  /** Counts a key in or, the same again, out. */
-  #count({ key, version, value }: Entry, by: 1 | -1): void {
-    const sum = BigInt(`0x${hash("sha1", version + key).slice(0, 16)}`);
-    const partition = partitionOf(key);
-    const bucket = bucketOf(key);
+  /**
+   * A row of this key is lost, and nobody can tell what it has added to the sums. So all is counted anew, unless that is going on:
+   * a count leaves out what is damaged.
+   */
+  #lost(key: string): void {
+    if (this.#counting === undefined) this.counted = this.#countAll();
+    this.#events.emit("damage", partitionOf(key));
+  }
+
+  /** Counts an entry in or, the same again, out. */
+  #count(entry: Entry | undefined, by: 1 | -1): void {
+    if (entry === undefined) return;
+    const sum = BigInt(`0x${hash("sha1", entry.version + entry.key).slice(0, 16)}`);
+    const bucket = bucketOf(entry.key);
+    const partition = Math.floor(bucket / BUCKETS);
     this.sums[partition] = (this.sums[partition] ?? 0n) ^ sum;
     this.bucketSums[bucket] = (this.bucketSums[bucket] ?? 0n) ^ sum;
-    if (value !== undefined) this.size += by;
+    if (entry.value !== undefined) this.size += by;
   }
 
   /** Counts what is there. Writes that come meanwhile count themselves, for a scan sees what was there when it began. */
   async #countAll(): Promise<void> {
-    const count = ++this.#counts;
+    const all = rows.indexRange(0, PARTITIONS * BUCKETS);
+    const scan = (this.#counting = this.scan(all));
     this.sums.fill(0n);
     this.bucketSums.fill(0n);
     this.size = 0;
     const { wasRepaired } = this.#database;
     // Not at once: who opens the map wants to listen first.
     if (wasRepaired) setImmediate(() => this.#events.emit("damage", undefined));
-    const all = rows.indexRange(0, 0x10000);
     try {
-      for await (const some of this.scan(all)) {
+      for await (const some of scan) {
         // The database was opened again meanwhile.
-        if (count !== this.#counts) return await this.counted;
+        if (scan !== this.#counting) return await this.counted;
         for (const entry of some) this.#count(entry, 1);
       }
-      if (!wasRepaired) return;
-      // Any row may be missing.
-      for (const range of [all, rows.entryRange("")]) {
+      // After a repair any row may be missing.
+      for (const range of wasRepaired ? [all, rows.entryRange("")] : []) {
         for await (const keys of this.keys(range)) {
           await Promise.all(keys.map((key) => this.#mend(key)));
         }
@@ -247,6 +237,7 @@ export class Table {
     } catch {
       // The map was closed, or the disk refuses. Once the database has been opened again, all is counted anew.
     }
+    if (scan === this.#counting) this.#counting = undefined;
   }
 }
 

@@ -9,7 +9,10 @@ import { type MapEvents, Table } from "./table.ts";
 import { nextVersion } from "./version.ts";
 
 const SWEEP_EVERY_MS = 1000;
-const COPIES = 16;
+
+/** How much `copies` reads at once. */
+const COPY_KEYS = 64;
+const COPY_BYTES = 1024 * 1024;
 
 export interface MapOptions {
   /** Whether a write is answered only when it survives a power cut. Default true. */
@@ -65,9 +68,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   readonly #table: Table;
   readonly #now: () => number;
   readonly #startedAt: number;
-  readonly #sweeping = setInterval(() => {
-    this.sweep().catch(() => undefined);
-  }, SWEEP_EVERY_MS).unref();
+  readonly #sweeping = setInterval(() => void this.sweep().catch(() => {}), SWEEP_EVERY_MS).unref();
   #sweptTo = 0;
   #swept: Promise<void> = Promise.resolve();
 
@@ -85,11 +86,8 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    * @param place a folder, made if it is not there; nothing: a map that is gone when it is closed; or a Level database
    * @throws {StoreError} `in-use` if it is open already, in this process or in another one; `damaged`
    */
-  static async open(
-    place?: string | Level,
-    { sync = true, hasCopies = false, now = Date.now }: MapOptions = {},
-  ): Promise<VersionedMap> {
-    return new VersionedMap(await Database.open(place, sync, hasCopies), now);
+  static async open(place?: string | Level, options: MapOptions = {}): Promise<VersionedMap> {
+    return new VersionedMap(await Database.open(place, options), options.now ?? Date.now);
   }
 
   /** How many keys have a value. */
@@ -129,11 +127,14 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     return known && entries.entryAt(this.#now(), known);
   }
 
-  /** The same of many keys, in their order: a few at a time, because values may be large. */
+  /** The same of many keys, in their order: a few at first, and more at a time while their values are small. */
   async *copies(keys: readonly string[], withoutValues = false): AsyncGenerator<Entry | undefined> {
-    for (let at = 0; at < keys.length; at += COPIES) {
-      const some = keys.slice(at, at + COPIES);
-      yield* await Promise.all(some.map((key) => this.copy(key, withoutValues)));
+    for (let at = 0, count = 16; at < keys.length;) {
+      const some = keys.slice(at, (at += count));
+      const found = await Promise.all(some.map((key) => this.copy(key, withoutValues)));
+      const bytes = found.reduce((sum, entry) => sum + (entry?.value?.length ?? 0), 0);
+      count = Math.min(COPY_KEYS, Math.ceil((count * COPY_BYTES) / bytes));
+      for (const entry of found) yield entry;
     }
   }
 
@@ -168,19 +169,20 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    * @throws {StoreError}
    */
   newEntry(
-    content: entries.Content,
+    { key, value, contentType }: entries.Content,
     { ttlMs, replaces }: { ttlMs?: number | undefined; replaces?: Entry | undefined } = {},
   ): Entry {
-    entries.checkContent(content);
+    entries.checkContent({ key, value, contentType });
     const now = this.#now();
     const version = nextVersion(now, replaces?.version);
-    if (ttlMs === undefined) return { ...content, version };
+    if (ttlMs === undefined) return { key, version, value, contentType };
     if (!(ttlMs > 0 && ttlMs <= 1e13)) {
       const message = `Cannot store a value for ${ttlMs} ms: a TTL is more than 0`;
       throw new StoreError("invalid-value", message);
     }
     const expiresAt = Math.ceil(now + ttlMs);
-    return { ...content, version, expiresAt, brief: entries.isBrief(expiresAt, replaces) };
+    const brief = entries.isBrief(expiresAt, replaces);
+    return { key, version, value, contentType, expiresAt, brief };
   }
 
   /**
@@ -288,7 +290,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
       }
       return this.newEntry(content, { ttlMs, replaces: known });
     };
-    return (await this.#table.apply({ ...content, decide })) as Entry;
+    return (await this.#table.apply({ key: content.key, value: content.value, decide })) as Entry;
   }
 
   async #sweep(): Promise<void> {

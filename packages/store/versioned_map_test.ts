@@ -18,11 +18,16 @@ class WatchedLevel implements Level {
   close: Level["close"] = () => this.#level.close();
   getSync: Level["getSync"] = (key, options) => this.#level.getSync(key, options);
   getMany: Level["getMany"] = (keys, options) => this.#level.getMany(keys, options);
-  batch: Level["batch"] = async (operations, options) => {
-    if ("sync" in options && options.sync === true) this.flushes++;
-    const { nextWrite = (write) => write() } = this;
-    this.nextWrite = undefined;
-    await nextWrite(() => this.#level.batch(operations, options));
+  batch: Level["batch"] = () => {
+    const batch = this.#level.batch();
+    const write = batch.write.bind(batch);
+    batch.write = async (options) => {
+      if (options.sync) this.flushes++;
+      const { nextWrite = (write) => write() } = this;
+      this.nextWrite = undefined;
+      await nextWrite(() => write(options));
+    };
+    return batch;
   };
   iterator: Level["iterator"] = (options) => {
     const iterator = this.#level.iterator(options);
