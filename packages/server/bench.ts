@@ -108,8 +108,8 @@ async function clusterOf({ http }: Server): Promise<ClusterInfo> {
   return (await (await fetch(`http://${http}/cluster`)).json()) as ClusterInfo;
 }
 
-async function until(isSo: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await isSo())) await setTimeout(20);
+async function until(isSo: () => boolean | Promise<boolean>, everyMs = 20): Promise<void> {
+  while (!(await isSo())) await setTimeout(everyMs);
 }
 
 /** Microseconds of CPU time that some servers take for a load. */
@@ -161,13 +161,14 @@ const someKeys = (count: number): string[] => Array.from({ length: count }, (_, 
 async function costOfRequests(folder: string): Promise<void> {
   const constant = await start();
   const node = await start({ dataDir: folder });
-  const keys = someKeys(1000);
+  // With fewer requests the compiler would still be at work.
+  const many = { keys: someKeys(1000), count: 10_000 };
   for (const method of ["PUT", "GET"] as const) {
     const ratios: number[] = [];
     // The first round only warms up.
     for (let round = 0; round <= ROUNDS; round++) {
-      const bare = await cpuOf([constant], () => load(constant, method, { keys }));
-      const ours = await cpuOf([node], () => load(node, method, { keys }));
+      const bare = await cpuOf([constant], () => load(constant, method, many));
+      const ours = await cpuOf([node], () => load(node, method, many));
       if (round > 0) ratios.push(ours / bare);
     }
     console.log(`request: ${method} ${median(ratios).toFixed(2)} times the CPU of a constant`);
@@ -239,7 +240,8 @@ async function fillNewcomers(folder: string): Promise<void> {
   const add = async (name: string) => {
     const newcomer = await start({ dataDir: join(folder, name), seeds: [old.gossip] });
     const began = performance.now();
-    await until(async () => (await clusterOf(newcomer)).keys === count);
+    // To ask more often would take processor time from the copy.
+    await until(async () => (await clusterOf(newcomer)).keys === count, 200);
     return (performance.now() - began) / 1000;
   };
   const seconds = await add("first");

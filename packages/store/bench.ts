@@ -6,11 +6,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { ClassicLevel } from "classic-level";
+import { encodeValue } from "./entry.ts";
+import { change, entryRow, indexRow } from "./rows.ts";
+import { nextVersion } from "./version.ts";
 import { VersionedMap } from "./versioned_map.ts";
 
 const WRITERS = 64;
 const ROUNDS = 5;
 const ROUND_MS = 1000;
+const DURABLE = { keyEncoding: "utf8", valueEncoding: "buffer", sync: true };
 const KEYS = 1_000_000;
 
 const folder = mkdtempSync(join(tmpdir(), "dnd-bench-"));
@@ -27,14 +31,12 @@ async function rate(writers: number, write: (n: number) => Promise<unknown>): Pr
   return (count / ROUND_MS) * 1000;
 }
 
-/** The rows that the map writes for a key. */
+/** The rows that the map writes for a key. Their contents are made beforehand: that is work of the map. */
+const sample = { key: "user/10000", version: nextVersion(Date.now()), ...encodeValue(value) };
+const [entry, index] = change(sample.key, undefined, sample).map(([, content]) => content);
 const rowsOf = (n: number) => [
-  {
-    type: "put",
-    key: `e/user/${n}`,
-    value: `user/${n} 0mjk3zv9c00abcd1234 text/plain ${value}`,
-  } as const,
-  { type: "put", key: `i/0123456789abcdefuser/${n}`, value: "0mjk3zv9c00abcd12341234567" } as const,
+  { type: "put", key: entryRow(`user/${n}`), value: entry } as const,
+  { type: "put", key: indexRow(`user/${n}`), value: index } as const,
 ];
 
 async function durableWrites(): Promise<void> {
@@ -44,11 +46,11 @@ async function durableWrites(): Promise<void> {
   const grouped: number[] = [];
   for (let round = 0; round < ROUNDS; round++) {
     const mine = await rate(WRITERS, (n) => map.set(`user/${n}`, value));
-    const one = await rate(WRITERS, (n) => level.batch(rowsOf(n), { sync: true }));
+    const one = await rate(WRITERS, (n) => level.batch(rowsOf(n), DURABLE));
     // As if all writers had known of each other.
     const all = await rate(1, (n) => {
       const group = Array.from({ length: WRITERS }, (_, at) => rowsOf(n * WRITERS + at));
-      return level.batch(group.flat(), { sync: true });
+      return level.batch(group.flat(), DURABLE);
     });
     each.push(mine / one);
     grouped.push(mine / (all * WRITERS));
