@@ -1,13 +1,17 @@
 import { createClient } from "@dnd/client";
 import { expect } from "chai";
-import { type ChildProcess, execFile, spawn } from "node:child_process";
+import { type ChildProcess, fork, spawn } from "node:child_process";
 import { once } from "node:events";
 import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 
 const program = fileURLToPath(new URL("../../bin/dnd.js", import.meta.url));
+
+/** A message channel keeps a process alive only while somebody listens to it, as the code of a supervisor does. */
+const LISTEN = ["--import", "data:text/javascript,process.on('message', () => {})"];
 
 interface Running {
   child: ChildProcess;
@@ -30,7 +34,7 @@ describe("dnd start", () => {
   /** Starts a node on free ports, as a supervisor does that keeps a message channel open. */
   async function start(...words: string[]): Promise<Running> {
     const options = ["--port", "0", "--server-port", "0", "--log-level", "error"];
-    const child = spawn(process.execPath, [program, ...words, ...options], {
+    const child = spawn(process.execPath, [...LISTEN, program, ...words, ...options], {
       stdio: ["ignore", "pipe", "inherit", "ipc"],
     });
     children.push(child);
@@ -40,13 +44,13 @@ describe("dnd start", () => {
     return { child, node, gossip, http };
   }
 
-  /** Runs a command to its end; resolves with its exit code and what it says. */
-  function dnd(...words: string[]): Promise<string> {
-    return new Promise((resolve) => {
-      const child = execFile(process.execPath, [program, ...words], (_, stdout, stderr) =>
-        resolve(`${child.exitCode} ${stdout}${stderr}`.trim()),
-      );
-    });
+  /** Runs a command to its end, under such a supervisor; resolves with its exit code and what it says. */
+  async function dnd(...words: string[]): Promise<string> {
+    const child = fork(program, words, { silent: true, execArgv: LISTEN });
+    children.push(child);
+    const said = [child.stdout, child.stderr].map(async (stream) => stream && text(stream));
+    await once(child, "exit");
+    return `${child.exitCode} ${(await Promise.all(said)).join("")}`.trim();
   }
 
   it("serves the commands of a client, and ends when the node leaves", async () => {
@@ -79,6 +83,7 @@ describe("dnd start", () => {
     expect(await dnd("start", ...data, ...free)).to.match(/^2 dnd: [^\n]+$/);
     const port = first.http.split(":")[1] ?? "";
     expect(await dnd("start", "--memory", "--server-port", port)).to.match(/^2 dnd: [^\n]*in use/);
+    expect(await dnd("start", "--port", "none")).to.match(/^2 dnd: [^\n]*none/);
     const exited = once(first.child, "exit");
     first.child.kill("SIGTERM");
     expect(await exited).to.deep.equal([0, null]);
