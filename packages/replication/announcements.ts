@@ -25,7 +25,9 @@ export class Announcements {
 
   /** The members that announce a partition. */
   of(partition: number): string[] {
-    return [...this.#lines].filter(([, line]) => line.partitions.has(partition)).map(([id]) => id);
+    const ids: string[] = [];
+    for (const [id, { partitions }] of this.#lines) if (partitions.has(partition)) ids.push(id);
+    return ids;
   }
 
   /** How often what a member announces has changed. */

@@ -138,10 +138,14 @@ function inTime<T>(call: Promise<T>, signal: AbortSignal = deadline()): Promise<
 
 /** What a call brings; undefined if it fails or takes long. */
 export function soon<T>(call: Promise<T> | undefined): Promise<T | undefined> {
-  const late = new Promise<undefined>((resume) => {
-    setTimeout(() => resume(undefined), PATIENCE_MS);
+  return new Promise((resolve) => {
+    const end = (result?: T) => {
+      clearTimeout(timer);
+      resolve(result);
+    };
+    const timer = setTimeout(end, PATIENCE_MS);
+    Promise.resolve(call).then(end, () => end());
   });
-  return Promise.race([call?.catch(() => undefined), late]);
 }
 
 /**

@@ -57,7 +57,8 @@ export async function write(
   const holders = node.view.owners(partition).length;
   if (!mustAgree(w)) {
     const write = hasCondition ? writeIf : writePlainly;
-    return { ...(await write(node, change, options)), acked: 1, needed, holders };
+    const { entry, existed } = await write(node, change, options);
+    return { entry, existed, acked: 1, needed, holders };
   }
   // Several copies agree on what is there, so that the new version is later, and then on the write.
   const withoutValue = !hasCondition;

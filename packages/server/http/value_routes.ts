@@ -38,7 +38,7 @@ export function valueRoutes({ core }: Served, isAlone: boolean): Route[] {
         const value = encodeValue(body, typeOfBody(ctx));
         const options = { ttlMs: query.ttl, w: query.w, ...readConditions(headers) };
         const receipt = await withDeadline(
-          (signal) => store(core, key, value, { ...options, signal }),
+          (signal) => store(core, key, value, { signal, ...options }),
           { timeoutMs: query.timeout },
         );
         tellReceipt(ctx, receipt);
@@ -79,7 +79,7 @@ export function valueRoutes({ core }: Served, isAlone: boolean): Route[] {
       const body = toBuffer(entry.value);
       const hasCondition = ctx.get("if-none-match") !== "";
       if (isAlone && !hasCondition) {
-        // Where no other middleware adds headers, all can be written at once. That saves a fifth of the time for a request.
+        // Where no other middleware adds headers, all are written at once, which is faster.
         ctx.respond = false;
         Object.assign(headers, ctx.state.names, { "Content-Length": body.length });
         ctx.res.writeHead(200, headers).end(body);
@@ -104,7 +104,7 @@ export function valueRoutes({ core }: Served, isAlone: boolean): Route[] {
       const key = keyOf(ctx);
       const options = { w: query.w, ...readConditions(headers) };
       const receipt = await withDeadline(
-        (signal) => replicator.write({ key }, { ...options, signal }),
+        (signal) => replicator.write({ key }, { signal, ...options }),
         { timeoutMs: query.timeout },
       );
       tellReceipt(ctx, receipt);

@@ -70,8 +70,9 @@ export async function runBatch(
 
 async function run(core: Core, operation: Operation, common: Options): Promise<Outcome> {
   const { key, ttlMs, ifMatch, ifNoneMatch } = operation;
-  const options = { ...common, ttlMs, ifMatch, ifNoneMatch };
-  if (common.signal?.aborted === true) throw failure("timeout", "There was no time left for it");
+  const { r, w, signal } = common;
+  const options = { r, w, signal, ttlMs, ifMatch, ifNoneMatch };
+  if (signal?.aborted === true) throw failure("timeout", "There was no time left for it");
   switch (operation.op) {
     case "get": {
       const entry = await read(core, key, options);
