@@ -7,7 +7,7 @@ import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { type Client, createClient } from "@dnd/client";
 
-const PROGRAM = fileURLToPath(new URL("../bin/dnd.js", import.meta.url));
+export const PROGRAM: string = fileURLToPath(new URL("../bin/dnd.js", import.meta.url));
 const DEADLINE_MS = 50_000;
 const PAUSE_MS = 200;
 
@@ -21,6 +21,8 @@ export class NodeProcess {
   #client: Client | undefined;
   /** What other nodes join. */
   gossip = "";
+  /** What clients ask. */
+  url = "";
   /** How far its clock is ahead from the next start on. */
   clockAheadMs = 0;
 
@@ -52,7 +54,8 @@ export class NodeProcess {
     const [line] = (await once(child.stdout, "data")) as [Buffer];
     const [, gossip = "", http = ""] = /gossip=(\S+) http=(\S+)/.exec(line.toString()) ?? [];
     this.gossip = gossip;
-    this.#client = createClient({ urls: [`http://${http}`] });
+    this.url = `http://${http}`;
+    this.#client = createClient({ urls: [this.url] });
     return this;
   }
 
