@@ -7,10 +7,25 @@ import { join } from "node:path";
 import process from "node:process";
 
 rmSync(".reports", { recursive: true, force: true });
+// One compiler for all packages reads the types that they share only once.
+const build = spawnSync(process.execPath, ["tools/build.mjs", "."], { stdio: "inherit" });
+if (build.status !== 0) {
+  console.log("0 passed, 1 failed");
+  process.exit(1);
+}
+
 const nx = createRequire(import.meta.url).resolve("nx/bin/nx.js");
 const { status, stdout } = spawnSync(
   process.execPath,
-  [nx, "run-many", "-t", "test", "--nxBail=false", "--outputStyle=static"],
+  [
+    nx,
+    "run-many",
+    "-t",
+    "test",
+    "--excludeTaskDependencies",
+    "--nxBail=false",
+    "--outputStyle=static",
+  ],
   { stdio: ["ignore", "pipe", "inherit"], encoding: "utf8", maxBuffer: 1 << 30 },
 );
 

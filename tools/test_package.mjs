@@ -16,6 +16,13 @@ const report = resolve(".reports", `${name}.json`);
 mkdirSync(".reports", { recursive: true });
 rmSync(report, { force: true });
 
+const env = {
+  ...process.env,
+  // nx asks its children for colours; programs that tests run would print them too.
+  FORCE_COLOR: "0",
+  // Tests bring their own certificates. Each of their many processes would read those of the machine first.
+  NODE_EXTRA_CA_CERTS: undefined,
+};
 const mocha = createRequire(import.meta.url).resolve("mocha/bin/mocha.js");
 const { status } = spawnSync(
   process.execPath,
@@ -24,8 +31,7 @@ const { status } = spawnSync(
     ...["--timeout", "120000", "--reporter", "json", "--reporter-option", `output=${report}`],
     ...[...options, join(root, "dist/**/*_test.js")],
   ],
-  // nx asks its children for colours; programs that tests run would print them too.
-  { stdio: ["ignore", "inherit", "inherit"], env: { ...process.env, FORCE_COLOR: "0" } },
+  { stdio: ["ignore", "inherit", "inherit"], env },
 );
 if (!existsSync(report)) {
   console.error(`${name}: the tests ended without a report (exit ${status})`);
