@@ -41,10 +41,7 @@ export class Replicator {
     this.feed = new Feed(map, view, peers);
     this.#node = { map, view, peers, feed: this.feed };
     this.#rounds = new Rounds(this.#node, options);
-    map.on("damage", (partition) => {
-      if (partition === undefined) view.holds.fill(false);
-      else view.holds.set(partition, false);
-    });
+    map.on("damage", (partition) => void view.miss(partition === undefined ? ALL : [partition]));
   }
 
   /** How many partitions are not yet where they belong, as far as this node is concerned. 0: it holds what it should. */

@@ -64,7 +64,7 @@ async function start(
   const remembered = dataDir === undefined ? undefined : await readView(dataDir);
   const map = await VersionedMap.open(dataDir && mapFolder(dataDir), {
     sync: settings.durability === "sync",
-    hasCopies: hasOthers(identity) && hasSeveralCopies(remembered),
+    hasCopies: () => dataDir !== undefined && hasCopies(dataDir, cluster),
   });
   map.on("damage", (partition) => {
     if (partition === undefined)
@@ -204,13 +204,14 @@ function rememberMembers(dataDir: string, identity: Identity, gossip: GossipNode
   return writeIdentity(dataDir, { ...identity, ...known });
 }
 
-/** Whether this node had company when it ran last. */
-const hasOthers = ({ remembered }: Identity): boolean =>
-  remembered?.members.some(({ claim }) => claim.state < MemberState.left) ?? false;
-
-/** Whether each key was to be on more than one node. */
-const hasSeveralCopies = (remembered?: Uint8Array): boolean =>
-  remembered !== undefined && decode("Remembered", remembered).table.replicas !== 1;
+/** Whether, as far as a data folder knows, there are other members and each key is on more than one node. */
+async function hasCopies(dataDir: string, cluster: string): Promise<boolean> {
+  const { remembered } = await readIdentity(dataDir, cluster);
+  const view = await readView(dataDir);
+  const hasOthers =
+    remembered?.members.some(({ claim }) => claim.state < MemberState.left) ?? false;
+  return hasOthers && view !== undefined && decode("Remembered", view).table.replicas !== 1;
+}
 
 /** Members that have a place. One without a disk loses it when it dies. */
 const isOther = ({ self, state, volatile }: GossipEvents["change"][0]): boolean =>

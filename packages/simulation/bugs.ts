@@ -59,8 +59,8 @@ export const BUGS: Readonly<Record<string, Bug>> = {
   },
   "a node answers for a partition though it has found damage in it": {
     file: "replication/dist/replicator.js",
-    code: "view.holds.set(partition, false)",
-    instead: "void partition",
+    code: "void view.miss(",
+    instead: "void (",
   },
   "who gives a key away keeps new writes to itself": {
     file: "replication/dist/answers.js",

@@ -4,7 +4,7 @@ import { rm, statfs, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ClassicLevel } from "classic-level";
-import { afterClosing, beforeOpening } from "./first_aid.ts";
+import { afterClosing, beforeOpening, type HasCopies, moveAway } from "./first_aid.ts";
 import type { Range, Row } from "./rows.ts";
 import { StoreError } from "./store_error.ts";
 
@@ -43,24 +43,29 @@ const MERGE_BYTES = 256 * 1024 * 1024;
  * LevelDB gives room back only by merging its files into new ones, and needs as much for that as it merges. So values are refused
  * before the disk is full. Others may fill it all the same. For then there is a reserve, a file that means nothing: it goes, and
  * there is room to open the database again and to delete keys.
+ *
+ * Damaged files are repaired once. If that does not help and others have copies, they make way for an empty database.
  */
 export class Database {
   /** Whether damaged files had to be repaired, so that rows may be missing. */
   wasRepaired = false;
   readonly #level: Level;
   readonly #sync: boolean;
+  readonly #hasCopies: HasCopies;
   /** Only a database of the caller is told the encodings with each row, for that is slow. */
   readonly #rowOptions: object | undefined;
   /** Absent for a temporary folder and for a database of the caller. */
   readonly #folder: string | undefined;
   readonly #temporary: string | undefined;
-  #state: "sound" | "failed" | "damaged" | "closed" = "sound";
+  #state: "sound" | "failed" | "closed" = "sound";
+  #hasMetDamage = false;
   #hasReserve = false;
   /** Whether something was written since the last compaction, so that there may be room to win. */
   #hasWritten = true;
   #isCompacting = false;
 
-  private constructor(place: string | Level | undefined, sync: boolean) {
+  private constructor(place: string | Level | undefined, sync: boolean, hasCopies: HasCopies) {
+    this.#hasCopies = hasCopies;
     this.#sync = sync && place !== undefined;
     if (typeof place === "string") this.#folder = place;
     place ??= this.#temporary = mkdtempSync(join(tmpdir(), "dnd-"));
@@ -71,10 +76,10 @@ export class Database {
   /** Opens a database. See `VersionedMap.open`. */
   static async open(
     place: string | Level | undefined,
-    { sync = true, hasCopies = false }: { sync?: boolean; hasCopies?: boolean },
+    { sync = true, hasCopies = () => false }: { sync?: boolean; hasCopies?: HasCopies },
   ): Promise<Database> {
     const isNew = typeof place === "string" && (await beforeOpening(place, hasCopies));
-    const database = new Database(place, sync);
+    const database = new Database(place, sync, hasCopies);
     await database.#open(false).catch(async (cause: unknown) => {
       await database.close();
       if (cause instanceof StoreError) throw cause;
@@ -143,11 +148,18 @@ export class Database {
    * @throws {StoreError} `storage-full` if there is no room for it
    */
   async recover(): Promise<boolean> {
-    if (this.#state === "sound") return false;
+    const mustRepair = this.#hasMetDamage && !this.wasRepaired;
+    const isLost = this.#hasMetDamage && this.wasRepaired && (await this.#hasCopies());
+    const lostFolder = isLost ? this.#folder : undefined;
     if (this.#state === "closed") this.#fail(undefined);
+    if (this.#state === "sound" && !mustRepair && !lostFolder) return false;
+    this.#state = "failed";
     await this.#makeRoom().catch(this.#fail);
     await this.#level.close().catch(this.#fail);
-    await this.#open(this.#state === "damaged").catch(this.#fail);
+    if (lostFolder) await moveAway(lostFolder).catch(this.#fail);
+    this.#hasMetDamage = false;
+    await this.#open(mustRepair).catch(this.#fail);
+    this.wasRepaired ||= isLost;
     return true;
   }
 
@@ -237,8 +249,7 @@ export class Database {
   readonly #fail = (cause: unknown): never => {
     if (cause instanceof StoreError) throw cause;
     if (this.#state === "closed") throw new StoreError("closed", "Cannot use a closed map");
-    // What a repair did not mend, another one will not.
-    if (reasonOf(cause).code === "LEVEL_CORRUPTION" && !this.wasRepaired) this.#state = "damaged";
+    if (reasonOf(cause).code === "LEVEL_CORRUPTION") this.#hasMetDamage = true;
     throw new StoreError("storage-failed", "Cannot use the map: the disk refuses", { cause });
   };
 }

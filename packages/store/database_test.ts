@@ -123,7 +123,30 @@ describe("A map on disk", () => {
     await map.close();
   });
 
-  it("begins anew if its files end the process, but only if others have copies", async () => {
+  it("begins anew if a repair does not help, but only once others have copies", async () => {
+    const folder = newFolder();
+    const { written, table } = await fill(folder);
+    const bytes = readFileSync(table);
+    // Behind a key LevelDB notes 0 for a delete or 1 for a value. Its repair keeps a row with anything else.
+    bytes[bytes.indexOf("e/key50") + "e/key50".length] = 3;
+    writeFileSync(table, bytes);
+    let hasCopies = false;
+    await using map = await VersionedMap.open(folder, { hasCopies: () => hasCopies });
+    const meetDamage = async () => {
+      await map.copy("key50").catch(() => undefined);
+      await map.sweep();
+      await map.counted;
+    };
+    for (let times = 0; times < 3; times++) await meetDamage();
+    expect(map.get("key0")).to.deep.equal(written[0]?.value);
+
+    hasCopies = true;
+    await meetDamage();
+    await copyAgain(map, written);
+    expect(existsSync(`${folder}-damaged`)).to.equal(true);
+  });
+
+  it("does the same at its start if its files end the process", async () => {
     const folder = newFolder();
     const { written, table } = await fill(folder);
     const bytes = readFileSync(table);
@@ -140,7 +163,7 @@ describe("A map on disk", () => {
 
     const error: unknown = await VersionedMap.open(folder).catch((error: unknown) => error);
     expect(error).to.include({ code: "damaged" });
-    const map = await VersionedMap.open(folder, { hasCopies: true });
+    const map = await VersionedMap.open(folder, { hasCopies: () => true });
     await once(map, "damage");
     await copyAgain(map, written);
     await map.close();

@@ -14,6 +14,9 @@ const TRIAL_MS = 60_000;
 const DEADLY = ["SIGABRT", "SIGBUS", "SIGSEGV"];
 const TIMES = 3;
 
+/** Tells whether others have all that a database has. */
+export type HasCopies = () => boolean | Promise<boolean>;
+
 /** Has a byte for each time. */
 const counterOf = (folder: string): string => join(folder, "unclosed");
 
@@ -24,28 +27,30 @@ const counterOf = (folder: string): string => join(folder, "unclosed");
  * @returns whether it did
  * @throws {StoreError} `damaged` if it may not
  */
-export async function beforeOpening(folder: string, hasCopies: boolean): Promise<boolean> {
+export async function beforeOpening(folder: string, hasCopies: HasCopies): Promise<boolean> {
   const counter = counterOf(folder);
   const isSuspect = (await stat(counter).catch(() => undefined))?.size === TIMES;
   // Who does not want to wait for the trial may end this process: the next one is not to try again.
   if (isSuspect) await afterClosing(folder);
   const isDamaged = isSuspect && (await endsProcess(folder));
-  if (isDamaged && !hasCopies) {
+  if (isDamaged && !(await hasCopies())) {
     await writeFile(counter, ".".repeat(TIMES));
     const why = "its files are damaged beyond repair. Move the folder away";
     throw new StoreError("damaged", `Cannot open ${folder}: ${why}`);
   }
-  if (isDamaged) {
-    await rm(`${folder}-damaged`, { recursive: true, force: true });
-    await rename(folder, `${folder}-damaged`);
-  }
+  if (isDamaged) await moveAway(folder);
   // A new folder is not there yet, and a full disk has no room for this.
   await appendFile(counter, ".").catch(() => undefined);
   return isDamaged;
 }
 
-export function afterClosing(folder: string): Promise<void> {
-  return rm(counterOf(folder), { force: true });
+export const afterClosing = (folder: string): Promise<void> =>
+  rm(counterOf(folder), { force: true });
+
+/** Makes way for an empty database. */
+export async function moveAway(folder: string): Promise<void> {
+  await rm(`${folder}-damaged`, { recursive: true, force: true });
+  await rename(folder, `${folder}-damaged`);
 }
 
 function endsProcess(folder: string): Promise<boolean> {

@@ -18,10 +18,10 @@ export interface MapOptions {
   /** Whether a write is answered only when it survives a power cut. Default true. */
   sync?: boolean;
   /**
-   * Whether other maps have all that this one has. Then it begins anew if its files are damaged beyond repair, and says so by
-   * `damage`. The old ones stay in `<folder>-damaged`. Default false: it is not opened.
+   * Is asked when the files are damaged beyond repair: do other maps have all that this one has? Then it begins anew, and says so by
+   * `damage`. The old files stay in `<folder>-damaged`. Default: no, so what meets the damage fails.
    */
-  hasCopies?: boolean;
+  hasCopies?: () => boolean | Promise<boolean>;
   /** The clock, in milliseconds since 1970. Default `Date.now`. */
   now?: () => number;
 }
