@@ -14,7 +14,6 @@ import { VersionedMap } from "./versioned_map.ts";
 const WRITERS = 64;
 const ROUNDS = 5;
 const ROUND_MS = 1000;
-const DURABLE = { keyEncoding: "utf8", valueEncoding: "buffer", sync: true };
 const KEYS = 1_000_000;
 
 const folder = mkdtempSync(join(tmpdir(), "dnd-bench-"));
@@ -34,24 +33,33 @@ async function rate(writers: number, write: (n: number) => Promise<unknown>): Pr
 /** The rows that the map writes for a key. Their contents are made beforehand: that is work of the map. */
 const sample = { key: "user/10000", version: nextVersion(Date.now()), ...encodeValue(value) };
 const [entry, index] = change(sample.key, undefined, sample).map(([, content]) => content);
-const rowsOf = (n: number) => [
-  { type: "put", key: entryRow(`user/${n}`), value: entry } as const,
-  { type: "put", key: indexRow(`user/${n}`), value: index } as const,
-];
+
+/** Writes them for some keys, by the same calls as the map. */
+function writeRows(
+  level: ClassicLevel<string, unknown>,
+  first: number,
+  count: number,
+): Promise<void> {
+  const batch = level.batch();
+  for (let n = first; n < first + count; n++) {
+    batch.put(entryRow(`user/${n}`), entry).put(indexRow(`user/${n}`), index);
+  }
+  return batch.write({ sync: true });
+}
 
 async function durableWrites(): Promise<void> {
   const map = await VersionedMap.open(join(folder, "map"));
-  const level = new ClassicLevel(join(folder, "level"));
+  const level = new ClassicLevel<string, unknown>(join(folder, "level"), {
+    valueEncoding: "buffer",
+  });
+  await level.open();
   const each: number[] = [];
   const grouped: number[] = [];
   for (let round = 0; round < ROUNDS; round++) {
     const mine = await rate(WRITERS, (n) => map.set(`user/${n}`, value));
-    const one = await rate(WRITERS, (n) => level.batch(rowsOf(n), DURABLE));
+    const one = await rate(WRITERS, (n) => writeRows(level, n, 1));
     // As if all writers had known of each other.
-    const all = await rate(1, (n) => {
-      const group = Array.from({ length: WRITERS }, (_, at) => rowsOf(n * WRITERS + at));
-      return level.batch(group.flat(), DURABLE);
-    });
+    const all = await rate(1, (n) => writeRows(level, n * WRITERS, WRITERS));
     each.push(mine / one);
     grouped.push(mine / (all * WRITERS));
     console.log(`${mine.toFixed()} durable writes a second by ${WRITERS} writers`);
