@@ -143,7 +143,9 @@ export class FakeNode {
     if (ttlMs !== undefined) {
       entry.expiresAt = Date.now() + ttlMs;
       setTimeout(() => {
-        if (this.#entries.get(key) === entry) this.#emit("expire", key, entry);
+        if (this.#entries.get(key) !== entry) return;
+        this.#entries.delete(key);
+        this.#emit("expire", key, entry);
       }, ttlMs).unref();
     }
     this.#entries.set(key, entry);

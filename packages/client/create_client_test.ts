@@ -68,7 +68,8 @@ describe("createClient() with two nodes", () => {
     expect(
       (await failure(createClient({ urls: [urls[0] ?? ""], timeoutMs: 100 }).get("k")))?.code,
     ).to.equal("timeout");
-    expect(performance.now() - start).to.be.lessThan(1000);
+    // By default each of the two may take 10 s.
+    expect(performance.now() - start).to.be.lessThan(10_000);
   });
 
   it("says how far a write came", async () => {

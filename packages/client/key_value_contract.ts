@@ -113,18 +113,19 @@ export function keyValueContract(name: string, open: () => Promise<KeyValue>): v
     });
 
     it("ends a value at its time, unless it is touched", async () => {
+      const before = Date.now();
+      await dnd.put("ttl/touched", 1, { ttlMs: 60_000 });
+      const { expiresAt = 0 } = (await dnd.entry("ttl/touched")) ?? {};
+      assert.ok(expiresAt >= before + 60_000 && expiresAt <= Date.now() + 60_000);
       const changes = dnd.watch({ prefix: "ttl/", after: (await dnd.list()).event });
-      await dnd.put("ttl/short", 1, { ttlMs: 999.5 });
-      await dnd.put("ttl/touched", 1, { ttlMs: 1000 });
-      const { expiresAt = 0 } = (await dnd.entry("ttl/short")) ?? {};
-      assert.ok(Math.abs(expiresAt - Date.now() - 1000) < 1000);
       await dnd.touch("ttl/touched");
-      const types: string[] = [];
+      await dnd.put("ttl/short", 1, { ttlMs: 99.5 });
+      const latest: Record<string, string> = {};
       for await (const change of changes) {
-        types.push(change.type);
+        if (change.type !== "reset") latest[change.key] = change.type;
         if (change.type === "expire") break;
       }
-      assert.deepEqual(types, ["put", "put", "put", "expire"]);
+      assert.deepEqual(latest, { "ttl/touched": "put", "ttl/short": "expire" });
       assert.equal(await dnd.get("ttl/short"), undefined);
       assert.equal(await dnd.touch("ttl/short", { ttlMs: 60_000 }), undefined);
       assert.equal((await dnd.entry("ttl/touched"))?.expiresAt, undefined);

@@ -1,7 +1,6 @@
 // What the ring promises when processes are frozen or lose their disks.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { DndError } from "@dnd/client";
 import { expect } from "chai";
 import {
   keysOf,
@@ -24,10 +23,10 @@ describe("A ring of processes", () => {
     expect((await a.dnd.list()).items).to.have.length(2);
     const { members } = await a.dnd.ring({ timeoutMs: 3_000 });
     expect(members.filter(({ keys }) => keys === null)).to.have.length(2);
-    const refused = await a.dnd
-      .put("user1", "Joe", { w: "quorum", timeoutMs: 500 })
-      .catch((error: unknown) => error);
-    expect(refused).to.be.instanceOf(DndError).with.property("code", "quorum-unavailable");
+    // Not by the client, whose own deadline would race that of the node.
+    const url = `${a.url}/kv/user1?w=quorum&timeout=500ms`;
+    const refused = await fetch(url, { method: "PUT", body: '"Joe"' });
+    expect(await refused.json()).to.include({ status: 503, code: "quorum-unavailable" });
     for (const node of [b, c]) node.signal("SIGCONT");
     await until("b has it", async () => (await b.dnd.get("user2")) === "Jill");
 
@@ -54,6 +53,10 @@ describe("A ring of processes", () => {
     await d.start([a]);
     b.signal("SIGCONT");
     const left = keys.slice(500).sort();
+    await untilSettled(nodes);
+    for (const node of nodes) expect(await list(node), node.name).to.include.members(left);
+    // After a short sleep a node answers from what it has, until an exchange brings what it has missed.
+    await until("b has heard of the deletes", async () => (await list(b)).length === left.length);
     for (const replicas of ["all", 2] as const) {
       await untilSettled(nodes);
       for (const node of nodes) expect(await list(node), node.name).to.deep.equal(left);

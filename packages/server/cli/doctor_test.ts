@@ -65,12 +65,12 @@ describe("dnd doctor", () => {
     const socket = createSocket("udp4");
     await once(socket.bind(port, "127.0.0.1"), "listening");
     socket.on("message", (_, { port, address }) => {
-      const ack = { sequence: 1, clock: Date.now() - 5000 };
+      const ack = { sequence: 1, clock: Date.now() - 55_000 };
       const packet = { cluster: "dnd", sender: "a", incarnation: 1, claims: [], ack };
       socket.send([Buffer.of(1), encode("Packet", packet)], port, address);
     });
     expect(await faultsOf(address)).to.match(
-      /^clock: (49|50)\d\d ms behind this machine: set both by NTP/,
+      /^clock: 5\d{4} ms behind this machine: set both by NTP/,
     );
     socket.close();
     await server.close();

@@ -40,13 +40,15 @@ describe("GET /watch", () => {
       .to.include({ retry: "1000" })
       .and.have.property("id");
     const { version } = await node.put("a/1", { n: 1 });
-    await node.put("b", 0);
-    await node.put("a/1", 1, { ttlMs: 50 });
     const { data = "", ...put } = await next(events);
     expect(put.event).to.equal("put");
     expect(JSON.parse(data)).to.include({ key: "a/1", etag: `"${version}"`, encoding: "json" });
-    expect((await next(events)).event).to.equal("put");
-    expect((await next(events)).event).to.equal("expire");
+    await node.put("b", 0);
+    await node.put("a/1", 1, { ttlMs: 50 });
+    // It may have expired before it was on disk.
+    const first = await next(events);
+    expect(first.data).to.include('"a/1"');
+    expect((first.event === "put" ? await next(events) : first).event).to.equal("expire");
     await events.return();
   });
 
