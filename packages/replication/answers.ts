@@ -1,15 +1,9 @@
 import { decode, encode, type Entry, type Standing, type Versions } from "@dnd/protocol";
 import { partitionOf, type VersionedMap } from "@dnd/store";
-import {
-  type Answer,
-  type CallName,
-  CALLS,
-  MAX_BYTES,
-  MAX_ENTRIES,
-  type Question,
-} from "./calls.ts";
+import { type Answer, type CallName, CALLS, MAX_ENTRIES, type Question } from "./calls.ts";
 import { listOwn } from "./lists.ts";
 import { type LocalNode, takeEntries } from "./local_node.ts";
+import { pack } from "./pack.ts";
 import { Partitions } from "./partitions.ts";
 import { spread } from "./read.ts";
 import type { View } from "./view.ts";
@@ -53,34 +47,16 @@ const answers: Answers = {
     return { ...found, holds: node.view.sure.bits };
   },
 
-  async read({ map, view }, { keys, withoutValues = false }) {
-    const entries: Entry[] = [];
-    let bytes = 0;
-    let at = -1;
-    for await (const entry of map.copies(keys, withoutValues)) {
-      at++;
-      if (entry === undefined) continue;
-      bytes += entry.value?.length ?? 0;
-      if (bytes > MAX_BYTES && entries.length > 0) {
-        return { entries, left: keys.slice(at), ...standing(view) };
-      }
-      entries.push(entry);
-    }
-    return { entries, left: [], ...standing(view) };
+  async read({ map, view }, { keys, withoutValues }) {
+    return { ...(await pack(map, keys, withoutValues)), ...standing(view) };
   },
 
   async copy({ map, view }, { partitions, after }) {
-    const entries: Entry[] = [];
-    let bytes = 0;
-    for (const [at, partition] of partitions.entries()) {
-      for await (const entry of map.contents(partition, at === 0 ? after : undefined)) {
-        entries.push(entry);
-        bytes += entry.value?.length ?? 0;
-        if (entries.length < MAX_ENTRIES && bytes < MAX_BYTES) continue;
-        return { entries, left: [], end: entry.key, ...standing(view) };
-      }
-    }
-    return { entries, left: [], ...standing(view) };
+    // One more than fits tells whether there are more.
+    const keys = await map.keysIn(partitions, { after, limit: MAX_ENTRIES + 1 });
+    const { entries, left } = await pack(map, keys);
+    const end = left.length > 0 ? keys.at(-left.length - 1) : undefined;
+    return { entries, left: [], end, ...standing(view) };
   },
 
   async list(node, question) {

@@ -1,9 +1,10 @@
-import type { Entry, Versions } from "@dnd/protocol";
+import type { Versions } from "@dnd/protocol";
 import { BUCKETS, PARTITIONS, partitionOf } from "@dnd/store";
 import { toSums, versionsIn } from "./answers.ts";
-import { type Answer, MAX_BYTES, MAX_ENTRIES } from "./calls.ts";
+import { type Answer, MAX_ENTRIES } from "./calls.ts";
 import { type LocalNode, takeEntries } from "./local_node.ts";
 import type { Member } from "./member.ts";
+import { pack } from "./pack.ts";
 import { Partitions } from "./partitions.ts";
 
 const AT_ONCE = 2;
@@ -130,7 +131,11 @@ async function exchangeRanges(
   for (let at = 0; at < newer.length; at += MAX_ENTRIES) {
     await fetchEntries(node, member, newer.slice(at, at + MAX_ENTRIES));
   }
-  await sendEntries(node, member, older);
+  for (let keys = older; keys.length > 0;) {
+    const { entries, left } = await pack(node.map, keys);
+    await node.peers.ask(member, "take", { entries });
+    keys = left;
+  }
   return [...newer, ...older];
 }
 
@@ -142,23 +147,4 @@ async function fetchEntries(node: LocalNode, member: Member, keys: string[]): Pr
       throw new Error(`${member.address} does not send what it has`);
     left = found.left;
   }
-}
-
-async function sendEntries(
-  { map, peers }: LocalNode,
-  member: Member,
-  keys: string[],
-): Promise<void> {
-  let entries: Entry[] = [];
-  let bytes = 0;
-  for await (const entry of map.copies(keys)) {
-    if (entry === undefined) continue;
-    entries.push(entry);
-    bytes += entry.value?.length ?? 0;
-    if (entries.length < MAX_ENTRIES && bytes < MAX_BYTES) continue;
-    await peers.ask(member, "take", { entries });
-    entries = [];
-    bytes = 0;
-  }
-  if (entries.length > 0) await peers.ask(member, "take", { entries });
 }

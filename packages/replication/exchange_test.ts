@@ -1,6 +1,8 @@
-import { decode } from "@dnd/protocol";
-import { PARTITIONS, VersionedMap } from "@dnd/store";
+import { decode, encode } from "@dnd/protocol";
+import { PARTITIONS, partitionOf, VersionedMap } from "@dnd/store";
 import { expect } from "chai";
+import { MAX_BYTES, MAX_ENTRIES } from "./calls.ts";
+import { ALL } from "./partitions.ts";
 import { Replicator } from "./replicator.ts";
 
 describe("exchange", () => {
@@ -44,6 +46,29 @@ describe("exchange", () => {
     expect(empty.size).to.equal(full.size);
     for (const member of started.splice(0)) await member.close();
     for (const map of [full, empty]) await map.close();
+  });
+
+  it("sends each entry once, in messages that are bounded by count and by size", async () => {
+    await using map = await VersionedMap.open();
+    const keys = Array.from({ length: 3_000 }, (_, at) => `user/${at}`);
+    const sizes = [MAX_BYTES + 1, 3e6, 3e6, 3e6];
+    await Promise.all(keys.map((key, at) => map.set(key, new Uint8Array(sizes[at] ?? 0))));
+    await map.delete("user/7");
+    await start(map, 0);
+    const member = started.pop() as Replicator;
+    const sent: string[] = [];
+    let after: string | undefined;
+    do {
+      const partitions = ALL.slice(after === undefined ? 0 : partitionOf(after));
+      const bytes = await member.answer("copy", encode("CopyOf", { partitions, after }));
+      const { entries, end } = decode("Found", bytes);
+      expect(bytes.length).to.be.below(MAX_BYTES * 1.1);
+      expect(entries.length).to.be.within(1, MAX_ENTRIES);
+      sent.push(...entries.map(({ key }) => key));
+      after = end;
+    } while (after !== undefined && sent.length <= keys.length);
+    await member.close();
+    expect(sent.sort()).to.deep.equal(keys.sort());
   });
 
   it("copies for a second at a time, be it a page or many, and goes on from there", async () => {

@@ -17,7 +17,7 @@ const LAST = "\u{10ffff}".repeat(257);
 
 const NOTHING = Buffer.alloc(0);
 
-export type Range = { gte: string; lt: string };
+export type Range = { gte: string; lt: string; limit?: number };
 
 /** A row to write. Without content it is removed. */
 export type Row = [row: string, content?: Buffer];

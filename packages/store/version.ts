@@ -3,7 +3,7 @@
 const TIME_DIGITS = 11;
 const WRITER_DIGITS = 8;
 const FORM = /^[0-9a-z]{19}$/;
-const LATEST = Date.UTC(2200, 0);
+const LATEST = toDigits(Date.UTC(2200, 0) * 1024, TIME_DIGITS);
 
 /** Random for each process, so that nothing is issued twice, and greater each time: so versions of the same moment are in order. */
 let writer = Math.random() * 36 ** WRITER_DIGITS;
@@ -30,7 +30,7 @@ export function versionTime(version: string): number {
 
 /** Whether this is a version that can be taken from outside. One of the far future would win for ever. */
 export function isVersion(text: string): boolean {
-  return FORM.test(text) && versionTime(text) < LATEST;
+  return FORM.test(text) && text < LATEST;
 }
 
 /** A whole number in base 36, with zeros in front, so that texts sort as the numbers do. */

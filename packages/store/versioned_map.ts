@@ -10,10 +10,6 @@ import { nextVersion } from "./version.ts";
 
 const SWEEP_EVERY_MS = 1000;
 
-/** How much `copies` reads at once. */
-const COPY_KEYS = 64;
-const COPY_BYTES = 1024 * 1024;
-
 export interface MapOptions {
   /** Whether a write is answered only when it survives a power cut. Default true. */
   sync?: boolean;
@@ -127,17 +123,6 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     return known && entries.entryAt(this.#now(), known);
   }
 
-  /** The same of many keys, in their order: a few at first, and more at a time while their values are small. */
-  async *copies(keys: readonly string[], withoutValues = false): AsyncGenerator<Entry | undefined> {
-    for (let at = 0, count = 16; at < keys.length;) {
-      const some = keys.slice(at, (at += count));
-      const found = await Promise.all(some.map((key) => this.copy(key, withoutValues)));
-      const bytes = found.reduce((sum, entry) => sum + (entry?.value?.length ?? 0), 0);
-      count = Math.min(COPY_KEYS, Math.ceil((count * COPY_BYTES) / bytes));
-      for (const entry of found) yield entry;
-    }
-  }
-
   /**
    * Stores a value: text, bytes, or anything that JSON can express. It is on disk when this resolves.
    *
@@ -226,14 +211,17 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     for await (const some of this.#table.scan(rows.indexRange(from, to))) yield* some;
   }
 
-  /** What another map needs to know as much of a partition as this one: from the beginning, or from behind a key on. */
-  async *contents(partition: number, after?: string): AsyncGenerator<Entry> {
-    const first = partition * BUCKETS;
-    const range = rows.indexRange(first, first + BUCKETS);
-    if (after !== undefined) range.gte = `${rows.indexRow(after)}\0`;
-    for await (const keys of this.#table.keys(range)) {
-      for await (const entry of this.copies(keys)) if (entry !== undefined) yield entry;
+  /** The first keys of some partitions, the deleted ones, too. To go on, begin with the partition of the last one, `after` it. */
+  async keysIn(partitions: number[], page: { after?: string; limit: number }): Promise<string[]> {
+    const keys: string[] = [];
+    for (const [at, partition] of partitions.entries()) {
+      const range = rows.indexRange(partition * BUCKETS, (partition + 1) * BUCKETS);
+      if (at === 0 && page.after !== undefined) range.gte = `${rows.indexRow(page.after)}\0`;
+      const limit = page.limit - keys.length;
+      if (limit === 0) break;
+      for await (const some of this.#table.keys({ limit, ...range })) keys.push(...some);
     }
+    return keys;
   }
 
   /** The same as `sums` for the buckets of one partition. */
