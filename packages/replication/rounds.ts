@@ -3,6 +3,7 @@ import type { LocalNode } from "./local_node.ts";
 import type { Member } from "./member.ts";
 import { drop, isMoving, mayDrop, mayHold, type Move, newMove } from "./moves.ts";
 import { ALL } from "./partitions.ts";
+import { replaceFiles } from "./replace_files.ts";
 
 const EVERY_MS = 1_000;
 const LOOK_AGAIN_MS = 100;
@@ -161,6 +162,7 @@ export class Rounds {
     this.#refresh();
     const hasMoved = await this.#settle(moves);
     this.#silent = this.#findSilent(moves);
+    if (map.isBeyondRepair) await replaceFiles(this.#node);
     if (hasMoved) return 0;
     return hasPassed ? LOOK_AGAIN_MS : EVERY_MS;
   }

@@ -64,7 +64,7 @@ async function start(
   const remembered = dataDir === undefined ? undefined : await readView(dataDir);
   const map = await VersionedMap.open(dataDir && mapFolder(dataDir), {
     sync: settings.durability === "sync",
-    hasCopies: () => dataDir !== undefined && hasCopies(dataDir, cluster),
+    hasCopies: hasCopies(identity, remembered),
   });
   map.on("damage", (partition) => {
     if (partition === undefined)
@@ -76,7 +76,6 @@ async function start(
   const peerIdentity = { cluster, id, psks: keyring?.psks ?? [] };
   const client = new PeerClient(peerIdentity);
   closers.push(() => client.close());
-  await refuseCopy(client, identity, dataDir);
 
   let others: Member[] = [];
   let isExpecting = () => true;
@@ -96,6 +95,8 @@ async function start(
     client.close();
     return replicator.close();
   });
+  // Not earlier: the replicator has to listen when the map tells of damage that it found at its opening.
+  await refuseCopy(client, identity, dataDir);
 
   const server = new PeerServer(peerIdentity, (name, body) => replicator.answer(name, body));
   closers.push(() => server.close());
@@ -205,9 +206,7 @@ function rememberMembers(dataDir: string, identity: Identity, gossip: GossipNode
 }
 
 /** Whether, as far as a data folder knows, there are other members and each key is on more than one node. */
-async function hasCopies(dataDir: string, cluster: string): Promise<boolean> {
-  const { remembered } = await readIdentity(dataDir, cluster);
-  const view = await readView(dataDir);
+function hasCopies({ remembered }: Identity, view: Uint8Array | undefined): boolean {
   const hasOthers =
     remembered?.members.some(({ claim }) => claim.state < MemberState.left) ?? false;
   return hasOthers && view !== undefined && decode("Remembered", view).table.replicas !== 1;

@@ -4,7 +4,7 @@ import { rm, statfs, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ClassicLevel } from "classic-level";
-import { afterClosing, beforeOpening, type HasCopies, moveAway } from "./first_aid.ts";
+import { afterClosing, beforeOpening, moveAway } from "./first_aid.ts";
 import type { Range, Row } from "./rows.ts";
 import { StoreError } from "./store_error.ts";
 
@@ -44,28 +44,29 @@ const MERGE_BYTES = 256 * 1024 * 1024;
  * before the disk is full. Others may fill it all the same. For then there is a reserve, a file that means nothing: it goes, and
  * there is room to open the database again and to delete keys.
  *
- * Damaged files are repaired once. If that does not help and others have copies, they make way for an empty database.
+ * Damaged files are repaired once. If that does not help, they stay in use until somebody who knows of a copy has them replaced.
  */
 export class Database {
   /** Whether damaged files had to be repaired, so that rows may be missing. */
   wasRepaired = false;
+  /** Whether they have damage that a repair does not mend. */
+  isBeyondRepair = false;
+  /** What the next `recover()` is to do with them. */
+  remedy: "repair" | "replace" | undefined;
   readonly #level: Level;
   readonly #sync: boolean;
-  readonly #hasCopies: HasCopies;
   /** Only a database of the caller is told the encodings with each row, for that is slow. */
   readonly #rowOptions: object | undefined;
   /** Absent for a temporary folder and for a database of the caller. */
   readonly #folder: string | undefined;
   readonly #temporary: string | undefined;
   #state: "sound" | "failed" | "closed" = "sound";
-  #hasMetDamage = false;
   #hasReserve = false;
   /** Whether something was written since the last compaction, so that there may be room to win. */
   #hasWritten = true;
   #isCompacting = false;
 
-  private constructor(place: string | Level | undefined, sync: boolean, hasCopies: HasCopies) {
-    this.#hasCopies = hasCopies;
+  private constructor(place: string | Level | undefined, sync: boolean) {
     this.#sync = sync && place !== undefined;
     if (typeof place === "string") this.#folder = place;
     place ??= this.#temporary = mkdtempSync(join(tmpdir(), "dnd-"));
@@ -76,10 +77,10 @@ export class Database {
   /** Opens a database. See `VersionedMap.open`. */
   static async open(
     place: string | Level | undefined,
-    { sync = true, hasCopies = () => false }: { sync?: boolean; hasCopies?: HasCopies },
+    { sync = true, hasCopies = false }: { sync?: boolean; hasCopies?: boolean },
   ): Promise<Database> {
     const isNew = typeof place === "string" && (await beforeOpening(place, hasCopies));
-    const database = new Database(place, sync, hasCopies);
+    const database = new Database(place, sync);
     await database.#open(false).catch(async (cause: unknown) => {
       await database.close();
       if (cause instanceof StoreError) throw cause;
@@ -148,18 +149,17 @@ export class Database {
    * @throws {StoreError} `storage-full` if there is no room for it
    */
   async recover(): Promise<boolean> {
-    const mustRepair = this.#hasMetDamage && !this.wasRepaired;
-    const isLost = this.#hasMetDamage && this.wasRepaired && (await this.#hasCopies());
-    const lostFolder = isLost ? this.#folder : undefined;
+    const { remedy } = this;
     if (this.#state === "closed") this.#fail(undefined);
-    if (this.#state === "sound" && !mustRepair && !lostFolder) return false;
+    if (this.#state === "sound" && remedy === undefined) return false;
     this.#state = "failed";
     await this.#makeRoom().catch(this.#fail);
     await this.#level.close().catch(this.#fail);
-    if (lostFolder) await moveAway(lostFolder).catch(this.#fail);
-    this.#hasMetDamage = false;
-    await this.#open(mustRepair).catch(this.#fail);
-    this.wasRepaired ||= isLost;
+    if (remedy === "replace" && this.#folder) await moveAway(this.#folder).catch(this.#fail);
+    if (remedy === "replace") this.isBeyondRepair = false;
+    this.remedy = undefined;
+    await this.#open(remedy === "repair").catch(this.#fail);
+    this.wasRepaired ||= remedy === "replace";
     return true;
   }
 
@@ -249,7 +249,10 @@ export class Database {
   readonly #fail = (cause: unknown): never => {
     if (cause instanceof StoreError) throw cause;
     if (this.#state === "closed") throw new StoreError("closed", "Cannot use a closed map");
-    if (reasonOf(cause).code === "LEVEL_CORRUPTION") this.#hasMetDamage = true;
+    if (reasonOf(cause).code === "LEVEL_CORRUPTION") {
+      if (this.wasRepaired) this.isBeyondRepair = true;
+      else this.remedy ??= "repair";
+    }
     throw new StoreError("storage-failed", "Cannot use the map: the disk refuses", { cause });
   };
 }

@@ -10,7 +10,7 @@ import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { newFolder } from "./_test_utils.ts";
 import { partitionOf } from "./partitions.ts";
-import { indexRow } from "./rows.ts";
+import { entryRange, indexRow } from "./rows.ts";
 import { VersionedMap } from "./versioned_map.ts";
 
 const MODULE = new URL("./mod.js", import.meta.url).href;
@@ -48,6 +48,7 @@ describe("A map on disk", () => {
     expect(listed).to.have.members(written.slice(2).map(({ key }) => key));
     await copyAgain(map, written);
     expect(new Set(partitions)).to.deep.equal(new Set(["key0", "key1"].map(partitionOf)));
+    expect(map.isBeyondRepair).to.equal(false);
     await map.close();
   });
 
@@ -90,6 +91,23 @@ describe("A map on disk", () => {
     await map.close();
   });
 
+  it("does not take an older value for a value or a delete that was lost with a file", async () => {
+    const folder = newFolder();
+    const level = new ClassicLevel<string, Buffer>(folder, { valueEncoding: "buffer" });
+    const before = await VersionedMap.open(level);
+    for (const key of ["user1", "user2"]) await before.set(key, randomBytes(9));
+    const older = await level.iterator(entryRange("")).all();
+    const newer = await before.set("user1", randomBytes(9));
+    await before.delete("user2");
+    for (const [row, content] of older) await level.put(row, content);
+    await before.close();
+    writeFileSync(join(folder, "CURRENT"), "MANIFEST-999999\n");
+    await using map = await VersionedMap.open(folder);
+    await map.counted;
+    await map.merge([newer]);
+    expect([map.get("user1"), map.get("user2")]).to.deep.equal([newer.value, undefined]);
+  });
+
   it("counts its keys once, though it meets damage and is opened again meanwhile", async () => {
     const folder = newFolder();
     const { written } = await fill(folder);
@@ -123,30 +141,29 @@ describe("A map on disk", () => {
     await map.close();
   });
 
-  it("begins anew if a repair does not help, but only once others have copies", async () => {
+  it("says if a repair does not help, and keeps its files until it is told to begin anew", async () => {
     const folder = newFolder();
     const { written, table } = await fill(folder);
     const bytes = readFileSync(table);
     // Behind a key LevelDB notes 0 for a delete or 1 for a value. Its repair keeps a row with anything else.
     bytes[bytes.indexOf("e/key50") + "e/key50".length] = 3;
     writeFileSync(table, bytes);
-    let hasCopies = false;
-    await using map = await VersionedMap.open(folder, { hasCopies: () => hasCopies });
-    const meetDamage = async () => {
+    await using map = await VersionedMap.open(folder);
+    for (let times = 0; times < 3; times++) {
       await map.copy("key50").catch(() => undefined);
       await map.sweep();
       await map.counted;
-    };
-    for (let times = 0; times < 3; times++) await meetDamage();
+    }
+    expect(map.isBeyondRepair).to.equal(true);
     expect(map.get("key0")).to.deep.equal(written[0]?.value);
 
-    hasCopies = true;
-    await meetDamage();
+    await map.beginAnew();
+    expect(map.isBeyondRepair).to.equal(false);
     await copyAgain(map, written);
     expect(existsSync(`${folder}-damaged`)).to.equal(true);
   });
 
-  it("does the same at its start if its files end the process", async () => {
+  it("begins anew at its start if its files end the process, and others have copies", async () => {
     const folder = newFolder();
     const { written, table } = await fill(folder);
     const bytes = readFileSync(table);
@@ -163,7 +180,7 @@ describe("A map on disk", () => {
 
     const error: unknown = await VersionedMap.open(folder).catch((error: unknown) => error);
     expect(error).to.include({ code: "damaged" });
-    const map = await VersionedMap.open(folder, { hasCopies: () => true });
+    const map = await VersionedMap.open(folder, { hasCopies: true });
     await once(map, "damage");
     await copyAgain(map, written);
     await map.close();

@@ -14,9 +14,6 @@ const TRIAL_MS = 60_000;
 const DEADLY = ["SIGABRT", "SIGBUS", "SIGSEGV"];
 const TIMES = 3;
 
-/** Tells whether others have all that a database has. */
-export type HasCopies = () => boolean | Promise<boolean>;
-
 /** Has a byte for each time. */
 const counterOf = (folder: string): string => join(folder, "unclosed");
 
@@ -27,13 +24,13 @@ const counterOf = (folder: string): string => join(folder, "unclosed");
  * @returns whether it did
  * @throws {StoreError} `damaged` if it may not
  */
-export async function beforeOpening(folder: string, hasCopies: HasCopies): Promise<boolean> {
+export async function beforeOpening(folder: string, hasCopies: boolean): Promise<boolean> {
   const counter = counterOf(folder);
   const isSuspect = (await stat(counter).catch(() => undefined))?.size === TIMES;
   // Who does not want to wait for the trial may end this process: the next one is not to try again.
   if (isSuspect) await afterClosing(folder);
   const isDamaged = isSuspect && (await endsProcess(folder));
-  if (isDamaged && !(await hasCopies())) {
+  if (isDamaged && !hasCopies) {
     await writeFile(counter, ".".repeat(TIMES));
     const why = "its files are damaged beyond repair. Move the folder away";
     throw new StoreError("damaged", `Cannot open ${folder}: ${why}`);

@@ -28,6 +28,8 @@ const bucketRow = (bucket: number): string => `i/${bucket.toString(16).padStart(
 const dueRow = (time: number, key: string): string => `d/${toDigits(time, 9)}${key}`;
 
 export const keyOf = (row: string): string => row.slice(KEY_AT[row.charAt(0)]);
+export const isRowOf = (key: string, row: string): boolean =>
+  row === entryRow(key) || row === indexRow(key);
 
 /** The rows of entries whose keys start so, from one key on. */
 export const entryRange = (prefix: string, first: string = prefix): Range => ({

@@ -75,8 +75,9 @@ export class Table {
 
   /** Reads the entry of a key at once, expired or not. */
   read(key: string): Entry | undefined {
-    const entry = this.#get(key, rows.entryRow);
-    if (entry === undefined && this.#get(key, rows.indexRow)?.value) void this.#mend(key);
+    const get = (row: string) => entryOf(key, this.#database.get(row));
+    const entry = get(rows.entryRow(key));
+    if (entry === undefined && get(rows.indexRow(key))?.value) void this.#mend(key);
     return entry;
   }
 
@@ -97,9 +98,9 @@ export class Table {
       for (const [row, content] of some) {
         const key = rows.keyOf(row);
         const entry = rows.decodeRow(content);
-        if (entry?.key === key) entries.push(entry);
+        if (entry !== undefined && rows.isRowOf(entry.key, row)) entries.push(entry);
         // If it was the row of another key, that one is missing now.
-        else for (const damaged of new Set([key, entry?.key ?? key])) await this.#mend(damaged);
+        else for (const damaged of new Set([entry?.key ?? key, key])) await this.#mend(damaged);
       }
       yield entries;
     }
@@ -172,22 +173,25 @@ export class Table {
     }
   }
 
-  #get(key: string, rowOf: (key: string) => string): Entry | undefined {
-    return entryOf(key, this.#database.get(rowOf(key)));
-  }
-
   /**
-   * Looks after a key that seems to be damaged, when its turn has come: a reader may have met a write halfway. If its entry is
-   * good, the index is made anew from that; else the key is forgotten, so that another copy brings it again.
+   * Looks after a key that seems to be damaged, when its turn has come: a reader may have met a write halfway. If its two rows
+   * disagree, the later one counts. A key whose value is lost is forgotten, so that another copy brings it again.
    */
   async #mend(key: string): Promise<void> {
     const decide: Step["decide"] = (known) => {
+      const indexRow = this.#database.get(rows.indexRow(key));
+      const entryRow = this.#database.get(rows.entryRow(key));
       // Who has just written it has mended it.
-      if (known?.version !== this.#get(key, rows.indexRow)?.version) return undefined;
-      const entry = this.#get(key, rows.entryRow);
-      if (known !== undefined && (known.value === undefined || entry)) return undefined;
+      if (known?.version !== entryOf(key, indexRow)?.version) return undefined;
+      const entry = entryOf(key, entryRow);
+      if (known && entry?.version === (known.value && known.version)) return undefined;
       this.#lost(key);
-      return entry ?? "forget";
+      // A wrong checksum concerns one row. A row that is missing may lie elsewhere under a wrong name, and hide others.
+      const isMissing = entryRow ? !indexRow : known?.value !== undefined;
+      if (isMissing) this.#database.isBeyondRepair = true;
+      // Where a row is lost, LevelDB shows the one that it had replaced.
+      if (entry && entry.version > (known?.version ?? "")) return entry;
+      return known && known.value === undefined ? known : "forget";
     };
     await this.apply({ key, decide }).catch(() => undefined);
   }

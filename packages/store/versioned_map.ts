@@ -14,10 +14,10 @@ export interface MapOptions {
   /** Whether a write is answered only when it survives a power cut. Default true. */
   sync?: boolean;
   /**
-   * Is asked when the files are damaged beyond repair: do other maps have all that this one has? Then it begins anew, and says so by
-   * `damage`. The old files stay in `<folder>-damaged`. Default: no, so what meets the damage fails.
+   * Whether other maps have all that this one has. Then files that end the process each time make way for an empty map, as with
+   * `beginAnew()`. Default: no, so `open()` fails with `damaged`.
    */
-  hasCopies?: () => boolean | Promise<boolean>;
+  hasCopies?: boolean;
   /** The clock, in milliseconds since 1970. Default `Date.now`. */
   now?: () => number;
 }
@@ -253,6 +253,17 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   /** Whether the disk has not answered a write for seconds. */
   get isHanging(): boolean {
     return this.#table.isHanging;
+  }
+
+  /** Whether the files have damage that cannot be mended key by key. Reads may fail then, and `entries()` may leave keys out. */
+  get isBeyondRepair(): boolean {
+    return this.#database.isBeyondRepair;
+  }
+
+  /** Moves the files of a map in a folder to `<folder>-damaged`, and goes on empty: to be filled from a copy. */
+  async beginAnew(): Promise<void> {
+    this.#database.remedy = "replace";
+    await this.#table.settle();
   }
 
   /** Finishes the writes that wait and closes the database. */
