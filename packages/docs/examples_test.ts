@@ -27,7 +27,7 @@ background() {
 }
 dnd() {
   case "$1" in
-    start | join) background node "$DND" "$@" -q ;;
+    start | join) background node --no-opt "$DND" "$@" -q ;;
     *) node "$DND" "$@" ;;
   esac
 }

@@ -47,7 +47,8 @@ export class NodeProcess {
     const clock = `data:text/javascript,const { now } = Date; Date.now = () => now() + ${this.clockAheadMs}`;
     const child = spawn(
       process.execPath,
-      ["--import", clock, PROGRAM, ...command, ...ports, ...common, ...this.#options],
+      // A node that lives for seconds would spend more time on optimising its code than that saves.
+      ["--no-opt", "--import", clock, PROGRAM, ...command, ...ports, ...common, ...this.#options],
       { stdio: ["ignore", "pipe", "inherit"] },
     );
     this.#child = child;
