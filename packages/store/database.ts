@@ -193,10 +193,8 @@ export class Database {
     this.wasRepaired = isDamaged;
     if (isDamaged && level instanceof ClassicLevel) await ClassicLevel.repair(level.location);
     await level.open().catch(async (error: unknown) => {
-      const { code, message } = reasonOf(error);
-      const isBroken = code === "LEVEL_CORRUPTION" || message.includes("No such file");
-      if (isBroken && !isDamaged) return this.#open(true);
-      if (code !== "LEVEL_IO_ERROR") throw error;
+      if (isDamage(error) && !isDamaged) return this.#open(true);
+      if (reasonOf(error).code !== "LEVEL_IO_ERROR") throw error;
       await this.#makeRoom();
       await level.open();
     });
@@ -249,13 +247,17 @@ export class Database {
   readonly #fail = (cause: unknown): never => {
     if (cause instanceof StoreError) throw cause;
     if (this.#state === "closed") throw new StoreError("closed", "Cannot use a closed map");
-    if (reasonOf(cause).code === "LEVEL_CORRUPTION") {
+    if (isDamage(cause)) {
       if (this.wasRepaired) this.isBeyondRepair = true;
       else this.remedy ??= "repair";
     }
     throw new StoreError("storage-failed", "Cannot use the map: the disk refuses", { cause });
   };
 }
+
+/** Whether LevelDB has read nonsense, misses a file, or was sent beyond the end of one. */
+const isDamage = (error: unknown): boolean =>
+  /^Corruption|No such file|\.ldb: Invalid argument/.test(reasonOf(error).message);
 
 /** What LevelDB said, which may be the cause of what was thrown. */
 const reasonOf = (error: unknown) => ((error as Error).cause ?? error) as NodeJS.ErrnoException;

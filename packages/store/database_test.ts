@@ -9,8 +9,9 @@ import type { Entry } from "@dnd/protocol";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { newFolder } from "./_test_utils.ts";
+import { HOUR_MS } from "./entry.ts";
 import { partitionOf } from "./partitions.ts";
-import { entryRange, indexRow } from "./rows.ts";
+import { entryRange, entryRow, indexRow } from "./rows.ts";
 import { VersionedMap } from "./versioned_map.ts";
 
 const MODULE = new URL("./mod.js", import.meta.url).href;
@@ -50,6 +51,38 @@ describe("A map on disk", () => {
     expect(new Set(partitions)).to.deep.equal(new Set(["key0", "key1"].map(partitionOf)));
     expect(map.isBeyondRepair).to.equal(false);
     await map.close();
+  });
+
+  it("finds damage that nobody reads, after its start and then every day", async () => {
+    const level = new ClassicLevel(newFolder());
+    let now = Date.now();
+    await using map = await VersionedMap.open(level, { now: () => now });
+    const written = [await map.set("user1", randomBytes(9))];
+    const sweep = async () => {
+      for (let times = 0; times < 10; times++) await map.sweep();
+    };
+    await level.put(entryRow("user1"), "damaged");
+    await sweep();
+    await copyAgain(map, written);
+
+    // LevelDB passes over a row whose name is out of order, without an error.
+    await level.del(indexRow("user1"));
+    now += 24 * HOUR_MS;
+    await sweep();
+    expect(map.isBeyondRepair).to.equal(true);
+  });
+
+  it("repairs a file that points beyond its own end", async () => {
+    const folder = newFolder();
+    const { written, table } = await fill(folder);
+    const bytes = readFileSync(table);
+    // The last 48 bytes say where two blocks begin and how long they are.
+    bytes.set([0, 0, 0xff, 0xff, 0xff, 0x7f, 1], bytes.length - 48);
+    writeFileSync(table, bytes);
+    await using map = await VersionedMap.open(folder);
+    expect(() => map.get("key0")).to.throw("the disk refuses");
+    await map.sweep();
+    await copyAgain(map, written);
   });
 
   it("notices in a list that the key of a row is damaged, and which one is missing", async () => {
@@ -115,7 +148,7 @@ describe("A map on disk", () => {
     await level.put(indexRow("key1"), randomBytes(30));
     level.getSync = () => {
       Reflect.deleteProperty(level, "getSync");
-      throw Object.assign(new Error("bad block"), { code: "LEVEL_CORRUPTION" });
+      throw Object.assign(new Error("Corruption: bad block"), { code: "LEVEL_CORRUPTION" });
     };
     const map = await VersionedMap.open(level);
     expect(() => map.get("key0")).to.throw("the disk refuses");
@@ -151,7 +184,7 @@ describe("A map on disk", () => {
     await using map = await VersionedMap.open(folder);
     for (let times = 0; times < 3; times++) {
       await map.copy("key50").catch(() => undefined);
-      await map.sweep();
+      await map.sweep().catch(() => undefined);
       await map.counted;
     }
     expect(map.isBeyondRepair).to.equal(true);

@@ -31,6 +31,9 @@ export const keyOf = (row: string): string => row.slice(KEY_AT[row.charAt(0)]);
 export const isRowOf = (key: string, row: string): boolean =>
   row === entryRow(key) || row === indexRow(key);
 
+/** All entries and all of the index. */
+export const OF_KEYS: Range = { gte: "e/", lt: "i/g" };
+
 /** The rows of entries whose keys start so, from one key on. */
 export const entryRange = (prefix: string, first: string = prefix): Range => ({
   gte: entryRow(first),
@@ -40,7 +43,7 @@ export const entryRange = (prefix: string, first: string = prefix): Range => ({
 /** The rows of the index from one bucket up to, but without, another. */
 export const indexRange = (from: number, to: number): Range => ({
   gte: bucketRow(from),
-  lt: to > 0xffff ? "i/g" : bucketRow(to),
+  lt: to > 0xffff ? OF_KEYS.lt : bucketRow(to),
 });
 
 /** What is due between two times, both included. */

@@ -112,6 +112,27 @@ export class Table {
     for await (const some of scan) yield some.map(([row]) => rows.keyOf(row));
   }
 
+  /**
+   * Looks for damage that no reader has met: goes through the rows, and mends each key whose two rows disagree.
+   *
+   * @returns the row to go on from, if the time was up before the end
+   */
+  async scrub(from: string = rows.OF_KEYS.gte, ms: number = Infinity): Promise<string | undefined> {
+    const end = performance.now() + ms;
+    for await (const some of this.#database.scan({ ...rows.OF_KEYS, gte: from })) {
+      for (const [row] of some) {
+        const key = rows.keyOf(row);
+        const both = await this.#database.getMany([rows.indexRow(key), rows.entryRow(key)]);
+        const [known, entry] = both.map((content) => entryOf(key, content));
+        // Without any row it was forgotten meanwhile.
+        if (both.some(Boolean) && !agree(known, entry)) void this.#mend(key);
+        if (performance.now() > end) return `${row}\0`;
+      }
+    }
+    await this.settle();
+    return undefined;
+  }
+
   /** Resolves when all that waits has been written, or has failed. */
   async settle(): Promise<void> {
     await this.apply({ key: "", decide: () => undefined });
@@ -184,7 +205,7 @@ export class Table {
       // Who has just written it has mended it.
       if (known?.version !== entryOf(key, indexRow)?.version) return undefined;
       const entry = entryOf(key, entryRow);
-      if (known && entry?.version === (known.value && known.version)) return undefined;
+      if (agree(known, entry)) return undefined;
       this.#lost(key);
       // A wrong checksum concerns one row. A row that is missing may lie elsewhere under a wrong name, and hide others.
       const isMissing = entryRow ? !indexRow : known?.value !== undefined;
@@ -218,8 +239,7 @@ export class Table {
 
   /** Counts what is there. Writes that come meanwhile count themselves, for a scan sees what was there when it began. */
   async #countAll(): Promise<void> {
-    const all = rows.indexRange(0, PARTITIONS * BUCKETS);
-    const scan = (this.#counting = this.scan(all));
+    const scan = (this.#counting = this.scan(rows.indexRange(0, PARTITIONS * BUCKETS)));
     this.sums.fill(0n);
     this.bucketSums.fill(0n);
     this.size = 0;
@@ -233,17 +253,17 @@ export class Table {
         for (const entry of some) this.#count(entry, 1);
       }
       // After a repair any row may be missing.
-      for (const range of wasRepaired ? [all, rows.entryRange("")] : []) {
-        for await (const keys of this.keys(range)) {
-          await Promise.all(keys.map((key) => this.#mend(key)));
-        }
-      }
+      if (wasRepaired) await this.scrub();
     } catch {
       // The map was closed, or the disk refuses. Once the database has been opened again, all is counted anew.
     }
     if (scan === this.#counting) this.#counting = undefined;
   }
 }
+
+/** Whether the index knows of a value and that is there, or of a delete and none is. */
+const agree = (known: Entry | undefined, entry: Entry | undefined): boolean =>
+  known !== undefined && entry?.version === (known.value && known.version);
 
 /** What a row says of a key, if it is there and not damaged. */
 function entryOf(key: string, content: Buffer | undefined): Entry | undefined {

@@ -9,6 +9,9 @@ import { type MapEvents, Table } from "./table.ts";
 import { nextVersion } from "./version.ts";
 
 const SWEEP_EVERY_MS = 1000;
+const SCRUB_EVERY_MS = 24 * entries.HOUR_MS;
+/** So much of each sweep goes into a scrub, until that has seen all rows. */
+const SCRUB_MS = 50;
 
 export interface MapOptions {
   /** Whether a write is answered only when it survives a power cut. Default true. */
@@ -65,6 +68,8 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   readonly #now: () => number;
   readonly #startedAt: number;
   readonly #sweeping = setInterval(() => void this.sweep().catch(() => {}), SWEEP_EVERY_MS).unref();
+  #scrubAt = 0;
+  #scrubFrom: string | undefined;
   #sweptTo = 0;
   #swept: Promise<void> = Promise.resolve();
 
@@ -238,7 +243,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     await Promise.all(steps);
   }
 
-  /** Frees what has expired and forgets old deletes. The map does this by itself every second. */
+  /** Frees what has expired, forgets old deletes, and checks some rows for damage. The map does this by itself every second. */
   sweep(): Promise<void> {
     // When one is done, all earlier ones are, too.
     this.#swept = this.#swept.catch(() => undefined).then(() => this.#sweep());
@@ -308,5 +313,9 @@ export class VersionedMap extends EventEmitter<MapEvents> {
       await Promise.all(keys.map((key) => this.#table.apply({ key, decide })));
     }
     this.#sweptTo = now;
+
+    if (now < this.#scrubAt || this.isBeyondRepair) return;
+    this.#scrubFrom = await this.#table.scrub(this.#scrubFrom, SCRUB_MS);
+    if (this.#scrubFrom === undefined) this.#scrubAt = now + SCRUB_EVERY_MS;
   }
 }
