@@ -9,6 +9,7 @@ import * as rows from "./rows.ts";
 import { StoreError } from "./store_error.ts";
 
 const HANGS_AFTER_MS = 3_000;
+const SCRUB_ROWS = 500;
 
 /** What a map tells. */
 export interface MapEvents {
@@ -113,24 +114,27 @@ export class Table {
   }
 
   /**
-   * Looks for damage that no reader has met: goes through the rows, and mends each key whose two rows disagree.
-   *
-   * @returns the row to go on from, if the time was up before the end
+   * Looks for damage that no reader has met: mends each key whose two rows disagree. It yields after each row and has no scan open then,
+   * so the caller may take its time.
    */
-  async scrub(from: string = rows.OF_KEYS.gte, ms: number = Infinity): Promise<string | undefined> {
-    const end = performance.now() + ms;
-    for await (const some of this.#database.scan({ ...rows.OF_KEYS, gte: from })) {
-      for (const [row] of some) {
-        const key = rows.keyOf(row);
+  async *scrub(): AsyncGenerator<void> {
+    for (let { gte } = rows.OF_KEYS; ;) {
+      // Names only: a scan that is left halfway keeps its last values in memory for long.
+      const page: string[] = [];
+      const scan = this.#database.scan({ ...rows.OF_KEYS, gte, limit: SCRUB_ROWS, values: false });
+      for await (const some of scan) page.push(...some.map(([row]) => row));
+      for (const key of page.map(rows.keyOf)) {
         const both = await this.#database.getMany([rows.indexRow(key), rows.entryRow(key)]);
         const [known, entry] = both.map((content) => entryOf(key, content));
         // Without any row it was forgotten meanwhile.
         if (both.some(Boolean) && !agree(known, entry)) void this.#mend(key);
-        if (performance.now() > end) return `${row}\0`;
+        yield;
       }
+      // A damaged name may sort before the start of its page. That must not lead in a circle.
+      const last = page.at(-1) ?? "";
+      if (Buffer.compare(Buffer.from(last), Buffer.from(gte)) < 0) return await this.settle();
+      gte = `${last}\0`;
     }
-    await this.settle();
-    return undefined;
   }
 
   /** Resolves when all that waits has been written, or has failed. */
@@ -253,7 +257,8 @@ export class Table {
         for (const entry of some) this.#count(entry, 1);
       }
       // After a repair any row may be missing.
-      if (wasRepaired) await this.scrub();
+      const scrub = this.scrub();
+      while (wasRepaired && !(await scrub.next()).done);
     } catch {
       // The map was closed, or the disk refuses. Once the database has been opened again, all is counted anew.
     }

@@ -69,7 +69,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   readonly #startedAt: number;
   readonly #sweeping = setInterval(() => void this.sweep().catch(() => {}), SWEEP_EVERY_MS).unref();
   #scrubAt = 0;
-  #scrubFrom: string | undefined;
+  #scrubbing: AsyncGenerator<void> | undefined;
   #sweptTo = 0;
   #swept: Promise<void> = Promise.resolve();
 
@@ -313,9 +313,17 @@ export class VersionedMap extends EventEmitter<MapEvents> {
       await Promise.all(keys.map((key) => this.#table.apply({ key, decide })));
     }
     this.#sweptTo = now;
+    if (now >= this.#scrubAt && !this.isBeyondRepair) await this.#scrub();
+  }
 
-    if (now < this.#scrubAt || this.isBeyondRepair) return;
-    this.#scrubFrom = await this.#table.scrub(this.#scrubFrom, SCRUB_MS);
-    if (this.#scrubFrom === undefined) this.#scrubAt = now + SCRUB_EVERY_MS;
+  /** Goes on with the scrub for a moment. One that fails begins again at the next sweep. */
+  async #scrub(): Promise<void> {
+    const scrub = this.#scrubbing ?? this.#table.scrub();
+    this.#scrubbing = undefined;
+    const end = performance.now() + SCRUB_MS;
+    let isDone;
+    while (!isDone && performance.now() < end) isDone = (await scrub.next()).done;
+    if (isDone) this.#scrubAt = this.#now() + SCRUB_EVERY_MS;
+    else this.#scrubbing = scrub;
   }
 }
