@@ -35,6 +35,12 @@ const RESERVE_BYTES = 16 * 1024 * 1024;
 const MERGE_BYTES = 256 * 1024 * 1024;
 
 /**
+ * classic-level keeps a copy of an iterator's last rows until the next full garbage collection. The collector does not see that memory,
+ * so it is in no hurry. A row that is registered here stays just as long and is seen: large ones bring the collection about.
+ */
+const lastRows = new FinalizationRegistry(() => {});
+
+/**
  * A Level database that survives a full disk and damaged files.
  *
  * After a failed write LevelDB would take further ones and lose them in a crash, because its log ends in a torn record. So it
@@ -113,13 +119,15 @@ export class Database {
   /** Goes through a range, some rows at a time, as it was at the start. With `values: false` rows come without content. */
   async *scan(range: Range & { values?: false }): AsyncGenerator<[string, Buffer][]> {
     let iterator: ReturnType<Level["iterator"]> | undefined;
+    let rows: unknown[] = [];
     try {
       iterator = this.#level.iterator({ ...range, ...ENCODING, highWaterMarkBytes: 65_536 });
-      let rows: unknown[];
       while ((rows = await iterator.nextv(SCAN_ROWS)).length > 0) yield rows as [string, Buffer][];
     } catch (error) {
       this.#fail(error);
     } finally {
+      // Only the last of them can be larger than the high water mark.
+      if (rows.length > 0) lastRows.register(rows.at(-1) as Row, undefined);
       await iterator?.close();
     }
   }

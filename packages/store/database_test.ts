@@ -30,6 +30,22 @@ describe("A map on disk", () => {
     await (await VersionedMap.open(folder)).close();
   });
 
+  it("does not pile up large values in memory when lists stop early", () => {
+    const script = `
+      import { VersionedMap } from ${JSON.stringify(MODULE)};
+      const map = await VersionedMap.open();
+      await map.set("large", new Uint8Array(1e6));
+      let most = 0;
+      for (let times = 0; times < 2000; times++) {
+        for await (const _ of map.entries()) break;
+        most = Math.max(most, process.memoryUsage.rss());
+      }
+      await map.close();
+      console.log(most / 1e6);`;
+    const megabytes = Number(execFileSync(process.execPath, ["--input-type=module", "-e", script]));
+    expect(megabytes).to.be.below(400);
+  });
+
   it("never gives back a value in which a bit has flipped, and takes it from a copy", async () => {
     const folder = newFolder();
     const { written, table } = await fill(folder);

@@ -119,7 +119,7 @@ export class Table {
    */
   async *scrub(): AsyncGenerator<void> {
     for (let { gte } = rows.OF_KEYS; ;) {
-      // Names only: a scan that is left halfway keeps its last values in memory for long.
+      // Names only: a page of values may be too large for memory.
       const page: string[] = [];
       const scan = this.#database.scan({ ...rows.OF_KEYS, gte, limit: SCRUB_ROWS, values: false });
       for await (const some of scan) page.push(...some.map(([row]) => row));
