@@ -12,43 +12,30 @@ export function batched<T, R>(
   run: (group: T[]) => Promise<(R | Error)[]>,
   bytesOf: (item: T) => number = () => 0,
 ): (item: T) => Promise<R> {
-  const waiting: { item: T; resolve: (result: R) => void; reject: (error: unknown) => void }[] = [];
-  let busy = false;
+  /** The group that still takes items. */
+  let open: { items: T[]; bytes: number; results: Promise<(R | Error)[]> } | undefined;
+  let earlier: Promise<unknown> = Promise.resolve();
 
-  const nextGroup = () => {
-    let count = 0;
-    let bytes = 0;
-    for (const { item } of waiting) {
-      bytes += bytesOf(item);
-      if (count > 0 && (count >= MAX_ITEMS || bytes > MAX_BYTES)) break;
-      count++;
-    }
-    return waiting.splice(0, count);
+  const runInTurn = async (items: T[]) => {
+    await earlier;
+    // Whom the last group has woken may join.
+    await new Promise((resume) => setImmediate(resume));
+    if (open?.items === items) open = undefined;
+    return run(items);
   };
 
-  const work = async () => {
-    busy = true;
-    while (waiting.length > 0) {
-      // Whom the last group has woken may join.
-      await new Promise((resume) => setImmediate(resume));
-      const group = nextGroup();
-      try {
-        const results = await run(group.map(({ item }) => item));
-        for (const [index, { resolve, reject }] of group.entries()) {
-          const result = results[index] as R | Error;
-          if (result instanceof Error) reject(result);
-          else resolve(result);
-        }
-      } catch (error) {
-        for (const { reject } of group) reject(error);
-      }
+  return async (item) => {
+    const bytes = bytesOf(item);
+    if (open === undefined || open.items.length >= MAX_ITEMS || open.bytes + bytes > MAX_BYTES) {
+      const items: T[] = [];
+      open = { items, bytes: 0, results: runInTurn(items) };
+      // Without the results, which may be large.
+      earlier = Promise.allSettled([open.results]).then(() => undefined);
     }
-    busy = false;
+    open.bytes += bytes;
+    const index = open.items.push(item) - 1;
+    const result = (await open.results)[index];
+    if (result instanceof Error) throw result;
+    return result as R;
   };
-
-  return (item) =>
-    new Promise((resolve, reject) => {
-      waiting.push({ item, resolve, reject });
-      if (!busy) void work();
-    });
 }
