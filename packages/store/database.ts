@@ -24,8 +24,10 @@ export interface Level {
 
 const ENCODING = { keyEncoding: "utf8", valueEncoding: "buffer" } as const;
 const BYTES = { keyEncoding: "buffer", valueEncoding: "buffer" } as const;
-const SCAN_ROWS = 1000;
 const LAST = "~";
+
+/** Each iterator takes memory for so many rows, and keeps it until a full garbage collection. */
+const SCAN_ROWS = 100;
 
 /** What it takes to open a database. */
 const OPEN_BYTES = 4 * 1024 * 1024;
@@ -111,9 +113,14 @@ export class Database {
     }
   }
 
-  /** Reads many rows. However slow the disk is, it does not hold up the event loop. */
-  async getMany(rows: string[]): Promise<(Buffer | undefined)[]> {
-    return (await this.#level.getMany(rows, ENCODING).catch(this.#fail)) as (Buffer | undefined)[];
+  /**
+   * Reads many rows. However slow the disk is, it does not hold up the event loop.
+   *
+   * @param fillCache false for rows that nobody will want again soon
+   */
+  async getMany(rows: string[], fillCache = true): Promise<(Buffer | undefined)[]> {
+    const found = this.#level.getMany(rows, { fillCache, ...ENCODING });
+    return (await found.catch(this.#fail)) as (Buffer | undefined)[];
   }
 
   /** Goes through a range, some rows at a time, as it was at the start. With `values: false` rows come without content. */

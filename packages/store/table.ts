@@ -124,7 +124,7 @@ export class Table {
       const scan = this.#database.scan({ ...rows.OF_KEYS, gte, limit: SCRUB_ROWS, values: false });
       for await (const some of scan) page.push(...some.map(([row]) => row));
       for (const key of page.map(rows.keyOf)) {
-        const both = await this.#database.getMany([rows.indexRow(key), rows.entryRow(key)]);
+        const both = await this.#database.getMany([rows.indexRow(key), rows.entryRow(key)], false);
         const [known, entry] = both.map((content) => entryOf(key, content));
         // Without any row it was forgotten meanwhile.
         if (both.some(Boolean) && !agree(known, entry)) void this.#mend(key);
