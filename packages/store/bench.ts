@@ -1,6 +1,7 @@
 // What the map costs beside the bare database, and what a million keys take:
 //
 //     npx nx run store:bench
+import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -74,11 +75,15 @@ function median(ratios: number[]): string {
   return (ratios.sort((a, b) => a - b)[ratios.length >> 1] ?? NaN).toFixed(2);
 }
 
+const peakMegabytes = (): number => Math.round(process.resourceUsage().maxRSS / 1024);
+
 async function millionKeys(): Promise<void> {
   const place = join(folder, "million");
   let map = await VersionedMap.open(place, { sync: false });
   for (let first = 0; first < KEYS; first += 1000) {
-    await Promise.all(Array.from({ length: 1000 }, (_, n) => map.set(`user/${first + n}`, value)));
+    // Random, so that they cannot be compressed.
+    const values = Array.from({ length: 1000 }, () => randomBytes(value.length));
+    await Promise.all(values.map((bytes, n) => map.set(`user/${first + n}`, bytes)));
   }
   await map.close();
   const started = performance.now();
@@ -86,16 +91,20 @@ async function millionKeys(): Promise<void> {
   const opened = performance.now();
   await map.counted;
   const counted = performance.now();
+  const unread = peakMegabytes();
+  // LevelDB maps the files that it reads into memory. They count, though the system can take them back.
+  const all = map.entries();
+  while (!(await all.next()).done);
   await map.close();
-  const megabytes = process.resourceUsage().maxRSS / 1024;
   console.log(
-    `${map.size} keys: opened in ${(opened - started).toFixed()} ms, counted in ${(counted - opened).toFixed()} ms, never more than ${megabytes.toFixed()} MB of memory`,
+    `${map.size} keys: opened in ${(opened - started).toFixed()} ms, counted in ${(counted - opened).toFixed()} ms, at most ${unread} MB of memory until then, ${peakMegabytes()} MB once all were read`,
   );
 }
 
 try {
-  await durableWrites();
+  // First, for it measures the memory of the whole process.
   await millionKeys();
+  await durableWrites();
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }
