@@ -45,7 +45,7 @@
  */
 export type { ChangeFeed } from "./change_feed.ts";
 export type { ListedEntry, ListRequest, ListResult } from "./coordinator/list.ts";
-export type { ConsistencyLevel } from "./coordinator/quorum.ts";
+export { type ConsistencyLevel, needsQuorum } from "./coordinator/quorum.ts";
 export type { ReadOptions } from "./coordinator/read.ts";
 export type { NewEntry, WriteOptions, WriteResult } from "./coordinator/write.ts";
 export type { ClusterStatus, MemberStatus, ReplicaReport } from "./diagnostics.ts";

@@ -1,12 +1,14 @@
 import type { Core } from "../node/core.ts";
 import type { ChangeLog } from "../services/change_log.ts";
 import type { Metrics } from "../metrics/metrics.ts";
+import type { ResourceLimits } from "./limits/resource_limits.ts";
 
 /** The parts of a running node that the HTTP API depends on. */
 export interface ApiContext {
   core: Core;
   changes: ChangeLog;
   metrics: Metrics;
+  limits: ResourceLimits;
   /** Decommissions the node. Resolves once its partitions are handed off; the node then closes. */
   leave: () => Promise<void>;
 }

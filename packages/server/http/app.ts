@@ -1,8 +1,8 @@
 // Assembles the middleware and the routes. A request passes through three stages:
 //
-//   1. Common middleware: request id, metrics, error handling, request target, body budget.
+//   1. Common middleware: byte budget, request id, metrics, error handling, request target.
 //   2. Access control, except on public routes: Host, CORS, authentication, authorization.
-//   3. The route: input validation, then the handler.
+//   3. The route: input validation, admission control, then the handler.
 //
 // The API runs either as a standalone Koa app or mounted in the app of a program that embeds the
 // node. A mounted API must leave that program's requests alone, so it runs the first stage per
@@ -10,11 +10,9 @@
 import Router from "@koa/router";
 import Koa from "koa";
 import compose from "koa-compose";
-import type { NodeSettings } from "../options.ts";
 import { apiError } from "../services/errors.ts";
 import type { ApiContext } from "./api_context.ts";
 import { authenticate, authorize, type GetTokens } from "./middleware/auth.ts";
-import { limitInFlightBodies } from "./middleware/body_budget.ts";
 import { cors } from "./middleware/cors.ts";
 import { handleErrors } from "./middleware/errors.ts";
 import { checkHost, checkRequestTarget } from "./middleware/host.ts";
@@ -33,7 +31,7 @@ import { dashboardRoutes, docsRoutes } from "./routes/static.ts";
 import { watchRoute } from "./routes/watch.ts";
 
 interface RouterOptions {
-  settings: NodeSettings;
+  api: ApiContext;
   getTokens: GetTokens;
   /** Middleware to run first on each route. */
   before?: Middleware[];
@@ -41,7 +39,7 @@ interface RouterOptions {
 
 /** Creates a Koa app that serves the API and nothing else. */
 export function createApp(api: ApiContext, getTokens: GetTokens): Koa<RequestState> {
-  const { settings, logger } = api.core;
+  const { logger } = api.core;
   const { keyRoutes, otherRoutes } = createRoutes(api, { standalone: true });
   const app = new Koa<RequestState>();
 
@@ -51,8 +49,8 @@ export function createApp(api: ApiContext, getTokens: GetTokens): Koa<RequestSta
 
   // A router tests every one of its routes against each request. Most requests address a single
   // key, so those routes get a small router of their own.
-  app.use(createRouter(keyRoutes, { settings, getTokens }).routes());
-  app.use(createRouter(otherRoutes, { settings, getTokens }).routes());
+  app.use(createRouter(keyRoutes, { api, getTokens }).routes());
+  app.use(createRouter(otherRoutes, { api, getTokens }).routes());
   app.use(rejectUnmatched);
 
   // Errors from routes never get here. What remains is socket errors, such as a client hanging up.
@@ -65,7 +63,7 @@ export function createApp(api: ApiContext, getTokens: GetTokens): Koa<RequestSta
 export function createMountableApi(api: ApiContext, getTokens: GetTokens): Middleware {
   const { keyRoutes, otherRoutes } = createRoutes(api, { standalone: false });
   const router = createRouter([...keyRoutes, ...otherRoutes], {
-    settings: api.core.settings,
+    api,
     getTokens,
     before: commonMiddleware(api),
   });
@@ -74,11 +72,11 @@ export function createMountableApi(api: ApiContext, getTokens: GetTokens): Middl
 
 function commonMiddleware(api: ApiContext): Middleware[] {
   return [
+    api.limits.middleware,
     assignRequestId(api.core.id),
     recordRequest(api),
     handleErrors(api.core.logger),
     checkRequestTarget,
-    limitInFlightBodies(),
   ];
 }
 
@@ -103,7 +101,8 @@ function createRoutes(
 }
 
 function createRouter(routes: readonly Route[], options: RouterOptions): Router<RequestState> {
-  const { settings, getTokens, before = [] } = options;
+  const { api, getTokens, before = [] } = options;
+  const { settings } = api.core;
   const browserChecks = [checkHost(settings), cors(settings)];
 
   // By default, the router would treat `/KV/a` as `/kv/a`, and `/kv/` (an empty key) as `/kv`.
@@ -116,7 +115,7 @@ function createRouter(routes: readonly Route[], options: RouterOptions): Router<
         : [...browserChecks, authenticate(settings, getTokens), authorize(route.role)];
 
     // Compose the middleware once here. Otherwise the router would do it for every request.
-    const middleware = compose([...before, ...accessControl, toMiddleware(route)]);
+    const middleware = compose([...before, ...accessControl, toMiddleware(route, api.limits)]);
     router[route.method](toRouterPath(route), middleware);
   }
 

@@ -20,6 +20,16 @@ describe("routing", () => {
     expect(allowed).to.have.members(["GET", "HEAD", "PUT", "POST", "DELETE", "OPTIONS"]);
   });
 
+  it("rejects a method that no route supports with 405", async () => {
+    expect(await api.request("TRACE /")).to.include({ status: 405, code: "method-not-allowed" });
+  });
+
+  for (const target of ["http://[/", "http://a:b:c/kv", "/kv/a#[", "*"]) {
+    it(`rejects the request target ${target}`, async () => {
+      expect((await api.request(`GET ${target}`)).status).to.equal(400);
+    });
+  }
+
   it("lists the allowed methods in response to OPTIONS", async () => {
     const response = await api.request("OPTIONS /ring");
 

@@ -4,7 +4,7 @@ import { apiError } from "../services/errors.ts";
 import type { ApiContext } from "./api_context.ts";
 import { createApp, createMountableApi } from "./app.ts";
 import { rawProblemResponse } from "./problem.ts";
-import { HttpServer, loadTlsOptions } from "./server.ts";
+import { HttpServer, loadTlsOptions, rejectConnection } from "./server.ts";
 import { loadTokens, type Tokens } from "./tokens.ts";
 
 /** Middleware for Koa's `app.use()`, declared here so that users do not need `@types/koa`. */
@@ -108,5 +108,5 @@ export class HttpApi {
 }
 
 const rejectWhileStarting: RequestListener = ({ socket }) => {
-  socket.end(rawProblemResponse(apiError("not-ready", "The node is still starting")));
+  rejectConnection(socket, rawProblemResponse(apiError("not-ready", "The node is still starting")));
 };

@@ -1,21 +1,29 @@
 // Reads request bodies. Values are stored byte for byte, so the routes need the raw body rather
 // than the output of a body parser.
 import { isUtf8 } from "node:buffer";
-import type { IncomingMessage } from "node:http";
 import type { DndError } from "@dnd/client";
-import { isFormType, isJsonType } from "@dnd/protocol/value";
+import { isFormType, isJsonType, scanJson } from "@dnd/protocol/value";
 import type { z } from "zod";
 import { apiError } from "../services/errors.ts";
 import { parseJson, validate } from "../services/validation.ts";
 import type { RequestContext } from "./request_context.ts";
 
-/** Limits the total time for a buffered body, and the idle time for a streamed one. */
+/** Limits the total time for a body that is buffered rather than streamed. */
 const BODY_TIMEOUT_MS = 30_000;
 
-const MAX_JSON_BYTES = 16 * 1024 * 1024;
+/** Each chunk is charged this much extra, because a client can make the chunks one byte long. */
+const CHUNK_OVERHEAD_BYTES = 256;
+
+/** A few bytes of JSON, such as `{},`, can take twenty times as much memory once parsed. */
+const MAX_JSON_NODES = 500_000;
+const JSON_NODE_BYTES = 64;
+
+/** Smaller bodies are parsed without counting their nodes first. */
+const MIN_SCANNED_BYTES = 64 * 1024;
 
 /** Large enough for an export line that carries the largest possible value in base64. */
 const MAX_LINE_BYTES = 24 * 1024 * 1024;
+const PARTS_PER_MERGE = 1_024;
 
 /** The size limit of a body, and the error code for exceeding it. */
 export interface BodyLimit {
@@ -33,24 +41,50 @@ export function bodyContentType(ctx: RequestContext): string {
 }
 
 /** Reads a JSON body and validates it. An empty body is validated as `undefined`. */
-export async function readJson<T>(ctx: RequestContext, schema: z.ZodType<T>): Promise<T> {
+export async function readJson<T>(
+  ctx: RequestContext,
+  { schema, maxBytes }: { schema: z.ZodType<T>; maxBytes: number },
+): Promise<T> {
   const contentType = bodyContentType(ctx);
   if (!isJsonType(contentType)) {
     const message = `Unsupported Content-Type ${contentType}: expected application/json`;
     throw apiError("unsupported-media-type", message);
   }
 
-  const body = await readBody(ctx, { maxBytes: MAX_JSON_BYTES, errorCode: "body-too-large" });
+  const body = await readBody(ctx, { maxBytes, errorCode: "body-too-large" });
   if (!isUtf8(body)) {
     throw apiError("invalid-json", "Invalid JSON: the request body is not valid UTF-8");
   }
 
   const text = body.toString();
+  if (body.length > MIN_SCANNED_BYTES) {
+    ctx.state.charge(text.length + countJsonNodes(text) * JSON_NODE_BYTES);
+  }
+
   ctx.state.bodyText = text;
   return validate(schema, text === "" ? undefined : parseJson(text));
 }
 
-/** Reads the whole request body into memory. */
+/**
+ * Counts the objects, arrays and properties of a JSON text.
+ *
+ * @throws {DndError} `body-too-large` if there are too many
+ */
+function countJsonNodes(text: string): number {
+  let count = 0;
+  scanJson(text, (start) => {
+    const token = text[start];
+    if ((token === "{" || token === "[" || token === ":") && ++count > MAX_JSON_NODES) {
+      const message =
+        `The request body has more than ${MAX_JSON_NODES} objects, arrays and properties: ` +
+        "split the batch, or send the values as text with the encoding utf8";
+      throw apiError("body-too-large", message);
+    }
+  });
+  return count;
+}
+
+/** Reads the whole request body into memory, and charges it to the byte budget as it arrives. */
 export async function readBody(ctx: RequestContext, limit: BodyLimit): Promise<Buffer> {
   rejectContentEncoding(ctx);
 
@@ -60,7 +94,7 @@ export async function readBody(ctx: RequestContext, limit: BodyLimit): Promise<B
     throw tooLargeError(declaredBytes, limit);
   }
 
-  return bufferedBody ?? receiveBody(ctx.req, limit);
+  return bufferedBody ?? receiveBody(ctx, limit);
 }
 
 /**
@@ -73,10 +107,12 @@ export async function* readLines(ctx: RequestContext): AsyncGenerator<string | u
   const bufferedBody = bodyFromUpstreamParser(ctx);
   const chunks: AsyncIterable<Buffer> | Buffer[] =
     bufferedBody === undefined ? ctx.req.iterator({ destroyOnReturn: false }) : [bufferedBody];
-  ctx.req.setTimeout(BODY_TIMEOUT_MS, () => ctx.req.destroy());
 
+  const { lease } = ctx.state;
   const line = new LineBuffer();
+  lease.startWaiting();
   for await (const chunk of chunks) {
+    lease.stopWaiting();
     let start = 0;
     for (let end = chunk.indexOf("\n"); end !== -1; end = chunk.indexOf("\n", start)) {
       line.append(chunk.subarray(start, end));
@@ -84,19 +120,31 @@ export async function* readLines(ctx: RequestContext): AsyncGenerator<string | u
       start = end + 1;
     }
     line.append(chunk.subarray(start));
+    lease.startWaiting();
   }
+  lease.stopWaiting();
   yield line.flush();
 }
 
 /** Collects a line that may span chunks, without buffering more than `MAX_LINE_BYTES`. */
 class LineBuffer {
   #parts: Buffer[] = [];
+  /** How many of the leading parts are the result of a merge. */
+  #mergedCount = 0;
   #byteCount = 0;
 
   append(part: Buffer): void {
     this.#byteCount += part.length;
-    if (this.#byteCount <= MAX_LINE_BYTES) {
-      this.#parts.push(part);
+    if (this.#byteCount > MAX_LINE_BYTES) {
+      this.#parts = [];
+      return;
+    }
+
+    this.#parts.push(part);
+    // Tiny parts would cost far more than their contents.
+    if (this.#parts.length - this.#mergedCount === PARTS_PER_MERGE) {
+      this.#parts.push(Buffer.concat(this.#parts.splice(this.#mergedCount)));
+      this.#mergedCount++;
     }
   }
 
@@ -105,6 +153,7 @@ class LineBuffer {
     const bytes = Buffer.concat(this.#parts);
     const isReadable = this.#byteCount <= MAX_LINE_BYTES && isUtf8(bytes);
     this.#parts = [];
+    this.#mergedCount = 0;
     this.#byteCount = 0;
     return isReadable ? bytes.toString() : undefined;
   }
@@ -143,7 +192,8 @@ function bodyFromUpstreamParser({ req, request }: RequestContext): Buffer | unde
   return body;
 }
 
-function receiveBody(request: IncomingMessage, limit: BodyLimit): Promise<Buffer> {
+/** The raw-body package is not used here, because it cannot be told to give up halfway. */
+function receiveBody({ req: request, state }: RequestContext, limit: BodyLimit): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let receivedBytes = 0;
@@ -151,14 +201,21 @@ function receiveBody(request: IncomingMessage, limit: BodyLimit): Promise<Buffer
     const timer = setTimeout(() => {
       fail(apiError("timeout", `Timed out after ${BODY_TIMEOUT_MS} ms reading the request body`));
     }, BODY_TIMEOUT_MS);
+    state.lease.startWaiting();
     request.on("data", onData).on("end", onEnd).on("close", onClose);
 
     function onData(chunk: Buffer): void {
       receivedBytes += chunk.length;
       if (receivedBytes > limit.maxBytes) {
         fail(tooLargeError(receivedBytes, limit));
-      } else {
+        return;
+      }
+
+      try {
+        state.charge(chunk.length + CHUNK_OVERHEAD_BYTES);
         chunks.push(chunk);
+      } catch (error) {
+        fail(error as DndError);
       }
     }
 
@@ -173,6 +230,7 @@ function receiveBody(request: IncomingMessage, limit: BodyLimit): Promise<Buffer
 
     function fail(error: DndError): void {
       cleanUp();
+      state.lease.forceResize(0);
       // Discard the rest: many clients do not read the response until they have sent everything.
       request.resume();
       reject(error);
@@ -180,6 +238,7 @@ function receiveBody(request: IncomingMessage, limit: BodyLimit): Promise<Buffer
 
     function cleanUp(): void {
       clearTimeout(timer);
+      state.lease.stopWaiting();
       request.off("data", onData).off("end", onEnd).off("close", onClose);
     }
   });

@@ -1,4 +1,5 @@
 import type { RouterContext, RouterMiddleware } from "@koa/router";
+import type { Lease } from "./limits/byte_budget.ts";
 import type { Role } from "./tokens.ts";
 
 /** Per-request data that the middleware stores in Koa's `ctx.state`. */
@@ -11,6 +12,10 @@ export interface RequestState {
   role: Role;
   /** The path template of the route that handles the request, such as `/kv/{key}`. */
   routePath?: string;
+  /** The request's share of the node's byte budget. */
+  lease: Lease;
+  /** Adds to the lease, or throws `too-many-requests`. Call it only before any write. */
+  charge: (bytes: number) => void;
   /** The unparsed text of a JSON body, once it has been read. */
   bodyText?: string;
 }

@@ -1,9 +1,11 @@
 // A route is declared as data: its schemas validate requests here, and generate the OpenAPI
 // document in openapi.ts, so the documentation cannot disagree with the implementation.
+import { needsQuorum, type ConsistencyLevel } from "@dnd/replication";
 import { z } from "zod";
 import { apiError } from "../services/errors.ts";
 import { validate } from "../services/validation.ts";
-import { readJson } from "./request_body.ts";
+import type { ResourceLimits, Workload } from "./limits/resource_limits.ts";
+import { readBody, readJson } from "./request_body.ts";
 import type { Middleware, RequestContext } from "./request_context.ts";
 import type { Role } from "./tokens.ts";
 
@@ -18,6 +20,10 @@ export interface Route<Query = unknown, Headers = unknown, Body = unknown> {
   description?: string;
   /** The minimum role of the client. A `public` route skips all access control. */
   role: Role | "public";
+  /** The requests that this route competes with for admission. Default: `admin`. */
+  workload?: Workload | "exempt";
+  /** The most memory that the handler uses, in bytes, apart from the request body. Default: 0. */
+  workingBytes?(input: RouteInput<Query, Headers, Body>): number;
   /** The meaning of `{key}`, if it is not a key of the store. */
   pathParameterDescription?: string;
   /** The query parameters. By default, the route accepts none. */
@@ -26,7 +32,11 @@ export interface Route<Query = unknown, Headers = unknown, Body = unknown> {
   headers?: z.ZodType<Headers>;
   /** A JSON request body, which is read and validated before the handler runs. */
   body?: z.ZodType<Body>;
-  /** The OpenAPI Request Body Object for a body that the handler reads itself. */
+  /** The size limit of a JSON body in bytes. Default: 64 KiB. */
+  maxBodyBytes?: number;
+  /** Has the request body read as a value of at most this many bytes, before the handler runs. */
+  maxValueBytes?: number;
+  /** The OpenAPI Request Body Object for a body that is not described by `body`. */
   rawBody?: { description: string; required: boolean; content: Record<string, object> };
   /** The responses by status code, apart from problem documents. */
   responses: Record<number, RouteResponse>;
@@ -38,6 +48,8 @@ export interface RouteInput<Query, Headers, Body> {
   query: Query;
   headers: Headers;
   body: Body;
+  /** The request body if the route has `maxValueBytes`, and otherwise empty. */
+  value: Buffer;
 }
 
 /** The documentation of one response of a route. */
@@ -51,7 +63,16 @@ export interface RouteResponse {
   headers?: Record<string, string>;
 }
 
+/** The query parameters that several routes share, and that admission control considers. */
+interface CommonQuery {
+  r?: ConsistencyLevel;
+  w?: ConsistencyLevel;
+  timeout?: number;
+}
+
 const NO_QUERY = z.strictObject({});
+const NO_VALUE = Buffer.alloc(0);
+const DEFAULT_MAX_BODY_BYTES = 64 * 1024;
 
 /** A `.` or `..` between slashes, which clients and proxies remove (RFC 3986, section 5.2.4). */
 const DOT_SEGMENT = /(^|\/)\.\.?(\/|$)/;
@@ -67,7 +88,8 @@ export function jsonResponse(description: string, schema: z.ZodType): RouteRespo
 }
 
 /** Returns middleware that validates a request against the route's schemas, then handles it. */
-export function toMiddleware(route: Route): Middleware {
+export function toMiddleware(route: Route, limits: ResourceLimits): Middleware {
+  const { workload = "admin", maxBodyBytes = DEFAULT_MAX_BODY_BYTES, maxValueBytes } = route;
   const unsupportedPreconditions = findUnsupportedPreconditions(route);
 
   return async (ctx) => {
@@ -83,9 +105,41 @@ export function toMiddleware(route: Route): Middleware {
 
     const query = validate(route.query ?? NO_QUERY, parseQuery(ctx.querystring));
     const headers = route.headers && validate(route.headers, ctx.headers);
-    const body = route.body && (await readJson(ctx, route.body));
-    await route.handle(ctx, { query, headers, body });
+
+    // The body is read before admission, so that a slow client cannot occupy a slot.
+    const body =
+      route.body && (await readJson(ctx, { schema: route.body, maxBytes: maxBodyBytes }));
+    const value =
+      maxValueBytes === undefined
+        ? NO_VALUE
+        : await readBody(ctx, { maxBytes: maxValueBytes, errorCode: "value-too-large" });
+
+    const input = { query, headers, body, value };
+    const handle = async () => route.handle(ctx, input);
+    if (workload === "exempt") {
+      await handle();
+      return;
+    }
+
+    await limits.admit(ctx, {
+      workload,
+      waitsFor: awaitedReplicas(ctx, query as CommonQuery),
+      workingBytes: route.workingBytes?.(input) ?? 0,
+      timeoutMs: (query as CommonQuery).timeout,
+      handle,
+    });
   };
+}
+
+/** Names the replicas whose failure would hold a request up, so that it cannot hold up others. */
+function awaitedReplicas(ctx: RequestContext, { r = "one", w = "one" }: CommonQuery): string {
+  const levels = [r, w].filter(needsQuorum);
+  if (levels.length > 0) {
+    return levels.every((level) => level === "quorum") ? "quorum" : "all";
+  }
+
+  const isConditional = ctx.get("if-match") !== "" || ctx.get("if-none-match") !== "";
+  return isConditional && ctx.method !== "GET" ? "primary" : "one";
 }
 
 /** Of the routes that write, only those that support conditional writes declare `headers`. */

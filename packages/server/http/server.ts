@@ -15,6 +15,16 @@ import { rawProblemResponse } from "./problem.ts";
 const KEEP_ALIVE_TIMEOUT_MS = 75_000;
 const HEADERS_TIMEOUT_MS = 10_000;
 const MAX_HEADER_BYTES = 16 * 1024;
+const MAX_CONNECTIONS = 16_384;
+
+/** How many connections the kernel queues. Node's default of 511 overflows in ordinary bursts. */
+const ACCEPT_BACKLOG = 4_096;
+
+/** A connection is closed if the node has waited this long for the client to send or read. */
+const STALL_TIMEOUT_MS = 30_000;
+
+/** Closing a socket with unread data resets it, so the client first gets time to read its error. */
+const LINGER_MS = 1_000;
 
 /** How long `close()` keeps idle connections open, in case a request is already on the wire. */
 const IDLE_GRACE_MS = 100;
@@ -26,6 +36,7 @@ const DRAIN_POLL_INTERVAL_MS = 10;
 const SERVER_OPTIONS: http.ServerOptions = {
   keepAliveTimeout: KEEP_ALIVE_TIMEOUT_MS,
   headersTimeout: HEADERS_TIMEOUT_MS,
+  connectionsCheckingInterval: 1_000,
   maxHeaderSize: MAX_HEADER_BYTES,
   // An import may take arbitrarily long, so request_body.ts enforces the body timeouts instead.
   requestTimeout: 0,
@@ -43,26 +54,39 @@ export interface HttpServerOptions {
 /** An HTTP or HTTPS server on one port, with graceful shutdown. */
 export class HttpServer {
   readonly #server: http.Server | https.Server;
-  #inFlightRequests = 0;
+  /** The response to the latest request of each connection, until it has been flushed. */
+  readonly #pendingResponses = new Map<Duplex, http.ServerResponse>();
   #isClosing = false;
 
   constructor(listener: RequestListener, { tls, getNodeId }: HttpServerOptions) {
     this.#server = createServer(listener, tls);
 
+    this.#server.timeout = STALL_TIMEOUT_MS;
+    this.#server.maxConnections = MAX_CONNECTIONS;
+    // Idle keep-alive connections must not lock new clients out.
+    this.#server.on("drop", () => this.#server.closeIdleConnections());
+    this.#server.on(tls === undefined ? "connection" : "secureConnection", (socket: Duplex) => {
+      socket.on("close", () => this.#pendingResponses.delete(socket));
+    });
+
     this.#server.on("clientError", (error: NodeJS.ErrnoException, socket: Duplex) => {
-      if (socket.writable && error.code !== "ECONNRESET") {
-        socket.end(rawProblemResponse(translateClientError(error), getNodeId()));
-      } else {
+      if (error.code !== "ECONNRESET" && this.#canRespond(socket)) {
+        rejectConnection(socket, rawProblemResponse(translateClientError(error), getNodeId()));
+      } else if (!socket.writableEnded) {
         socket.destroy();
       }
     });
 
-    this.#server.prependListener("request", (_request, response) => {
+    this.#server.prependListener("request", ({ socket }, response) => {
       if (this.#isClosing) {
         response.setHeader("Connection", "close");
       }
-      this.#inFlightRequests++;
-      response.on("close", () => this.#inFlightRequests--);
+      this.#pendingResponses.set(socket, response);
+      response.on("close", () => {
+        if (this.#pendingResponses.get(socket) === response) {
+          this.#pendingResponses.delete(socket);
+        }
+      });
     });
   }
 
@@ -80,7 +104,7 @@ export class HttpServer {
         const message = `Cannot bind port ${port} on ${host}: ${reason}`;
         reject(new DndError(error.code as DndErrorCode, message, { cause: error }));
       });
-      this.#server.listen({ port, host, exclusive: true }, resolve);
+      this.#server.listen({ port, host, exclusive: true, backlog: ACCEPT_BACKLOG }, resolve);
     });
 
     const bound = this.#server.address() as AddressInfo;
@@ -106,7 +130,7 @@ export class HttpServer {
 
     const deadline = performance.now() + DRAIN_TIMEOUT_MS;
     const drainTimer = setInterval(() => {
-      if (this.#inFlightRequests > 0 && performance.now() <= deadline) {
+      if (this.#pendingResponses.size > 0 && performance.now() <= deadline) {
         this.#server.closeIdleConnections();
       } else {
         // This includes connections that never sent a request, which Node.js does not deem idle.
@@ -118,12 +142,29 @@ export class HttpServer {
     clearInterval(drainTimer);
   }
 
+  /** Whether the client would not mistake an error for the response to an earlier request. */
+  #canRespond(socket: Duplex): boolean {
+    const pending = this.#pendingResponses.get(socket);
+    if (pending === undefined || pending.writableEnded) {
+      return socket.writable;
+    }
+
+    const isItsOwnError = !pending.req.complete && pending.socket !== null && !pending.headersSent;
+    return socket.writable && isItsOwnError;
+  }
+
   #countConnections(): Promise<number> {
     return new Promise((resolve) => {
       // This can fail only in a server that passes its sockets to child processes.
       this.#server.getConnections((_error, count) => resolve(count));
     });
   }
+}
+
+/** Sends a serialized response and closes the connection, even if the client does not. */
+export function rejectConnection(socket: Duplex, response: string): void {
+  socket.end(response);
+  setTimeout(() => socket.destroy(), LINGER_MS).unref();
 }
 
 /**
@@ -169,7 +210,10 @@ function createServer(
   // Health checks need no client certificate, so the handshake accepts every client, and the
   // authentication middleware verifies the certificate per request.
   const clientAuth = { requestCert: tls.ca !== undefined, rejectUnauthorized: false };
-  return https.createServer({ ...SERVER_OPTIONS, ...tls, ...clientAuth }, listener);
+  return https.createServer(
+    { ...SERVER_OPTIONS, ...tls, ...clientAuth, handshakeTimeout: HEADERS_TIMEOUT_MS },
+    listener,
+  );
 }
 
 /** Translates an error from Node's HTTP parser into an API error. */

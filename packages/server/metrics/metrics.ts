@@ -2,6 +2,7 @@ import { collectDefaultMetrics, Histogram, Registry } from "prom-client";
 import type { Core } from "../node/core.ts";
 import { registerClusterMetrics } from "./cluster_metrics.ts";
 import { LATENCY_BUCKETS_SECONDS } from "./instruments.ts";
+import { LimitMetrics } from "./limit_metrics.ts";
 import { registerNodeMetrics } from "./node_metrics.ts";
 import { registerReplicationMetrics } from "./replication_metrics.ts";
 
@@ -18,6 +19,7 @@ let processRegistry: Registry | undefined;
 export class Metrics {
   /** HTTP request latency in seconds. Its counts also give the request rate and the error rate. */
   readonly requestDuration: Histogram<"method" | "status" | "route">;
+  readonly limits: LimitMetrics;
   readonly #registry = new Registry();
 
   constructor(core: Core) {
@@ -28,6 +30,7 @@ export class Metrics {
       buckets: LATENCY_BUCKETS_SECONDS,
       registers: [this.#registry],
     });
+    this.limits = new LimitMetrics(this.#registry);
     registerNodeMetrics(this.#registry, core);
     registerClusterMetrics(this.#registry, core);
     registerReplicationMetrics(this.#registry, core);

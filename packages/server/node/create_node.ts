@@ -1,4 +1,5 @@
 import { HttpApi } from "../http/http_api.ts";
+import { ResourceLimits } from "../http/limits/resource_limits.ts";
 import { type Logger, type NodeOptions, resolveNodeOptions } from "../options.ts";
 import { ChangeLog } from "../services/change_log.ts";
 import { Metrics } from "../metrics/metrics.ts";
@@ -69,7 +70,7 @@ async function serve(core: Core, http: HttpApi): Promise<DndNode> {
     // Awaiting this would deadlock: closing waits for open requests, including the leave request.
     void node.close();
   };
-  http.serve({ core, changes, metrics, leave });
+  http.serve({ core, changes, metrics, limits: new ResourceLimits(metrics.limits), leave });
 
   const httpAddress = http.address ?? http.webAddress;
   await core.advertiseHttpAddress(

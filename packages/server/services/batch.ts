@@ -4,14 +4,18 @@ import type { EncodedValue } from "@dnd/client/internal";
 import type { Entry } from "@dnd/protocol";
 import type { ReadOptions, WriteOptions, WriteResult } from "@dnd/replication";
 import { checkKey } from "@dnd/store/replica";
+import pLimit from "p-limit";
 import type { Core } from "../node/core.ts";
 import { apiError, keyNotFoundError, toDndError } from "./errors.ts";
 import { deleteKey, getEntry, putValue, touchKey } from "./kv.ts";
 
-const MAX_OPERATIONS = 1000;
+export const MAX_OPERATIONS = 1000;
 
 /** The limit on the total size of the values that one batch returns. */
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
+
+/** The approximate memory use of a running operation, apart from its value. */
+const OPERATION_WORKING_BYTES = 8 * 1024;
 
 /** A batch yields to the event loop after starting this many operations. */
 const OPERATIONS_PER_TICK = 50;
@@ -32,6 +36,8 @@ interface KeyOperation extends OperationBase {
 
 /** One operation of a batch. */
 export type Operation = PutOperation | KeyOperation;
+
+type OperationKind = Pick<Operation, "op" | "ifMatch" | "ifNoneMatch">;
 
 /** The result of one operation. Exactly one of `entry`, `write` and `error` is set. */
 export interface OperationResult {
@@ -66,24 +72,36 @@ export async function runBatch(
   }
 
   let remainingBytes = MAX_RESPONSE_BYTES;
-  const runWithinLimit = async (operation: Operation): Promise<OperationResult> => {
-    try {
-      const result = await runOperation(core, operation, options);
+  const checkResponseSize = () => {
+    if (remainingBytes < 0) {
+      throw apiError(
+        "body-too-large",
+        `The batch response would exceed ${MAX_RESPONSE_BYTES} bytes: read this key separately`,
+      );
+    }
+  };
 
-      // Only a get returns an entry, so the limit never turns an applied write into a failure.
-      const valueBytes = result.entry?.value?.length ?? 0;
-      if (valueBytes > remainingBytes) {
-        throw apiError(
-          "body-too-large",
-          `The batch response would exceed ${MAX_RESPONSE_BYTES} bytes: read this key separately`,
-        );
+  const run = async (operation: Operation): Promise<OperationResult> => {
+    try {
+      if (operation.op !== "get") {
+        return withoutValue(await runOperation(core, operation, options));
       }
-      remainingBytes -= valueBytes;
+
+      // Once the response is full, the remaining keys are not even read.
+      checkResponseSize();
+      const result = await runOperation(core, operation, options);
+      remainingBytes -= result.entry?.value?.length ?? 0;
+      checkResponseSize();
       return result;
     } catch (error) {
       return toFailedResult(operation, toDndError(error));
     }
   };
+
+  // The size of a value is unknown until it has been read, so few are read at a time.
+  const limitReads = pLimit(readConcurrency(core));
+  const runWithinLimit = (operation: Operation) =>
+    readsValue(operation) ? limitReads(run, operation) : run(operation);
 
   const lastResultByKey = new Map<string, Promise<OperationResult>>();
   const results: Promise<OperationResult>[] = [];
@@ -99,6 +117,28 @@ export async function runBatch(
     }
   }
   return Promise.all(results);
+}
+
+/** Estimates the most memory that running a batch can take, in bytes, apart from its input. */
+export function batchWorkingBytes(core: Core, operations: readonly OperationKind[]): number {
+  // Like a request for a single key, a batch may read one value without reserving memory first.
+  const extraReads = Math.max(0, operations.filter(readsValue).length - 1);
+  const valueBytes = Math.min(extraReads * core.settings.maxValueBytes, 2 * MAX_RESPONSE_BYTES);
+  return operations.length * OPERATION_WORKING_BYTES + valueBytes;
+}
+
+/** Whether an operation loads the stored value. A plain put or delete needs only its version. */
+function readsValue({ op, ifMatch, ifNoneMatch }: OperationKind): boolean {
+  return (op !== "put" && op !== "delete") || ifMatch !== undefined || ifNoneMatch !== undefined;
+}
+
+function readConcurrency({ settings }: Core): number {
+  return Math.max(1, Math.floor(MAX_RESPONSE_BYTES / settings.maxValueBytes));
+}
+
+/** A touch returns the whole entry, which the batch must not keep until it ends. */
+function withoutValue({ status, write }: OperationResult): OperationResult {
+  return { status, write: write && { ...write, entry: { ...write.entry, value: undefined } } };
 }
 
 async function runOperation(

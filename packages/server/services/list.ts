@@ -21,6 +21,11 @@ const MAX_RETURNED_BYTES = 4 * 1024 * 1024;
 /** A page without values is limited too, because the replicas still read the values from disk. */
 const MAX_SCANNED_BYTES = 64 * 1024 * 1024;
 
+const ITEM_WORKING_BYTES = 4 * 1024;
+
+/** Values are held as the pages of the replicas, and as the response. */
+const VALUE_COPIES = 3;
+
 /** Fetches with a delimiter start small, since only one key per common prefix is needed. */
 const MIN_FETCH_SIZE = 32;
 
@@ -116,6 +121,13 @@ export async function listPage({ replicator }: Core, query: ListQuery): Promise<
       fetchSize = added > 1 ? Math.min(2 * fetchSize, MAX_PAGE_SIZE) : MIN_FETCH_SIZE;
     }
   }
+}
+
+/** Estimates the most memory that listing and serializing one page can take, in bytes. */
+export function pageWorkingBytes({ settings }: Core, query: ListQuery): number {
+  const { limit = DEFAULT_PAGE_SIZE, values = false } = query;
+  const valueBytes = Math.min(limit * settings.maxValueBytes, MAX_RETURNED_BYTES);
+  return limit * ITEM_WORKING_BYTES + (values ? VALUE_COPIES * valueBytes : 0);
 }
 
 function pageSize({ entries, prefixes }: EntryPage): number {

@@ -3,6 +3,7 @@ import { apiError } from "./errors.ts";
 
 /** Longer values are left out of error messages. */
 const MAX_QUOTED_LENGTH = 80;
+const MAX_LISTED_FIELDS = 5;
 
 /**
  * Validates untrusted input against a schema, and returns the parsed value.
@@ -35,7 +36,9 @@ export function parseJson(text: string): unknown {
 
 function describeIssue(issue: z.core.$ZodIssue, input: unknown): string {
   if (issue.code === "unrecognized_keys") {
-    const names = issue.keys.map((name) => JSON.stringify(name));
+    const names = issue.keys
+      .slice(0, MAX_LISTED_FIELDS)
+      .map((name) => JSON.stringify(name.slice(0, MAX_QUOTED_LENGTH)));
     return `Unknown field ${names.join(", ")}`;
   }
 

@@ -12,6 +12,9 @@ import { errorCodeSchema, outcomeSchema, prefixParam } from "../schemas.ts";
 
 const NDJSON = "application/x-ndjson";
 
+/** One page of an export or one batch of an import, both as text and as entries. */
+const WORKING_BYTES = 8 * 1024 * 1024;
+
 const importResultSchema = z.toZod<ImportResult>()(
   z.strictObject({
     imported: z.int().describe("Number of entries imported, including any that had expired"),
@@ -39,6 +42,8 @@ function exportRoute(core: Core): Route {
       "Streams a header line, one line per entry in key order, and a trailer line with the " +
       "number of entries. An export is not a snapshot: it may include concurrent writes.",
     role: "read",
+    workload: "backup",
+    workingBytes: () => WORKING_BYTES,
     query: z.strictObject({ prefix: prefixParam }),
     responses: {
       200: {
@@ -69,6 +74,8 @@ function importRoute(core: Core): Route {
       "Stores each entry of an export as a new write. Invalid lines are skipped and listed in " +
       "`failed`. A truncated export results in 400, but earlier lines may already be stored.",
     role: "write",
+    workload: "backup",
+    workingBytes: () => WORKING_BYTES,
     rawBody: {
       description: "The output of `GET /export`, of any size",
       required: false,

@@ -7,7 +7,13 @@ import {
   writeEtag,
 } from "@dnd/client/internal";
 import { z } from "zod";
-import { type Operation, type OperationResult, runBatch } from "../../services/batch.ts";
+import {
+  batchWorkingBytes,
+  MAX_OPERATIONS,
+  type Operation,
+  type OperationResult,
+  runBatch,
+} from "../../services/batch.ts";
 import { withDeadline } from "../../services/deadline.ts";
 import { apiError } from "../../services/errors.ts";
 import { decodeBytes, toItem, toWireItem } from "../../services/item.ts";
@@ -27,7 +33,7 @@ import {
 } from "../schemas.ts";
 import { findInexactValues } from "./inexact_values.ts";
 
-const MAX_OPERATIONS = 1000;
+const MAX_BODY_BYTES = 16 * 1024 * 1024;
 
 const DEFAULT_CONTENT_TYPE = {
   json: "application/json",
@@ -65,9 +71,13 @@ const operationSchema = z.discriminatedUnion("op", [
 ]);
 
 const batchSchema = z.strictObject({
-  ops: z
-    .array(operationSchema)
-    .max(MAX_OPERATIONS, { error: `expected at most ${MAX_OPERATIONS} operations` }),
+  // zod checks the length of an array only after it has validated every element.
+  ops: z.preprocess(
+    (ops) => (Array.isArray(ops) ? ops.slice(0, MAX_OPERATIONS + 1) : ops),
+    z
+      .array(operationSchema)
+      .max(MAX_OPERATIONS, { error: `expected at most ${MAX_OPERATIONS} operations` }),
+  ),
 });
 
 const resultSchema = z.toZod<WireResult>()(
@@ -95,6 +105,9 @@ export function batchRoute({ core }: ApiContext): Route {
       "`touch` replaces a key's TTL and keeps its value. A batch with any operation other than " +
       "`get` also needs the `write` role.",
     role: "read",
+    workload: "bulk",
+    workingBytes: ({ body }) => batchWorkingBytes(core, body.ops),
+    maxBodyBytes: MAX_BODY_BYTES,
     query: z.strictObject({
       w: writeConsistencyParam,
       r: readConsistencyParam,

@@ -9,7 +9,7 @@ import { keyNotFoundError } from "../../services/errors.ts";
 import { toItem } from "../../services/item.ts";
 import { deleteKey, getEntry, putValue } from "../../services/kv.ts";
 import type { ApiContext } from "../api_context.ts";
-import { bodyContentType, readBody } from "../request_body.ts";
+import { bodyContentType } from "../request_body.ts";
 import type { RequestContext } from "../request_context.ts";
 import { defineRoute, keyFromPath, type Route } from "../route.ts";
 import {
@@ -59,6 +59,8 @@ function putRoute(core: Core, method: "put" | "post"): Route {
       "Stores the request body byte for byte, with its `Content-Type`, and replaces any previous " +
       "value and TTL. PUT and POST are equivalent. A failed precondition results in 412.",
     role: "write",
+    workload: "key",
+    maxValueBytes: core.settings.maxValueBytes,
     query: z.strictObject({ ttl: ttlParam, w: writeConsistencyParam, timeout: timeoutParam }),
     headers: preconditionsSchema,
     rawBody: {
@@ -73,11 +75,9 @@ function putRoute(core: Core, method: "put" | "post"): Route {
         headers: WRITE_RESULT_HEADERS,
       },
     },
-    async handle(ctx, { query, headers }) {
+    async handle(ctx, { query, headers, value }) {
       const key = keyFromPath(ctx);
-      const maxBytes = core.settings.maxValueBytes;
-      const body = await readBody(ctx, { maxBytes, errorCode: "value-too-large" });
-      const { bytes, contentType } = encodeValue(body, bodyContentType(ctx));
+      const { bytes, contentType } = encodeValue(value, bodyContentType(ctx));
 
       const options = { ttlMs: query.ttl, w: query.w, ...toPreconditions(headers) };
       const result = await withDeadline(
@@ -100,6 +100,7 @@ function getRoute(core: Core, { standalone }: KvRouteOptions): Route {
       "Returns the newest version among the replicas that respond, or 404 if the key is absent, " +
       "deleted or expired. Supports `HEAD` and `If-None-Match`.",
     role: "read",
+    workload: "key",
     query: z.strictObject({ r: readConsistencyParam, timeout: timeoutParam }),
     responses: {
       200: {
@@ -128,6 +129,7 @@ function getRoute(core: Core, { standalone }: KvRouteOptions): Route {
 
       const headers = entryHeaders(entry);
       const body = Buffer.from(entry.value.buffer, entry.value.byteOffset, entry.value.length);
+      ctx.state.charge(ctx.method === "HEAD" ? 0 : body.length);
       const isConditional = ctx.get("if-none-match") !== "";
 
       if (standalone && !isConditional) {
@@ -158,6 +160,7 @@ function deleteRoute(core: Core): Route {
     description:
       "Writes a tombstone, whether or not the key exists. A failed precondition results in 412.",
     role: "write",
+    workload: "key",
     query: z.strictObject({ w: writeConsistencyParam, timeout: timeoutParam }),
     headers: preconditionsSchema,
     responses: {

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { withDeadline } from "../../services/deadline.ts";
 import { toItem, toWireItem } from "../../services/item.ts";
-import { deletePrefix, listPage } from "../../services/list.ts";
+import { deletePrefix, listPage, pageWorkingBytes } from "../../services/list.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
@@ -13,6 +13,9 @@ import {
   timeoutParam,
   writeConsistencyParam,
 } from "../schemas.ts";
+
+/** One page of keys, and the batch that deletes them. */
+const DELETE_PREFIX_WORKING_BYTES = 8 * 1024 * 1024;
 
 const listQuerySchema = z.strictObject({
   prefix: prefixParam,
@@ -62,6 +65,8 @@ function listRoute({ core, changes }: ApiContext): Route {
       "Returns one page of keys, in UTF-8 byte order. Pages are also limited in bytes, so only a " +
       "missing `cursor` marks the last page.",
     role: "read",
+    workload: "bulk",
+    workingBytes: ({ query }) => pageWorkingBytes(core, query),
     query: listQuerySchema,
     responses: {
       200: {
@@ -100,6 +105,8 @@ function deletePrefixRoute({ core }: ApiContext): Route {
       "Deletes the keys in batches, with `timeout` applying to each batch. The operation is not " +
       "atomic: after an error, some of the keys may already be deleted.",
     role: "write",
+    workload: "bulk",
+    workingBytes: () => DELETE_PREFIX_WORKING_BYTES,
     query: deleteQuerySchema,
     responses: { 200: jsonResponse("The keys were deleted", deleteResultSchema) },
     async handle(ctx, { query }) {

@@ -49,6 +49,7 @@ export function watchRoute(api: ApiContext): Route {
       "`GET /kv`; the other two carry `key` and `etag`. A `reset` event, which carries a " +
       "`reason`, means that changes may have been missed: the client should list the keys again.",
     role: "read",
+    workload: "exempt",
     query: watchQuerySchema,
     headers: watchHeadersSchema,
     responses: {

@@ -1,0 +1,236 @@
+// Admission control: excess requests are rejected before they start, so that the accepted ones
+// stay fast.
+//
+// A request starts when its lane has a free slot, the byte budget has room for it, and the current
+// event-loop iteration has not run for too long. Otherwise it waits in its lane's queue. Lanes are
+// bulkheads: requests that wait for an unavailable quorum cannot use up the slots of plain ones.
+//
+// Queue length cannot distinguish a burst, which should be absorbed, from overload, which should
+// be shed. As in CoDel (Nichols and Jacobson, "Controlling Queue Delay", 2012), the signal is a
+// standing delay: a lane is overloaded if requests keep arriving while its oldest one is overdue.
+import type { Lease } from "./byte_budget.ts";
+
+/** The limits that {@linkcode Admission} enforces. */
+export interface AdmissionLimits {
+  /** The most requests that may wait in one lane. */
+  queueCapacity: number;
+  /** A request is overdue after waiting this long. */
+  targetDelayMs: number;
+  /** How many requests may join a queue behind an overdue request, before the lane sheds load. */
+  burstSize: number;
+  /** The burst allowance is restored after this long without such an arrival. */
+  recoveryMs: number;
+  /** A request that has not started after this long is rejected. */
+  maxDelayMs: number;
+  /** After this long, no more requests are started until the event loop has polled for I/O. */
+  timeSliceMs: number;
+  /** Estimates are capped at this size, so that any request can start on an idle node. */
+  maxReservationBytes: number;
+}
+
+export const ADMISSION_LIMITS: AdmissionLimits = {
+  queueCapacity: 4_096,
+  targetDelayMs: 150,
+  burstSize: 1_000,
+  recoveryMs: 2_000,
+  maxDelayMs: 5_000,
+  timeSliceMs: 10,
+  maxReservationBytes: 48 * 1024 * 1024,
+};
+
+/** How often queues are checked for expired requests, and for memory that was freed. */
+const SWEEP_INTERVAL_MS = 25;
+
+/** Identifies a group of requests that compete with each other. */
+export interface LaneSpec {
+  name: string;
+  /** How many of its requests may run at once. */
+  concurrency: number;
+}
+
+export interface AdmissionRequest {
+  lane: LaneSpec;
+  lease: Lease;
+  /** The memory that the request needs while it runs, in addition to what its lease holds. */
+  workingBytes: number;
+  /** The client's own deadline, if it has one. */
+  timeoutMs?: number | undefined;
+  /** Whether the client has gone, in which case the request is dropped. */
+  isAbandoned: () => boolean;
+}
+
+/** Why a request was not started. */
+export type RejectionReason = "overloaded" | "queue-timeout" | "abandoned";
+
+interface Waiter extends AdmissionRequest {
+  queuedAt: number;
+  start: () => void;
+  reject: (reason: RejectionReason) => void;
+}
+
+interface Lane {
+  running: number;
+  queue: Waiter[];
+  /** How many requests have recently arrived behind an overdue one. */
+  lateArrivals: number;
+  lastLateArrivalAt: number;
+}
+
+/** Decides when each request starts, or that it is rejected. */
+export class Admission {
+  readonly #limits: AdmissionLimits;
+  readonly #createError: (reason: RejectionReason) => Error;
+  readonly #lanes = new Map<string, Lane>();
+  #sliceStartedAt: number | undefined;
+  #sweepTimer: NodeJS.Timeout | undefined;
+
+  /** @param createError is called once for each rejected request */
+  constructor(
+    createError: (reason: RejectionReason) => Error,
+    limits: AdmissionLimits = ADMISSION_LIMITS,
+  ) {
+    this.#createError = createError;
+    this.#limits = limits;
+  }
+
+  /** The number of requests that are waiting to start. */
+  get queuedCount(): number {
+    return [...this.#lanes.values()].reduce((count, { queue }) => count + queue.length, 0);
+  }
+
+  /** Runs `work` once the request is admitted. If it is rejected, `work` is never called. */
+  run(request: AdmissionRequest, work: () => Promise<void>): Promise<void> {
+    const lane = this.#laneOf(request.lane);
+    if (lane.queue.length === 0 && this.#tryAcquire(lane, request)) {
+      return this.#runInLane(lane, work);
+    }
+    if (this.#shouldShed(lane)) {
+      return Promise.reject(this.#createError("overloaded"));
+    }
+
+    return new Promise((resolve, reject) => {
+      lane.queue.push({
+        ...request,
+        queuedAt: performance.now(),
+        start: () => resolve(this.#runInLane(lane, work)),
+        reject: (reason) => reject(this.#createError(reason)),
+      });
+      this.#sweepTimer ??= setInterval(() => this.#sweep(), SWEEP_INTERVAL_MS);
+    });
+  }
+
+  #laneOf({ name }: LaneSpec): Lane {
+    let lane = this.#lanes.get(name);
+    if (lane === undefined) {
+      lane = { running: 0, queue: [], lateArrivals: 0, lastLateArrivalAt: 0 };
+      this.#lanes.set(name, lane);
+    }
+    return lane;
+  }
+
+  async #runInLane(lane: Lane, work: () => Promise<void>): Promise<void> {
+    lane.running++;
+    this.#openTimeSlice();
+    try {
+      await work();
+    } finally {
+      lane.running--;
+      this.#openTimeSlice();
+    }
+  }
+
+  #tryAcquire(lane: Lane, { lane: spec, lease, workingBytes }: AdmissionRequest): boolean {
+    const sliceMs =
+      this.#sliceStartedAt === undefined ? 0 : performance.now() - this.#sliceStartedAt;
+    if (lane.running >= spec.concurrency || sliceMs > this.#limits.timeSliceMs) {
+      return false;
+    }
+    const bytes = Math.min(lease.bytes + workingBytes, this.#limits.maxReservationBytes);
+    return bytes <= lease.bytes || lease.tryResize(bytes);
+  }
+
+  /** A time slice ends with the event-loop iteration. Waiting requests then get their turn. */
+  #openTimeSlice(): void {
+    if (this.#sliceStartedAt === undefined) {
+      this.#sliceStartedAt = performance.now();
+      setImmediate(() => {
+        this.#sliceStartedAt = undefined;
+        this.#startWaiters();
+      });
+    }
+  }
+
+  /** Takes requests from the lanes in turn, so that a busy lane cannot use every time slice. */
+  #startWaiters(): void {
+    if (this.#sweepTimer === undefined) {
+      return;
+    }
+
+    let hasAdvanced = true;
+    while (hasAdvanced) {
+      hasAdvanced = false;
+      for (const [name, lane] of [...this.#lanes]) {
+        if (this.#advance(lane)) {
+          hasAdvanced = true;
+          this.#lanes.delete(name);
+          this.#lanes.set(name, lane);
+        }
+      }
+    }
+  }
+
+  /** Starts or drops the first request of a queue. Returns false if it has to keep waiting. */
+  #advance(lane: Lane): boolean {
+    const [next] = lane.queue;
+    if (next !== undefined && this.#rejectIfExpired(next)) {
+      lane.queue.shift();
+      return true;
+    }
+    if (next === undefined || !this.#tryAcquire(lane, next)) {
+      return false;
+    }
+
+    lane.queue.shift();
+    next.start();
+    return true;
+  }
+
+  #rejectIfExpired({ isAbandoned, queuedAt, timeoutMs = Infinity, reject }: Waiter): boolean {
+    if (isAbandoned()) {
+      reject("abandoned");
+      return true;
+    }
+    if (performance.now() - queuedAt > Math.min(this.#limits.maxDelayMs, timeoutMs)) {
+      reject("queue-timeout");
+      return true;
+    }
+    return false;
+  }
+
+  #shouldShed(lane: Lane): boolean {
+    const { queueCapacity, targetDelayMs, burstSize, recoveryMs } = this.#limits;
+    const now = performance.now();
+    const delayMs = now - (lane.queue[0]?.queuedAt ?? now);
+    if (delayMs <= targetDelayMs) {
+      return lane.queue.length >= queueCapacity;
+    }
+
+    if (now - lane.lastLateArrivalAt > recoveryMs) {
+      lane.lateArrivals = 0;
+    }
+    lane.lateArrivals++;
+    lane.lastLateArrivalAt = now;
+    return lane.lateArrivals > burstSize || lane.queue.length >= queueCapacity;
+  }
+
+  #sweep(): void {
+    for (const lane of this.#lanes.values()) {
+      lane.queue = lane.queue.filter((waiter) => !this.#rejectIfExpired(waiter));
+    }
+    this.#startWaiters();
+    if (this.queuedCount === 0) {
+      clearInterval(this.#sweepTimer);
+      this.#sweepTimer = undefined;
+    }
+  }
+}

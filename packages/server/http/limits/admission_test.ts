@@ -1,0 +1,108 @@
+import { setImmediate } from "node:timers/promises";
+import { expect } from "chai";
+import {
+  Admission,
+  ADMISSION_LIMITS,
+  type AdmissionLimits,
+  type AdmissionRequest,
+} from "./admission.ts";
+import { BUDGET_LIMITS, ByteBudget } from "./byte_budget.ts";
+
+/** Each request resolves to "done" or to the reason for its rejection. */
+function createAdmission(limits: Partial<AdmissionLimits> = {}) {
+  const budget = new ByteBudget({ ...BUDGET_LIMITS, totalBytes: 100, reservedBytes: 0 });
+  const admission = new Admission((reason) => new Error(reason), {
+    ...ADMISSION_LIMITS,
+    ...limits,
+  });
+
+  let unblock = () => {};
+  const blocked = new Promise<void>((resolve) => {
+    unblock = resolve;
+  });
+
+  async function submit(work: () => Promise<void>, request: Partial<AdmissionRequest> = {}) {
+    const lease = budget.lease(() => {});
+    const lane = { name: "default", concurrency: 1 };
+    try {
+      await admission.run(
+        { lane, lease, workingBytes: 0, isAbandoned: () => false, ...request },
+        work,
+      );
+      return "done";
+    } catch (error) {
+      return (error as Error).message;
+    } finally {
+      lease.release();
+    }
+  }
+  return { submit, block: () => blocked, unblock };
+}
+
+const finishAtOnce = () => Promise.resolve();
+const mustNotRun = () => Promise.reject(new Error("the request has started"));
+
+describe("Admission", () => {
+  it("absorbs a burst, and starts its requests in order", async () => {
+    const { submit } = createAdmission();
+    const started: number[] = [];
+    const indexes = Array.from({ length: 1000 }, (_, index) => index);
+
+    const results = await Promise.all(
+      indexes.map((index) => submit(() => Promise.resolve(void started.push(index)))),
+    );
+
+    expect(new Set(results)).to.deep.equal(new Set(["done"]));
+    expect(started).to.deep.equal(indexes);
+  });
+
+  it("sheds load once too many requests have arrived behind an overdue one", async () => {
+    const { submit, block, unblock } = createAdmission({ targetDelayMs: 0, burstSize: 1 });
+    const accepted = [submit(block), submit(finishAtOnce)];
+    await setImmediate();
+    accepted.push(submit(finishAtOnce));
+
+    expect(await submit(mustNotRun)).to.equal("overloaded");
+    unblock();
+    expect(await Promise.all(accepted)).to.deep.equal(["done", "done", "done"]);
+  });
+
+  it("rejects a request if its queue is full", async () => {
+    const { submit, block, unblock } = createAdmission({ queueCapacity: 1 });
+    void submit(block);
+    void submit(finishAtOnce);
+
+    expect(await submit(mustNotRun)).to.equal("overloaded");
+    unblock();
+  });
+
+  it("serves one lane while another is stuck", async () => {
+    const { submit, block, unblock } = createAdmission();
+    void submit(block);
+
+    expect(await submit(finishAtOnce, { lane: { name: "other", concurrency: 1 } })).to.equal(
+      "done",
+    );
+    unblock();
+  });
+
+  it("drops a waiting request whose deadline has passed or whose client has gone", async () => {
+    const { submit, block, unblock } = createAdmission();
+    void submit(block);
+
+    expect(await submit(mustNotRun, { timeoutMs: 1 })).to.equal("queue-timeout");
+    expect(await submit(mustNotRun, { isAbandoned: () => true })).to.equal("abandoned");
+    unblock();
+  });
+
+  it("holds a request back until the budget has room for it", async () => {
+    const { submit, block, unblock } = createAdmission();
+    const request = { lane: { name: "bulk", concurrency: 10 }, workingBytes: 60 };
+    void submit(block, request);
+
+    expect(await submit(mustNotRun, { ...request, timeoutMs: 1 })).to.equal("queue-timeout");
+    const waiting = submit(finishAtOnce, request);
+    unblock();
+    expect(await waiting).to.equal("done");
+  });
+});

@@ -1,0 +1,84 @@
+import { expect } from "chai";
+import { type BudgetLimits, ByteBudget } from "./byte_budget.ts";
+
+const LIMITS: BudgetLimits = {
+  totalBytes: 1000,
+  smallLeaseBytes: 10,
+  reservedBytes: 200,
+  slowClientBytes: 200,
+  slowClientMs: 0,
+};
+
+function createBudget(limits: Partial<BudgetLimits> = {}) {
+  const budget = new ByteBudget({ ...LIMITS, ...limits });
+  const disconnected: string[] = [];
+  const open = (name: string, bytes = 0) => {
+    const lease = budget.lease(() => disconnected.push(name));
+    lease.forceResize(bytes);
+    return lease;
+  };
+  return { budget, disconnected, open };
+}
+
+describe("ByteBudget", () => {
+  it("keeps its reserve for small requests", () => {
+    const { open } = createBudget();
+    open("large", 800);
+
+    expect(open("another large").tryResize(11)).to.equal(false);
+    expect(open("small").tryResize(10)).to.equal(true);
+  });
+
+  it("disconnects the clients that have waited longest, and no more than necessary", () => {
+    const { open, disconnected } = createBudget();
+    open("working", 200);
+    open("first", 300).startWaiting();
+    open("second", 300).startWaiting();
+
+    expect(open("new").tryResize(100)).to.equal(true);
+    expect(disconnected).to.deep.equal(["first"]);
+  });
+
+  it("tolerates slow clients that hold only a small share", () => {
+    const { open, disconnected } = createBudget();
+    open("slow export", 200).startWaiting();
+    open("working", 600);
+
+    expect(open("new").tryResize(100)).to.equal(false);
+    expect(disconnected).to.deep.equal([]);
+  });
+
+  it("gives a client time before it counts as slow, unless the reserve is exhausted", () => {
+    const { open, disconnected } = createBudget({ slowClientMs: Infinity });
+    open("reader", 1000).startWaiting();
+
+    expect(open("large").tryResize(100)).to.equal(false);
+    expect(open("small").tryResize(10)).to.equal(true);
+    expect(disconnected).to.deep.equal(["reader"]);
+  });
+
+  it("charges a shared chunk once, until the last client has taken it", () => {
+    const { budget, open } = createBudget();
+    const chunk = Buffer.alloc(300);
+    const [first, second] = [open("first"), open("second")];
+
+    first.startWaiting(chunk);
+    second.startWaiting(chunk);
+    expect(budget.usedBytes).to.equal(300);
+    first.stopWaiting();
+    expect(budget.usedBytes).to.equal(300);
+    second.release();
+    expect(budget.usedBytes).to.equal(0);
+  });
+
+  it("does not charge a lease after its release", () => {
+    const { budget, open } = createBudget();
+    const lease = open("closed", 100);
+
+    lease.release();
+    lease.forceResize(100);
+    lease.startWaiting(Buffer.alloc(100));
+
+    expect(budget.usedBytes).to.equal(0);
+  });
+});
