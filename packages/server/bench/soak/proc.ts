@@ -1,0 +1,46 @@
+// Observes processes through Linux's /proc, which works even while their event loops are blocked.
+import { readFileSync } from "node:fs";
+
+const MS_PER_CLOCK_TICK = 10;
+
+/** Returns the resident memory without mapped files in MB, or 0 if the process has exited. */
+export function anonymousMegabytes(pid: number): number {
+  try {
+    const status = readFileSync(`/proc/${pid}/status`, "utf8");
+    return (Number(/^RssAnon:\s*(\d+) kB/m.exec(status)?.[1] ?? 0) * 1024) / 1e6;
+  } catch {
+    // The harness reports the exit.
+    return 0;
+  }
+}
+
+/** Returns the CPU time that a process uses during a workload, in milliseconds. */
+export async function measureCpuMs(pid: number, workload: () => Promise<void>): Promise<number> {
+  const before = cpuTimeMs(pid);
+  await workload();
+  return cpuTimeMs(pid) - before;
+}
+
+function cpuTimeMs(pid: number): number {
+  const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
+  const [user, system] = stat.slice(stat.lastIndexOf(")")).split(" ").slice(12);
+  return (Number(user) + Number(system)) * MS_PER_CLOCK_TICK;
+}
+
+/**
+ * Returns the client ports of the connections that the server on `serverPort` holds. A client that
+ * never reads cannot tell by itself, because the FIN waits behind the unread data.
+ */
+export function connectedClientPorts(serverPort: number): Set<number> {
+  const portOf = (address = "") => Number.parseInt(address.split(":")[1] ?? "", 16);
+  const ports = new Set<number>();
+
+  for (const line of readFileSync("/proc/net/tcp", "utf8").split("\n")) {
+    const [, local, remote, , , , , , , inode] = line.trim().split(/\s+/);
+    // A socket that its process has closed has no inode.
+    if (portOf(local) === serverPort && inode !== "0") {
+      ports.add(portOf(remote));
+    }
+  }
+  return ports;
+}
