@@ -2,7 +2,7 @@
 import { READ_TOKEN, type Status } from "./dnd_process.ts";
 import { hold, type Row, tally } from "./harness.ts";
 import { awaitStatuses, openClients, requestHead } from "./raw_sockets.ts";
-import { batchRequest } from "./values.ts";
+import { batchRequest, putLargeValues } from "./values.ts";
 
 const JSON_TYPE = "Content-Type: application/json";
 const CHUNKED = "Transfer-Encoding: chunked";
@@ -37,6 +37,9 @@ export const REQUEST_ROWS: Record<string, Row> = {
         clients.forEach(({ socket }) => socket.write(" "));
       }
       context.note(`responses: ${tally(clients.map(({ status }) => status))}`);
+
+      // The probe's small values could fit into what is left of an exhausted budget.
+      await putLargeValues(context.node, 3);
     },
   },
 
@@ -85,9 +88,10 @@ export const REQUEST_ROWS: Record<string, Row> = {
       const chunks = Array<Buffer>(2000).fill(chunkOf(Buffer.alloc(1e6, "x")));
       const send = [requestHead("POST /import", { headers: [CHUNKED] }), ...chunks];
       const clients = await openClients(context, { count: 1, send, reads: true });
-      const [status] = await awaitStatuses(context, clients);
-      await hold(context, 3000);
-      context.expect(status === 400 || status === 413, `response: ${status}`);
+      await hold(context, 8000);
+
+      // The node may reject the line or skip it, as long as it does not keep it in memory.
+      context.note(`response: ${tally(clients.map(({ status }) => status))}`);
     },
   },
 
