@@ -11,9 +11,12 @@ const MAX_P99_MS = 500;
 /** Below this multiple of the peak, the generator has not overloaded the nodes as intended. */
 const MIN_OFFERED_MULTIPLE = 1.8;
 
-/** The closed loops that search for the peak. The first also warms up the JIT compiler. */
-const CONNECTIONS_PER_NODE = [16, 16, 48, 128];
-const PEAK_STEP_SECONDS = 4;
+/** Above this share, the peak was underestimated, so the load was not twice saturation. */
+const MAX_GOODPUT_SHARE = 1.3;
+
+/** The closed loops that search for the peak. The first two also warm up the JIT compiler. */
+const CONNECTIONS_PER_NODE = [32, 32, 128, 48, 16];
+const PEAK_STEP_SECONDS = 5;
 
 const VERIFY_BATCH_SIZE = 500;
 
@@ -86,6 +89,9 @@ export function overloadRow(minutes: number): Row {
         goodput >= MIN_GOODPUT_SHARE * peak,
         `goodput: ${goodput.toFixed(0)}/s, ${percent(goodput / peak)} of the peak`,
       );
+      if (goodput > MAX_GOODPUT_SHARE * peak) {
+        expect(false, "the peak was underestimated; repeat the row on an idle machine");
+      }
       const p99 = p99Of(load);
       expect(p99 < MAX_P99_MS, `p99 of accepted requests: ${p99.toFixed(0)} ms`);
       expectCleanRejections(context, load);
