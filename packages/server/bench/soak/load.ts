@@ -13,7 +13,10 @@ export interface Workload {
   body?: Buffer;
 }
 
-type Schedule = Pick<autocannon.Options, "connections" | "connectionRate" | "duration" | "amount">;
+type Schedule = Pick<
+  autocannon.Options,
+  "connections" | "connectionRate" | "duration" | "maxOverallRequests"
+>;
 
 /** Sends a workload, and accumulates the results of all its runs. */
 export class Load {

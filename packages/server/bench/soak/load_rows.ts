@@ -14,15 +14,16 @@ const MIN_OFFERED_MULTIPLE = 1.8;
 /** Above this share, the peak was underestimated, so the load was not twice saturation. */
 const MAX_GOODPUT_SHARE = 1.3;
 
-/** The closed loops that search for the peak. The first two also warm up the JIT compiler. */
-const CONNECTIONS_PER_NODE = [32, 32, 128, 48, 16];
-const PEAK_STEP_SECONDS = 5;
+/** The closed loops that make up one round of the search for the peak. */
+const CONNECTIONS_PER_NODE = [16, 64, 256];
+const PEAK_STEP_SECONDS = 4;
+const MAX_PEAK_ROUNDS = 5;
 
 const VERIFY_BATCH_SIZE = 500;
 
 export const LOAD_ROWS: Record<string, Row> = {
   "frozen-member": {
-    description: "160,000 quorum reads while one of three members is frozen",
+    description: "160,000 quorum reads, for at most a minute, while one of three members is frozen",
     nodeCount: 3,
     expectsFlatMemory: true,
     async run(context) {
@@ -31,7 +32,7 @@ export const LOAD_ROWS: Record<string, Row> = {
       nodes.at(-1)?.freeze();
 
       const load = new Load(context, { method: "GET", nextPath: () => "/kv/a?r=quorum" });
-      await load.run(node, { connections: 64, amount: 160_000 });
+      await load.run(node, { connections: 64, maxOverallRequests: 160_000, duration: 60 });
       expect(load.failed === 0 && load.accepted > load.rejected, describeResponses(load));
     },
   },
@@ -102,15 +103,26 @@ export function overloadRow(minutes: number): Row {
   };
 }
 
-/** Returns the highest rate of successful requests per second that any concurrency achieves. */
+/**
+ * Returns the highest rate of successful requests per second that any concurrency achieves. The
+ * search repeats while the rate keeps rising, as it does while the JIT compiler warms up.
+ */
 async function findPeakGoodput(context: RowContext, workload: Workload): Promise<number> {
   let peak = 0;
-  for (const connections of CONNECTIONS_PER_NODE) {
-    const load = new Load(context, workload);
-    const startedAt = performance.now();
-    const schedule = { connections, duration: PEAK_STEP_SECONDS };
-    await Promise.all(context.nodes.map((node) => load.run(node, schedule)));
-    peak = Math.max(peak, (load.accepted * 1000) / (performance.now() - startedAt));
+
+  for (let round = 0; round < MAX_PEAK_ROUNDS; round++) {
+    const previousPeak = peak;
+    for (const connections of CONNECTIONS_PER_NODE) {
+      const load = new Load(context, workload);
+      const startedAt = performance.now();
+      const schedule = { connections, duration: PEAK_STEP_SECONDS };
+      await Promise.all(context.nodes.map((node) => load.run(node, schedule)));
+      peak = Math.max(peak, (load.accepted * 1000) / (performance.now() - startedAt));
+    }
+
+    if (peak < previousPeak * 1.1) {
+      break;
+    }
   }
   return peak;
 }
