@@ -6,10 +6,13 @@ import { isFormType, isJsonType, scanJson } from "@dnd/protocol/value";
 import type { z } from "zod";
 import { apiError } from "../services/errors.ts";
 import { parseJson, validate } from "../services/validation.ts";
-import type { RequestContext } from "./request_context.ts";
+import { charge, type RequestContext } from "./request_context.ts";
 
 /** Limits the total time for a body that is buffered rather than streamed. */
 const BODY_TIMEOUT_MS = 30_000;
+
+/** Discarding a rejected body takes CPU, so a client cannot send the next one before this delay. */
+const DISCARD_DELAY_MS = 1_000;
 
 /** Each chunk is charged this much extra, because a client can make the chunks one byte long. */
 const CHUNK_OVERHEAD_BYTES = 256;
@@ -58,7 +61,7 @@ export async function readJson<T>(
 
   const text = body.toString();
   if (body.length > MIN_SCANNED_BYTES) {
-    ctx.state.charge(text.length + countJsonNodes(text) * JSON_NODE_BYTES);
+    charge(ctx, text.length + countJsonNodes(text) * JSON_NODE_BYTES);
   }
 
   ctx.state.bodyText = text;
@@ -201,7 +204,7 @@ function receiveBody({ req: request, state }: RequestContext, limit: BodyLimit):
     const timer = setTimeout(() => {
       fail(apiError("timeout", `Timed out after ${BODY_TIMEOUT_MS} ms reading the request body`));
     }, BODY_TIMEOUT_MS);
-    state.lease.startWaiting();
+    state.lease.startWaiting({ onReclaim: failForLackOfMemory });
     request.on("data", onData).on("end", onEnd).on("close", onClose);
 
     function onData(chunk: Buffer): void {
@@ -211,11 +214,9 @@ function receiveBody({ req: request, state }: RequestContext, limit: BodyLimit):
         return;
       }
 
-      try {
-        state.charge(chunk.length + CHUNK_OVERHEAD_BYTES);
-        chunks.push(chunk);
-      } catch (error) {
-        fail(error as DndError);
+      chunks.push(chunk);
+      if (!state.lease.tryResize(state.lease.bytes + chunk.length + CHUNK_OVERHEAD_BYTES)) {
+        failForLackOfMemory();
       }
     }
 
@@ -228,7 +229,17 @@ function receiveBody({ req: request, state }: RequestContext, limit: BodyLimit):
       fail(apiError("invalid-argument", "The connection closed before the request body ended"));
     }
 
+    function failForLackOfMemory(): void {
+      // The lease may have been reclaimed during the attempt to enlarge it.
+      if (chunks.length > 0) {
+        fail(state.outOfMemory());
+        request.pause();
+        setTimeout(() => request.resume(), DISCARD_DELAY_MS).unref();
+      }
+    }
+
     function fail(error: DndError): void {
+      chunks.length = 0;
       cleanUp();
       state.lease.forceResize(0);
       // Discard the rest: many clients do not read the response until they have sent everything.

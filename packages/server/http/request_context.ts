@@ -1,3 +1,4 @@
+import type { DndError } from "@dnd/client";
 import type { RouterContext, RouterMiddleware } from "@koa/router";
 import type { Lease } from "./limits/byte_budget.ts";
 import type { Role } from "./tokens.ts";
@@ -14,11 +15,22 @@ export interface RequestState {
   routePath?: string;
   /** The request's share of the node's byte budget. */
   lease: Lease;
-  /** Adds to the lease, or throws `too-many-requests`. Call it only before any write. */
-  charge: (bytes: number) => void;
+  /** Counts a rejection for lack of memory, and returns its `too-many-requests` error. */
+  outOfMemory: () => DndError;
   /** The unparsed text of a JSON body, once it has been read. */
   bodyText?: string;
 }
 
 export type RequestContext = RouterContext<RequestState>;
 export type Middleware = RouterMiddleware<RequestState>;
+
+/**
+ * Adds to the lease of a request that has not written anything.
+ *
+ * @throws {DndError} `too-many-requests` if the byte budget has no room
+ */
+export function charge({ state }: RequestContext, bytes: number): void {
+  if (!state.lease.tryResize(state.lease.bytes + bytes)) {
+    throw state.outOfMemory();
+  }
+}

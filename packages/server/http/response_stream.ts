@@ -27,7 +27,7 @@ export async function streamResponse(
     while (next.done !== true && ctx.method !== "HEAD" && !res.destroyed) {
       const chunk = typeof next.value === "string" ? Buffer.from(next.value) : next.value;
       if (!res.write(chunk)) {
-        lease.startWaiting(chunk);
+        lease.startWaiting({ chunk });
         await awaitDrain(res);
         lease.stopWaiting();
       }

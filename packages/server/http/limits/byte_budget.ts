@@ -4,7 +4,8 @@
 // A shared budget is easy to monopolize, so two rules protect well-behaved clients:
 //
 //   - The last part of the budget is reserved for small requests.
-//   - Bytes that wait for a slow client can be reclaimed, by closing that client's connection.
+//   - Bytes that wait for a slow client can be reclaimed, by rejecting its request or, if the
+//     response has begun, by closing its connection.
 
 const MIB = 1024 * 1024;
 
@@ -15,7 +16,7 @@ export interface BudgetLimits {
   smallLeaseBytes: number;
   /** A larger lease must leave this much free. */
   reservedBytes: number;
-  /** When the budget runs out, slow clients are disconnected until they hold at most this much. */
+  /** When the budget runs out, slow clients may keep this much in total. */
   slowClientBytes: number;
   /** A client is slow once the node has waited this long for it to send or to read. */
   slowClientMs: number;
@@ -38,15 +39,18 @@ export interface Lease {
   tryResize(bytes: number): boolean;
   /** Changes the size of the lease even beyond the budget, for work that cannot be refused. */
   forceResize(bytes: number): void;
-  /**
-   * Marks the start of a wait for the client, during which the lease may be reclaimed.
-   *
-   * @param chunk also charged during the wait, but only once if other leases wait with it too
-   */
-  startWaiting(chunk?: Buffer): void;
+  /** Marks the start of a wait for the client, during which the lease may be reclaimed. */
+  startWaiting(options?: WaitOptions): void;
   stopWaiting(): void;
   /** Returns the bytes to the budget. The lease is not charged afterwards. */
   release(): void;
+}
+
+export interface WaitOptions {
+  /** Also charged during the wait, but only once if several leases wait to send it. */
+  chunk?: Buffer;
+  /** Frees the lease's memory when it is reclaimed. Default: closes the connection. */
+  onReclaim?: () => void;
 }
 
 interface Account {
@@ -55,9 +59,8 @@ interface Account {
   disconnect: () => void;
 }
 
-interface Wait {
+interface Wait extends WaitOptions {
   startedAt: number;
-  chunk: Buffer | undefined;
 }
 
 /** Accounts for the bytes that requests hold. */
@@ -99,7 +102,7 @@ export class ByteBudget {
         this.#resize(account, bytes);
         this.#makeRoom(0, this.#limits.totalBytes);
       },
-      startWaiting: (chunk) => this.#startWaiting(account, chunk),
+      startWaiting: (options = {}) => this.#startWaiting(account, options),
       stopWaiting: () => this.#stopWaiting(account),
       release: () => this.#release(account),
     };
@@ -108,13 +111,15 @@ export class ByteBudget {
   #tryResize(account: Account, bytes: number): boolean {
     const { totalBytes, smallLeaseBytes, reservedBytes } = this.#limits;
     const ceiling = bytes <= smallLeaseBytes ? totalBytes : totalBytes - reservedBytes;
-    const extraBytes = bytes - account.bytes;
-    if (extraBytes > 0 && !this.#makeRoom(extraBytes, ceiling)) {
+    const heldBytes = account.bytes;
+    const hasRoom = bytes <= heldBytes || this.#makeRoom(bytes - heldBytes, ceiling);
+
+    // Making room may have reclaimed this very lease.
+    if (!hasRoom || account.bytes !== heldBytes) {
       return false;
     }
-
     this.#resize(account, bytes);
-    return !account.isReleased;
+    return true;
   }
 
   #resize(account: Account, bytes: number): void {
@@ -129,7 +134,7 @@ export class ByteBudget {
     account.bytes = bytes;
   }
 
-  /** Disconnects slow clients until `extraBytes` fit below the ceiling, if that is possible. */
+  /** Reclaims the leases of slow clients until `extraBytes` fit below the ceiling, if that is possible. */
   #makeRoom(extraBytes: number, ceiling: number): boolean {
     const hasRoom = () => this.#usedBytes + extraBytes <= ceiling;
     if (hasRoom()) {
@@ -138,7 +143,7 @@ export class ByteBudget {
 
     const { totalBytes, slowClientBytes, slowClientMs, smallLeaseBytes } = this.#limits;
     const now = performance.now();
-    for (const [account, { startedAt, chunk }] of this.#waits) {
+    for (const [account, { startedAt, chunk, onReclaim }] of this.#waits) {
       // If even the reserve is used up, there is no time to give clients the benefit of the doubt.
       const isSlow = ceiling === totalBytes || now - startedAt >= slowClientMs;
       if (hasRoom() || !isSlow || this.#waitingBytes <= slowClientBytes) {
@@ -148,14 +153,15 @@ export class ByteBudget {
       const heldBytes = account.bytes + (chunk?.length ?? 0);
       const isWorthReclaiming = heldBytes > (ceiling === totalBytes ? 0 : smallLeaseBytes);
       if (isWorthReclaiming) {
-        this.#release(account);
-        account.disconnect();
+        this.#stopWaiting(account);
+        this.#resize(account, 0);
+        (onReclaim ?? account.disconnect)();
       }
     }
     return hasRoom();
   }
 
-  #startWaiting(account: Account, chunk: Buffer | undefined): void {
+  #startWaiting(account: Account, { chunk, onReclaim }: WaitOptions): void {
     if (account.isReleased || this.#waits.has(account)) {
       return;
     }
@@ -164,7 +170,7 @@ export class ByteBudget {
       this.#referenceChunk(chunk, +1);
       this.#makeRoom(0, this.#limits.totalBytes);
     }
-    this.#waits.set(account, { startedAt: performance.now(), chunk });
+    this.#waits.set(account, { startedAt: performance.now(), chunk, onReclaim });
     this.#waitingBytes += account.bytes;
   }
 

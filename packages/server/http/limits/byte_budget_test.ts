@@ -62,8 +62,8 @@ describe("ByteBudget", () => {
     const chunk = Buffer.alloc(300);
     const [first, second] = [open("first"), open("second")];
 
-    first.startWaiting(chunk);
-    second.startWaiting(chunk);
+    first.startWaiting({ chunk });
+    second.startWaiting({ chunk });
     expect(budget.usedBytes).to.equal(300);
     first.stopWaiting();
     expect(budget.usedBytes).to.equal(300);
@@ -77,7 +77,7 @@ describe("ByteBudget", () => {
 
     lease.release();
     lease.forceResize(100);
-    lease.startWaiting(Buffer.alloc(100));
+    lease.startWaiting({ chunk: Buffer.alloc(100) });
 
     expect(budget.usedBytes).to.equal(0);
   });

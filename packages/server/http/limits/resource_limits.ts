@@ -59,11 +59,7 @@ export class ResourceLimits {
 
     const lease = this.#openLease(req.socket);
     ctx.state.lease = lease;
-    ctx.state.charge = (bytes) => {
-      if (!lease.tryResize(lease.bytes + bytes)) {
-        throw this.#rejection("memory");
-      }
-    };
+    ctx.state.outOfMemory = () => this.#rejection("memory");
     // An idle socket is normal while the node is working. This listener overrides the default.
     res.on("timeout", () => {
       if (lease.isWaitingForClient) {

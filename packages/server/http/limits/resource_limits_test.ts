@@ -59,9 +59,7 @@ describe("resource limits", () => {
     openAbusiveSockets(12, `${head}${(15 * MIB).toString(16)}\r\n`, Buffer.alloc(15 * MIB, " "));
 
     await eventually(async () => {
-      const rejected = await metric('dnd_http_rejections_total{reason="memory"}');
-      const closed = await metric('dnd_http_disconnections_total{reason="memory"}');
-      expect(rejected + closed).to.be.above(0);
+      expect(await metric('dnd_http_rejections_total{reason="memory"}')).to.be.above(0);
     });
     expect(await metric("dnd_http_buffered_bytes")).to.be.at.most(BUDGET_LIMITS.totalBytes);
     await expectWritesToSucceed();

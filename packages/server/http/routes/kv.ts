@@ -10,7 +10,7 @@ import { toItem } from "../../services/item.ts";
 import { deleteKey, getEntry, putValue } from "../../services/kv.ts";
 import type { ApiContext } from "../api_context.ts";
 import { bodyContentType } from "../request_body.ts";
-import type { RequestContext } from "../request_context.ts";
+import { charge, type RequestContext } from "../request_context.ts";
 import { defineRoute, keyFromPath, type Route } from "../route.ts";
 import {
   preconditionHeader,
@@ -129,7 +129,7 @@ function getRoute(core: Core, { standalone }: KvRouteOptions): Route {
 
       const headers = entryHeaders(entry);
       const body = Buffer.from(entry.value.buffer, entry.value.byteOffset, entry.value.length);
-      ctx.state.charge(ctx.method === "HEAD" ? 0 : body.length);
+      charge(ctx, ctx.method === "HEAD" ? 0 : body.length);
       const isConditional = ctx.get("if-none-match") !== "";
 
       if (standalone && !isConditional) {
