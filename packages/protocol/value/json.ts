@@ -43,10 +43,8 @@ export function scanJson(
         visit(start, end, depth);
         break;
       case '"':
-        while (end < text.length && text[end] !== '"') {
-          end += text[end] === "\\" ? 2 : 1;
-        }
-        visit(start, ++end, depth);
+        end = endOfString(text, start);
+        visit(start, end, depth);
         break;
       default:
         while (end < text.length && !",]} \t\r\n".includes(text.charAt(end))) {
@@ -55,6 +53,22 @@ export function scanJson(
         visit(start, end, depth);
     }
   }
+}
+
+/** Returns the index after the string that starts at `start`. */
+function endOfString(text: string, start: number): number {
+  let quote = text.indexOf('"', start + 1);
+  while (quote !== -1) {
+    let backslashes = 0;
+    while (text[quote - backslashes - 1] === "\\") {
+      backslashes++;
+    }
+    if (backslashes % 2 === 0) {
+      return quote + 1;
+    }
+    quote = text.indexOf('"', quote + 1);
+  }
+  return text.length;
 }
 
 /** Whether parsing and serializing this valid JSON text would change the value of a number. */
@@ -87,20 +101,23 @@ function significantDigits(literal: string): string {
 
 /** Parses JSON text, and throws if it is malformed or too deep to be serialized again. */
 export function parseJson(text: string): unknown {
-  const value: unknown = JSON.parse(text);
-  checkDepth(text);
-  return value;
+  checkJsonDepth(text);
+  return JSON.parse(text);
 }
 
-function checkDepth(text: string): void {
+/**
+ * Throws a `RangeError` if JSON text is nested too deeply. The text may be malformed, so this can
+ * run before `JSON.parse`, for which deep nesting is very expensive.
+ */
+export function checkJsonDepth(text: string, maxDepth: number = MAX_JSON_DEPTH): void {
   // Each level takes two brackets, so short documents need no scan.
-  if (text.length <= 2 * MAX_JSON_DEPTH) {
+  if (text.length <= 2 * maxDepth) {
     return;
   }
 
   scanJson(text, (_start, _end, depth) => {
-    if (depth > MAX_JSON_DEPTH) {
-      throw new RangeError(`it is nested more than ${MAX_JSON_DEPTH} levels deep`);
+    if (depth > maxDepth) {
+      throw new RangeError(`it is nested more than ${maxDepth} levels deep`);
     }
   });
 }
@@ -124,7 +141,7 @@ export function stringifyJson(value: unknown): string {
 
   try {
     const text = JSON.stringify(value, rejectLoss);
-    checkDepth(text);
+    checkJsonDepth(text);
     return text;
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);

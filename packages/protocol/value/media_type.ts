@@ -70,7 +70,9 @@ function essenceOf(contentType: string): string {
 }
 
 function charsetOf(contentType: string): string {
-  for (const [, name = "", token, quoted = ""] of contentType.matchAll(PARAMETERS)) {
+  // The search is quadratic in a run of spaces, and a valid media type is never longer than this.
+  const parameters = contentType.slice(0, MAX_LENGTH).matchAll(PARAMETERS);
+  for (const [, name = "", token, quoted = ""] of parameters) {
     if (name.toLowerCase() === "charset") {
       return token ?? quoted;
     }

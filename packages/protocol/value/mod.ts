@@ -13,6 +13,6 @@
  * @module
  */
 export { decodeUtf8, decodeValue, type EncodedValue, encodeValue, isWellFormed } from "./codec.ts";
-export { hasInexactNumber, MAX_JSON_DEPTH, scanJson } from "./json.ts";
+export { checkJsonDepth, hasInexactNumber, MAX_JSON_DEPTH, scanJson } from "./json.ts";
 export { contentTypeOf, isFormType, isJsonType, isTextType } from "./media_type.ts";
 export { ValueError } from "./value_error.ts";
