@@ -35,6 +35,9 @@ export const HTTP_STATUS_BY_CODE: Readonly<Record<HttpErrorCode, number>> = {
 const RETRYABLE_STATUSES = [429, 503];
 const RETRY_AFTER_MS = 1000;
 
+/** Messages quote their input, which may be as large as a request body. */
+const MAX_MESSAGE_LENGTH = 2048;
+
 type ErrorDetails = Partial<Pick<DndError, "outcome" | "acked" | "required" | "cause">>;
 
 /** Creates an error with the HTTP status of its code. `outcome` defaults to `not-applied`. */
@@ -45,7 +48,16 @@ export function apiError(
 ): DndError {
   const status = isHttpErrorCode(code) ? HTTP_STATUS_BY_CODE[code] : 500;
   const retryAfterMs = RETRYABLE_STATUSES.includes(status) ? RETRY_AFTER_MS : undefined;
-  return new DndError(code, message, { status, outcome, acked, required, retryAfterMs, cause });
+  const details = { status, outcome, acked, required, retryAfterMs, cause };
+  return new DndError(code, shorten(message), details);
+}
+
+function shorten(message: string): string {
+  if (message.length <= MAX_MESSAGE_LENGTH) {
+    return message;
+  }
+  // The text is copied, because a slice would keep the whole message in memory.
+  return Buffer.from(`${message.slice(0, MAX_MESSAGE_LENGTH)}...`).toString();
 }
 
 export function keyNotFoundError(key: string): DndError {

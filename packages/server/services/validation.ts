@@ -1,8 +1,15 @@
+import { checkJsonDepth, MAX_JSON_DEPTH } from "@dnd/protocol/value";
 import type { z } from "zod";
 import { apiError } from "./errors.ts";
 
 /** Longer values are left out of error messages. */
 const MAX_QUOTED_LENGTH = 80;
+
+/** Leaves room above the limit for values, so that a deep value fails only its own operation. */
+const MAX_DOCUMENT_DEPTH = 4 * MAX_JSON_DEPTH;
+
+/** Otherwise zod describes every invalid element of an array, of which there may be millions. */
+const STOP_AT_FIRST_ISSUE: z.core.ParseContextInternal<z.core.$ZodIssue> = { abortEarly: true };
 
 /**
  * Validates untrusted input against a schema, and returns the parsed value.
@@ -10,7 +17,7 @@ const MAX_QUOTED_LENGTH = 80;
  * @throws {DndError} `invalid-argument`, naming the first invalid field
  */
 export function validate<T>(schema: z.ZodType<T>, input: unknown): T {
-  const result = schema.safeParse(input);
+  const result = schema.safeParse(input, STOP_AT_FIRST_ISSUE);
   if (result.success) {
     return result.data;
   }
@@ -27,6 +34,7 @@ export function validate<T>(schema: z.ZodType<T>, input: unknown): T {
  */
 export function parseJson(text: string): unknown {
   try {
+    checkJsonDepth(text, MAX_DOCUMENT_DEPTH);
     return JSON.parse(text);
   } catch (error) {
     throw apiError("invalid-json", `Invalid JSON: ${(error as Error).message}`);
