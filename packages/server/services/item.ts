@@ -68,7 +68,7 @@ function toWireValue(value: Uint8Array, contentType: string): Pick<WireItem, "en
   if (isJsonType(contentType)) {
     const decoded = decodeValue(value, contentType);
     const isMalformed = decoded instanceof Uint8Array;
-    if (isMalformed || hasInexactNumber(Buffer.from(value).toString())) {
+    if (isMalformed || hasInexactNumber(asBuffer(value).toString())) {
       return bytesToText(value);
     }
     return { encoding: "json", value: decoded };
@@ -77,7 +77,12 @@ function toWireValue(value: Uint8Array, contentType: string): Pick<WireItem, "en
   if (isTextType(contentType)) {
     return bytesToText(value);
   }
-  return { encoding: "base64", value: Buffer.from(value).toString("base64") };
+  return { encoding: "base64", value: asBuffer(value).toString("base64") };
+}
+
+/** Unlike `Buffer.from(bytes)`, this does not copy. */
+function asBuffer({ buffer, byteOffset, length }: Uint8Array): Buffer {
+  return Buffer.from(buffer, byteOffset, length);
 }
 
 /**
