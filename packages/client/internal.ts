@@ -5,9 +5,11 @@
  * @module
  */
 export { decodeValue, type EncodedValue, isJsonType, isTextType } from "@dnd/protocol/value";
+export { Backoff } from "./api/backoff.ts";
 export { BulkWrite } from "./api/bulk_write.ts";
 export { formatDuration, parseDuration } from "./api/duration.ts";
 export { ExportVerifier } from "./api/export_format.ts";
+export { addImportFailure } from "./api/import_failures.ts";
 export { splitLines } from "./api/split_lines.ts";
 export { type BytesAsText, bytesToText, encodeValue, textToBytes } from "./api/value.ts";
 export { type WireItem, type WireOperation, type WireResult, writeEtag } from "./api/wire.ts";

@@ -29,7 +29,8 @@ export interface AdminApi {
 
   /**
    * Stores the lines of an export as new writes, and lists invalid lines in the result.
-   * `timeoutMs` applies to each chunk of up to 1,000 lines.
+   * `timeoutMs` applies to each chunk of up to 1,000 lines. The import slows down while the
+   * cluster is overloaded, so the HTTP client allows a chunk at least two minutes by default.
    *
    * @throws {DndError} `invalid-argument` for a truncated export; earlier lines may be stored
    */
@@ -78,6 +79,11 @@ export interface ForgetOptions extends CallOptions {
 export interface ImportResult {
   /** The number of entries that were stored. */
   imported: number;
-  /** The lines that failed, numbered from 1. `outcome` tells whether a line may be stored. */
+  /**
+   * The first 1,000 lines that failed, numbered from 1. `outcome` tells whether a line may be
+   * stored.
+   */
   failed: { line: number; code: DndErrorCode; detail: string; outcome?: WriteOutcome }[];
+  /** The number of further lines that failed. Absent if `failed` lists them all. */
+  omittedFailures?: number;
 }

@@ -1,11 +1,14 @@
 import type { ExportOptions, ImportResult } from "../api/admin.ts";
+import { Backoff } from "../api/backoff.ts";
 import { BulkWrite } from "../api/bulk_write.ts";
 import { type ExportLine, ExportVerifier } from "../api/export_format.ts";
+import { addImportFailure } from "../api/import_failures.ts";
 import type { CallOptions } from "../api/options.ts";
 import { splitLines } from "../api/split_lines.ts";
 import { DndError } from "../errors.ts";
 import { decodeJson } from "./decode.ts";
 import { withQuery } from "./paths.ts";
+import { bulkOptions } from "./request.ts";
 import type { Transport } from "./transport.ts";
 
 // An import is sent in chunks, because not every `fetch` can stream a request body and a single
@@ -13,17 +16,29 @@ import type { Transport } from "./transport.ts";
 const MAX_CHUNK_LINES = 1000;
 const MAX_CHUNK_CHARACTERS = 2 ** 20;
 
+/** An overloaded node slows down within a chunk, so a chunk needs more time than other calls. */
+const MIN_CHUNK_TIMEOUT_MS = 120_000;
+
 const INVALID_EXPORT_MESSAGE = "Cannot export: the response is truncated or malformed. Try again";
 
+type Failure = ImportResult["failed"][number];
 type ImportSource = Iterable<ExportLine | string> | AsyncIterable<ExportLine | string>;
 
 /** Streams the entries of `GET /export`. */
 export async function* exportEntries(
   transport: Transport,
-  { prefix, signal, timeoutMs = transport.defaultTimeoutMs }: ExportOptions,
+  options: ExportOptions,
 ): AsyncGenerator<ExportLine, void> {
+  const { prefix, signal, timeoutMs = transport.defaultTimeoutMs } = options;
   const path = withQuery("/export", { prefix });
-  const request = { action: "export", method: "GET", path, signal, timeoutMs };
+  const request = {
+    action: "export",
+    method: "GET",
+    path,
+    signal,
+    timeoutMs,
+    ...bulkOptions(options),
+  };
   const verifier = new ExportVerifier();
   let hasTrailer = false;
 
@@ -59,29 +74,119 @@ export async function importEntries(
   let linesSent = 0;
 
   for await (const chunk of splitIntoChunks(lines, new ExportVerifier(total))) {
-    const request = {
-      action: "import",
-      method: "POST",
-      path: "/import",
-      headers: { "content-type": "application/x-ndjson" },
-      body: chunk.join("\n"),
-      isWrite: true,
-      ...options,
-    };
-    const response = await transport.send(request).catch((error: unknown) => {
-      throw bulkWrite.wrapError(error);
-    });
-
-    const { imported, failed } = decodeJson<ImportResult>(response);
-    bulkWrite.record(failed, imported);
-    total.imported += imported;
-    for (const failure of failed) {
-      total.failed.push({ ...failure, line: linesSent + failure.line });
+    const result = await importChunk(transport, chunk, { ...options, bulkWrite });
+    total.imported += result.imported;
+    if (result.omittedFailures !== undefined) {
+      total.omittedFailures = (total.omittedFailures ?? 0) + result.omittedFailures;
+    }
+    for (const failure of result.failed) {
+      addImportFailure(total, { ...failure, line: linesSent + failure.line });
     }
     linesSent += chunk.length;
   }
 
   return total;
+}
+
+/** Sends one chunk, and then again the lines that an overloaded node has rejected. */
+async function importChunk(
+  transport: Transport,
+  chunk: readonly string[],
+  { bulkWrite, ...options }: CallOptions & { bulkWrite: BulkWrite },
+): Promise<ImportResult> {
+  const defaultTimeoutMs = Math.max(transport.defaultTimeoutMs, MIN_CHUNK_TIMEOUT_MS);
+  const { signal, timeoutMs = defaultTimeoutMs } = options;
+  const { overloadTimeoutMs } = bulkOptions(options);
+  const backoff = new Backoff(overloadTimeoutMs ?? timeoutMs);
+  const total: ImportResult = { imported: 0, failed: [] };
+
+  // A node numbers the lines that it receives, and a caller's string may hold several.
+  let lines = chunk.flatMap((text) => text.split("\n"));
+
+  while (true) {
+    const request = {
+      action: "import",
+      method: "POST",
+      path: "/import",
+      headers: { "content-type": "application/x-ndjson" },
+      body: lines.join("\n"),
+      isWrite: true,
+      signal,
+      timeoutMs,
+      overloadTimeoutMs,
+    };
+    const response = await transport.send(request).catch((error: unknown) => {
+      throw bulkWrite.wrapError(error);
+    });
+    const result = decodeJson<ImportResult>(response);
+    bulkWrite.record(result.failed, result.imported);
+
+    const { retries, supersededCount, final } = classifyFailures(lines, result);
+    total.imported += result.imported + supersededCount;
+    total.omittedFailures ??= result.omittedFailures;
+    total.failed.push(...final);
+
+    const delayMs = retries.length === 0 ? undefined : backoff.nextDelayMs();
+    if (delayMs === undefined) {
+      total.failed.push(...retries);
+      total.failed.sort((a, b) => a.line - b.line);
+      return total;
+    }
+    await transport.sleep(delayMs, signal);
+
+    // Blank lines take the place of the others, which preserves line numbers.
+    const retriedLines = new Set(retries.map(({ line }) => line));
+    lines = lines.map((text, index) => (retriedLines.has(index + 1) ? text : ""));
+  }
+}
+
+/**
+ * Decides which failed lines to send again. A rejected line must not overwrite a later line with
+ * the same key. If that later line was stored, the key already has its final value, so the rejected
+ * line counts as imported.
+ */
+function classifyFailures(
+  lines: readonly string[],
+  { failed, omittedFailures }: ImportResult,
+): { retries: Failure[]; supersededCount: number; final: Failure[] } {
+  // An incomplete list does not tell which lines were stored.
+  if (omittedFailures !== undefined || !failed.some(isRejected)) {
+    return { retries: [], supersededCount: 0, final: [...failed] };
+  }
+
+  const failureByLine = new Map(failed.map((failure) => [failure.line, failure]));
+  const storedKeys = new Set<unknown>();
+  const possiblyStoredKeys = new Set<unknown>();
+  const result = { retries: [] as Failure[], supersededCount: 0, final: [] as Failure[] };
+
+  for (const [index, text] of [...lines.entries()].reverse()) {
+    const failure = failureByLine.get(index + 1);
+    if (failure === undefined) {
+      storedKeys.add(parseLine(text).key);
+    } else if (!isRejected(failure)) {
+      result.final.push(failure);
+      if (failure.outcome !== "not-applied") {
+        possiblyStoredKeys.add(parseLine(text).key);
+      }
+    } else if (storedKeys.has(parseLine(text).key)) {
+      result.supersededCount++;
+    } else if (possiblyStoredKeys.has(parseLine(text).key)) {
+      result.final.push(failure);
+    } else {
+      result.retries.push(failure);
+    }
+  }
+  return result;
+}
+
+function isRejected({ code, outcome }: Failure): boolean {
+  return code === "too-many-requests" && outcome === "not-applied";
+}
+
+/** Parses a line that a node has found valid, or a blank one. */
+function parseLine(text: string): Partial<ExportLine> {
+  const json = text.trim();
+  return json === "" ? {} : (JSON.parse(json) as ExportLine);
 }
 
 /**

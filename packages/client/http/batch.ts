@@ -1,3 +1,4 @@
+import { Backoff } from "../api/backoff.ts";
 import { formatDuration } from "../api/duration.ts";
 import type { BatchOperation } from "../api/key_value.ts";
 import type { ReadOptions, WriteOptions } from "../api/options.ts";
@@ -7,18 +8,90 @@ import { DndError } from "../errors.ts";
 import { consistencyQuery } from "./consistency.ts";
 import { decodeJson } from "./decode.ts";
 import { withQuery } from "./paths.ts";
+import type { BulkOptions } from "./request.ts";
 import type { Transport } from "./transport.ts";
 
-/** Sends `POST /batch`. A failed operation is reported in its result and does not throw. */
+type BatchOptions = ReadOptions & WriteOptions & BulkOptions;
+
+/**
+ * Sends `POST /batch`. A failed operation is reported in its result and does not throw. Operations
+ * that an overloaded node has rejected are sent again, unless that would reorder them.
+ */
 export async function sendBatch(
   transport: Transport,
   operations: readonly WireOperation[],
-  options: ReadOptions & WriteOptions = {},
+  options: BatchOptions = {},
 ): Promise<WireResult[]> {
   if (operations.length === 0) {
     return [];
   }
 
+  const { signal, timeoutMs = transport.defaultTimeoutMs, overloadTimeoutMs } = options;
+  const deadline = performance.now() + timeoutMs;
+  const backoff = new Backoff(Math.max(timeoutMs, overloadTimeoutMs ?? 0));
+  const results = await postBatch(transport, operations, options);
+
+  while (true) {
+    const retries = findRetries(operations, results);
+    const delayMs = retries.size === 0 ? undefined : backoff.nextDelayMs();
+    if (delayMs === undefined) {
+      return results;
+    }
+    await transport.sleep(delayMs, signal);
+
+    const remainingMs = overloadTimeoutMs === undefined ? deadline - performance.now() : timeoutMs;
+    if (remainingMs <= 0) {
+      return results;
+    }
+
+    const retryOptions = { ...options, timeoutMs: remainingMs };
+    const retried = await postBatch(transport, [...retries.values()], retryOptions).catch(
+      (error: unknown) => [...retries.values()].map(({ op }) => toFailedResult(op, error)),
+    );
+    for (const [position, index] of [...retries.keys()].entries()) {
+      results[index] = retried[position] as WireResult;
+    }
+  }
+}
+
+/** Selects the rejected operations that no later operation on the same key has overtaken. */
+function findRetries(
+  operations: readonly WireOperation[],
+  results: readonly WireResult[],
+): Map<number, WireOperation> {
+  const retries: [number, WireOperation][] = [];
+  const readKeys = new Set<string>();
+  const writtenKeys = new Set<string>();
+
+  for (const [index, operation] of [...operations.entries()].reverse()) {
+    const { op, key } = operation;
+    const { status, outcome = "not-applied" } = results[index] ?? {};
+    const isRejected = status === 429 && outcome === "not-applied";
+
+    if (!isRejected) {
+      (op === "get" ? readKeys : writtenKeys).add(key);
+    } else if (!writtenKeys.has(key) && (op === "get" || !readKeys.has(key))) {
+      retries.push([index, operation]);
+    }
+  }
+  return new Map(retries.reverse());
+}
+
+/** Reports a failed retry per operation, since throwing would hide the results of the others. */
+function toFailedResult(op: WireOperation["op"], error: unknown): WireResult {
+  if (!(error instanceof DndError)) {
+    throw error;
+  }
+
+  const { status, code, message: detail, outcome } = error;
+  return op === "get" ? { status, code, detail } : { status, code, detail, outcome };
+}
+
+async function postBatch(
+  transport: Transport,
+  operations: readonly WireOperation[],
+  options: BatchOptions,
+): Promise<WireResult[]> {
   const response = await transport.send({
     action: `send a batch of ${operations.length}`,
     method: "POST",
@@ -28,6 +101,7 @@ export async function sendBatch(
     isWrite: operations.some(({ op }) => op !== "get"),
     signal: options.signal,
     timeoutMs: options.timeoutMs,
+    overloadTimeoutMs: options.overloadTimeoutMs,
   });
 
   return decodeJson<{ results: WireResult[] }>(response).results;

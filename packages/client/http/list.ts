@@ -7,13 +7,17 @@ import { sendBatch, throwIfFailed } from "./batch.ts";
 import { consistencyQuery } from "./consistency.ts";
 import { decodePage } from "./decode.ts";
 import { withQuery } from "./paths.ts";
+import { type BulkOptions, bulkOptions } from "./request.ts";
 import type { Transport } from "./transport.ts";
 
 /** The largest page that a node returns, and also the largest batch that it accepts. */
 const MAX_PAGE_SIZE = 1000;
 
 /** Fetches one page from `GET /kv`. */
-export async function listPage<T>(transport: Transport, options: ListOptions): Promise<Page<T>> {
+export async function listPage<T>(
+  transport: Transport,
+  options: ListOptions & BulkOptions,
+): Promise<Page<T>> {
   const { prefix, limit, cursor, values, delimiter, signal, timeoutMs } = options;
   const { timeout } = consistencyQuery({ timeoutMs }, transport.defaultTimeoutMs);
 
@@ -23,6 +27,7 @@ export async function listPage<T>(transport: Transport, options: ListOptions): P
     path: withQuery("/kv", { prefix, limit, cursor, values, delimiter, timeout }),
     signal,
     timeoutMs,
+    overloadTimeoutMs: options.overloadTimeoutMs,
   });
 
   return decodePage<T>(response);
@@ -31,7 +36,7 @@ export async function listPage<T>(transport: Transport, options: ListOptions): P
 /** Fetches every page of a listing, each one only when the consumer asks for it. */
 export async function* listAllPages<T>(
   transport: Transport,
-  options: EntriesOptions,
+  options: EntriesOptions & BulkOptions,
 ): AsyncGenerator<Page<T>, void> {
   let cursor: string | undefined;
 
@@ -54,12 +59,13 @@ export async function deletePrefix(
   }
 
   const bulkWrite = new BulkWrite();
+  const stepOptions = { ...options, ...bulkOptions(options) };
   let deletedCount = 0;
 
   try {
-    for await (const page of listAllPages(transport, { ...options, prefix })) {
+    for await (const page of listAllPages(transport, { ...stepOptions, prefix })) {
       const deletes = page.items.map(({ key }): WireOperation => ({ op: "delete", key }));
-      const results = await sendBatch(transport, deletes, options);
+      const results = await sendBatch(transport, deletes, stepOptions);
       bulkWrite.record(results);
       results.forEach(throwIfFailed);
 

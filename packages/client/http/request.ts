@@ -11,8 +11,24 @@ export interface ApiRequest extends CallOptions {
   body?: Uint8Array<ArrayBuffer> | string;
   /** A write is retried only if it is known not to have been applied. */
   isWrite?: boolean;
+  /**
+   * Retries 429 for at least this long, in milliseconds. `timeoutMs` then starts again after every
+   * wait. By default, all retries share `timeoutMs`.
+   */
+  overloadTimeoutMs?: number | undefined;
   /** A status outside the 2xx range that counts as success for this request. */
   acceptedStatus?: number;
+}
+
+/** How long a step of an import, an export or a prefix delete waits for an overloaded cluster. */
+const BULK_OVERLOAD_TIMEOUT_MS = 300_000;
+
+/** The options of one step of a long job. */
+export type BulkOptions = Pick<ApiRequest, "overloadTimeoutMs">;
+
+/** Makes a long job wait for an overloaded cluster, unless its caller has set a timeout. */
+export function bulkOptions({ timeoutMs }: CallOptions): BulkOptions {
+  return timeoutMs === undefined ? { overloadTimeoutMs: BULK_OVERLOAD_TIMEOUT_MS } : {};
 }
 
 /** A successful response whose body has been read in full. */

@@ -141,5 +141,5 @@ function parseRetryAfter(header: string | null): number | undefined {
   }
 
   const seconds = Number(header);
-  return Number.isNaN(seconds) ? undefined : seconds * 1000;
+  return seconds >= 0 ? seconds * 1000 : undefined;
 }

@@ -1,14 +1,15 @@
 // Failover and retries. Any node can coordinate any request, so the transport stays with one node
 // until that node fails, then moves to the next URL. It tries the URLs in rounds, with exponential
-// backoff between rounds, and all attempts of a request share one deadline.
+// backoff and jitter between rounds, and all attempts of a request share one deadline. Failures end
+// a request after a few rounds. Overload (429) is expected to pass, so only the deadline ends it.
+import { Backoff } from "../api/backoff.ts";
 import { DndError } from "../errors.ts";
 import { AbortScope } from "./abort_scope.ts";
 import type { ApiRequest, ApiResponse, Fetch, FetchResponse } from "./request.ts";
 import { requestError, responseError, unreachableError } from "./request_errors.ts";
 
-/** How many times a request is tried on each URL. */
+/** How many times a request is tried on each URL, unless a node is overloaded. */
 const MAX_ROUNDS = 3;
-const INITIAL_BACKOFF_MS = 100;
 
 export interface TransportOptions {
   /** At least one base URL, without a trailing slash. */
@@ -131,7 +132,12 @@ export class Transport {
 
   async #sendWithRetries<T>(request: ApiRequest, handle: ResponseHandler<T>): Promise<T> {
     const urlCount = this.urls.length;
-    const deadline = performance.now() + (request.timeoutMs ?? this.defaultTimeoutMs);
+    const { timeoutMs: totalMs = this.defaultTimeoutMs, overloadTimeoutMs } = request;
+    const backoff = new Backoff(Math.max(totalMs, overloadTimeoutMs ?? 0));
+    let deadline = performance.now() + totalMs;
+    let failedRounds = 0;
+    /** The last 429 of the current round. */
+    let rejection: DndError | undefined;
     // A read keeps half of its time for another node, in case this one hangs. A write that timed
     // out cannot be retried, so it gets all the time.
     const reservesTimeForFailover = request.isWrite !== true && urlCount > 1;
@@ -150,18 +156,33 @@ export class Transport {
         this.#failOver(url);
 
         const isSafeToRetry = request.isWrite !== true || error.outcome === "not-applied";
-        if (!isSafeToRetry || attempt >= MAX_ROUNDS * urlCount) {
+        if (!isSafeToRetry) {
           throw error;
         }
-
+        if (error.status === 429) {
+          rejection = error;
+        }
         const isEndOfRound = attempt % urlCount === 0;
-        if (isEndOfRound) {
-          const delayMs = backoffMs(attempt / urlCount, error);
-          if (performance.now() + delayMs >= deadline) {
+        if (!isEndOfRound) {
+          continue;
+        }
+
+        const reason = rejection ?? error;
+        const delayMs = backoff.nextDelayMs(reason.retryAfterMs);
+        if (delayMs === undefined) {
+          throw reason;
+        }
+        if (rejection === undefined) {
+          failedRounds++;
+          if (failedRounds >= MAX_ROUNDS || performance.now() + delayMs >= deadline) {
             throw error;
           }
-          await this.sleep(delayMs, request.signal);
+        } else if (overloadTimeoutMs !== undefined) {
+          deadline = performance.now() + delayMs + totalMs;
         }
+
+        rejection = undefined;
+        await this.sleep(delayMs, request.signal);
       }
     }
   }
@@ -248,9 +269,4 @@ function isNodeFailure(error: unknown): error is DndError {
 
   const hasNoResponse = error.status === 0;
   return hasNoResponse || error.status === 429 || error.status >= 500;
-}
-
-/** Returns the delay after a failed round, counted from 1. A longer `Retry-After` overrides it. */
-function backoffMs(round: number, error: DndError): number {
-  return Math.max(INITIAL_BACKOFF_MS * 2 ** (round - 1), error.retryAfterMs ?? 0);
 }

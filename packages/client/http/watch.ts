@@ -66,7 +66,8 @@ export async function* watchChanges<T>(
       }
     }
 
-    await transport.sleep(reconnectDelayMs, signal);
+    // The jitter keeps the watchers of a restarted node from all reconnecting at once.
+    await transport.sleep(reconnectDelayMs * (1 + Math.random() / 2), signal);
   }
 }
 

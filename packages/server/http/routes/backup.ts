@@ -23,6 +23,10 @@ const importResultSchema = z.toZod<ImportResult>()(
         outcome: outcomeSchema.optional(),
       }),
     ),
+    omittedFailures: z
+      .int()
+      .optional()
+      .describe("Number of failed lines beyond the first 1,000, which `failed` lists"),
   }),
 );
 

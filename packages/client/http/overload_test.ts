@@ -1,0 +1,74 @@
+import { expect } from "chai";
+import { rejectionOf } from "../_test_utils.ts";
+import type { WireOperation } from "../api/wire.ts";
+import { type Client, createClient } from "../create_client.ts";
+
+const REJECTED = { status: 429, code: "too-many-requests", detail: "", outcome: "not-applied" };
+const STORED = { status: 200, etag: '"1"' };
+
+function rejection(retryAfter = "0"): Response {
+  return Response.json(REJECTED, { status: 429, headers: { "retry-after": retryAfter } });
+}
+
+/** Creates a client that gets the given responses in order, and records its request bodies. */
+function scriptedClient(
+  responses: Response[],
+  timeoutMs?: number,
+): { client: Client; bodies: string[] } {
+  const bodies: string[] = [];
+  const fetch = (_url: string, { body }: RequestInit): Promise<Response> => {
+    bodies.push(body as string);
+    return Promise.resolve(responses.shift() ?? rejection("60"));
+  };
+  return { client: createClient({ urls: ["http://node"], fetch, timeoutMs }), bodies };
+}
+
+describe("a client of an overloaded node", () => {
+  it("retries for more rounds than after a failure", async () => {
+    const stored = new Response(null, { headers: { etag: '"1"' } });
+    const { client } = scriptedClient([rejection(), rejection(), rejection(), stored]);
+
+    expect(await client.put("k", 1)).to.include({ version: "1" });
+  });
+
+  it("fails as not applied if Retry-After is beyond the deadline", async () => {
+    const { client, bodies } = scriptedClient([]);
+
+    const error = await rejectionOf(client.put("k", 1));
+
+    expect(error).to.include({ status: 429, outcome: "not-applied", retryAfterMs: 60_000 });
+    expect(bodies).to.have.length(1);
+  });
+
+  it("retries the rejected operations of a batch that were not overtaken", async () => {
+    const { client, bodies } = scriptedClient([
+      Response.json({ results: [REJECTED, STORED, REJECTED, REJECTED] }),
+      Response.json({ results: [STORED, STORED] }),
+    ]);
+
+    const keys = ["a", "a", "b", "b"];
+    const results = await client.batch(keys.map((key, value) => ({ op: "put", key, value })));
+
+    const { ops } = JSON.parse(bodies[1] ?? "") as { ops: WireOperation[] };
+    expect(ops.map(({ value }) => value)).to.deep.equal(["2", "3"]);
+    expect(results.map(({ status }) => status)).to.deep.equal([429, 200, 200, 200]);
+  });
+
+  it("imports rejected lines again, but not over a later line with the same key", async () => {
+    const failed = [1, 3].map((line) => ({ line, ...REJECTED }));
+    const { client, bodies } = scriptedClient([
+      Response.json({ imported: 1, failed }),
+      Response.json({ imported: 1, failed: [] }),
+    ]);
+    const lines = ["a", "a", "b"].map((key) => JSON.stringify({ key, value: "1" }));
+
+    expect(await client.import(lines)).to.deep.equal({ imported: 3, failed: [] });
+    expect(bodies[1]).to.equal(`\n\n${lines[2]}`);
+  });
+
+  it("waits beyond its default timeout in a prefix delete", async () => {
+    const { client } = scriptedClient([rejection("0.3"), Response.json({ items: [] })], 200);
+
+    expect(await client.deletePrefix("a")).to.equal(0);
+  });
+});
