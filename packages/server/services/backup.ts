@@ -1,11 +1,18 @@
 // Export and import of entries as NDJSON.
+import { setImmediate } from "node:timers/promises";
 import type { CallOptions, DndError, ExportLine, ImportResult } from "@dnd/client";
-import { bytesToText, encodeValue, ExportVerifier, writeEtag } from "@dnd/client/internal";
+import {
+  addImportFailure,
+  bytesToText,
+  encodeValue,
+  ExportVerifier,
+  writeEtag,
+} from "@dnd/client/internal";
 import type { Entry } from "@dnd/protocol";
 import { z } from "zod";
 import type { Core } from "../node/core.ts";
-import { type Operation, runBatch } from "./batch.ts";
-import { withDeadline } from "./deadline.ts";
+import type { Operation } from "./batch.ts";
+import { runBulkBatch } from "./bulk_batch.ts";
 import { apiError, toDndError } from "./errors.ts";
 import { decodeBytes, toItem } from "./item.ts";
 import { parseJson, validate } from "./validation.ts";
@@ -46,7 +53,8 @@ export function toExportLine(entry: Entry): ExportLine {
 
 /**
  * Stores the lines of an export as new writes, in batches. A line that is invalid or cannot be
- * stored is listed in the result and does not stop the import. `timeoutMs` applies to each batch.
+ * stored is listed in the result and does not stop the import. The import slows down while the
+ * node is overloaded. `timeoutMs` applies to each batch.
  *
  * @param lines parsed or unparsed lines, with undefined in place of a line that was unreadable
  * @throws {DndError} `invalid-argument` if the export is truncated
@@ -59,14 +67,17 @@ export async function importLines(
   const result: ImportResult = { imported: 0, failed: [] };
   const verifier = new ExportVerifier(result);
   let batch: (Operation & { lineNumber: number })[] = [];
+  let batchFailures: ImportResult["failed"] = [];
   let batchCharacters = 0;
+  let batchLines = 0;
 
   const recordFailure = (lineNumber: number, { code, message, outcome }: DndError) => {
-    result.failed.push({ line: lineNumber, code, detail: message, outcome });
+    batchFailures.push({ line: lineNumber, code, detail: message, outcome });
   };
 
   const writeBatch = async () => {
-    const results = await withDeadline((signal) => runBatch(core, batch, { signal }), options);
+    options?.signal?.throwIfAborted();
+    const results = await runBulkBatch(core, batch, options);
     for (const [index, { lineNumber }] of batch.entries()) {
       const error = results[index]?.error;
       if (error === undefined) {
@@ -75,20 +86,26 @@ export async function importLines(
         recordFailure(lineNumber, error);
       }
     }
+    for (const failure of batchFailures.sort((a, b) => a.line - b.line)) {
+      addImportFailure(result, failure);
+    }
+
     batch = [];
+    batchFailures = [];
     batchCharacters = 0;
+    batchLines = 0;
+    // A batch of invalid or blank lines waits for nothing, and must not occupy the event loop.
+    await setImmediate();
   };
 
   let lineNumber = 0;
-  for await (const line of lines) {
-    lineNumber++;
-    const text = typeof line === "string" || line === undefined ? line : JSON.stringify(line);
+  const readLine = (text: string | undefined) => {
     if (verifier.read(text) !== "entry") {
-      continue;
+      return;
     }
     if (text === undefined) {
       recordFailure(lineNumber, apiError("invalid-json", "The line is too long or is not UTF-8"));
-      continue;
+      return;
     }
 
     try {
@@ -103,16 +120,22 @@ export async function importLines(
     } catch (error) {
       recordFailure(lineNumber, toDndError(error));
     }
+  };
 
-    batchCharacters += text.length;
-    if (batch.length >= MAX_BATCH_LINES || batchCharacters >= MAX_BATCH_CHARACTERS) {
+  for await (const line of lines) {
+    lineNumber++;
+    const text = typeof line === "string" || line === undefined ? line : JSON.stringify(line);
+    readLine(text);
+
+    batchLines++;
+    batchCharacters += text?.length ?? 0;
+    if (batchLines >= MAX_BATCH_LINES || batchCharacters >= MAX_BATCH_CHARACTERS) {
       await writeBatch();
     }
   }
 
   verifier.end();
   await writeBatch();
-  result.failed.sort((a, b) => a.line - b.line);
   return result;
 }
 

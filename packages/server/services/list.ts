@@ -7,7 +7,8 @@ import type { CallOptions, DeletePrefixOptions } from "@dnd/client";
 import { BulkWrite } from "@dnd/client/internal";
 import type { ListedEntry } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
-import { type Operation, runBatch } from "./batch.ts";
+import type { Operation } from "./batch.ts";
+import { runBulkBatch } from "./bulk_batch.ts";
 import { withDeadline } from "./deadline.ts";
 import { apiError } from "./errors.ts";
 import { valueSize } from "./item.ts";
@@ -179,10 +180,7 @@ export async function deletePrefix(
   try {
     for await (const entries of scanEntries(core, prefix, options)) {
       const deletes = entries.map(({ key }): Operation => ({ op: "delete", key }));
-      const results = await withDeadline(
-        (signal) => runBatch(core, deletes, { signal, w: options.w }),
-        options,
-      );
+      const results = await runBulkBatch(core, deletes, options);
       bulkWrite.record(results.map(({ error }) => error));
 
       for (const { write, error } of results) {

@@ -1,6 +1,6 @@
 import { createReadStream, existsSync, statSync } from "node:fs";
 import process from "node:process";
-import { type Client, type ExportLine, serializeExport } from "@dnd/client";
+import { type Client, DndError, type ExportLine, serializeExport } from "@dnd/client";
 import { ExportVerifier, invalidArgument, splitLines } from "@dnd/client/internal";
 import type { Command } from "commander";
 import { createFileAtomically } from "../atomic_file.ts";
@@ -9,8 +9,11 @@ import { ExitCode } from "../exit_code.ts";
 import { formatCount, print, printJson } from "../output.ts";
 import { Progress } from "../progress.ts";
 
-/** `--json` reports every failed line; the text output stops after this many. */
+/** `--json` reports up to 1,000 failed lines; the text output stops after this many. */
 const MAX_PRINTED_FAILURES = 20;
+
+/** A node rejects a line of this length, so the rest of such a line need not be kept. */
+const LINE_LIMIT = { maxLength: 24 * 1024 * 1024 + 1 };
 
 /** Registers `dnd export` and `dnd import`. */
 export function register(program: Command): void {
@@ -40,7 +43,8 @@ async function exportEntries(
 
   const client = createClientFromFlags(flags);
   const { prefix } = flags;
-  const expectedCount = prefix === undefined ? await estimateKeyCount(client) : undefined;
+  const expectedCount =
+    prefix === undefined ? await estimateKeyCount(client).catch(ignoreOverload) : undefined;
   const progress = new Progress("entries", expectedCount);
 
   async function* entriesWithProgress(): AsyncGenerator<ExportLine> {
@@ -78,6 +82,14 @@ async function estimateKeyCount(client: Client): Promise<number> {
   return Math.round((cluster.keys * ring.partitions) / inSyncPartitions);
 }
 
+/** The estimate only serves the progress bar, so an overloaded node must not fail the export. */
+function ignoreOverload(error: unknown): undefined {
+  if (error instanceof DndError && error.status === 429) {
+    return undefined;
+  }
+  throw error;
+}
+
 async function importEntries(file: string | undefined, flags: ClientFlags): Promise<void> {
   // A pipe can be read only once, so the client verifies it during the import instead.
   if (isPath(file) && statSync(file).isFile()) {
@@ -88,7 +100,7 @@ async function importEntries(file: string | undefined, flags: ClientFlags): Prom
 
   async function* linesWithProgress(): AsyncGenerator<string> {
     const input = isPath(file) ? createReadStream(file) : process.stdin;
-    for await (const line of splitLines(input.setEncoding("utf8"))) {
+    for await (const line of splitLines(input.setEncoding("utf8"), LINE_LIMIT)) {
       progress.add(Buffer.byteLength(line) + "\n".length);
       yield line;
     }
@@ -99,29 +111,32 @@ async function importEntries(file: string | undefined, flags: ClientFlags): Prom
     }
   }
 
-  const { imported, failed } = await createClientFromFlags(flags)
+  const result = await createClientFromFlags(flags)
     .import(linesWithProgress())
     .finally(() => progress.clear());
 
-  if (failed.length > 0) {
+  const { imported, failed, omittedFailures = 0 } = result;
+  const failedCount = failed.length + omittedFailures;
+
+  if (failedCount > 0) {
     process.exitCode = ExitCode.failure;
   }
   if (flags.json) {
-    await printJson({ imported, failed });
+    await printJson(result);
     return;
   }
 
   for (const { line, detail } of failed.slice(0, MAX_PRINTED_FAILURES)) {
     process.stderr.write(`line ${line}: ${detail}\n`);
   }
-  const failures = failed.length > 0 ? `; ${formatCount(failed.length, "line")} failed` : "";
+  const failures = failedCount > 0 ? `; ${formatCount(failedCount, "line")} failed` : "";
   await print(`Imported ${formatCount(imported, "entry", "entries")}${failures}\n`);
 }
 
 /** Rejects a truncated export before any of it is imported. */
 async function verifyExportFile(file: string): Promise<void> {
   const verifier = new ExportVerifier();
-  for await (const line of splitLines(createReadStream(file, "utf8"))) {
+  for await (const line of splitLines(createReadStream(file, "utf8"), LINE_LIMIT)) {
     verifier.read(line);
   }
   verifier.end();

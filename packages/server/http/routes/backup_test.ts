@@ -61,4 +61,11 @@ describe("/export and /import", () => {
       { line: 6, code: "invalid-json" },
     ]);
   });
+
+  it("lists the first 1,000 failed lines and counts the rest", async () => {
+    const { failed, omittedFailures } = await postImport("x\n".repeat(1200));
+
+    expect(failed).to.have.length(1000);
+    expect(omittedFailures).to.equal(200);
+  });
 });

@@ -1,0 +1,23 @@
+import { expect } from "chai";
+import type { Core } from "../node/core.ts";
+import { importLines } from "./backup.ts";
+import { apiError } from "./errors.ts";
+
+describe("an import on an overloaded node", () => {
+  it("retries rejected lines, and keeps the order of each key", async () => {
+    const stored: string[] = [];
+    let rejectionsLeft = 2;
+    const write = ({ key, value }: { key: string; value: Uint8Array }) => {
+      if (key === "a" && rejectionsLeft-- > 0) {
+        throw apiError("too-many-requests", "Overloaded");
+      }
+      stored.push(key + Buffer.from(value).toString());
+      return Promise.resolve({});
+    };
+    const core = { replicator: { write }, settings: { maxValueBytes: 100 } } as unknown as Core;
+    const lines = ["a", "b", "a"].map((key, index) => JSON.stringify({ key, value: `${index}` }));
+
+    expect(await importLines(core, lines)).to.deep.equal({ imported: 3, failed: [] });
+    expect(stored).to.deep.equal(["b1", "a0", "a2"]);
+  });
+});
