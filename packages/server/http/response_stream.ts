@@ -10,7 +10,7 @@ import type { RequestContext } from "./request_context.ts";
  */
 export async function streamResponse(
   ctx: RequestContext,
-  chunks: AsyncGenerator<string, void>,
+  chunks: AsyncGenerator<string | Buffer, void>,
 ): Promise<void> {
   const first = await chunks.next();
 
@@ -25,7 +25,7 @@ export async function streamResponse(
     return;
   }
 
-  async function* allChunks(): AsyncGenerator<string, void> {
+  async function* allChunks(): AsyncGenerator<string | Buffer, void> {
     if (first.done !== true) {
       yield first.value;
     }

@@ -178,8 +178,10 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   async *watch<T = unknown>(
     options: client.WatchOptions = {},
   ): AsyncGenerator<client.Change<T>, void> {
-    for await (const event of watchEvents({ core: this.#core, changes: this.#changes }, options)) {
-      yield toChange<T>(event);
+    for await (const { event } of watchEvents(this.#changes, options)) {
+      if (event.type !== "heartbeat") {
+        yield toChange<T>(event);
+      }
     }
   }
 

@@ -2,22 +2,40 @@
 //
 // A watcher holds only its position in the log, so a slow watcher costs no memory and delays no
 // writer. If the log overwrites events that a watcher has not read, the watcher gets a `reset`
-// event and continues from the end of the log.
+// event and continues from the end of the log. A watcher that is caught up has no position to lose:
+// it sleeps until the index points it to the next event that it has selected.
 //
 // An event id is `<epoch>-<position>`. Every start of a node has a new epoch, because each node
 // numbers the changes in the order in which it happens to receive them.
 import { randomBytes } from "node:crypto";
-import { EventEmitter, once } from "node:events";
 import type { Item } from "@dnd/client";
 import { type Change, ChangeType } from "@dnd/protocol";
 import type { ChangeFeed } from "@dnd/replication";
 import { versionTime } from "@dnd/store/replica";
+import { apiError } from "./errors.ts";
+import { EventCache } from "./event_cache.ts";
+import { RunQueue } from "./run_queue.ts";
+import { type KeySelector, type Watcher, WatcherIndex } from "./watcher_index.ts";
 
-/** How many events are kept for watchers that are slow or reconnect. */
-const CAPACITY = 10_000;
+/** Events are kept for watchers that are slow or reconnect, up to both of these limits. */
+const MAX_EVENTS = 10_000;
+const MAX_BYTES = 16 * 1024 * 1024;
 
-/** A subscription to the change feed lapses unless it is renewed. */
-const RENEW_INTERVAL_MS = 20_000;
+/** An estimate of an event's size without its key, media type and value. */
+const EVENT_OVERHEAD_BYTES = 400;
+
+/** How many watchers a node serves, over HTTP and embedded together. */
+export const MAX_WATCHERS = 10_000;
+
+/** The interval of heartbeats, and of renewing the subscription to the change feed. */
+const HEARTBEAT_INTERVAL_MS = 15_000;
+
+/** The cost of skipping an event, in steps of the run queue. Delivering an event costs one. */
+const SKIP_STEPS = 1 / 32;
+
+/** Positions that are before the start of any log, so that their watcher is reset. */
+const FOREIGN_POSITION = -2;
+const LOST_POSITION = -1;
 
 /** A key was written or deleted, or has expired. */
 export interface KeyEvent {
@@ -37,11 +55,13 @@ export interface ResetEvent {
 
 export type WatchEvent = KeyEvent | ResetEvent;
 
-export interface FollowOptions {
-  /** Selects the keys with this prefix. */
-  prefix?: string;
-  /** Selects a single key. */
-  key?: string;
+/** Starts every watch, and repeats while it is idle. The watcher can resume from `id`. */
+export interface HeartbeatEvent {
+  type: "heartbeat";
+  id: string;
+}
+
+export interface FollowOptions extends KeySelector {
   /** Resumes after this event id or cursor. Defaults to the end of the log. */
   after?: string;
   signal?: AbortSignal;
@@ -49,16 +69,27 @@ export interface FollowOptions {
 
 /** Buffers the events of a {@linkcode ChangeFeed} for any number of watchers. */
 export class ChangeLog {
+  /** The events that are being delivered, with their values. */
+  readonly cache: EventCache;
+  /** Keeps the watchers from occupying the event loop. */
+  readonly runQueue = new RunQueue();
+
   readonly #feed: ChangeFeed;
   readonly #epoch = randomBytes(6).toString("hex");
-  readonly #buffer: KeyEvent[] = [];
-  readonly #updates = new EventEmitter<{ update: [] }>().setMaxListeners(0);
+  readonly #buffer: (KeyEvent | undefined)[] = [];
+  readonly #watchers = new WatcherIndex();
+  /** The position of the oldest event. */
+  #start = 0;
   /** The position at which the next event will be appended. */
   #end = 0;
+  #bytes = 0;
+  /** Runs while there are watchers. */
+  #heartbeatTimer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
   constructor(feed: ChangeFeed) {
     this.#feed = feed;
+    this.cache = new EventCache(feed);
     feed.on("change", (changes) => this.#append(changes));
     feed.on("gap", () => this.#resetWatchers());
   }
@@ -67,84 +98,204 @@ export class ChangeLog {
     return this.#isClosed;
   }
 
+  get watcherCount(): number {
+    return this.#watchers.all.size;
+  }
+
   /** Returns a cursor from which a watcher sees every later change in the cluster. */
   async cursor(): Promise<string> {
     await this.#feed.subscribe();
     return this.#formatId(this.#end);
   }
 
-  /** Yields events as they arrive, until the signal aborts or the log is closed. */
-  async *follow(options: FollowOptions = {}): AsyncGenerator<WatchEvent, void> {
-    const { after, signal } = options;
-    const renewal = setInterval(() => void this.#feed.subscribe(), RENEW_INTERVAL_MS);
+  /**
+   * Yields events as they arrive, until the signal aborts or the log is closed.
+   *
+   * @throws {DndError} `too-many-requests` if the node has {@linkcode MAX_WATCHERS} watchers
+   */
+  async *follow(options: FollowOptions = {}): AsyncGenerator<WatchEvent | HeartbeatEvent, void> {
+    const { key, prefix, after, signal } = options;
+    const selector = { key, prefix };
+    if (this.watcherCount >= MAX_WATCHERS) {
+      const message = `Cannot watch: this node has reached its limit of ${MAX_WATCHERS} watchers`;
+      throw apiError("too-many-requests", message);
+    }
 
+    // Subscribing after a lapse reports a gap synchronously. The start position is taken after
+    // that gap, but before the wait, so that no event that arrives during the wait is skipped.
+    const subscribed = this.#feed.subscribe();
+    const position = after === undefined ? this.#end : this.#parseId(after);
+    const watcher = this.#watchers.add(selector, { position, end: this.#end });
+    this.#advance(watcher, position);
+    this.#heartbeatTimer ??= setInterval(() => this.#heartbeat(), HEARTBEAT_INTERVAL_MS);
+
+    // An abort frees the watcher's slot even if the consumer never resumes this generator.
+    const remove = () => this.#remove(selector, watcher);
+    signal?.addEventListener("abort", remove);
     try {
-      // Subscribing after a lapse reports a gap synchronously. The start position is taken after
-      // that gap, but before the wait, so that no event that arrives during the wait is skipped.
-      const subscribed = this.#feed.subscribe();
-      let position = after === undefined ? this.#end : this.#parseId(after);
       await subscribed;
-
-      while (!this.#isClosed && signal?.aborted !== true) {
-        if (position === undefined || this.#end - position > CAPACITY) {
-          const reason =
-            position === undefined
-              ? "the event id is from another node, or from before a restart"
-              : "some events are no longer available";
-          position = this.#end;
-          yield { type: "reset", id: this.#formatId(position), reason };
-        } else if (position === this.#end) {
-          // This rejects only when the signal aborts, which ends the loop.
-          await once(this.#updates, "update", { signal }).catch(() => undefined);
-        } else {
-          const event = this.#buffer[position % CAPACITY];
-          position++;
-          if (event !== undefined && isSelected(event.item.key, options)) {
-            yield event;
-          }
-        }
+      if (signal?.aborted !== true) {
+        yield { type: "heartbeat", id: after ?? this.#formatId(position) };
+        yield* this.#read(watcher, selector);
       }
     } finally {
-      clearInterval(renewal);
+      signal?.removeEventListener("abort", remove);
+      remove();
     }
   }
 
   /** Ends all watches. */
   close(): void {
     this.#isClosed = true;
-    this.#updates.emit("update");
+    this.#release();
+    this.#wakeAll();
+  }
+
+  async *#read(
+    watcher: Watcher,
+    selector: KeySelector,
+  ): AsyncGenerator<WatchEvent | HeartbeatEvent, void> {
+    const { caughtUp } = watcher.group;
+    let steps = 0;
+    let isHeartbeatDue = false;
+    // An event is yielded only once the watcher has moved on to its next one. A consumer that
+    // pauses is therefore not reset when the log drops the unrelated events in between.
+    let found: KeyEvent | undefined;
+
+    while (!this.#isClosed && this.#watchers.all.has(watcher)) {
+      if (steps <= 0) {
+        steps = await this.runQueue.nextTurn();
+        continue;
+      }
+
+      const isCaughtUp = caughtUp.has(watcher);
+      const hasNext = !isCaughtUp && watcher.position >= this.#start;
+      const next = hasNext ? this.#buffer[watcher.position % MAX_EVENTS] : undefined;
+
+      if (next !== undefined && !isSelected(next.item.key, selector)) {
+        steps -= SKIP_STEPS;
+        this.#advance(watcher, watcher.position + 1);
+      } else if (found !== undefined) {
+        steps--;
+        isHeartbeatDue = false;
+        yield found;
+        found = undefined;
+      } else if (next !== undefined) {
+        found = next;
+        this.#advance(watcher, watcher.position + 1);
+      } else if (!isCaughtUp) {
+        const reason =
+          watcher.position === FOREIGN_POSITION
+            ? "the event id is from another node, or from before a restart"
+            : "some events are no longer available";
+        this.#advance(watcher, this.#end);
+        yield { type: "reset", id: this.#formatId(this.#end), reason };
+      } else if (isHeartbeatDue) {
+        isHeartbeatDue = false;
+        yield { type: "heartbeat", id: this.#formatId(this.#end) };
+      } else {
+        await new Promise<void>((resolve) => {
+          watcher.wake = resolve;
+        });
+        watcher.wake = undefined;
+        isHeartbeatDue = true;
+        steps = 0;
+      }
+    }
+  }
+
+  #advance(watcher: Watcher, position: number): void {
+    watcher.position = position;
+    if (position >= watcher.group.matchesEnd) {
+      watcher.group.caughtUp.add(watcher);
+    }
+  }
+
+  #remove(selector: KeySelector, watcher: Watcher): void {
+    this.#watchers.delete(selector, watcher);
+    watcher.wake?.();
+    if (this.watcherCount === 0 || this.#isClosed) {
+      this.#release();
+    }
+  }
+
+  /** Frees what only watchers need. */
+  #release(): void {
+    clearInterval(this.#heartbeatTimer);
+    this.#heartbeatTimer = undefined;
+    this.cache.clear();
+  }
+
+  #heartbeat(): void {
+    void this.#feed.subscribe();
+    this.#wakeAll();
+  }
+
+  #wakeAll(): void {
+    for (const watcher of this.#watchers.all) {
+      watcher.wake?.();
+    }
   }
 
   #append(changes: readonly Change[]): void {
     for (const change of changes) {
       // An id holds the position after its event, which is where a watcher resumes.
-      this.#buffer[this.#end % CAPACITY] = toKeyEvent(change, this.#formatId(this.#end + 1));
+      const event = toKeyEvent(change, this.#formatId(this.#end + 1));
+      this.#bytes += sizeOf(event);
+      while (this.#end - this.#start >= MAX_EVENTS || this.#bytes > MAX_BYTES) {
+        this.#dropOldest();
+      }
+
+      this.#buffer[this.#end % MAX_EVENTS] = event;
+      this.#watchers.notify(change.key, this.#end);
       this.#end++;
     }
-    this.#updates.emit("update");
   }
 
-  /** Skips more than a full buffer, so that every existing position counts as overwritten. */
+  #dropOldest(): void {
+    const index = this.#start % MAX_EVENTS;
+    const event = this.#buffer[index];
+    this.#bytes -= event === undefined ? 0 : sizeOf(event);
+    this.#buffer[index] = undefined;
+    this.#start++;
+  }
+
+  /** Empties the log and skips a position, so that every existing id counts as overwritten. */
   #resetWatchers(): void {
-    this.#end += CAPACITY + 1;
-    this.#updates.emit("update");
+    this.#end++;
+    this.#start = this.#end;
+    this.#buffer.length = 0;
+    this.#bytes = 0;
+
+    for (const watcher of this.#watchers.all) {
+      watcher.position = LOST_POSITION;
+      watcher.group.matchesEnd = this.#end;
+      watcher.group.caughtUp.delete(watcher);
+    }
+    this.#wakeAll();
   }
 
   #formatId(position: number): string {
     return `${this.#epoch}-${position}`;
   }
 
-  /** Returns the position of an id, or undefined if this log did not issue the id. */
-  #parseId(id: string): number | undefined {
+  /** Returns the position of an id, which is foreign if this log did not issue the id. */
+  #parseId(id: string): number {
     const [epoch, digits = ""] = id.split("-");
     const position = Number(digits);
     const isValid = epoch === this.#epoch && /^\d{1,15}$/.test(digits) && position <= this.#end;
-    return isValid ? position : undefined;
+    return isValid ? position : FOREIGN_POSITION;
   }
 }
 
-function isSelected(changedKey: string, { prefix = "", key }: FollowOptions): boolean {
+function isSelected(changedKey: string, { prefix = "", key }: KeySelector): boolean {
   return changedKey.startsWith(prefix) && (key === undefined || key === changedKey);
+}
+
+/** Estimates the memory of an event. A character takes up to two bytes. */
+function sizeOf({ item, value }: KeyEvent): number {
+  const textBytes = 2 * item.key.length + item.contentType.length;
+  return EVENT_OVERHEAD_BYTES + textBytes + (value?.length ?? 0);
 }
 
 function toKeyEvent(change: Change, id: string): KeyEvent {

@@ -1,10 +1,22 @@
 import type { WatchOptions } from "@dnd/client";
-import type { Core } from "../node/core.ts";
-import type { ChangeLog, WatchEvent } from "./change_log.ts";
-import { toItem } from "./item.ts";
+import type { ChangeLog, HeartbeatEvent, WatchEvent } from "./change_log.ts";
+import type { EventHolder, SharedEvent } from "./event_cache.ts";
 
-/** A watcher is reset once this many keys were delivered ahead of their own events. */
+/**
+ * A watcher is reset once too many keys were delivered ahead of their own events: more than its
+ * own limit, or more than its share of the limit for all watchers.
+ */
 const MAX_KEYS_AHEAD = 10_000;
+const MAX_TOTAL_KEYS_AHEAD = 1_000_000;
+
+export type WatcherOptions = WatchOptions & EventHolder;
+
+/** An event for one watcher. */
+export interface WatcherEvent {
+  event: WatchEvent | HeartbeatEvent;
+  /** Set if other watchers receive the same event, so that they can share its encoding. */
+  shared?: SharedEvent;
+}
 
 /**
  * Yields the events of one watcher, for both the HTTP API and the embedded API.
@@ -12,28 +24,29 @@ const MAX_KEYS_AHEAD = 10_000;
  * With `values`, every put carries the value of the version that it names. A large value is fetched
  * from a replica, which may have a newer version by then. That version is delivered instead, since
  * skipping the event would starve the watchers of a key that is overwritten continuously.
+ *
+ * @throws {DndError} `too-many-requests` if the node has reached its limit of watchers
  */
 export async function* watchEvents(
-  { core, changes }: { core: Core; changes: ChangeLog },
-  options: WatchOptions,
-): AsyncGenerator<WatchEvent, void> {
+  changes: ChangeLog,
+  options: WatcherOptions,
+): AsyncGenerator<WatcherEvent, void> {
+  // Embedded watchers may share one options object, but each needs its own identity.
+  const holder: EventHolder = { ...options };
   /** For each key, the newer version that was delivered before its own event arrived. */
   const versionsAhead = new Map<string, string>();
 
   for await (const event of changes.follow(options)) {
     if (event.type === "reset") {
       versionsAhead.clear();
-      yield event;
-      continue;
     }
-
-    const { type, id, item } = event;
-    if (options.values !== true) {
-      yield { type, id, item };
+    if (event.type === "reset" || event.type === "heartbeat") {
+      yield { event };
       continue;
     }
 
     // Skip events that an earlier delivery has superseded or already covered.
+    const { type, id, item } = event;
     const deliveredVersion = versionsAhead.get(item.key);
     if (deliveredVersion !== undefined && item.version < deliveredVersion) {
       continue;
@@ -43,30 +56,38 @@ export async function* watchEvents(
       continue;
     }
 
-    const needsFetch = type === "put" && event.value === undefined;
-    if (!needsFetch) {
-      yield event;
-      continue;
-    }
+    const shared = changes.cache.hold(event, holder);
+    try {
+      if (options.values === true && type === "put" && event.value === undefined) {
+        await shared.fetching;
+        // A large value takes a turn of its own, since many watchers may have waited for it.
+        await changes.runQueue.nextTurn();
+        if (changes.isClosed || options.signal?.aborted === true) {
+          return;
+        }
+      }
 
-    const entry = await core.replicator.changeFeed.fetchEntry(item);
-    if (changes.isClosed || options.signal?.aborted === true) {
-      return;
-    }
-    if (entry === undefined || versionsAhead.size >= MAX_KEYS_AHEAD) {
-      versionsAhead.clear();
-      const reason = `the value of ${JSON.stringify(item.key)} is unavailable`;
-      yield { type: "reset", id, reason };
-      continue;
-    }
-    if (entry.value === undefined) {
-      // The key was deleted or has expired, which a later event reports.
-      continue;
-    }
+      const { delivery } = shared;
+      if (delivery === undefined) {
+        // The key was deleted or has expired, which a later event reports.
+        continue;
+      }
 
-    if (entry.version !== item.version) {
-      versionsAhead.set(entry.key, entry.version);
+      if (delivery.type === "reset") {
+        versionsAhead.clear();
+      } else if (delivery.item.version !== item.version) {
+        versionsAhead.set(item.key, delivery.item.version);
+      }
+
+      const maxKeysAhead = Math.min(MAX_KEYS_AHEAD, MAX_TOTAL_KEYS_AHEAD / changes.watcherCount);
+      if (versionsAhead.size > maxKeysAhead) {
+        versionsAhead.clear();
+        yield { event: { type: "reset", id, reason: "the watcher is too far behind" } };
+      } else {
+        yield { event: delivery, shared };
+      }
+    } finally {
+      shared.holders.delete(holder);
     }
-    yield { type, id, item: toItem(entry), value: entry.value };
   }
 }

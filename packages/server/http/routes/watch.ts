@@ -1,11 +1,10 @@
 // `GET /watch`: the change feed as server-sent events. The format is specified at
 // https://html.spec.whatwg.org/multipage/server-sent-events.html.
-import type { WatchOptions } from "@dnd/client";
 import { writeEtag } from "@dnd/client/internal";
 import { z } from "zod";
-import type { WatchEvent } from "../../services/change_log.ts";
+import type { ChangeLog, WatchEvent } from "../../services/change_log.ts";
 import { toWireItem } from "../../services/item.ts";
-import { watchEvents } from "../../services/watch.ts";
+import { watchEvents, type WatcherOptions } from "../../services/watch.ts";
 import type { ApiContext } from "../api_context.ts";
 import { streamResponse } from "../response_stream.ts";
 import { defineRoute, type Route } from "../route.ts";
@@ -13,13 +12,6 @@ import { booleanParam, prefixParam } from "../schemas.ts";
 
 /** How long an `EventSource` should wait before it reconnects. */
 const RECONNECT_DELAY_MS = 1000;
-
-/** Heartbeats let both sides detect a dead connection while no keys change. */
-const HEARTBEAT_INTERVAL_MS = 15_000;
-const HEARTBEAT = ":\n\n";
-
-/** A client that reads nothing for this long is disconnected. It can resume with its last id. */
-const STALL_TIMEOUT_MS = 60_000;
 
 const watchQuerySchema = z.strictObject({
   prefix: prefixParam,
@@ -47,7 +39,8 @@ export function watchRoute(api: ApiContext): Route {
     description:
       "Streams `put`, `delete` and `expire` events. The data of a `put` is an item as in " +
       "`GET /kv`; the other two carry `key` and `etag`. A `reset` event, which carries a " +
-      "`reason`, means that changes may have been missed: the client should list the keys again.",
+      "`reason`, means that changes may have been missed: the client should list the keys again. " +
+      "A client that reads too slowly is disconnected, and can resume after its last event.",
     role: "read",
     query: watchQuerySchema,
     headers: watchHeadersSchema,
@@ -55,41 +48,57 @@ export function watchRoute(api: ApiContext): Route {
       200: { description: "A stream of server-sent events", contentType: "text/event-stream" },
     },
     async handle(ctx, { query, headers }) {
-      const { res } = ctx;
+      const { req, res } = ctx;
       const disconnected = new AbortController();
-      res.on("close", () => disconnected.abort());
-      res.setTimeout(STALL_TIMEOUT_MS, () => res.destroy());
+      const stop = () => disconnected.abort();
+      // The response to a pipelined request is not told when its connection closes.
+      req.socket.on("close", stop);
+      res.on("close", stop);
+      if (req.socket.destroyed) {
+        stop();
+      }
 
-      const heartbeatTimer = setInterval(() => {
-        if (res.headersSent && !res.writableNeedDrain) {
-          res.write(HEARTBEAT);
-        }
-      }, HEARTBEAT_INTERVAL_MS);
-
-      const after = headers["last-event-id"] ?? query.after;
+      const chunks = eventStream(api.changes, {
+        ...query,
+        after: headers["last-event-id"] ?? query.after,
+        signal: disconnected.signal,
+        onTooSlow: () => res.destroy(),
+      });
       ctx.set({ "Content-Type": "text/event-stream", "Cache-Control": "no-store" });
       try {
-        await streamResponse(
-          ctx,
-          eventStream(api, { ...query, after, signal: disconnected.signal }),
-        );
+        await streamResponse(ctx, chunks);
       } finally {
-        clearInterval(heartbeatTimer);
+        req.socket.off("close", stop);
+        stop();
       }
     },
   });
 }
 
-async function* eventStream(api: ApiContext, options: WatchOptions): AsyncGenerator<string, void> {
-  const cursor = options.after ?? (await api.changes.cursor());
+async function* eventStream(
+  changes: ChangeLog,
+  options: WatcherOptions,
+): AsyncGenerator<string | Buffer, void> {
+  let comment = `: dnd\nretry: ${RECONNECT_DELAY_MS}\n`;
+  let lastId = options.after;
 
-  // A new watcher gets an id right away, so that it can resume even if no event has arrived yet.
-  const idLine = options.after === undefined ? `id: ${cursor}\n` : "";
-  yield `: dnd\nretry: ${RECONNECT_DELAY_MS}\n${idLine}\n`;
-
-  for await (const event of watchEvents(api, { ...options, after: cursor })) {
-    yield `event: ${event.type}\nid: ${event.id}\ndata: ${JSON.stringify(toEventData(event))}\n\n`;
+  for await (const { event, shared } of watchEvents(changes, options)) {
+    if (event.type === "heartbeat") {
+      // A heartbeat lets both sides detect a dead connection. Its id lets a watcher resume even if
+      // it has received no event yet, or if its last event has long left the change log.
+      yield event.id === lastId ? `${comment}\n` : `${comment}id: ${event.id}\n\n`;
+      comment = ":\n";
+    } else if (shared === undefined) {
+      yield formatEvent(event);
+    } else {
+      yield changes.cache.encodeOnce(shared, () => Buffer.from(formatEvent(event)));
+    }
+    lastId = event.id;
   }
+}
+
+function formatEvent(event: WatchEvent): string {
+  return `event: ${event.type}\nid: ${event.id}\ndata: ${JSON.stringify(toEventData(event))}\n\n`;
 }
 
 function toEventData(event: WatchEvent): object {
