@@ -1,4 +1,4 @@
-import type { IConversionOptions, Writer } from "protobufjs/minimal.js";
+import protobuf, { type IConversionOptions, type Writer } from "protobufjs/minimal.js";
 import { dnd } from "./generated/codecs.ts";
 import type { MessageInput, MessageName, Messages } from "./messages.ts";
 
@@ -48,4 +48,52 @@ export function encode<Name extends MessageName>(
 export function decode<Name extends MessageName>(name: Name, bytes: Uint8Array): Messages[Name] {
   const codec = codecs[name];
   return codec.toObject(codec.decode(bytes), PLAIN_OBJECT) as Messages[Name];
+}
+
+/** The fields of a message that are messages themselves, by field number. */
+export interface MessageShape {
+  readonly [fieldNumber: number]: MessageShape | undefined;
+}
+
+const LENGTH_DELIMITED = 2;
+const START_GROUP = 3;
+
+/**
+ * Counts the fields of an encoded message without decoding it, which bounds the memory that
+ * {@linkcode decode} would need. A packed repeated field counts once.
+ *
+ * @param options.shape the nested messages whose fields count too. Default: none.
+ * @param options.upTo the count at which to stop
+ * @throws {Error} if the input is truncated or malformed
+ * @example
+ * ```ts
+ * import { countFields, encode } from "@dnd/protocol";
+ *
+ * const bytes = encode("Update", { entries: [{ key: "a" }, { key: "b" }] });
+ * console.log(countFields(bytes, { shape: { 1: {} }, upTo: 100 })); // 4
+ * ```
+ */
+export function countFields(
+  bytes: Uint8Array,
+  { shape = {}, upTo }: { shape?: MessageShape | undefined; upTo: number },
+): number {
+  const reader = protobuf.Reader.create(bytes);
+  let count = 0;
+
+  while (reader.pos < reader.len && count < upTo) {
+    const tag = reader.uint32();
+    const wireType = tag & 7;
+    const nested = shape[tag >>> 3];
+    count++;
+
+    if (wireType === START_GROUP) {
+      throw new Error("Groups are not valid in proto3");
+    }
+    if (wireType === LENGTH_DELIMITED && nested !== undefined) {
+      count += countFields(reader.bytes(), { shape: nested, upTo: upTo - count });
+    } else {
+      reader.skipType(wireType);
+    }
+  }
+  return count;
 }

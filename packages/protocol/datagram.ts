@@ -24,6 +24,9 @@ export const DATAGRAM_HEADER_BYTES = 3;
  */
 export const MAX_DATAGRAM_BYTES = 1200;
 
+/** Larger datagrams are dropped unread, which bounds the work that one of them can cause. */
+const MAX_RECEIVED_BYTES = 8192;
+
 /** Options of {@linkcode encodeDatagram} and {@linkcode decodeDatagram}. */
 export interface DatagramOptions {
   /** The cipher of an encrypted cluster. By default, datagrams are not encrypted. */
@@ -33,7 +36,7 @@ export interface DatagramOptions {
 /**
  * The reason why a datagram was rejected.
  *
- * - `malformed`: it is not a dnd datagram, or its packet cannot be decoded.
+ * - `malformed`: it is not a dnd datagram, it exceeds 8 KiB, or its packet cannot be decoded.
  * - `unsupported-version`: the sender uses another version of the protocol.
  * - `not-encrypted`: it is in plain text, but the receiver requires encryption.
  * - `missing-key`: it is encrypted, but the receiver has no key.
@@ -86,6 +89,10 @@ export function decodeDatagram(bytes: Uint8Array, { cipher }: DatagramOptions = 
       "not-encrypted",
       "The datagram is not encrypted: give the sender this cluster's key file",
     );
+  }
+
+  if (bytes.length > MAX_RECEIVED_BYTES) {
+    throw new DatagramError("malformed", `The datagram exceeds ${MAX_RECEIVED_BYTES} bytes`);
   }
 
   const body = bytes.subarray(DATAGRAM_HEADER_BYTES);

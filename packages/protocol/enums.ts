@@ -47,5 +47,6 @@ export const ModifyStatus: PlainEnum<typeof dnd.v1.ModifyStatus, "MODIFY_STATUS_
   superseded: 6,
   deferred: 7,
   storageFailed: 8,
+  overloaded: 9,
 };
 export type ModifyStatus = PlainNumber<dnd.v1.ModifyStatus>;

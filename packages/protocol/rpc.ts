@@ -51,8 +51,10 @@ export const RPC_ERROR_STATUS = {
   "wrong-cluster": 421,
   /** `Dnd-To` is missing or names another node. */
   "wrong-node": 421,
-  /** The body is malformed or too large. */
+  /** The body is malformed or exceeds a limit. */
   "invalid-request": 400,
+  /** The node has too much work in progress. A refused `Modify` was not applied. */
+  overloaded: 429,
   /** The node cannot serve RPCs at the moment, for example while it starts. */
   unavailable: 503,
   /** The node failed while it handled the request. */

@@ -5918,6 +5918,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             values[valuesById[6] = "MODIFY_STATUS_SUPERSEDED"] = 6;
             values[valuesById[7] = "MODIFY_STATUS_DEFERRED"] = 7;
             values[valuesById[8] = "MODIFY_STATUS_STORAGE_FAILED"] = 8;
+            values[valuesById[9] = "MODIFY_STATUS_OVERLOADED"] = 9;
             return values;
         })();
 
@@ -6089,6 +6090,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     case "MODIFY_STATUS_STORAGE_FAILED":
                     case 8:
                         message.status = 8;
+                        break;
+                    case "MODIFY_STATUS_OVERLOADED":
+                    case 9:
+                        message.status = 9;
                         break;
                     default:
                         if (typeof object.status === "number" && (object.status | 0) === object.status)

@@ -2081,7 +2081,10 @@ export declare namespace dnd {
             MODIFY_STATUS_DEFERRED = 7,
 
             /** The receiver's storage failed. The operation may or may not have been applied. */
-            MODIFY_STATUS_STORAGE_FAILED = 8
+            MODIFY_STATUS_STORAGE_FAILED = 8,
+
+            /** Not applied: the receiver's write queue is full. The client may retry later. */
+            MODIFY_STATUS_OVERLOADED = 9
         }
 
         /**
