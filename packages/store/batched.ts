@@ -1,11 +1,58 @@
+// The queue in front of every disk and every peer. It batches, has a capacity, and drops the items
+// that their callers have abandoned, so a consumer that is slow or stalled cannot exhaust memory.
+import { StoreError } from "./store_error.ts";
+
 // A batch is limited, so that processing it blocks the event loop only briefly.
 const MAX_BATCH_ITEMS = 500;
 const MAX_BATCH_BYTES = 4 * 1024 * 1024;
 
-interface Batch<Item, Result> {
-  items: Item[];
+/** Far above an ordinary burst, so that only a lasting backlog fills a queue. */
+export const MAX_QUEUED_ITEMS = 100_000;
+const DEFAULT_MAX_QUEUED_BYTES = 64 * 1024 * 1024;
+
+/** The result for an item that was not processed. It keeps its place, and joins the next batch. */
+export const DEFERRED: unique symbol = Symbol("deferred");
+
+/** What became of one item of a batch. An `Error` rejects only that item. */
+export type BatchResult<Result> = Result | Error | typeof DEFERRED;
+
+export interface BatchedOptions<Item> {
+  /** What the error message calls the queue. Default: "the queue". */
+  name?: string;
+  /** Estimates the memory that an item uses, in bytes. Default: 0. */
+  sizeOf?: (item: Item) => number;
+  /** The capacity in bytes, including the running batch. Default: 64 MiB. */
+  maxQueuedBytes?: number;
+}
+
+export interface EnqueueOptions {
+  /** Drops the item if it is still waiting. An item in the running batch gets its result. */
+  signal?: AbortSignal | undefined;
+  /** Accepts the item even if the queue is full. Default: false. */
+  ignoreCapacity?: boolean;
+}
+
+/** A queue that {@linkcode batched} has created. */
+export interface BatchQueue<Item, Result> {
+  /**
+   * Queues an item, and resolves to its result.
+   *
+   * @throws {StoreError} `too-many-requests` if the queue is full, or the reason of the signal. In
+   *   both cases the item was not processed.
+   */
+  (item: Item, options?: EnqueueOptions): Promise<Result>;
+  /** Whether an item of this size would be accepted now. */
+  hasRoomFor(bytes: number): boolean;
+}
+
+interface Waiter<Item, Result> {
+  item: Item;
   bytes: number;
-  results: Promise<(Result | Error)[]>;
+  signal: AbortSignal | undefined;
+  isRunning: boolean;
+  onAbort: () => void;
+  resolve(result: Result): void;
+  reject(error: unknown): void;
 }
 
 /**
@@ -13,57 +60,108 @@ interface Batch<Item, Result> {
  * time, in order, and the items that arrive in the meantime form the next batch. Concurrent callers
  * therefore share one fsync or one RPC, while a single caller never waits for a batch to fill.
  *
- * @param run returns one result per item, in order. An `Error` result rejects only its own item; a
- *   thrown error rejects the whole batch.
- * @param sizeOf estimates the memory that an item uses, in bytes. Default: 0.
+ * @param run returns one result per item, in order, and must not defer all of them. A thrown error
+ *   rejects the whole batch.
  */
 export function batched<Item, Result>(
-  run: (items: Item[]) => Promise<(Result | Error)[]>,
-  sizeOf: (item: Item) => number = () => 0,
-): (item: Item) => Promise<Result> {
-  /** The batch that still accepts items. */
-  let openBatch: Batch<Item, Result> | undefined;
-  /** Resolves when the most recently created batch has finished. */
-  let queueTail: Promise<void> = Promise.resolve();
+  run: (items: Item[]) => Promise<BatchResult<Result>[]>,
+  options: BatchedOptions<Item> = {},
+): BatchQueue<Item, Result> {
+  const { name = "the queue", sizeOf, maxQueuedBytes = DEFAULT_MAX_QUEUED_BYTES } = options;
+  /** In order of arrival, starting with the running batch. */
+  const waiters = new Set<Waiter<Item, Result>>();
+  let queuedBytes = 0;
+  let isDraining = false;
 
-  async function runInTurn(items: Item[]): Promise<(Result | Error)[]> {
-    await queueTail;
-    // Yield once, so that callers released by the previous batch can join this one.
-    await new Promise((resolve) => setImmediate(resolve));
-
-    if (openBatch?.items === items) {
-      openBatch = undefined;
-    }
-    return run(items);
+  function hasRoomFor(bytes: number): boolean {
+    return waiters.size < MAX_QUEUED_ITEMS && queuedBytes + bytes <= maxQueuedBytes;
   }
 
-  function createBatch(): Batch<Item, Result> {
-    const items: Item[] = [];
-    const results = runInTurn(items);
-    // The tail must not keep the results alive, because they may be large.
-    queueTail = Promise.allSettled([results]).then(() => undefined);
-    return { items, bytes: 0, results };
+  function remove(waiter: Waiter<Item, Result>): void {
+    waiters.delete(waiter);
+    queuedBytes -= waiter.bytes;
+    waiter.signal?.removeEventListener("abort", waiter.onAbort);
   }
 
-  return async (item) => {
-    const itemBytes = sizeOf(item);
-    if (openBatch === undefined || !hasCapacity(openBatch, itemBytes)) {
-      openBatch = createBatch();
+  function dropIfAbandoned(waiter: Waiter<Item, Result>): void {
+    if (waiter.signal?.aborted === true && !waiter.isRunning) {
+      remove(waiter);
+      waiter.reject(waiter.signal.reason);
+    }
+  }
+
+  function startBatch(): Waiter<Item, Result>[] {
+    const batch: Waiter<Item, Result>[] = [];
+    let bytes = 0;
+    for (const waiter of waiters) {
+      bytes += waiter.bytes;
+      if (batch.length === MAX_BATCH_ITEMS || (bytes > MAX_BATCH_BYTES && batch.length > 0)) {
+        break;
+      }
+      waiter.isRunning = true;
+      batch.push(waiter);
+    }
+    return batch;
+  }
+
+  async function runBatch(batch: Waiter<Item, Result>[]): Promise<void> {
+    let results: BatchResult<Result>[];
+    try {
+      results = await run(batch.map(({ item }) => item));
+    } catch (error) {
+      for (const waiter of batch) {
+        remove(waiter);
+        waiter.reject(error);
+      }
+      return;
     }
 
-    const position = openBatch.items.length;
-    openBatch.items.push(item);
-    openBatch.bytes += itemBytes;
-
-    const results = await openBatch.results;
-    const result = results[position];
-    if (result instanceof Error) {
-      throw result;
+    for (const [position, waiter] of batch.entries()) {
+      const result = results[position];
+      if (result === DEFERRED) {
+        waiter.isRunning = false;
+        dropIfAbandoned(waiter);
+      } else if (result instanceof Error) {
+        remove(waiter);
+        waiter.reject(result);
+      } else {
+        remove(waiter);
+        waiter.resolve(result as Result);
+      }
     }
-    return result as Result;
-  };
-}
+  }
 
-function hasCapacity(batch: Batch<unknown, unknown>, itemBytes: number): boolean {
-  return batch.items.length < MAX_BATCH_ITEMS && batch.bytes + itemBytes <= MAX_BATCH_BYTES;
+  async function drain(): Promise<void> {
+    isDraining = true;
+    while (waiters.size > 0) {
+      // Yield once, so that callers released by the previous batch can join this one.
+      await new Promise((resolve) => setImmediate(resolve));
+      if (waiters.size > 0) {
+        await runBatch(startBatch());
+      }
+    }
+    isDraining = false;
+  }
+
+  function enqueue(item: Item, { signal, ignoreCapacity }: EnqueueOptions = {}): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      signal?.throwIfAborted();
+      const bytes = sizeOf?.(item) ?? 0;
+      if (ignoreCapacity !== true && !hasRoomFor(bytes)) {
+        throw new StoreError("too-many-requests", `Overloaded: ${name} is full. Retry later`);
+      }
+
+      const onAbort = () => dropIfAbandoned(waiter);
+      const waiter = { item, bytes, signal, isRunning: false, onAbort, resolve, reject };
+      waiters.add(waiter);
+      queuedBytes += bytes;
+      signal?.addEventListener("abort", onAbort);
+
+      if (!isDraining) {
+        void drain();
+      }
+    });
+  }
+
+  return Object.assign(enqueue, { hasRoomFor });
 }

@@ -1,5 +1,6 @@
+import assert from "node:assert/strict";
 import { expect } from "chai";
-import { batched } from "./batched.ts";
+import { batched, DEFERRED, MAX_QUEUED_ITEMS } from "./batched.ts";
 
 const MIB = 1024 * 1024;
 
@@ -11,10 +12,10 @@ describe("batched", () => {
         batches.push(sizesInMib);
         return sizesInMib;
       },
-      (sizeInMib) => sizeInMib * MIB,
+      { sizeOf: (sizeInMib) => sizeInMib * MIB },
     );
 
-    const results = await Promise.all([1, 2, 9, 0, 1].map(submit));
+    const results = await Promise.all([1, 2, 9, 0, 1].map((size) => submit(size)));
 
     expect(results).to.deep.equal([1, 2, 9, 0, 1]);
     expect(batches).to.deep.equal([[1, 2], [9], [0, 1]]);
@@ -44,5 +45,57 @@ describe("batched", () => {
 
     expect(results).to.deep.equal(["Error: failed", "Error: failed"]);
     expect(await submit(3)).to.equal(3);
+  });
+
+  it("refuses an item beyond its capacity in bytes, until the queue has drained", async () => {
+    const submit = batched(async (sizes: number[]) => sizes, {
+      sizeOf: (size) => size,
+      maxQueuedBytes: 10,
+    });
+
+    const accepted = [submit(6), submit(4), submit(1, { ignoreCapacity: true })];
+    await assert.rejects(submit(1), { code: "too-many-requests" });
+
+    expect(await Promise.all(accepted)).to.deep.equal([6, 4, 1]);
+    expect(await submit(10)).to.equal(10);
+  });
+
+  it("refuses an item beyond its capacity in items", async () => {
+    const submit = batched(async (items: number[]) => items);
+
+    const accepted = Array.from({ length: MAX_QUEUED_ITEMS }, (_, item) => submit(item));
+    await assert.rejects(submit(0), { code: "too-many-requests" });
+    await Promise.all(accepted);
+  });
+
+  it("drops an abandoned item that is waiting, but not one that is running", async () => {
+    const controller = new AbortController();
+    const { signal } = controller;
+    const processed: number[] = [];
+    const submit = batched(
+      async (items: number[]) => {
+        controller.abort("abandoned");
+        processed.push(...items);
+        return items;
+      },
+      { sizeOf: () => 4 * MIB },
+    );
+
+    const results = [submit(1, { signal }), submit(2, { signal }).catch(String), submit(3)];
+
+    expect(await Promise.all(results)).to.deep.equal([1, "abandoned", 3]);
+    expect(processed).to.deep.equal([1, 3]);
+  });
+
+  it("runs deferred items again in their order, after resolving the others", async () => {
+    const log: string[] = [];
+    const submit = batched<string, string>(async (items) => {
+      log.push(`run ${items.join("")}`);
+      return items.map((item, position) => (position === 0 ? item : DEFERRED));
+    });
+
+    await Promise.all(["a", "b", "c"].map(async (item) => log.push(await submit(item))));
+
+    expect(log).to.deep.equal(["run abc", "a", "run bc", "b", "run c", "c"]);
   });
 });

@@ -3,6 +3,7 @@ import { successorOf } from "./leveldb/level.ts";
 import { createEntry, type KeyVersion, type NewEntryOptions } from "./model/entry.ts";
 import { applyExpiry } from "./model/tombstone.ts";
 import type { EntryContent } from "./model/validation.ts";
+import type { RecordOptions } from "./storage/record_reader.ts";
 import { indexRange, indexRow } from "./storage/row_layout.ts";
 import type { StorageEngine } from "./storage/storage_engine.ts";
 
@@ -44,9 +45,12 @@ export interface LocalReplica {
    * Reads a key's entry or tombstone without blocking the event loop. An expired value is returned
    * as a tombstone.
    *
-   * @param options.omitValue return an empty value instead of reading it. Default: false.
+   * @throws {StoreError} `too-many-requests` if the read queue is full
    */
-  getRecord(key: string, options?: { omitValue?: boolean }): Promise<Entry | undefined>;
+  getRecord(key: string, options?: RecordOptions): Promise<Entry | undefined>;
+
+  /** Whether the write queue would accept a value of this size now. */
+  hasRoomFor(valueBytes: number): boolean;
 
   /**
    * Creates an entry without storing it, to be merged into this or another replica. Content without
@@ -135,10 +139,13 @@ export class EngineReplica implements LocalReplica {
     return this.#now();
   }
 
-  async getRecord(key: string, options: { omitValue?: boolean } = {}): Promise<Entry | undefined> {
-    const { omitValue = false } = options;
-    const record = await this.#engine.reader.readRecord(key, { omitValue });
+  async getRecord(key: string, options: RecordOptions = {}): Promise<Entry | undefined> {
+    const record = await this.#engine.reader.readRecord(key, options);
     return record && applyExpiry(record, this.#now());
+  }
+
+  hasRoomFor(valueBytes: number): boolean {
+    return this.#engine.writer.hasRoomFor(valueBytes);
   }
 
   newEntry(content: EntryContent, options: NewEntryOptions = {}): Entry {

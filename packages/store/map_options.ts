@@ -49,6 +49,8 @@ export interface EntriesOptions {
 
 /** Options for `VersionedMap.readModifyWrite`. */
 export interface ReadModifyWriteOptions {
+  /** The size of the new value, if known. It counts against the write queue. Default: 0. */
+  valueBytes?: number;
   /**
    * When the write was requested, in milliseconds since the Unix epoch. It determines the version
    * and the start of the TTL, so a request that is executed late stays old. Default: now.

@@ -9,6 +9,7 @@
  * - `storage-full`: the disk is full and nothing was written. Reads and deletes still work.
  * - `storage-failed`: an I/O error occurred. A failed write may or may not be present after a
  *   restart.
+ * - `too-many-requests`: too many operations are waiting for the disk, and this one was not queued.
  * - `corrupted`: the database files are corrupted beyond repair.
  * - `unsupported-format`: the directory is not a store in this release's on-disk format.
  * - `in-use`: the directory is already open, in this process or another.
@@ -22,6 +23,7 @@ export type StoreErrorCode =
   | "precondition-failed"
   | "storage-full"
   | "storage-failed"
+  | "too-many-requests"
   | "corrupted"
   | "unsupported-format"
   | "in-use"

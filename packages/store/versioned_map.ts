@@ -31,7 +31,8 @@ import { StoreError } from "./store_error.ts";
  * committed together and share one fsync.
  *
  * Besides the errors listed with each method, any operation can fail with a {@linkcode StoreError}
- * whose code is `storage-failed` or `closed`.
+ * whose code is `storage-failed` or `closed`. A write fails with `too-many-requests` if 100,000
+ * writes or 256 MiB of values are already waiting for the disk.
  *
  * @example
  * ```ts
@@ -151,7 +152,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   async readModifyWrite(
     key: string,
     modify: (current: Entry | undefined) => Modification | undefined,
-    { requestedAt }: ReadModifyWriteOptions = {},
+    { requestedAt, valueBytes }: ReadModifyWriteOptions = {},
   ): Promise<Entry | undefined> {
     checkKey(key);
 
@@ -173,7 +174,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
       return { action: "put", entry: written };
     };
 
-    await this.#engine.writer.apply({ key, readsValue: true, decide });
+    await this.#engine.writer.apply({ key, valueBytes, readsValue: true, decide });
     return written;
   }
 
@@ -182,7 +183,8 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    *
    * @returns the entries that won
    * @throws {StoreError} `invalid-entry`, `invalid-key`, `key-too-large` or `invalid-value` if any
-   *   entry is invalid, in which case none is merged; `storage-full`
+   *   entry is invalid, in which case none is merged; `storage-full` or `too-many-requests`, in
+   *   which case some may be
    */
   async merge(entries: readonly Entry[]): Promise<Entry[]> {
     for (const entry of entries) {

@@ -11,7 +11,7 @@
 //  4. Write the rows, the new size and the amount of garbage.
 //  5. Update the digests, announce the changes, and only then acknowledge the callers.
 import type { Entry } from "@dnd/protocol";
-import { batched } from "../batched.ts";
+import { batched, type BatchResult, DEFERRED } from "../batched.ts";
 import type { Database } from "../leveldb/database.ts";
 import { closedError, StoreError } from "../store_error.ts";
 import type { CompactionScheduler } from "./compaction_scheduler.ts";
@@ -33,6 +33,14 @@ import { type Mutation, WriteGroup } from "./write_group.ts";
 
 /** A commit that takes longer than this indicates a stalled disk. */
 const STALL_THRESHOLD_MS = 3_000;
+
+/** How many bytes of values may be waiting for the disk. */
+const MAX_QUEUED_BYTES = 256 * 1024 * 1024;
+
+/** How many bytes of current values one group reads, unless its first mutation needs more. */
+const MAX_READ_BYTES = 16 * 1024 * 1024;
+
+type CommitResults = BatchResult<Entry | undefined>[];
 
 /** Changes nothing, and completes after every mutation that was queued before it. */
 const BARRIER: Mutation = { key: "", decide: () => ({ action: "skip" }) };
@@ -56,9 +64,13 @@ export interface GroupCommitOptions {
 export class GroupCommit {
   readonly #database: Database;
   readonly #options: GroupCommitOptions;
-  readonly #enqueue = batched(
+  readonly #enqueue = batched<Mutation, Entry | undefined>(
     (mutations: Mutation[]) => this.#commitWithStallDetection(mutations),
-    (mutation) => mutation.valueBytes ?? 0,
+    {
+      name: "the write queue",
+      sizeOf: (mutation) => mutation.valueBytes ?? 0,
+      maxQueuedBytes: MAX_QUEUED_BYTES,
+    },
   );
   /** The keys of the running commit that have a corrupted or missing row. */
   readonly #corruptedKeys = new Set<string>();
@@ -81,12 +93,22 @@ export class GroupCommit {
     return this.#isClosed;
   }
 
-  /** Queues a mutation. Resolves once it is durable, with the entry that was accepted, if any. */
+  /** Whether the queue would accept a mutation with a value of this size now. */
+  hasRoomFor(valueBytes: number): boolean {
+    return this.#enqueue.hasRoomFor(valueBytes);
+  }
+
+  /**
+   * Queues a mutation. Resolves once it is durable, with the entry that was accepted, if any.
+   *
+   * @throws {StoreError} `too-many-requests` if the queue is full
+   */
   apply(mutation: Mutation): Promise<Entry | undefined> {
     if (this.#isClosed) {
       return Promise.reject(closedError());
     }
-    return this.#enqueue(mutation);
+    // Closing depends on the barrier, so a full queue must not refuse it.
+    return this.#enqueue(mutation, { ignoreCapacity: mutation === BARRIER });
   }
 
   /** Waits until every queued mutation has completed, and any pending recovery has run. */
@@ -109,7 +131,7 @@ export class GroupCommit {
     this.#options.onCorruption(key);
   }
 
-  async #commitWithStallDetection(mutations: Mutation[]): Promise<(Entry | undefined | Error)[]> {
+  async #commitWithStallDetection(mutations: Mutation[]): Promise<CommitResults> {
     this.#commitStartedAt = performance.now();
     try {
       return await this.#commit(mutations);
@@ -119,7 +141,7 @@ export class GroupCommit {
   }
 
   /** Commits one group, and returns the result of each mutation. */
-  async #commit(mutations: Mutation[]): Promise<(Entry | undefined | Error)[]> {
+  async #commit(mutations: Mutation[]): Promise<CommitResults> {
     const { compactionScheduler, now, onChange, onCommit, repairKey } = this.#options;
     const startedAt = performance.now();
     this.#corruptedKeys.clear();
@@ -134,10 +156,15 @@ export class GroupCommit {
       this.#readIndex(mutations),
     ]);
     const committed = new Map(indexed);
-    const unreadableKeys = await this.#readValuesInto(committed, mutations);
+    const groupSize = countWithinReadLimit(mutations, indexed);
+    const unreadableKeys = await this.#readValuesInto(committed, mutations.slice(0, groupSize));
 
     const group = new WriteGroup(committed, { isDiskFull: availableBytes === 0, now });
-    const results = mutations.map((mutation) => {
+    const results = mutations.map((mutation, position) => {
+      if (position >= groupSize) {
+        return DEFERRED;
+      }
+
       const { key, readsValue } = mutation;
       // An unreadable value is irrelevant if an earlier mutation in the group has replaced it.
       if (readsValue && unreadableKeys.has(key) && !group.hasChanged(key)) {
@@ -241,4 +268,22 @@ export class GroupCommit {
     await this.#options.keyCounter.load();
     this.#options.digestTracker.rebuild();
   }
+}
+
+/** Counts the leading mutations whose current values can be held in memory together. */
+function countWithinReadLimit(mutations: Mutation[], indexed: ReadonlyMap<string, Entry>): number {
+  const keysRead = new Set<string>();
+  let bytes = 0;
+
+  for (const [position, { key, readsValue }] of mutations.entries()) {
+    const current = indexed.get(key);
+    if (readsValue && current !== undefined && !keysRead.has(key)) {
+      keysRead.add(key);
+      bytes += storedBytesOf(current);
+      if (bytes > MAX_READ_BYTES && position > 0) {
+        return position;
+      }
+    }
+  }
+  return mutations.length;
 }

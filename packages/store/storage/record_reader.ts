@@ -3,19 +3,36 @@
 // Reads bypass the write queue and never return corrupted data. When the rows of a key look
 // inconsistent, the reader requests a repair, which checks them again inside the write queue.
 import type { Entry } from "@dnd/protocol";
-import { batched } from "../batched.ts";
+import { batched, type BatchResult, DEFERRED } from "../batched.ts";
 import type { Database } from "../leveldb/database.ts";
 import type { RowRange } from "../leveldb/level.ts";
 import { decodeEntry, decodeEntryOf, indexRow, keyOfRow, valueRow } from "./row_layout.ts";
 
 const EMPTY_VALUE = Buffer.alloc(0);
 
+// The size of a row is unknown until it is read. A burst therefore starts with a few rows per trip,
+// and the number doubles for as long as a trip stays within its target size.
+const INITIAL_ROWS_PER_TRIP = 64;
+const TARGET_BYTES_PER_TRIP = 32 * 1024 * 1024;
+
+/** Options of `LocalReplica.getRecord`. */
+export interface RecordOptions {
+  /** Return an empty value instead of reading it. Default: false. */
+  omitValue?: boolean | undefined;
+  /** Drops the read if it is still waiting for the disk. */
+  signal?: AbortSignal | undefined;
+}
+
 /** Reads and verifies records. Expired values are returned as they are stored. */
 export class RecordReader {
   readonly #database: Database;
   readonly #repairKey: (key: string) => Promise<void>;
   /** Concurrent reads share one trip to LevelDB's thread pool. */
-  readonly #readRow = batched((rowNames: string[]) => this.#database.getMany(rowNames));
+  readonly #readRow = batched<string, Buffer | undefined>((rowNames) => this.#readRows(rowNames), {
+    name: "the read queue",
+    sizeOf: (rowName) => rowName.length,
+  });
+  #rowsPerTrip = INITIAL_ROWS_PER_TRIP;
 
   /** @param repairKey checks and repairs a key; never rejects */
   constructor(database: Database, repairKey: (key: string) => Promise<void>) {
@@ -41,15 +58,15 @@ export class RecordReader {
    * Reads an entry or a tombstone without blocking the event loop. With `omitValue`, only the index
    * is read and a value is returned empty.
    */
-  async readRecord(key: string, { omitValue }: { omitValue: boolean }): Promise<Entry | undefined> {
+  async readRecord(key: string, { omitValue, signal }: RecordOptions): Promise<Entry | undefined> {
     if (!omitValue) {
-      const stored = decodeEntryOf(key, await this.#readRow(valueRow(key)));
+      const stored = decodeEntryOf(key, await this.#readRow(valueRow(key), { signal }));
       if (stored !== undefined) {
         return stored;
       }
     }
 
-    const indexed = decodeEntryOf(key, await this.#readRow(indexRow(key)));
+    const indexed = decodeEntryOf(key, await this.#readRow(indexRow(key), { signal }));
     if (omitValue || indexed?.value === undefined) {
       return indexed?.value === undefined ? indexed : { ...indexed, value: EMPTY_VALUE };
     }
@@ -81,6 +98,16 @@ export class RecordReader {
     for await (const rowNames of this.#database.scanNames(range)) {
       yield rowNames.map(keyOfRow);
     }
+  }
+
+  async #readRows(rowNames: string[]): Promise<BatchResult<Buffer | undefined>[]> {
+    const rows = await this.#database.getMany(rowNames.slice(0, this.#rowsPerTrip));
+
+    const bytes = rows.reduce((sum, row) => sum + (row?.length ?? 0), 0);
+    const expectedToFit = Math.ceil((rows.length * TARGET_BYTES_PER_TRIP) / bytes);
+    this.#rowsPerTrip = Math.min(expectedToFit, Math.max(INITIAL_ROWS_PER_TRIP, 2 * rows.length));
+
+    return rowNames.map((_, position) => (position < rows.length ? rows[position] : DEFERRED));
   }
 
   /** Reads both rows atomically, so that a concurrent delete yields its tombstone, not nothing. */
