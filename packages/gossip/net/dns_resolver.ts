@@ -5,6 +5,9 @@ import { isIPv6 } from "node:net";
 const CACHE_TTL_MS = 10_000;
 const MAX_CACHED_NAMES = 1_000;
 
+/** Names come from packets, and a slow name server would let the packets to them pile up. */
+const MAX_WAITING_CALLS = 1_000;
+
 /** The part of `dns.lookup` that the resolver uses. Family 0 means both IPv4 and IPv6. */
 export type Lookup = (
   name: string,
@@ -26,6 +29,7 @@ export class DnsResolver {
   readonly #cache = new Map<string, CacheEntry>();
   readonly #errors = new Map<string, string>();
   #lookupQueue: Promise<unknown> = Promise.resolve();
+  #waitingCalls = 0;
 
   /** @param socketFamily an IPv6 socket can reach both families, an IPv4 socket only its own */
   constructor(socketFamily: 4 | 6, lookupName: Lookup = lookup) {
@@ -36,11 +40,16 @@ export class DnsResolver {
   /**
    * Returns one of a name's addresses, chosen at random.
    *
-   * @throws {Error} if the name does not resolve
+   * @throws {Error} if the name does not resolve, or too many calls are waiting for lookups
    */
   async resolve(name: string): Promise<string> {
-    const entry = this.#cacheEntry(name);
+    const isResolved = this.#freshEntry(name)?.addresses !== undefined;
+    if (!isResolved && this.#waitingCalls >= MAX_WAITING_CALLS) {
+      throw new Error(`Cannot resolve ${name}: too many lookups are waiting`);
+    }
+    const entry = this.#freshEntry(name) ?? this.#addEntry(name);
 
+    this.#waitingCalls++;
     try {
       const addresses = await entry.lookup;
       entry.addresses = addresses;
@@ -50,6 +59,8 @@ export class DnsResolver {
       this.#cache.delete(name);
       this.#recordError(name, error);
       throw error;
+    } finally {
+      this.#waitingCalls--;
     }
   }
 
@@ -66,17 +77,18 @@ export class DnsResolver {
     return this.#errors.get(name);
   }
 
-  #cacheEntry(name: string): CacheEntry {
-    const nowMs = performance.now();
+  #freshEntry(name: string): CacheEntry | undefined {
     const cached = this.#cache.get(name);
-    if (cached !== undefined && nowMs - cached.requestedAtMs <= CACHE_TTL_MS) {
-      return cached;
-    }
+    const isFresh =
+      cached !== undefined && performance.now() - cached.requestedAtMs <= CACHE_TTL_MS;
+    return isFresh ? cached : undefined;
+  }
 
+  #addEntry(name: string): CacheEntry {
     if (this.#cache.size >= MAX_CACHED_NAMES) {
       this.#cache.clear();
     }
-    const entry = { requestedAtMs: nowMs, lookup: this.#enqueueLookup(name) };
+    const entry = { requestedAtMs: performance.now(), lookup: this.#enqueueLookup(name) };
     this.#cache.set(name, entry);
     return entry;
   }

@@ -18,6 +18,7 @@ import { Swim } from "../../swim/swim.ts";
 import type { GossipLogger } from "../logger.ts";
 import type { Seed } from "../member.ts";
 import type { GossipSettings } from "../options.ts";
+import { FloodGuard } from "./flood_guard.ts";
 import { watchHeartbeat } from "./stall_detector.ts";
 
 export interface EngineSettings extends GossipSettings {
@@ -41,7 +42,7 @@ export type EngineEvent =
       readonly message: string;
     };
 
-type WarningCode = DatagramErrorCode | "wrong-cluster" | "misdirected" | "internal";
+type WarningCode = DatagramErrorCode | "wrong-cluster" | "misdirected" | "flood" | "internal";
 
 /** Any host can trigger a warning by sending a packet, so each code is logged once per interval. */
 const WARNING_INTERVAL_MS = 60_000;
@@ -59,6 +60,7 @@ export class Engine {
   readonly #settings: EngineSettings;
   readonly #emit: (event: EngineEvent) => void;
   readonly #lastWarningAtMs = new Map<WarningCode, number>();
+  readonly #floodGuard = new FloodGuard();
   #cipher: PacketCipher | undefined;
   #socket: UdpSocket | undefined;
   #swim: Swim | undefined;
@@ -168,7 +170,11 @@ export class Engine {
       return;
     }
 
-    this.#swim?.handlePacket(packet, from);
+    const admitted = this.#floodGuard.admit(packet, monotonicMs());
+    if (admitted !== packet) {
+      this.#warn("ignored part of a gossip packet: too many are arriving", { code: "flood", from });
+    }
+    this.#swim?.handlePacket(admitted, from);
   }
 
   #handleEvent(event: SwimEvent, resolver: DnsResolver): void {

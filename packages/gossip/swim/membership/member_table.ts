@@ -21,6 +21,7 @@ export class MemberTable {
   readonly #probeOrder: RoundRobin;
   #checksumTotal = 0;
   #upCount = 0;
+  readonly #tombstones = new Set<MemberRecord>();
   #cachedUp: MemberRecord[] | undefined;
   #cachedDown: MemberRecord[] | undefined;
 
@@ -107,7 +108,10 @@ export class MemberTable {
     }
 
     if (hasDeparted(update)) {
+      this.#tombstones.add(member);
       this.#evictExcessTombstone();
+    } else {
+      this.#tombstones.delete(member);
     }
     return member;
   }
@@ -118,16 +122,16 @@ export class MemberTable {
   }
 
   #evictExcessTombstone(): void {
-    const tombstones = this.all().filter(({ update }) => hasDeparted(update));
-    if (tombstones.length <= MAX_TOMBSTONES) {
+    if (this.#tombstones.size <= MAX_TOMBSTONES) {
       return;
     }
 
-    const [evicted] = tombstones.sort((a, b) => compareForEviction(a.update, b.update));
-    if (evicted !== undefined) {
-      this.#setChecksum(evicted, 0);
-      this.#members.delete(evicted.update.id);
-    }
+    const evicted = [...this.#tombstones].reduce((first, other) =>
+      compareForEviction(other.update, first.update) < 0 ? other : first,
+    );
+    this.#setChecksum(evicted, 0);
+    this.#members.delete(evicted.update.id);
+    this.#tombstones.delete(evicted);
   }
 }
 
