@@ -7,8 +7,19 @@ export function sleep(delayMs: number): Promise<void> {
 
 /** For callers with a fallback: resolves to undefined if the promise rejects or is too slow. */
 export function resultWithin<T>(promise: Promise<T>, timeoutMs: number): Promise<T | undefined> {
-  return withTimeout(promise, { timeoutMs }).catch(() => undefined);
+  // Unlike `withTimeout`, this creates no error. In a burst, every request reaches its hedge delay.
+  return new Promise((resolve) => {
+    const timer = setTimeout(() => resolve(undefined), timeoutMs);
+    const finish = (result?: T) => {
+      clearTimeout(timer);
+      resolve(result);
+    };
+    promise.then(finish, () => finish());
+  });
 }
+
+/** The abort reason for work whose result is no longer needed. Shared, to save stack traces. */
+export const ABANDONED: Error = new Error("The result is no longer needed");
 
 const GIVE_UP_POLL_INTERVAL_MS = 25;
 

@@ -8,6 +8,7 @@
  * - `storage-full`, `storage-failed`: no replica confirmed that it stored the write
  * - `invalid-argument`: the consistency level is malformed or exceeds the replication factor
  * - `timeout`: the primary replica or the local disk did not respond in time
+ * - `too-many-requests`: a queue is full, and the request had no effect
  * - `closed`: this node has shut down
  */
 export type ReplicationErrorCode =
@@ -19,6 +20,7 @@ export type ReplicationErrorCode =
   | "storage-failed"
   | "invalid-argument"
   | "timeout"
+  | "too-many-requests"
   | "closed";
 
 /**

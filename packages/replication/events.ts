@@ -2,10 +2,34 @@ import type { EventEmitter } from "node:events";
 import type { RpcName } from "@dnd/protocol";
 import type { Member } from "./member.ts";
 
+/**
+ * Why work from or for a peer was refused:
+ *
+ * - `connection-limit`: the oldest connection to the peer port was closed for a new one
+ * - `timeout`: a handshake, request or response on the peer port took too long
+ * - `pipelining`: a caller sent requests without waiting for the responses
+ * - `byte-budget`: the slowest transfer on the peer port was closed to free memory
+ * - `overloaded`, `invalid-request`: an RPC was refused with this code
+ * - `send-queue-full`: a write was not queued for a slow peer
+ */
+export const REJECTION_REASONS = [
+  "connection-limit",
+  "timeout",
+  "pipelining",
+  "byte-budget",
+  "overloaded",
+  "invalid-request",
+  "send-queue-full",
+] as const;
+
+export type RejectionReason = (typeof REJECTION_REASONS)[number];
+
 /** What `Replicator.events` emits, for metrics and logs. Listeners must not throw. */
 export interface ReplicationEvents {
   /** An RPC to a peer has succeeded, or failed with `error`. */
   rpc: [{ name: RpcName; peer: Member; durationMs: number; error: Error | undefined }];
+  /** A limit has refused an RPC, or closed a connection to the peer port. */
+  rejection: [reason: RejectionReason];
   /** A client request has failed with `quorum-unavailable`. */
   quorumFailure: [operation: "read" | "write"];
   /** A quorum read has found outdated replicas, and is repairing them. */

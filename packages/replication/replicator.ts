@@ -1,6 +1,7 @@
 import { EventEmitter } from "node:events";
 import { type Entry, partitionOf, type RpcName, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
+import { MAX_QUEUED_ITEMS } from "@dnd/store/internal";
 import { ChangeFeed } from "./change_feed.ts";
 import type { NodeContext } from "./context.ts";
 import { list, type ListRequest, type ListResult } from "./coordinator/list.ts";
@@ -56,6 +57,9 @@ interface RequestOptions {
  * One node of a replicated store. It coordinates client requests, serves the RPCs of its peers, and
  * runs anti-entropy and rebalancing in the background. Membership, storage and the network are
  * supplied by the caller; the module documentation has an example.
+ *
+ * Besides the errors listed with each method, a request fails with `too-many-requests`, and has no
+ * effect, if 100,000 others are in progress or a queue that it needs is full.
  */
 export class Replicator {
   /** The changes that clients make anywhere in the cluster. */
@@ -69,6 +73,7 @@ export class Replicator {
   readonly #startupGate: StartupGate;
   readonly #readRate = new EwmaRate();
   readonly #writeRate = new EwmaRate();
+  #requestsInFlight = 0;
 
   constructor(options: ReplicatorOptions) {
     const { map, transport } = options;
@@ -285,6 +290,13 @@ export class Replicator {
     const run = (signal: AbortSignal) =>
       this.#startupGate.run(() => request(signal), { signal, writesTo });
 
+    // This bounds everything that waits for the startup gate or for a quorum.
+    if (this.#requestsInFlight >= MAX_QUEUED_ITEMS) {
+      const message = `Overloaded: ${MAX_QUEUED_ITEMS} requests are in progress. Retry later`;
+      throw new ReplicationError("too-many-requests", message);
+    }
+
+    this.#requestsInFlight++;
     try {
       if (options.signal !== undefined) {
         return await run(options.signal);
@@ -299,6 +311,8 @@ export class Replicator {
         this.events.emit("quorumFailure", writesTo === undefined ? "read" : "write");
       }
       throw cause;
+    } finally {
+      this.#requestsInFlight--;
     }
   }
 

@@ -9,7 +9,6 @@ import {
   PARTITION_COUNT,
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { PeerError } from "../rpc/transport.ts";
 
 export const MAX_BUCKETS_PER_PAGE = 1_024;
 
@@ -34,11 +33,6 @@ export async function listVersions(
   map: VersionedMap,
   { buckets, after }: ListVersionsRequest,
 ): Promise<ListVersionsResponse> {
-  if (buckets.length > MAX_BUCKETS_PER_PAGE) {
-    const message = `Cannot list ${buckets.length} buckets: the limit is ${MAX_BUCKETS_PER_PAGE}`;
-    throw new PeerError("invalid-request", message);
-  }
-
   const versions: KeyVersion[] = [];
   for await (const { key, version } of scanBuckets(map, buckets, { after })) {
     if (versions.length === MAX_VERSIONS_PER_PAGE) {

@@ -14,6 +14,9 @@ const MAX_PAGE_ENTRIES = 1000;
 /** Values are read from disk even if they are not returned, so that work is bounded too. */
 const MAX_SCANNED_BYTES = 64 * 1024 * 1024;
 
+/** Keys of other partitions are skipped, so a page may otherwise scan the whole store. */
+const MAX_SCANNED_ENTRIES = 50_000;
+
 /** How long the coordinator waits for one peer before it also queries the next. */
 const LIST_HEDGE_DELAY_MS = 1_000;
 
@@ -109,9 +112,13 @@ export async function listLocal(
   const { prefix, after, includeValues, upTo } = request;
   const partitions = request.partitions.intersection(placement.states.readable);
   const maxEntries = Math.min(request.limit, MAX_PAGE_ENTRIES);
-  const maxBytes = includeValues ? MAX_MESSAGE_BYTES : MAX_SCANNED_BYTES;
+  const maxBytes = includeValues ? MAX_MESSAGE_BYTES : Infinity;
+  if (partitions.size === 0) {
+    return { entries: [], covered: partitions };
+  }
 
   const entries: ListedEntry[] = [];
+  const scanned = { entries: 0, bytes: 0, lastKey: after };
   let bytes = 0;
   let nextCursor: string | undefined;
 
@@ -119,6 +126,14 @@ export async function listLocal(
     if (upTo !== undefined && compareKeys(entry.key, upTo) > 0) {
       break;
     }
+    if (scanned.entries >= MAX_SCANNED_ENTRIES || scanned.bytes > MAX_SCANNED_BYTES) {
+      nextCursor = scanned.lastKey;
+      break;
+    }
+    scanned.entries++;
+    scanned.bytes += entry.value.length;
+    scanned.lastKey = entry.key;
+
     if (!partitions.has(partitionOf(entry.key))) {
       continue;
     }

@@ -53,7 +53,8 @@ async function apply(
     if (newestKnown?.key === key) {
       changeFeed.publish(await map.merge([newestKnown]));
     }
-    const entry = await map.readModifyWrite(key, modify, { requestedAt });
+    const valueBytes = operation.replace?.value?.length;
+    const entry = await map.readModifyWrite(key, modify, { requestedAt, valueBytes });
     if (entry !== undefined) {
       changeFeed.publish([entry]);
     }
@@ -61,6 +62,9 @@ async function apply(
   } catch (error) {
     if (!(error instanceof StoreError)) {
       throw error;
+    }
+    if (error.code === "too-many-requests") {
+      return { status: ModifyStatus.overloaded };
     }
     return {
       status: error.code === "storage-full" ? ModifyStatus.storageFull : ModifyStatus.storageFailed,

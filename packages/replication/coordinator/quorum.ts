@@ -101,6 +101,7 @@ export async function awaitQuorum(
   const { partition, required, signal } = request;
   const responses = new Map<string, ReplicaResponse>();
   const contacted = new Set<string>();
+  let isFinished = false;
   let wakeUp = (): void => {};
 
   const replicaIds = () => placement.routingTable.replicasOf(partition);
@@ -109,6 +110,9 @@ export async function awaitQuorum(
   const contact = async (id: string) => {
     contacted.add(id);
     const response = await sendTo(id, { placement, request });
+    if (isFinished) {
+      return;
+    }
     if (response !== undefined) {
       responses.set(id, response);
     }
@@ -139,7 +143,12 @@ export async function awaitQuorum(
 
   clearInterval(recheckTimer);
   signal.removeEventListener("abort", recheck);
-  return { responses: [...responses.values()], reachedQuorum: reachedQuorum() };
+  const result = { responses: [...responses.values()], reachedQuorum: reachedQuorum() };
+
+  // A request to a slow replica outlives this call, and must not keep the values in memory.
+  isFinished = true;
+  responses.clear();
+  return result;
 }
 
 export function countInSync(responses: readonly ReplicaResponse[]): number {

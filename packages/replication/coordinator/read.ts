@@ -1,7 +1,9 @@
 // The read path (Dynamo, section 4.5). A plain read uses one replica, the local one if possible. A
 // quorum read compares several, and returns the newest version.
+import { setMaxListeners } from "node:events";
 import { type Entry, partitionOf } from "@dnd/protocol";
-import { gatherResponses, resultWithin } from "../_async.ts";
+import type { RecordOptions } from "@dnd/store/replica";
+import { ABANDONED, gatherResponses, resultWithin } from "../_async.ts";
 import type { NodeContext } from "../context.ts";
 import { ReplicationError } from "../errors.ts";
 import type { Member } from "../member.ts";
@@ -71,13 +73,17 @@ export async function queryQuorum(
   key: string,
   { required, signal, omitValue = false }: QuorumOptions & LookupOptions,
 ): Promise<{ newest: Entry | undefined; isUnanimous: boolean }> {
+  // The reads that are still queued for a slow replica are dropped once the quorum is decided.
+  const reads = createReadController();
+  const readOptions = { omitValue, signal: reads.signal };
   const { responses, reachedQuorum } = await awaitQuorum(context.placement, {
     partition: partitionOf(key),
     required,
     signal,
-    local: () => readLocal(context, key, { omitValue }),
-    remote: (peer) => context.rpc.to(peer).read(key, { omitValue }),
+    local: () => readLocal(context, key, readOptions),
+    remote: (peer) => context.rpc.to(peer).read(key, readOptions),
   });
+  reads.abort(ABANDONED);
 
   if (!reachedQuorum) {
     const reason = `${countInSync(responses)} of ${required} required replicas responded`;
@@ -105,7 +111,7 @@ export async function queryOne(
   const isReadable = () => placement.states.isReadable(partition);
 
   const wasReadable = isReadable();
-  const localRead = readLocal(context, key, { omitValue });
+  const localRead = readLocal(context, key, { omitValue, signal });
   const promptLocalRead = resultWithin(localRead, HEDGE_DELAY_MS);
   if (wasReadable) {
     const local = await promptLocalRead;
@@ -138,12 +144,12 @@ export async function queryOne(
 export async function readLocal(
   { map, placement }: NodeContext,
   key: string,
-  { omitValue = false }: { omitValue?: boolean } = {},
+  options: RecordOptions = {},
 ): Promise<ReplicaResponse> {
   // A bootstrap may finish during the read, and the read itself may detect corruption.
   const partition = partitionOf(key);
   const wasInSync = placement.states.isInSync(partition);
-  const entry = await map.replica.getRecord(key, { omitValue });
+  const entry = await map.replica.getRecord(key, options);
   return { entry, isInSync: wasInSync && placement.states.isInSync(partition) };
 }
 
@@ -154,7 +160,9 @@ async function queryPeers(
   { signal, omitValue, isBestEffort = false }: PlainLookupOptions,
 ): Promise<ReplicaResponse[]> {
   const partition = partitionOf(key);
-  const readFrom = (peer: Member) => rpc.to(peer).read(key, { omitValue, requireCaughtUp: true });
+  const reads = createReadController();
+  const readFrom = (peer: Member) =>
+    rpc.to(peer).read(key, { omitValue, requireCaughtUp: true, signal: reads.signal });
   const replicas = placement.liveReplicas(partition);
   const requests = new Map<string, Promise<ReplicaResponse>>();
 
@@ -178,11 +186,21 @@ async function queryPeers(
   }
 
   const awaitedPeers = replicas.length > 0 ? replicas : peers;
-  return gatherResponses([...requests.values()], {
+  const responses = await gatherResponses([...requests.values()], {
     isSufficient: ({ isInSync }) => isInSync,
     shouldGiveUp: isBestEffort ? () => rpc.areAllUnresponsive(awaitedPeers) : undefined,
     signal,
   });
+  reads.abort(ABANDONED);
+  return responses;
+}
+
+/** Creates the controller that drops the queued reads of a lookup once it has its answer. */
+function createReadController(): AbortController {
+  const controller = new AbortController();
+  // Each replica adds a listener, and there may be any number of replicas.
+  setMaxListeners(0, controller.signal);
+  return controller;
 }
 
 /** Waits for a read from the local disk, which may be stalled. */

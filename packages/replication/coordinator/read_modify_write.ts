@@ -13,7 +13,7 @@ import type { NodeContext } from "../context.ts";
 import { ReplicationError } from "../errors.ts";
 import { displayName } from "../member.ts";
 import type { PlacementMember } from "../placement/consistent_hashing.ts";
-import { NotDeliveredError } from "../rpc/transport.ts";
+import { isOverload, NotDeliveredError } from "../rpc/transport.ts";
 import { applyOnPrimary, type PrimaryResult } from "./primary.ts";
 
 /** Writes made this soon after a request was sent count as concurrent with it. */
@@ -71,6 +71,8 @@ export async function sendToPrimary(
         throw new ReplicationError("precondition-failed", describe("the precondition failed"));
       case ModifyStatus.notFound:
         throw new ReplicationError("not-found", describe("the key does not exist"));
+      case ModifyStatus.overloaded:
+        throw new ReplicationError("too-many-requests", describe("its primary is overloaded"));
       default: {
         const message = describe("storage failed on its primary replica");
         throw new ReplicationError("storage-failed", message, { outcome: "unknown" });
@@ -129,6 +131,10 @@ async function deliver(
   } catch (cause) {
     if (cause instanceof NotDeliveredError) {
       return "unreachable";
+    }
+    if (isOverload(cause)) {
+      // Trying the next member would give the key two primaries.
+      return { status: ModifyStatus.overloaded };
     }
     const reason = `its primary replica ${displayName(member)} did not respond`;
     const message = describeFailure(operation, reason);

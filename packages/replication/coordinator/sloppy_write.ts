@@ -26,10 +26,21 @@ export async function sloppyWrite(
     return applyLocal(context, entry);
   }
 
+  // Only before the entry is sent anywhere can an overload be reported as having had no effect.
+  const isWritingLocally = isReplica && !map.replica.isWriteStalled;
+  const hasRoom = isWritingLocally
+    ? map.replica.hasRoomFor(entry.value?.length ?? 0)
+    : peers.length === 0 ||
+      peers.some((peer) => rpc.to(peer).hasRoomFor(entry) || !rpc.to(peer).isResponsive);
+  if (!hasRoom) {
+    const message = `Cannot write ${JSON.stringify(entry.key)}: too many writes are queued`;
+    throw new ReplicationError("too-many-requests", message);
+  }
+
   const remoteWrites = peers.map((peer) => rpc.to(peer).replicate(entry));
   const firstAck = gatherResponses(remoteWrites, { isSufficient: () => true, signal });
 
-  if (isReplica && !map.replica.isWriteStalled) {
+  if (isWritingLocally) {
     try {
       return await applyLocal(context, entry);
     } catch (error) {

@@ -108,7 +108,7 @@ export async function readModifyWrite(
   // The primary may not yet have received a write that a quorum, or this node, has acknowledged.
   const newestKnown = needsQuorum(w)
     ? (await queryQuorum(context, key, { required, signal })).newest
-    : await resultWithin(map.replica.getRecord(key), HEDGE_DELAY_MS);
+    : await resultWithin(map.replica.getRecord(key, { signal }), HEDGE_DELAY_MS);
 
   const request = {
     ...operation,

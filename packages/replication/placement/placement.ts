@@ -217,8 +217,13 @@ export class Placement {
 
   /** Merges a peer's routing table. Resolves once the result is saved. */
   async mergeRoutingTable(table: RoutingTableMessage | undefined): Promise<void> {
+    if (table === undefined) {
+      return;
+    }
+    this.#routingTable.checkLimits(table);
+
     const ownRoute = this.#routingTable.partitionsOf(this.self.id);
-    if (table === undefined || !this.#routingTable.merge(table)) {
+    if (!this.#routingTable.merge(table)) {
       return;
     }
 

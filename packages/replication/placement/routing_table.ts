@@ -8,11 +8,18 @@
 import { hash } from "node:crypto";
 import type { RoutingTable as RoutingTableMessage } from "@dnd/protocol";
 import { nextVersion } from "@dnd/store/replica";
+import { PeerError } from "../rpc/transport.ts";
 import { PartitionSet } from "./partition_set.ts";
 import type { ReplicationFactor } from "./consistent_hashing.ts";
 
 /** How the protocol encodes the replication factor `all`. */
 const ALL_ON_THE_WIRE = 0;
+
+/** As many as the members that gossip keeps track of. */
+const MAX_ROUTES = 16_384;
+
+/** Applies to member ids and to the version of the replication factor. */
+const MAX_ID_LENGTH = 64;
 
 interface Route {
   revision: number;
@@ -76,6 +83,23 @@ export class RoutingTable {
     this.#replicationFactor = replicationFactor;
     this.#replicationFactorVersion = nextVersion(Date.now(), this.#replicationFactorVersion);
     this.#digest = undefined;
+  }
+
+  /**
+   * Checks that a peer's table can be merged. It is refused as a whole, because a quorum that is
+   * formed from a part of the routes may miss replicas.
+   *
+   * @throws {PeerError} `invalid-request` if the table exceeds a limit
+   */
+  checkLimits({ routes, replicationFactorVersion }: RoutingTableMessage): void {
+    const newIds = routes.map(({ memberId }) => memberId).filter((id) => !this.#routes.has(id));
+    if (newIds.length > 0 && this.#routes.size + newIds.length > MAX_ROUTES) {
+      throw new PeerError("invalid-request", `A routing table is limited to ${MAX_ROUTES} routes`);
+    }
+    if ([...newIds, replicationFactorVersion].some(({ length }) => length > MAX_ID_LENGTH)) {
+      const message = `A member id or a version exceeds ${MAX_ID_LENGTH} characters`;
+      throw new PeerError("invalid-request", message);
+    }
   }
 
   /** Adopts whatever is newer in another node's table. Returns whether this table changed. */

@@ -1,6 +1,5 @@
 // The server side of the peer RPCs. `peer.proto` in @dnd/protocol specifies each of them.
 import {
-  decode,
   encode,
   type MessageInput,
   type Messages,
@@ -19,7 +18,8 @@ import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import { withTimeout } from "../timeout.ts";
 import { readBatch } from "./read_batch.ts";
-import { MAX_MESSAGE_ENTRIES, PeerError } from "./transport.ts";
+import { decodeRequest } from "./request_limits.ts";
+import { isOverload, MAX_MESSAGE_ENTRIES, PeerError } from "./transport.ts";
 
 /** After a crash, rebuilding the digests of a large store takes longer than any RPC may. */
 const DIGESTS_TIMEOUT_MS = 1_000;
@@ -129,25 +129,27 @@ const handlers: Handlers = {
 /**
  * Decodes a request, runs its handler and encodes the response.
  *
- * @throws {PeerError} `invalid-request` if the body is malformed; also whatever the handler throws
+ * @throws {PeerError} `invalid-request` if the body is malformed or exceeds a limit; `overloaded`
+ *   if a queue of the store is full; also whatever the handler throws
  */
 export async function handleRpc(
   context: HandlerContext,
   { name, body }: { name: RpcName; body: Uint8Array },
 ): Promise<Uint8Array> {
-  let request;
-  try {
-    request = decode(`${name}Request`, body);
-  } catch (cause) {
-    throw new PeerError("invalid-request", `The body is not a valid ${name}Request`, { cause });
-  }
+  const request = decodeRequest(name, body);
 
   // TypeScript cannot tell that the request and the handler belong to the same RPC.
   const handler = handlers[name] as (
     context: HandlerContext,
     request: unknown,
   ) => Promise<RpcResponse<RpcName>>;
-  return encode(`${name}Response`, await handler(context, request));
+  try {
+    return encode(`${name}Response`, await handler(context, request));
+  } catch (cause) {
+    throw isOverload(cause)
+      ? new PeerError("overloaded", (cause as Error).message, { cause })
+      : cause;
+  }
 }
 
 function replicaStatus(

@@ -1,9 +1,9 @@
 // What the client and the server of the HTTP transport have in common.
 import type { IncomingMessage } from "node:http";
 import type { Psk } from "@dnd/protocol";
-import { PeerError } from "./transport.ts";
+import getRawBody from "raw-body";
 
-const MAX_BODY_BYTES = 64 * 1024 * 1024;
+const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
 
 /** How a node identifies itself to its peers. */
 export interface PeerIdentity {
@@ -21,16 +21,10 @@ export const TLS_OPTIONS = {
   ciphers: "TLS_AES_128_GCM_SHA256",
 } as const;
 
-/** Reads the body of a request or a response. */
-export async function readBody(message: IncomingMessage): Promise<Uint8Array> {
-  const chunks: Buffer[] = [];
-  let length = 0;
-  for await (const chunk of message as AsyncIterable<Buffer>) {
-    length += chunk.length;
-    if (length > MAX_BODY_BYTES) {
-      throw new PeerError("invalid-request", "An RPC message must not exceed 64 MiB");
-    }
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
+/** Reads the body of a response. */
+export function readResponseBody(response: IncomingMessage): Promise<Uint8Array> {
+  return getRawBody(response, { limit: MAX_RESPONSE_BYTES }).catch((error: unknown) => {
+    response.destroy();
+    throw error;
+  });
 }

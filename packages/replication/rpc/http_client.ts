@@ -12,7 +12,7 @@ import {
   rpcPath,
 } from "@dnd/protocol";
 import { displayName, type Member } from "../member.ts";
-import { type PeerIdentity, readBody, TLS_OPTIONS } from "./http.ts";
+import { type PeerIdentity, readResponseBody, TLS_OPTIONS } from "./http.ts";
 import {
   NotDeliveredError,
   PeerError,
@@ -42,7 +42,7 @@ export class PeerClient {
    */
   readonly send: Transport = async (peer, request) => {
     const response = await this.#post(peer, request);
-    const body = await readBody(response);
+    const body = await readResponseBody(response);
     if (response.statusCode !== 200) {
       throw decodeError(peer, { response, body });
     }

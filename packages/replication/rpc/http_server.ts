@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import http, { type IncomingMessage, type ServerResponse } from "node:http";
 import https from "node:https";
-import type { AddressInfo } from "node:net";
+import type { AddressInfo, Socket } from "node:net";
 import {
   encode,
   PROTOCOL_VERSION,
@@ -14,11 +14,24 @@ import {
   type RpcName,
   rpcPath,
 } from "@dnd/protocol";
-import { type PeerIdentity, readBody, TLS_OPTIONS } from "./http.ts";
+import pLimit from "p-limit";
+import getRawBody from "raw-body";
+import type { RejectionReason } from "../events.ts";
+import {
+  type ConnectionLimits,
+  ConnectionTable,
+  DEFAULT_LIMITS,
+  type Exchange,
+  overloadedError,
+} from "./connection_table.ts";
+import { type PeerIdentity, TLS_OPTIONS } from "./http.ts";
+import { maxRequestBytes } from "./request_limits.ts";
 import { PeerError } from "./transport.ts";
 
-const MAX_CONNECTIONS = 1_000;
-const KEEP_ALIVE_MS = 60_000;
+/** A small request for one of these can take megabytes to answer, so only a few of each run. */
+const EXPENSIVE_RPCS: readonly RpcName[] = ["Read", "FetchPartitions", "List", "ListVersions"];
+const MAX_CONCURRENT_PER_RPC = 8;
+
 const TLS_TICKET_KEY_BYTES = 48;
 const RPC_BY_PATH = new Map(RPC_NAMES.map((name) => [rpcPath(name), name]));
 
@@ -33,14 +46,29 @@ export type RpcHandler = (
   senderId?: string,
 ) => Promise<Uint8Array>;
 
+export interface PeerServerOptions {
+  /** Called whenever a limit refuses a request or closes a connection. */
+  onRejection?: (reason: RejectionReason) => void;
+  /** Overrides the limits that the protocol's SPEC.md lists. */
+  limits?: Partial<ConnectionLimits>;
+}
+
 /** The server of the HTTP transport for peer RPCs. */
 export class PeerServer {
   readonly #identity: PeerIdentity;
   readonly #handler: RpcHandler;
   readonly #server: http.Server | https.Server;
+  readonly #connections: ConnectionTable;
+  readonly #limiters = new Map(
+    EXPENSIVE_RPCS.map((name) => [name, pLimit(MAX_CONCURRENT_PER_RPC)]),
+  );
+  readonly #onRejection: (reason: RejectionReason) => void;
   #psks: readonly Psk[];
 
-  constructor(identity: PeerIdentity, handler: RpcHandler) {
+  constructor(identity: PeerIdentity, handler: RpcHandler, options: PeerServerOptions = {}) {
+    const limits = { ...DEFAULT_LIMITS, ...options.limits };
+    this.#onRejection = options.onRejection ?? (() => {});
+    this.#connections = new ConnectionTable(limits, this.#onRejection);
     this.#identity = identity;
     this.#handler = handler;
     this.#psks = identity.psks;
@@ -51,8 +79,8 @@ export class PeerServer {
     this.#server = isEncrypted
       ? https.createServer({ ...TLS_OPTIONS, pskCallback })
       : http.createServer();
-    this.#server.keepAliveTimeout = KEEP_ALIVE_MS;
-    this.#server.maxConnections = MAX_CONNECTIONS;
+    this.#server.keepAliveTimeout = limits.idleMs;
+    this.#server.on("connection", (socket: Socket) => this.#connections.add(socket));
     this.#server.on("request", (request: IncomingMessage, response: ServerResponse) => {
       void this.#serve(request, response);
     });
@@ -76,27 +104,45 @@ export class PeerServer {
     if (this.#server instanceof https.Server) {
       this.#server.setTicketKeys(randomBytes(TLS_TICKET_KEY_BYTES));
     }
-    this.#server.closeAllConnections();
+    this.#connections.closeAll();
   }
 
   async close(): Promise<void> {
     const closed = new Promise((resolve) => this.#server.close(resolve));
-    this.#server.closeAllConnections();
+    this.#connections.closeAll();
     await closed;
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const exchange = this.#connections.begin(request.socket);
+    if (exchange === undefined) {
+      return;
+    }
+    response.once("finish", () => this.#connections.end(exchange));
+
     try {
       const name = parseRpcName(request);
       this.#checkHeaders(request);
 
-      const senderId = headerOf(request, RPC_HEADERS.from);
-      const body = await this.#handler(name, await readBody(request), senderId);
+      const requestBody = await this.#readBody(request, { name, exchange });
+      const body = await this.#connections.execute(exchange, () =>
+        this.#handle(request, { name, body: requestBody }),
+      );
+
+      // A Modify has taken effect by now, so it must not be reported as refused.
+      if (!this.#connections.charge(exchange, body.length) && name !== "Modify") {
+        throw overloadedError();
+      }
       respond(response, { status: 200, body });
     } catch (error) {
       const { cluster, id: nodeId } = this.#identity;
       const code = error instanceof PeerError ? error.code : "internal";
       const body = encode("RpcError", { code, message: (error as Error).message, cluster, nodeId });
+
+      const isRejection = code === "overloaded" || code === "invalid-request";
+      if (isRejection && !request.socket.destroyed) {
+        this.#onRejection(code);
+      }
 
       // Closing the connection saves reading the rest of a refused request.
       if (!request.readableEnded) {
@@ -104,6 +150,48 @@ export class PeerServer {
       }
       respond(response, { status: RPC_ERROR_STATUS[code], body });
     }
+  }
+
+  /** Reads a request's body, and counts it against the byte budget as it arrives. */
+  #readBody(
+    request: IncomingMessage,
+    { name, exchange }: { name: RpcName; exchange: Exchange },
+  ): Promise<Uint8Array> {
+    const limit = maxRequestBytes(name);
+
+    return new Promise((resolve, reject) => {
+      getRawBody(request, { limit, length: request.headers["content-length"] }).then(
+        resolve,
+        (cause: unknown) => {
+          const message = `The ${name} request is truncated or exceeds ${limit} bytes`;
+          reject(new PeerError("invalid-request", message, { cause }));
+        },
+      );
+
+      request.on("data", (chunk: Buffer) => {
+        if (!this.#connections.charge(exchange, chunk.length)) {
+          request.pause();
+          reject(overloadedError());
+        }
+      });
+    });
+  }
+
+  #handle(
+    request: IncomingMessage,
+    { name, body }: { name: RpcName; body: Uint8Array },
+  ): Promise<Uint8Array> {
+    const run = async () => {
+      if (request.socket.destroyed) {
+        throw new PeerError("unavailable", "The caller has disconnected");
+      }
+      return this.#handler(name, body, headerOf(request, RPC_HEADERS.from));
+    };
+
+    // A probe reads no keys, and must not wait behind reads from a stalled disk.
+    const isProbe = name === "Read" && body.length === 0;
+    const limiter = this.#limiters.get(name);
+    return limiter === undefined || isProbe ? run() : limiter(run);
   }
 
   #checkHeaders(request: IncomingMessage): void {

@@ -6,7 +6,7 @@ import { connect } from "node:tls";
 import { decode, Keyring, type Psk, rpcPath } from "@dnd/protocol";
 import { expect } from "chai";
 import { patiently } from "../_test_utils.ts";
-import { readBody, TLS_OPTIONS } from "./http.ts";
+import { readResponseBody, TLS_OPTIONS } from "./http.ts";
 import { PeerClient } from "./http_client.ts";
 import { PeerServer } from "./http_server.ts";
 
@@ -54,7 +54,10 @@ describe("PeerServer", () => {
       it(`refuses a request with ${code}`, async () => {
         const response = await post(options);
         expect(response.statusCode).to.equal(status);
-        expect(decode("RpcError", await readBody(response))).to.include({ code, nodeId: "a" });
+        expect(decode("RpcError", await readResponseBody(response))).to.include({
+          code,
+          nodeId: "a",
+        });
       });
     }
 

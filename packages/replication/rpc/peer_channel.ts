@@ -10,7 +10,7 @@ import {
   type RpcRequest,
   type RpcResponse,
 } from "@dnd/protocol";
-import { batched } from "@dnd/store/internal";
+import { batched, type BatchResult, DEFERRED } from "@dnd/store/internal";
 import type { ReplicationEmitter } from "../events.ts";
 import { displayName, type Member } from "../member.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
@@ -25,9 +25,6 @@ const PROBE_TIMEOUT_MS = 2_000;
 
 /** The RPCs that a healthy peer completes within milliseconds. */
 const FAST_RPCS: ReadonlySet<RpcName> = new Set(["Read", "Replicate", "Modify"]);
-
-/** How many bytes of writes may be waiting for one peer. Anti-entropy delivers the excess later. */
-const MAX_QUEUED_BYTES = 64 * 1024 * 1024;
 
 /** The approximate memory use of an entry, apart from its key and value. */
 const ENTRY_OVERHEAD_BYTES = 200;
@@ -50,11 +47,8 @@ interface ReplicaReadOptions {
   omitValue?: boolean;
   /** For a read that relies on one replica: a stale one is not reported as in sync. */
   requireCaughtUp?: boolean;
-}
-
-interface QueuedOperation {
-  operation: ReadModifyWrite;
-  signal: AbortSignal;
+  /** Drops the read unless it has been sent. */
+  signal?: AbortSignal | undefined;
 }
 
 export interface ChannelOptions {
@@ -76,7 +70,7 @@ export function inSyncPartitionsOf({ status }: { status?: ReplicaStatus }): Part
 
 /**
  * Sends RPCs to one peer. Single-key requests are batched: those that arrive while an RPC of their
- * kind is in flight share the next one.
+ * kind is in flight share the next one. Each kind has a queue of 100,000 requests or 64 MiB.
  */
 export class PeerChannel {
   #peer: Member;
@@ -84,20 +78,25 @@ export class PeerChannel {
   readonly #transport: Transport;
   readonly #events: ReplicationEmitter;
   readonly #breaker = new CircuitBreaker(() => this.#probe());
-  readonly #enqueueWrite = batched((entries: Entry[]) => this.#sendWrites(entries), entryBytes);
-  readonly #enqueueQuorumRead = batched((requests: KeyRequest[]) =>
-    this.#sendReads(requests, { requireCaughtUp: false }),
+  readonly #enqueueWrite = batched((entries: Entry[]) => this.#sendWrites(entries), {
+    sizeOf: entryBytes,
+  });
+  readonly #enqueueQuorumRead = batched<KeyRequest, ReplicaResponse>(
+    (requests) => this.#sendReads(requests, { requireCaughtUp: false }),
+    { sizeOf: ({ key }) => key.length },
   );
-  readonly #enqueuePlainRead = batched((requests: KeyRequest[]) =>
-    this.#sendReads(requests, { requireCaughtUp: true }),
+  readonly #enqueuePlainRead = batched<KeyRequest, ReplicaResponse>(
+    (requests) => this.#sendReads(requests, { requireCaughtUp: true }),
+    { sizeOf: ({ key }) => key.length },
   );
   readonly #enqueueOperation = batched(
-    (operations: QueuedOperation[]) => this.#sendOperations(operations),
-    operationBytes,
+    (operations: ReadModifyWrite[]) => this.#sendOperations(operations),
+    { name: "the queue for the primary replica", sizeOf: operationBytes },
   );
   /** The latest unacknowledged write of each key. */
   readonly #pendingWrites = new Map<string, Promise<unknown>>();
-  #queuedBytes = 0;
+  /** Writes complete in order, so this one completes last. Undefined once it has. */
+  #lastWrite: Promise<unknown> | undefined;
 
   constructor(peer: Member, { placement, transport, events }: ChannelOptions) {
     this.#peer = peer;
@@ -161,24 +160,32 @@ export class PeerChannel {
     await this.#placement.mergeRoutingTable(table);
   }
 
+  /** Whether the send queue would accept this write now. */
+  hasRoomFor(entry: Entry): boolean {
+    return this.#enqueueWrite.hasRoomFor(entryBytes(entry));
+  }
+
   /**
-   * Sends a write, and resolves once the peer has it on disk.
+   * Sends a write, and resolves once the peer has it on disk. A queued write is never dropped. One
+   * that does not fit into the queue is left to anti-entropy.
    *
    * @throws {Error} if the RPC fails, the partition is draining on the peer, or the queue is full
    */
   async replicate(entry: Entry): Promise<ReplicaResponse> {
-    const bytes = entryBytes(entry);
-    if (this.#queuedBytes + bytes > MAX_QUEUED_BYTES) {
+    if (!this.hasRoomFor(entry)) {
+      this.#events.emit("rejection", "send-queue-full");
       throw new Error(`Cannot replicate to ${displayName(this.#peer)}: its send queue is full`);
     }
 
     const write = this.#enqueueWrite(entry);
-    this.#queuedBytes += bytes;
+    this.#lastWrite = write;
     this.#pendingWrites.set(entry.key, write);
     try {
       return await write;
     } finally {
-      this.#queuedBytes -= bytes;
+      if (this.#lastWrite === write) {
+        this.#lastWrite = undefined;
+      }
       if (this.#pendingWrites.get(entry.key) === write) {
         this.#pendingWrites.delete(entry.key);
       }
@@ -190,35 +197,49 @@ export class PeerChannel {
    * them, so a coordinator reads its own writes from any replica.
    *
    * @param key waits only for this key; default: for all keys
+   * @throws the reason of the signal, if it aborts first
    */
-  async awaitPendingWrites(key?: string): Promise<void> {
-    const pending = this.#pendingWrites;
-    const writes = key === undefined ? [...pending.values()] : [pending.get(key)];
-    await Promise.allSettled(writes.filter((write) => write !== undefined));
+  async awaitPendingWrites(key?: string, signal?: AbortSignal): Promise<void> {
+    const write = key === undefined ? this.#lastWrite : this.#pendingWrites.get(key);
+    if (write !== undefined) {
+      // A failed write is reported to its own caller.
+      await withTimeout(
+        write.catch(() => undefined),
+        { signal },
+      );
+    }
   }
 
   /** Reads the peer's entry or tombstone for a key. */
   async read(
     key: string,
-    { omitValue = false, requireCaughtUp = false }: ReplicaReadOptions = {},
+    { omitValue = false, requireCaughtUp = false, signal }: ReplicaReadOptions = {},
   ): Promise<ReplicaResponse> {
     if (!requireCaughtUp) {
-      return this.#enqueueQuorumRead({ key, omitValue });
+      return this.#enqueueQuorumRead({ key, omitValue }, { signal });
     }
 
-    await this.awaitPendingWrites(key);
-    return this.#enqueuePlainRead({ key, omitValue });
+    await this.awaitPendingWrites(key, signal);
+    return this.#enqueuePlainRead({ key, omitValue }, { signal });
   }
 
   /**
    * Sends a read-modify-write to the peer as primary replica, unless the signal aborts while the
    * operation is queued.
    *
-   * @throws {NotDeliveredError} if it was not sent; after any other error it may have been applied
+   * @throws {NotDeliveredError} if it was not sent
+   * @throws {StoreError} `too-many-requests` if the queue is full
+   * @throws {PeerError} `overloaded` if the peer refused it; after any other error it may have been
+   *   applied
    */
   async modify(operation: ReadModifyWrite, signal: AbortSignal): Promise<ModifyResult> {
-    await this.awaitPendingWrites(operation.key);
-    return this.#enqueueOperation({ operation, signal });
+    try {
+      await this.awaitPendingWrites(operation.key, signal);
+      return await this.#enqueueOperation(operation, { signal });
+    } catch (error) {
+      const wasDropped = signal.aborted && error === signal.reason;
+      throw wasDropped ? new NotDeliveredError("Timed out in the send queue") : error;
+    }
   }
 
   async #sendWrites(entries: Entry[]): Promise<(ReplicaResponse | Error)[]> {
@@ -235,45 +256,35 @@ export class PeerChannel {
     });
   }
 
+  /** Sends one RPC. The keys whose values do not fit into its response join the next one. */
   async #sendReads(
     requests: KeyRequest[],
     { requireCaughtUp }: { requireCaughtUp: boolean },
-  ): Promise<ReplicaResponse[]> {
+  ): Promise<BatchResult<ReplicaResponse>[]> {
     const omitValues = requests.every(({ omitValue }) => omitValue);
-    const responses = new Map<string, ReplicaResponse>();
-
-    // Keys whose values do not fit into one response are requested again.
-    let keys = requests.map(({ key }) => key);
-    while (keys.length > 0) {
-      const response = await this.call("Read", { keys, omitValues, requireCaughtUp });
-      if (response.remainingKeys.length >= keys.length) {
-        throw new Error(`${displayName(this.#peer)} read none of ${keys.length} requested keys`);
-      }
-
-      const inSync = inSyncPartitionsOf(response);
-      const entries = new Map(response.entries.map((entry) => [entry.key, entry]));
-      for (const key of keys) {
-        responses.set(key, { entry: entries.get(key), isInSync: inSync.has(partitionOf(key)) });
-      }
-      keys = response.remainingKeys;
+    const keys = [...new Set(requests.map(({ key }) => key))];
+    const response = await this.call("Read", { keys, omitValues, requireCaughtUp });
+    if (response.remainingKeys.length >= keys.length) {
+      throw new Error(`${displayName(this.#peer)} read none of ${keys.length} requested keys`);
     }
 
-    return requests.map(({ key }) => responses.get(key) as ReplicaResponse);
+    const inSync = inSyncPartitionsOf(response);
+    const entries = new Map(response.entries.map((entry) => [entry.key, entry]));
+    const remaining = new Set(response.remainingKeys);
+    return requests.map(({ key }) =>
+      remaining.has(key)
+        ? DEFERRED
+        : { entry: entries.get(key), isInSync: inSync.has(partitionOf(key)) },
+    );
   }
 
-  async #sendOperations(queued: QueuedOperation[]): Promise<(ModifyResult | Error)[]> {
-    const sent = queued.filter(({ signal }) => !signal.aborted);
-    const operations = sent.map(({ operation }) => operation);
+  async #sendOperations(operations: ReadModifyWrite[]): Promise<ModifyResult[]> {
     const { results } = await this.call("Modify", { operations });
-    if (results.length !== sent.length) {
-      const peerName = displayName(this.#peer);
-      throw new Error(`${peerName} returned ${results.length} results instead of ${sent.length}`);
+    if (results.length !== operations.length) {
+      const counts = `${results.length} results instead of ${operations.length}`;
+      throw new Error(`${displayName(this.#peer)} returned ${counts}`);
     }
-
-    const resultOf = new Map(sent.map((item, index) => [item, results[index]]));
-    return queued.map(
-      (item) => resultOf.get(item) ?? new NotDeliveredError("Timed out in the send queue"),
-    );
+    return results;
   }
 
   async #send<Name extends RpcName>(
@@ -330,6 +341,8 @@ function entryBytes({ key, value }: Entry): number {
   return ENTRY_OVERHEAD_BYTES + key.length + (value?.length ?? 0);
 }
 
-function operationBytes({ operation: { replace, newestKnown } }: QueuedOperation): number {
-  return (replace?.value?.length ?? 0) + (newestKnown?.value?.length ?? 0);
+function operationBytes(operation: ReadModifyWrite): number {
+  const { key, replace, newestKnown, ifMatch = "", ifNoneMatch = "" } = operation;
+  const valueBytes = (replace?.value?.length ?? 0) + (newestKnown?.value?.length ?? 0);
+  return ENTRY_OVERHEAD_BYTES + key.length + ifMatch.length + ifNoneMatch.length + valueBytes;
 }

@@ -96,8 +96,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a late read-modify-write is versioned when it executes": {
     file: "replication/dist/coordinator/primary.js",
-    original: "modify, { requestedAt })",
-    replacement: "modify)",
+    original: "modify, { requestedAt, valueBytes })",
+    replacement: "modify, { valueBytes })",
     caughtBy: "late-create-after-missed-delete",
   },
   "the primary applies an abandoned operation over a later write": {

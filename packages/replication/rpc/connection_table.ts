@@ -1,0 +1,231 @@
+// Bounds the sockets, time and memory that callers can take from the peer port.
+//
+// A limit that refuses newcomers would let whoever fills it lock the members out. So at each limit
+// the oldest holder is closed instead: a member completes an RPC within milliseconds, and it
+// reconnects if an idle connection was closed. Connections that have not sent a valid RPC yet are
+// on probation. They have a limit of their own, so they never displace an established connection.
+import type { Socket } from "node:net";
+import type { RejectionReason } from "../events.ts";
+import { PeerError } from "./transport.ts";
+
+export interface ConnectionLimits {
+  /** How many connections may be on probation. */
+  maxOnProbation: number;
+  maxEstablished: number;
+  /** The time for the TLS handshake and the first complete request. */
+  probationMs: number;
+  /** The time from a request's headers until its response is flushed. */
+  requestMs: number;
+  /** The time from a response until the headers of the next request are complete. */
+  idleMs: number;
+  /** The budget for all requests and unflushed responses. */
+  maxBytes: number;
+}
+
+export const DEFAULT_LIMITS: ConnectionLimits = {
+  maxOnProbation: 512,
+  maxEstablished: 2_048,
+  probationMs: 5_000,
+  requestMs: 10_000,
+  idleMs: 60_000,
+  maxBytes: 128 * 1024 * 1024,
+};
+
+/** Callers must not pipeline, but a request can arrive before the last response counts as sent. */
+const MAX_EXCHANGES_PER_CONNECTION = 2;
+
+/** Charged for each request, so that the budget also bounds the number of small ones. */
+const EXCHANGE_OVERHEAD_BYTES = 16 * 1024;
+
+interface Connection {
+  readonly id: string;
+  readonly socket: Socket;
+  readonly exchanges: Set<Exchange>;
+  deadline?: NodeJS.Timeout;
+}
+
+/** One request and its response. */
+export interface Exchange {
+  readonly connection: Connection;
+  bytes: number;
+  /** While the handler runs, closing the connection does not free the request's memory. */
+  isExecuting: boolean;
+}
+
+/** The open connections of a `PeerServer`, and the bytes that their requests hold. */
+export class ConnectionTable {
+  readonly #limits: ConnectionLimits;
+  readonly #onRejection: (reason: RejectionReason) => void;
+  /** Oldest first. */
+  readonly #onProbation = new Map<string, Connection>();
+  /** Least recently used first. */
+  readonly #established = new Map<string, Connection>();
+  /** Oldest first. */
+  readonly #exchanges = new Set<Exchange>();
+  #bytes = 0;
+
+  constructor(limits: ConnectionLimits, onRejection: (reason: RejectionReason) => void) {
+    this.#limits = limits;
+    this.#onRejection = onRejection;
+  }
+
+  /** Registers a new TCP connection, before its TLS handshake. */
+  add(socket: Socket): void {
+    const connection: Connection = { id: idOf(socket), socket, exchanges: new Set() };
+    // The caller may have reused the port of a connection whose end has not been noticed yet.
+    const previous = this.#find(connection.id);
+    if (previous !== undefined) {
+      this.#close(previous);
+    }
+
+    this.#onProbation.set(connection.id, connection);
+    this.#evictExcess(this.#onProbation, this.#limits.maxOnProbation);
+    this.#setDeadline(connection, this.#limits.probationMs, "timeout");
+    socket.once("close", () => this.#close(connection));
+  }
+
+  /** Starts an exchange. Returns undefined if its connection has been closed instead. */
+  begin(socket: Socket): Exchange | undefined {
+    const connection = this.#find(idOf(socket));
+    if (connection === undefined) {
+      socket.destroy();
+      return undefined;
+    }
+    if (connection.exchanges.size >= MAX_EXCHANGES_PER_CONNECTION) {
+      this.#close(connection, "pipelining");
+      return undefined;
+    }
+
+    if (this.#established.has(connection.id)) {
+      this.#setDeadline(connection, this.#limits.requestMs, "timeout");
+    }
+    const exchange = { connection, bytes: 0, isExecuting: false };
+    connection.exchanges.add(exchange);
+    this.#exchanges.add(exchange);
+    return exchange;
+  }
+
+  /**
+   * Counts bytes against the budget, until the exchange ends. To make room, it closes the
+   * connections that have been sending a request or reading a response for the longest time.
+   *
+   * @returns false if the exchange has ended, or running handlers hold the budget
+   */
+  charge(exchange: Exchange, bytes: number): boolean {
+    const fits = () => this.#bytes + bytes <= this.#limits.maxBytes;
+    if (!this.#exchanges.has(exchange)) {
+      return false;
+    }
+
+    for (const other of this.#exchanges) {
+      if (fits()) {
+        break;
+      }
+      if (!other.isExecuting && other.bytes > 0 && other.connection !== exchange.connection) {
+        this.#close(other.connection, "byte-budget");
+      }
+    }
+    if (!fits()) {
+      return false;
+    }
+
+    exchange.bytes += bytes;
+    this.#bytes += bytes;
+    return true;
+  }
+
+  /**
+   * Runs the handler of a complete and valid request, which ends its connection's probation.
+   *
+   * @throws {PeerError} `overloaded` if the budget is exhausted; also whatever the handler throws
+   */
+  async execute<T>(exchange: Exchange, handler: () => Promise<T>): Promise<T> {
+    const { connection } = exchange;
+    if (!this.charge(exchange, EXCHANGE_OVERHEAD_BYTES)) {
+      throw overloadedError();
+    }
+
+    if (this.#onProbation.delete(connection.id)) {
+      this.#setDeadline(connection, this.#limits.requestMs, "timeout");
+    }
+    this.#established.delete(connection.id);
+    this.#established.set(connection.id, connection);
+    this.#evictExcess(this.#established, this.#limits.maxEstablished);
+
+    exchange.isExecuting = true;
+    try {
+      return await handler();
+    } finally {
+      exchange.isExecuting = false;
+      if (connection.socket.destroyed) {
+        this.end(exchange);
+      }
+    }
+  }
+
+  /** Releases the bytes of an exchange. Further calls have no effect. */
+  end(exchange: Exchange): void {
+    if (!this.#exchanges.delete(exchange)) {
+      return;
+    }
+
+    const { connection } = exchange;
+    this.#bytes -= exchange.bytes;
+    connection.exchanges.delete(exchange);
+    if (connection.exchanges.size === 0 && this.#established.get(connection.id) === connection) {
+      this.#setDeadline(connection, this.#limits.idleMs);
+    }
+  }
+
+  /** Closes every connection, including those that are still in their TLS handshake. */
+  closeAll(): void {
+    for (const connection of [...this.#onProbation.values(), ...this.#established.values()]) {
+      this.#close(connection);
+    }
+  }
+
+  #find(id: string): Connection | undefined {
+    return this.#established.get(id) ?? this.#onProbation.get(id);
+  }
+
+  #evictExcess(connections: Map<string, Connection>, limit: number): void {
+    if (connections.size > limit) {
+      const [oldest] = connections.values();
+      this.#close(oldest as Connection, "connection-limit");
+    }
+  }
+
+  #setDeadline(connection: Connection, delayMs: number, reason?: RejectionReason): void {
+    clearTimeout(connection.deadline);
+    connection.deadline = setTimeout(() => this.#close(connection, reason), delayMs).unref();
+  }
+
+  #close(connection: Connection, reason?: RejectionReason): void {
+    if (this.#find(connection.id) !== connection) {
+      return;
+    }
+
+    this.#onProbation.delete(connection.id);
+    this.#established.delete(connection.id);
+    clearTimeout(connection.deadline);
+    connection.socket.destroy();
+
+    for (const exchange of connection.exchanges) {
+      if (!exchange.isExecuting) {
+        this.end(exchange);
+      }
+    }
+    if (reason !== undefined) {
+      this.#onRejection(reason);
+    }
+  }
+}
+
+export function overloadedError(): PeerError {
+  return new PeerError("overloaded", "This node has too many RPCs in progress: retry later");
+}
+
+/** A TLS socket does not expose the TCP socket that it wraps, but has the same addresses. */
+function idOf({ localAddress, remoteAddress, remotePort }: Socket): string {
+  return `${localAddress} ${remoteAddress} ${remotePort}`;
+}

@@ -1,0 +1,75 @@
+import { decode } from "@dnd/protocol";
+import { expect } from "chai";
+import { failureOf, patiently, StaticCluster, textEntry, textOf, until } from "../_test_utils.ts";
+import { read } from "../coordinator/read.ts";
+import { write } from "../coordinator/write.ts";
+import type { Member } from "../member.ts";
+import { PeerError } from "./transport.ts";
+
+describe("PeerChannel", () => {
+  let cluster: StaticCluster;
+  beforeEach(async () => {
+    cluster = await StaticCluster.create(4);
+  });
+  afterEach(() => cluster[Symbol.asyncDispose]());
+
+  const rpcsTo = (id: string, rpcName: string) =>
+    cluster.network.rpcs.filter(({ to, name }) => to === id && name === rpcName);
+
+  it("drops the reads for a slow replica once a quorum has responded, but no write", async () => {
+    const { first, third, outsider } = cluster.rolesFor("key");
+    let resume = () => {};
+    const resumed = new Promise<void>((resolve) => (resume = resolve));
+    cluster.network.intercept = ({ to }) => (to === third.id ? resumed : undefined);
+
+    for (const text of ["1", "2", "3"]) {
+      await write(outsider, textEntry("key", text), { w: "quorum", ...patiently() });
+      await read(outsider, "key", { r: "quorum", ...patiently() });
+    }
+    resume();
+
+    await until("the writes arrive", () => textOf(third.map.entry("key")) === "3");
+    expect(rpcsTo(first.id, "Read")).to.have.length(6);
+    expect(rpcsTo(third.id, "Read")).to.have.length(1);
+  });
+
+  it("resolves reads of large values as each response arrives", async () => {
+    const [reader, holder] = [cluster.node(0), cluster.node(1)];
+    const keys = ["a", "b", "c"];
+    await Promise.all(keys.map((key) => holder.map.set(key, Buffer.alloc(3_000_000))));
+    const channel = reader.rpc.to(reader.placement.findPeer(holder.id) as Member);
+
+    const rpcCounts = keys.map(async (key) => {
+      await channel.read(key);
+      return rpcsTo(holder.id, "Read").length;
+    });
+
+    expect(await Promise.all(rpcCounts)).to.deep.equal([1, 2, 3]);
+    const requested = rpcsTo(holder.id, "Read").map(({ body }) => decode("ReadRequest", body).keys);
+    expect(requested).to.deep.equal([["a", "b", "c"], ["b", "c"], ["c"]]);
+  });
+
+  it("reports an overloaded primary, and does not try another replica", async () => {
+    const { second, outsider } = cluster.rolesFor("key");
+    cluster.network.intercept = () => {
+      throw new PeerError("overloaded", "Too many RPCs");
+    };
+
+    const options = { ifNoneMatch: "*", ...patiently() };
+    const error = await failureOf(write(outsider, textEntry("key", "1"), options));
+
+    expect(error).to.include({ code: "too-many-requests", outcome: "not-applied" });
+    expect(rpcsTo(second.id, "Modify")).to.have.length(0);
+  });
+
+  it("is sent nothing of a write that the coordinator's full queue refuses", async () => {
+    const { first, second } = cluster.rolesFor("key");
+    first.map.replica.hasRoomFor = () => false;
+
+    const error = await failureOf(write(first, textEntry("key", "1"), patiently()));
+
+    expect(error).to.include({ code: "too-many-requests", outcome: "not-applied" });
+    await first.rpc.to(first.placement.findPeer(second.id) as Member).awaitPendingWrites();
+    expect(rpcsTo(second.id, "Replicate")).to.have.length(0);
+  });
+});

@@ -1,0 +1,107 @@
+// The limits on one RPC request, which "Limits" in the protocol's SPEC.md documents. A node never
+// exceeds them, so they only stop a faulty or hostile caller.
+import {
+  BUCKETS_PER_PARTITION,
+  countFields,
+  decode,
+  type MessageShape,
+  type Messages,
+  PARTITION_COUNT,
+  type RpcName,
+} from "@dnd/protocol";
+import { MAX_BUCKETS_PER_PAGE } from "../anti_entropy/version_pages.ts";
+import { MAX_MESSAGE_ENTRIES, PeerError } from "./transport.ts";
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+
+/** Two bytes on the wire can decode to a whole object, so a limit in bytes is not enough. */
+const MAX_FIELDS = 100_000;
+
+interface RequestLimits<Name extends RpcName> {
+  maxBytes: number;
+  /** The nested messages, whose fields count too. */
+  shape?: MessageShape;
+  check?(request: Messages[`${Name}Request`]): void;
+}
+
+const UPDATE_LIMITS: RequestLimits<"Replicate" | "Repair"> = {
+  maxBytes: 24 * MIB,
+  shape: { 1: { 1: {} } },
+  check: ({ update }) => checkCount(update?.entries ?? [], "entries"),
+};
+
+const PARTITIONS_LIMITS: RequestLimits<"FetchPartitions" | "GetDigests"> = {
+  maxBytes: 64 * KIB,
+  check({ partitions }) {
+    checkCount(partitions, "partitions", PARTITION_COUNT);
+    checkRange(partitions, PARTITION_COUNT);
+  },
+};
+
+const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
+  SyncRoutingTable: { maxBytes: 4 * MIB, shape: { 1: { 1: {} } } },
+  Replicate: UPDATE_LIMITS,
+  Repair: UPDATE_LIMITS,
+  Read: { maxBytes: MIB, check: ({ keys }) => checkCount(keys, "keys") },
+  FetchPartitions: PARTITIONS_LIMITS,
+  List: { maxBytes: 64 * KIB },
+  PollChanges: { maxBytes: 64 * KIB },
+  Modify: {
+    // One operation can carry two values of the maximum size.
+    maxBytes: 40 * MIB,
+    shape: { 1: { 2: {}, 3: {}, 9: {} } },
+    check: ({ operations }) => checkCount(operations, "operations"),
+  },
+  GetDigests: PARTITIONS_LIMITS,
+  ListVersions: {
+    maxBytes: 64 * KIB,
+    check({ buckets }) {
+      checkCount(buckets, "buckets", MAX_BUCKETS_PER_PAGE);
+      checkRange(buckets, PARTITION_COUNT * BUCKETS_PER_PARTITION);
+    },
+  },
+  GetStatus: { maxBytes: 64 * KIB },
+};
+
+/** The size limit of an RPC's encoded request. The transport enforces it. */
+export function maxRequestBytes(name: RpcName): number {
+  return LIMITS[name].maxBytes;
+}
+
+/**
+ * Decodes an untrusted request.
+ *
+ * @throws {PeerError} `invalid-request` if it is malformed or exceeds a limit
+ */
+export function decodeRequest(name: RpcName, body: Uint8Array): unknown {
+  const limits = LIMITS[name] as RequestLimits<RpcName>;
+
+  try {
+    if (countFields(body, { shape: limits.shape, upTo: MAX_FIELDS + 1 }) > MAX_FIELDS) {
+      throw new PeerError("invalid-request", `The request has more than ${MAX_FIELDS} fields`);
+    }
+    const request = decode(`${name}Request`, body);
+    limits.check?.(request);
+    return request;
+  } catch (cause) {
+    if (cause instanceof PeerError) {
+      throw cause;
+    }
+    throw new PeerError("invalid-request", `The body is not a valid ${name}Request`, { cause });
+  }
+}
+
+function checkCount(items: readonly unknown[], noun: string, limit = MAX_MESSAGE_ENTRIES): void {
+  if (items.length > limit) {
+    const message = `The request has ${items.length} ${noun}, but the limit is ${limit}`;
+    throw new PeerError("invalid-request", message);
+  }
+}
+
+function checkRange(indexes: readonly number[], count: number): void {
+  const invalid = indexes.find((index) => index >= count);
+  if (invalid !== undefined) {
+    throw new PeerError("invalid-request", `Expected 0 to ${count - 1}, but got ${invalid}`);
+  }
+}

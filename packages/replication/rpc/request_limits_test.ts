@@ -1,0 +1,39 @@
+import assert from "node:assert/strict";
+import { encode, type RpcName } from "@dnd/protocol";
+import { RoutingTable } from "../placement/routing_table.ts";
+import { decodeRequest } from "./request_limits.ts";
+
+function times<T>(count: number, item: T): T[] {
+  return Array.from({ length: count }, () => item);
+}
+
+describe("decodeRequest", () => {
+  const refusals: [RpcName, object, RegExp][] = [
+    ["Read", { keys: times(501, "a") }, /501 keys/],
+    ["Replicate", { update: { entries: times(501, {}) } }, /501 entries/],
+    ["Repair", { update: { entries: times(100_000, {}) } }, /more than 100000 fields/],
+    ["Modify", { operations: times(501, {}) }, /501 operations/],
+    ["GetDigests", { partitions: times(1_025, 0) }, /1025 partitions/],
+    ["FetchPartitions", { partitions: [1_024] }, /0 to 1023/],
+    ["ListVersions", { buckets: [65_536] }, /0 to 65535/],
+  ];
+  for (const [name, request, message] of refusals) {
+    it(`refuses an excessive ${name} request`, () => {
+      const body = encode(`${name}Request`, request);
+      assert.throws(() => decodeRequest(name, body), { code: "invalid-request", message });
+    });
+  }
+});
+
+describe("RoutingTable.checkLimits", () => {
+  it("refuses a table with too many routes", () => {
+    const table = new RoutingTable();
+    const routes = Array.from({ length: 16_385 }, (_, index) => ({
+      memberId: `member${index}`,
+      revision: 1,
+      partitions: new Uint8Array(),
+    }));
+
+    assert.throws(() => table.checkLimits({ ...table.toMessage(), routes }), /16384 routes/);
+  });
+});
