@@ -1,4 +1,5 @@
 // RPCs, quorums, read repair, anti-entropy and rebalancing.
+import { REJECTION_REASONS } from "@dnd/replication";
 import { Counter, Histogram, type Registry } from "prom-client";
 import type { Core } from "../node/core.ts";
 import { LATENCY_BUCKETS_SECONDS, registerGauge, registerLabelledCounter } from "./instruments.ts";
@@ -29,6 +30,14 @@ function registerRpcMetrics(registry: Registry, { replicator }: Core): void {
     labelNames: ["rpc"],
     registers: [registry],
   });
+
+  const rejections = registerLabelledCounter(registry, {
+    name: "dnd_rpc_rejections_total",
+    help: "Number of RPCs and connections to the peer port that a limit has refused or closed",
+    label: "reason",
+    values: [...REJECTION_REASONS],
+  });
+  replicator.events.on("rejection", (reason) => rejections.inc({ reason }));
 
   replicator.events.on("rpc", ({ name: rpc, durationMs, error }) => {
     // This node has cancelled the RPC because it no longer needs the response.

@@ -61,11 +61,15 @@ export async function startReplication(context: StartupContext): Promise<Replica
   // The client closes first, which aborts any RPC that the replicator would otherwise wait for.
   lifecycle.onClose(() => peerClient.close());
 
-  const peerServer = new PeerServer(peerIdentity, async (name, body, senderId) => {
-    quarantine.assertMayReplicate();
-    membership.assertNotDeparted(senderId);
-    return replicator.handleRpc(name, body);
-  });
+  const peerServer = new PeerServer(
+    peerIdentity,
+    async (name, body, senderId) => {
+      quarantine.assertMayReplicate();
+      membership.assertNotDeparted(senderId);
+      return replicator.handleRpc(name, body);
+    },
+    { onRejection: (reason) => replicator.events.emit("rejection", reason) },
+  );
   lifecycle.onClose(() => peerServer.close());
 
   reportFailures({ map, replicator }, context.failures);
