@@ -1,6 +1,6 @@
 // Assembles the middleware and the routes. A request passes through three stages:
 //
-//   1. Common middleware: byte budget, request id, metrics, error handling, request target.
+//   1. Common middleware: request id, resource limits, metrics, error handling, request target.
 //   2. Access control, except on public routes: Host, CORS, authentication, authorization.
 //   3. The route: input validation, admission control, then the handler.
 //
@@ -43,7 +43,7 @@ export function createApp(api: ApiContext, getTokens: GetTokens): Koa<RequestSta
   const { keyRoutes, otherRoutes } = createRoutes(api, { standalone: true });
   const app = new Koa<RequestState>();
 
-  for (const middleware of commonMiddleware(api)) {
+  for (const middleware of commonMiddleware(api, { standalone: true })) {
     app.use(middleware);
   }
 
@@ -65,15 +65,16 @@ export function createMountableApi(api: ApiContext, getTokens: GetTokens): Middl
   const router = createRouter([...keyRoutes, ...otherRoutes], {
     api,
     getTokens,
-    before: commonMiddleware(api),
+    before: commonMiddleware(api, { standalone: false }),
   });
   return router.routes();
 }
 
-function commonMiddleware(api: ApiContext): Middleware[] {
+function commonMiddleware(api: ApiContext, { standalone }: { standalone: boolean }): Middleware[] {
   return [
-    api.limits.middleware,
     assignRequestId(api.core.id),
+    ...(standalone ? [api.limits.shedEarly] : []),
+    api.limits.middleware,
     recordRequest(api),
     handleErrors(api.core.logger),
     checkRequestTarget,

@@ -100,6 +100,7 @@ export class HttpApi {
     const server = new HttpServer(this.handler, {
       tls: await loadTlsOptions(this.#settings),
       getNodeId: () => this.#context?.core.id,
+      onConnection: () => this.#context?.limits.connectionAccepted(),
     });
     const address = await server.listen(port, this.#settings.serverAddress);
     this.#servers.push(server);

@@ -11,9 +11,6 @@ import { charge, type RequestContext } from "./request_context.ts";
 /** Limits the total time for a body that is buffered rather than streamed. */
 const BODY_TIMEOUT_MS = 30_000;
 
-/** Discarding a rejected body takes CPU, so a client cannot send the next one before this delay. */
-const DISCARD_DELAY_MS = 1_000;
-
 /** Each chunk is charged this much extra, because a client can make the chunks one byte long. */
 const CHUNK_OVERHEAD_BYTES = 256;
 
@@ -233,8 +230,6 @@ function receiveBody({ req: request, state }: RequestContext, limit: BodyLimit):
       // The lease may have been reclaimed during the attempt to enlarge it.
       if (chunks.length > 0) {
         fail(state.outOfMemory());
-        request.pause();
-        setTimeout(() => request.resume(), DISCARD_DELAY_MS).unref();
       }
     }
 
@@ -242,8 +237,6 @@ function receiveBody({ req: request, state }: RequestContext, limit: BodyLimit):
       chunks.length = 0;
       cleanUp();
       state.lease.forceResize(0);
-      // Discard the rest: many clients do not read the response until they have sent everything.
-      request.resume();
       reject(error);
     }
 

@@ -1,10 +1,10 @@
 // A route is declared as data: its schemas validate requests here, and generate the OpenAPI
 // document in openapi.ts, so the documentation cannot disagree with the implementation.
-import { needsQuorum, type ConsistencyLevel } from "@dnd/replication";
 import { z } from "zod";
 import { apiError } from "../services/errors.ts";
 import { validate } from "../services/validation.ts";
-import type { ResourceLimits, Workload } from "./limits/resource_limits.ts";
+import { awaitedReplicas, type Consistency, type Workload } from "./limits/lanes.ts";
+import type { ResourceLimits } from "./limits/resource_limits.ts";
 import { readBody, readJson } from "./request_body.ts";
 import type { Middleware, RequestContext } from "./request_context.ts";
 import type { Role } from "./tokens.ts";
@@ -20,7 +20,10 @@ export interface Route<Query = unknown, Headers = unknown, Body = unknown> {
   description?: string;
   /** The minimum role of the client. A `public` route skips all access control. */
   role: Role | "public";
-  /** The requests that this route competes with for admission. Default: `admin`. */
+  /**
+   * The requests that this route competes with for admission. Default: `admin`.
+   * An `exempt` route is never queued or rejected, and cannot have a body.
+   */
   workload?: Workload | "exempt";
   /** The most memory that the handler uses, in bytes, apart from the request body. Default: 0. */
   workingBytes?(input: RouteInput<Query, Headers, Body>): number;
@@ -63,13 +66,6 @@ export interface RouteResponse {
   headers?: Record<string, string>;
 }
 
-/** The query parameters that several routes share, and that admission control considers. */
-interface CommonQuery {
-  r?: ConsistencyLevel;
-  w?: ConsistencyLevel;
-  timeout?: number;
-}
-
 const NO_QUERY = z.strictObject({});
 const NO_VALUE = Buffer.alloc(0);
 const DEFAULT_MAX_BODY_BYTES = 64 * 1024;
@@ -106,6 +102,14 @@ export function toMiddleware(route: Route, limits: ResourceLimits): Middleware {
     const query = validate(route.query ?? NO_QUERY, parseQuery(ctx.querystring));
     const headers = route.headers && validate(route.headers, ctx.headers);
 
+    if (workload === "exempt") {
+      await route.handle(ctx, { query, headers, body: undefined, value: NO_VALUE });
+      return;
+    }
+
+    const kind = { workload, waitsFor: awaitedReplicas(ctx, query as Consistency) };
+    limits.checkLoad(ctx, kind);
+
     // The body is read before admission, so that a slow client cannot occupy a slot.
     const body =
       route.body && (await readJson(ctx, { schema: route.body, maxBytes: maxBodyBytes }));
@@ -115,31 +119,13 @@ export function toMiddleware(route: Route, limits: ResourceLimits): Middleware {
         : await readBody(ctx, { maxBytes: maxValueBytes, errorCode: "value-too-large" });
 
     const input = { query, headers, body, value };
-    const handle = async () => route.handle(ctx, input);
-    if (workload === "exempt") {
-      await handle();
-      return;
-    }
-
     await limits.admit(ctx, {
-      workload,
-      waitsFor: awaitedReplicas(ctx, query as CommonQuery),
+      kind,
       workingBytes: route.workingBytes?.(input) ?? 0,
-      timeoutMs: (query as CommonQuery).timeout,
-      handle,
+      timeoutMs: (query as { timeout?: number }).timeout,
+      handle: async () => route.handle(ctx, input),
     });
   };
-}
-
-/** Names the replicas whose failure would hold a request up, so that it cannot hold up others. */
-function awaitedReplicas(ctx: RequestContext, { r = "one", w = "one" }: CommonQuery): string {
-  const levels = [r, w].filter(needsQuorum);
-  if (levels.length > 0) {
-    return levels.every((level) => level === "quorum") ? "quorum" : "all";
-  }
-
-  const isConditional = ctx.get("if-match") !== "" || ctx.get("if-none-match") !== "";
-  return isConditional && ctx.method !== "GET" ? "primary" : "one";
 }
 
 /** Of the routes that write, only those that support conditional writes declare `headers`. */

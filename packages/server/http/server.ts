@@ -49,6 +49,7 @@ export interface HttpServerOptions {
   tls?: SecureContextOptions;
   /** Supplies the `Dnd-Node` header for malformed requests, once the node has started. */
   getNodeId: () => string | undefined;
+  onConnection: () => void;
 }
 
 /** An HTTP or HTTPS server on one port, with graceful shutdown. */
@@ -58,11 +59,12 @@ export class HttpServer {
   readonly #pendingResponses = new Map<Duplex, http.ServerResponse>();
   #isClosing = false;
 
-  constructor(listener: RequestListener, { tls, getNodeId }: HttpServerOptions) {
+  constructor(listener: RequestListener, { tls, getNodeId, onConnection }: HttpServerOptions) {
     this.#server = createServer(listener, tls);
 
     this.#server.timeout = STALL_TIMEOUT_MS;
     this.#server.maxConnections = MAX_CONNECTIONS;
+    this.#server.on("connection", onConnection);
     // Idle keep-alive connections must not lock new clients out.
     this.#server.on("drop", () => this.#server.closeIdleConnections());
     this.#server.on(tls === undefined ? "connection" : "secureConnection", (socket: Duplex) => {

@@ -16,25 +16,25 @@ export interface AdmissionLimits {
   queueCapacity: number;
   /** A request is overdue after waiting this long. */
   targetDelayMs: number;
-  /** How many requests may join a queue behind an overdue request, before the lane sheds load. */
-  burstSize: number;
-  /** The burst allowance is restored after this long without such an arrival. */
+  /** The burst allowance is restored after this long without a late arrival. */
   recoveryMs: number;
   /** A request that has not started after this long is rejected. */
   maxDelayMs: number;
   /** After this long, no more requests are started until the event loop has polled for I/O. */
   timeSliceMs: number;
+  /** How long requests may be held back so that pending connections are accepted. */
+  acceptPauseMs: number;
   /** Estimates are capped at this size, so that any request can start on an idle node. */
   maxReservationBytes: number;
 }
 
 export const ADMISSION_LIMITS: AdmissionLimits = {
   queueCapacity: 4_096,
-  targetDelayMs: 150,
-  burstSize: 1_000,
+  targetDelayMs: 100,
   recoveryMs: 2_000,
   maxDelayMs: 5_000,
   timeSliceMs: 10,
+  acceptPauseMs: 100,
   maxReservationBytes: 48 * 1024 * 1024,
 };
 
@@ -46,6 +46,8 @@ export interface LaneSpec {
   name: string;
   /** How many of its requests may run at once. */
   concurrency: number;
+  /** How many requests may arrive late, behind an overdue one, before the lane sheds load. */
+  burstSize: number;
 }
 
 export interface AdmissionRequest {
@@ -82,6 +84,10 @@ export class Admission {
   readonly #createError: (reason: RejectionReason) => Error;
   readonly #lanes = new Map<string, Lane>();
   #sliceStartedAt: number | undefined;
+  /** When the current run of iterations that each accepted a connection began. */
+  #acceptingSince: number | undefined;
+  #hasJustAccepted = false;
+  #isShedding = false;
   #sweepTimer: NodeJS.Timeout | undefined;
 
   /** @param createError is called once for each rejected request */
@@ -93,9 +99,42 @@ export class Admission {
     this.#limits = limits;
   }
 
+  /** Whether some lane has been overloaded since the queues were last empty. */
+  get isShedding(): boolean {
+    return this.#isShedding;
+  }
+
   /** The number of requests that are waiting to start. */
   get queuedCount(): number {
     return [...this.#lanes.values()].reduce((count, { queue }) => count + queue.length, 0);
+  }
+
+  /**
+   * Records the arrival of a request. Call this before spending anything on it, such as reading its
+   * body.
+   *
+   * @returns whether its lane is overloaded, in which case the request should be rejected
+   */
+  shouldShed(spec: LaneSpec): boolean {
+    const { targetDelayMs, recoveryMs } = this.#limits;
+    const lane = this.#laneOf(spec);
+    const [oldest] = lane.queue;
+    if (oldest === undefined || performance.now() - oldest.queuedAt <= targetDelayMs) {
+      return false;
+    }
+
+    const now = performance.now();
+    if (now - lane.lastLateArrivalAt > recoveryMs) {
+      lane.lateArrivals = 0;
+    }
+    lane.lateArrivals++;
+    lane.lastLateArrivalAt = now;
+    if (lane.lateArrivals <= spec.burstSize) {
+      return false;
+    }
+
+    this.#isShedding = true;
+    return true;
   }
 
   /** Runs `work` once the request is admitted. If it is rejected, `work` is never called. */
@@ -104,7 +143,7 @@ export class Admission {
     if (lane.queue.length === 0 && this.#tryAcquire(lane, request)) {
       return this.#runInLane(lane, work);
     }
-    if (this.#shouldShed(lane)) {
+    if (lane.queue.length >= this.#limits.queueCapacity) {
       return Promise.reject(this.#createError("overloaded"));
     }
 
@@ -116,6 +155,32 @@ export class Admission {
         reject: (reason) => reject(this.#createError(reason)),
       });
       this.#sweepTimer ??= setInterval(() => this.#sweep(), SWEEP_INTERVAL_MS);
+    });
+  }
+
+  /**
+   * Call this for each new connection. Node.js accepts only one per event-loop iteration, so under
+   * load the others would wait in the kernel for seconds, including those of health checks. While
+   * connections keep arriving, requests are therefore held back, which keeps the iterations short.
+   */
+  connectionAccepted(): void {
+    this.#hasJustAccepted = true;
+    if (this.#acceptingSince === undefined) {
+      this.#acceptingSince = performance.now();
+      this.#pauseWhileAccepting(this.#acceptingSince);
+    }
+  }
+
+  #pauseWhileAccepting(since: number): void {
+    setImmediate(() => {
+      const mayContinue = performance.now() - since < this.#limits.acceptPauseMs;
+      if (this.#hasJustAccepted && mayContinue) {
+        this.#hasJustAccepted = false;
+        this.#pauseWhileAccepting(since);
+      } else {
+        this.#acceptingSince = undefined;
+        this.#startWaiters();
+      }
     });
   }
 
@@ -142,7 +207,8 @@ export class Admission {
   #tryAcquire(lane: Lane, { lane: spec, lease, workingBytes }: AdmissionRequest): boolean {
     const sliceMs =
       this.#sliceStartedAt === undefined ? 0 : performance.now() - this.#sliceStartedAt;
-    if (lane.running >= spec.concurrency || sliceMs > this.#limits.timeSliceMs) {
+    const isLoopBusy = sliceMs > this.#limits.timeSliceMs || this.#acceptingSince !== undefined;
+    if (isLoopBusy || lane.running >= spec.concurrency) {
       return false;
     }
     const bytes = Math.min(lease.bytes + workingBytes, this.#limits.maxReservationBytes);
@@ -207,22 +273,6 @@ export class Admission {
     return false;
   }
 
-  #shouldShed(lane: Lane): boolean {
-    const { queueCapacity, targetDelayMs, burstSize, recoveryMs } = this.#limits;
-    const now = performance.now();
-    const delayMs = now - (lane.queue[0]?.queuedAt ?? now);
-    if (delayMs <= targetDelayMs) {
-      return lane.queue.length >= queueCapacity;
-    }
-
-    if (now - lane.lastLateArrivalAt > recoveryMs) {
-      lane.lateArrivals = 0;
-    }
-    lane.lateArrivals++;
-    lane.lastLateArrivalAt = now;
-    return lane.lateArrivals > burstSize || lane.queue.length >= queueCapacity;
-  }
-
   #sweep(): void {
     for (const lane of this.#lanes.values()) {
       lane.queue = lane.queue.filter((waiter) => !this.#rejectIfExpired(waiter));
@@ -231,6 +281,7 @@ export class Admission {
     if (this.queuedCount === 0) {
       clearInterval(this.#sweepTimer);
       this.#sweepTimer = undefined;
+      this.#isShedding = false;
     }
   }
 }

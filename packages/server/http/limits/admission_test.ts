@@ -23,8 +23,11 @@ function createAdmission(limits: Partial<AdmissionLimits> = {}) {
 
   async function submit(work: () => Promise<void>, request: Partial<AdmissionRequest> = {}) {
     const lease = budget.lease(() => {});
-    const lane = { name: "default", concurrency: 1 };
+    const lane = { name: "default", concurrency: 1, burstSize: 1 };
     try {
+      if (admission.shouldShed(request.lane ?? lane)) {
+        return "overloaded";
+      }
       await admission.run(
         { lane, lease, workingBytes: 0, isAbandoned: () => false, ...request },
         work,
@@ -44,7 +47,7 @@ const mustNotRun = () => Promise.reject(new Error("the request has started"));
 
 describe("Admission", () => {
   it("absorbs a burst, and starts its requests in order", async () => {
-    const { submit } = createAdmission();
+    const { submit } = createAdmission({ targetDelayMs: Infinity });
     const started: number[] = [];
     const indexes = Array.from({ length: 1000 }, (_, index) => index);
 
@@ -57,7 +60,7 @@ describe("Admission", () => {
   });
 
   it("sheds load once too many requests have arrived behind an overdue one", async () => {
-    const { submit, block, unblock } = createAdmission({ targetDelayMs: 0, burstSize: 1 });
+    const { submit, block, unblock } = createAdmission({ targetDelayMs: 0 });
     const accepted = [submit(block), submit(finishAtOnce)];
     await setImmediate();
     accepted.push(submit(finishAtOnce));
@@ -80,9 +83,9 @@ describe("Admission", () => {
     const { submit, block, unblock } = createAdmission();
     void submit(block);
 
-    expect(await submit(finishAtOnce, { lane: { name: "other", concurrency: 1 } })).to.equal(
-      "done",
-    );
+    expect(
+      await submit(finishAtOnce, { lane: { name: "other", concurrency: 1, burstSize: 1 } }),
+    ).to.equal("done");
     unblock();
   });
 
@@ -97,7 +100,7 @@ describe("Admission", () => {
 
   it("holds a request back until the budget has room for it", async () => {
     const { submit, block, unblock } = createAdmission();
-    const request = { lane: { name: "bulk", concurrency: 10 }, workingBytes: 60 };
+    const request = { lane: { name: "bulk", concurrency: 10, burstSize: 1 }, workingBytes: 60 };
     void submit(block, request);
 
     expect(await submit(mustNotRun, { ...request, timeoutMs: 1 })).to.equal("queue-timeout");

@@ -3,32 +3,38 @@ import type { Socket } from "node:net";
 import type { DndError } from "@dnd/client";
 import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
 import { apiError } from "../../services/errors.ts";
+import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";
 import type { Middleware, RequestContext } from "../request_context.ts";
-import { Admission, type LaneSpec, type RejectionReason } from "./admission.ts";
+import { Admission, type RejectionReason } from "./admission.ts";
 import { ByteBudget, type Lease } from "./byte_budget.ts";
+import { awaitedReplicas, laneFor, type RequestKind } from "./lanes.ts";
 import { Pipeline } from "./pipelining.ts";
+import { SMALL_BODY_BYTES, UnreadBodies } from "./unread_bodies.ts";
 
-/** How long the node keeps discarding the body of a request that it has already rejected. */
-const DISCARD_TIMEOUT_MS = 10_000;
-
-/** How many requests of each kind may run at once, at each consistency level. */
-const CONCURRENCY = { key: 128, bulk: 128, backup: 4, admin: 32 };
-
-/** The kinds of requests that admission control keeps apart. */
-export type Workload = keyof typeof CONCURRENCY;
-
-const REJECTION_MESSAGES = {
-  overloaded: "The node is overloaded; retry later, or use another node",
-  "queue-timeout": "The node is too busy to start the request in time; retry later",
-  memory: "The node has no memory to spare for a request of this size; retry later",
+/** Rejections share their errors, because creating one would cost more than the rejection. */
+const REJECTIONS = {
+  overloaded: apiError(
+    "too-many-requests",
+    "The node is overloaded; retry later, or use another node",
+  ),
+  "queue-timeout": apiError(
+    "too-many-requests",
+    "The node is too busy to start the request in time; retry later",
+  ),
+  memory: apiError(
+    "too-many-requests",
+    "The node has no memory to spare for a request of this size; retry later",
+  ),
 };
 
+const SHED_READ_BODY = JSON.stringify(toProblem(REJECTIONS.overloaded, { isWrite: false }));
+const SHED_WRITE_BODY = JSON.stringify(toProblem(REJECTIONS.overloaded, { isWrite: true }));
+
 interface AdmitOptions {
-  workload: Workload;
-  /** The replicas that the request waits for. Each value has its own lane. */
-  waitsFor: string;
+  kind: RequestKind;
   workingBytes: number;
   timeoutMs: number | undefined;
+  handle: () => Promise<void>;
 }
 
 /** The limits that all HTTP requests of one node share, on whichever port they arrive. */
@@ -37,8 +43,7 @@ export class ResourceLimits {
   readonly #budget = new ByteBudget();
   readonly #admission = new Admission((reason) => this.#rejection(reason));
   readonly #pipelines = new WeakMap<Socket, Pipeline>();
-  /** Rejections share their errors, because shedding load must cost far less than serving it. */
-  readonly #errors = new Map<string, DndError>();
+  readonly #unreadBodies = new UnreadBodies((socket) => this.#disconnect(socket, "stalled"));
 
   constructor(metrics: LimitMetrics) {
     this.#metrics = metrics;
@@ -47,6 +52,33 @@ export class ResourceLimits {
       queuedRequests: () => this.#admission.queuedCount,
     });
   }
+
+  /**
+   * Sheds requests for single keys before they are routed or authenticated. Under overload these
+   * rejections compete with the accepted requests for CPU, so they have to be as cheap as possible.
+   */
+  readonly shedEarly: Middleware = (ctx, next) => {
+    if (!this.#admission.isShedding || !isSimpleKeyRequest(ctx)) {
+      return next();
+    }
+
+    const waitsFor = awaitedReplicas(ctx, ctx.querystring === "" ? {} : ctx.query);
+    if (!this.#admission.shouldShed(laneFor({ workload: "key", waitsFor }, 0))) {
+      return next();
+    }
+
+    const body = ctx.method === "GET" ? SHED_READ_BODY : SHED_WRITE_BODY;
+    this.#metrics.rejections.inc({ reason: "overloaded" });
+    ctx.respond = false;
+    ctx.res.writeHead(429, {
+      ...ctx.state.responseHeaders,
+      "Retry-After": "1",
+      "Content-Type": PROBLEM_CONTENT_TYPE,
+      "Content-Length": body.length,
+    });
+    ctx.res.end(body);
+    return undefined;
+  };
 
   /** Gives each request a lease, which covers its response until that has been flushed. */
   readonly middleware: Middleware = async (ctx, next) => {
@@ -71,24 +103,39 @@ export class ResourceLimits {
       await next();
     } finally {
       this.#holdUntilFlushed(ctx);
-      this.#limitDiscarding(ctx);
+      this.#unreadBodies.dispose(ctx);
     }
   };
+
+  /**
+   * Rejects a request that would not be admitted soon, before its body is read.
+   *
+   * @throws {DndError} `too-many-requests`
+   */
+  checkLoad(ctx: RequestContext, kind: RequestKind): void {
+    // The body of an import is streamed, so its length does not matter.
+    const declaredBytes = kind.workload === "backup" ? 0 : (ctx.request.length ?? 0);
+    if (this.#admission.shouldShed(laneFor(kind, declaredBytes))) {
+      throw this.#rejection("overloaded");
+    }
+  }
 
   /**
    * Runs the handler of a request once admission control allows it.
    *
    * @throws {DndError} `too-many-requests`, without having called `handle`
    */
-  admit(
-    ctx: RequestContext,
-    options: AdmitOptions & { handle: () => Promise<void> },
-  ): Promise<void> {
-    const { workload, waitsFor, workingBytes, timeoutMs, handle } = options;
-    const lane: LaneSpec = { name: `${workload}/${waitsFor}`, concurrency: CONCURRENCY[workload] };
+  admit(ctx: RequestContext, options: AdmitOptions): Promise<void> {
+    const { kind, workingBytes, timeoutMs, handle } = options;
     const { lease } = ctx.state;
+    const lane = laneFor(kind, lease.bytes);
     const isAbandoned = () => !ctx.writable;
     return this.#admission.run({ lane, lease, workingBytes, timeoutMs, isAbandoned }, handle);
+  }
+
+  /** Call this for each new connection; see {@linkcode Admission.connectionAccepted}. */
+  connectionAccepted(): void {
+    this.#admission.connectionAccepted();
   }
 
   #holdUntilFlushed(ctx: RequestContext): void {
@@ -113,21 +160,6 @@ export class ResourceLimits {
     state.lease.forceResize(isWritten ? res.writableLength : (ctx.length ?? 0));
     state.lease.startWaiting();
     res.on("close", () => state.lease.release());
-  }
-
-  /** Node.js discards an unread body to keep the connection usable, however long that takes. */
-  #limitDiscarding({ req }: RequestContext): void {
-    const hasBody = "content-length" in req.headers || "transfer-encoding" in req.headers;
-    if (!hasBody || req.complete) {
-      return;
-    }
-
-    const timer = setTimeout(() => {
-      if (!req.complete) {
-        this.#disconnect(req.socket, "stalled");
-      }
-    }, DISCARD_TIMEOUT_MS).unref();
-    req.on("close", () => clearTimeout(timer));
   }
 
   #pipelineOf(socket: Socket): Pipeline {
@@ -155,12 +187,16 @@ export class ResourceLimits {
     // The client of an abandoned request has reached its own timeout.
     const reason = cause === "abandoned" ? "queue-timeout" : cause;
     this.#metrics.rejections.inc({ reason });
-
-    let error = this.#errors.get(reason);
-    if (error === undefined) {
-      error = apiError("too-many-requests", REJECTION_MESSAGES[reason]);
-      this.#errors.set(reason, error);
-    }
-    return error;
+    return REJECTIONS[reason];
   }
+}
+
+/** Excludes requests that need CORS headers, and those whose body is expensive to discard. */
+function isSimpleKeyRequest({ req: { url = "", headers } }: RequestContext): boolean {
+  return (
+    url.startsWith("/kv/") &&
+    headers.origin === undefined &&
+    headers["transfer-encoding"] === undefined &&
+    Number(headers["content-length"] ?? 0) <= SMALL_BODY_BYTES
+  );
 }

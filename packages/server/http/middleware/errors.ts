@@ -29,8 +29,9 @@ export function handleErrors(logger: Logger): Middleware {
         ctx.set("Retry-After", String(Math.ceil(error.retryAfterMs / 1000)));
       }
       ctx.status = error.status;
-      ctx.body = toProblem(error, { isWrite: !SAFE_METHODS.has(ctx.method) });
-      ctx.type = PROBLEM_CONTENT_TYPE;
+      ctx.set("Content-Type", PROBLEM_CONTENT_TYPE);
+      const problem = toProblem(error, { isWrite: !SAFE_METHODS.has(ctx.method) });
+      ctx.body = Buffer.from(JSON.stringify(problem));
     }
   };
 }

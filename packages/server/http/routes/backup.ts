@@ -87,12 +87,7 @@ function importRoute(core: Core): Route {
     },
     responses: { 200: jsonResponse("Import result", importResultSchema) },
     async handle(ctx) {
-      try {
-        ctx.body = await importLines(core, readLines(ctx));
-      } finally {
-        // After an error, the unread rest of the body would block the connection.
-        ctx.req.resume();
-      }
+      ctx.body = await importLines(core, readLines(ctx));
     },
   });
 }
