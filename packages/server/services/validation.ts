@@ -1,4 +1,4 @@
-import { checkJsonDepth, MAX_JSON_DEPTH } from "@dnd/protocol/value";
+import { checkJsonDepth } from "@dnd/protocol/value";
 import type { z } from "zod";
 import { apiError } from "./errors.ts";
 
@@ -6,8 +6,8 @@ import { apiError } from "./errors.ts";
 const MAX_QUOTED_LENGTH = 80;
 const MAX_LISTED_FIELDS = 5;
 
-/** Leaves room above the limit for values, so that a deep value fails only its own operation. */
-const MAX_DOCUMENT_DEPTH = 4 * MAX_JSON_DEPTH;
+/** Far above the limit for values, so that a deep value fails only its own operation. */
+const MAX_DOCUMENT_DEPTH = 200_000;
 
 /** Otherwise zod describes every invalid element of an array, of which there may be millions. */
 const STOP_AT_FIRST_ISSUE: z.core.ParseContextInternal<z.core.$ZodIssue> = { abortEarly: true };
