@@ -4,7 +4,7 @@ import type * as client from "@dnd/client";
 import { encodeValue } from "@dnd/client/internal";
 import type { ListedEntry, WriteResult } from "@dnd/replication";
 import type { Operation, OperationResult } from "../services/batch.ts";
-import type { WatchEvent } from "../services/change_log.ts";
+import type { WatchEvent } from "../services/watch_event.ts";
 import { toDecodedItem, toItem } from "../services/item.ts";
 
 /** The status of a successful delete, the only operation that reports `existed`. */

@@ -15,6 +15,7 @@ import { versionTime } from "@dnd/store/replica";
 import { apiError } from "./errors.ts";
 import { EventCache } from "./event_cache.ts";
 import { RunQueue } from "./run_queue.ts";
+import type { KeyEvent, WatchEvent } from "./watch_event.ts";
 import { type KeySelector, type Watcher, WatcherIndex } from "./watcher_index.ts";
 
 /** Events are kept for watchers that are slow or reconnect, up to both of these limits. */
@@ -36,24 +37,6 @@ const SKIP_STEPS = 1 / 32;
 /** Positions that are before the start of any log, so that their watcher is reset. */
 const FOREIGN_POSITION = -2;
 const LOST_POSITION = -1;
-
-/** A key was written or deleted, or has expired. */
-export interface KeyEvent {
-  type: "put" | "delete" | "expire";
-  id: string;
-  item: Item;
-  /** The value of a put. The change feed includes small values only. */
-  value?: Uint8Array | undefined;
-}
-
-/** The watcher may have missed changes, and should list its keys again. */
-export interface ResetEvent {
-  type: "reset";
-  id: string;
-  reason: string;
-}
-
-export type WatchEvent = KeyEvent | ResetEvent;
 
 /** Starts every watch, and repeats while it is idle. The watcher can resume from `id`. */
 export interface HeartbeatEvent {

@@ -5,7 +5,7 @@
 // alive, even if each of them has stopped at a different event.
 import type { ChangeFeed } from "@dnd/replication";
 import pLimit from "p-limit";
-import type { KeyEvent, ResetEvent } from "./change_log.ts";
+import type { KeyEvent, ResetEvent } from "./watch_event.ts";
 import { toItem } from "./item.ts";
 
 const MAX_BYTES = 64 * 1024 * 1024;

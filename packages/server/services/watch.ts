@@ -1,5 +1,6 @@
 import type { WatchOptions } from "@dnd/client";
-import type { ChangeLog, HeartbeatEvent, WatchEvent } from "./change_log.ts";
+import type { ChangeLog, HeartbeatEvent } from "./change_log.ts";
+import type { WatchEvent } from "./watch_event.ts";
 import type { EventHolder, SharedEvent } from "./event_cache.ts";
 
 /**

@@ -2,7 +2,8 @@
 // https://html.spec.whatwg.org/multipage/server-sent-events.html.
 import { writeEtag } from "@dnd/client/internal";
 import { z } from "zod";
-import type { ChangeLog, WatchEvent } from "../../services/change_log.ts";
+import type { ChangeLog } from "../../services/change_log.ts";
+import type { WatchEvent } from "../../services/watch_event.ts";
 import { toWireItem } from "../../services/item.ts";
 import { watchEvents, type WatcherOptions } from "../../services/watch.ts";
 import type { ApiContext } from "../api_context.ts";

@@ -1,0 +1,19 @@
+import type { Item } from "@dnd/client";
+
+/** A key was written or deleted, or has expired. */
+export interface KeyEvent {
+  type: "put" | "delete" | "expire";
+  id: string;
+  item: Item;
+  /** The value of a put. The change feed includes small values only. */
+  value?: Uint8Array | undefined;
+}
+
+/** The watcher may have missed changes, and should list its keys again. */
+export interface ResetEvent {
+  type: "reset";
+  id: string;
+  reason: string;
+}
+
+export type WatchEvent = KeyEvent | ResetEvent;
