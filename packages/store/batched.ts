@@ -1,5 +1,6 @@
 // The queue in front of every disk and every peer. It batches, has a capacity, and drops the items
 // that their callers have abandoned, so a consumer that is slow or stalled cannot exhaust memory.
+import { offAbort, onAbort } from "./abort.ts";
 import { StoreError } from "./store_error.ts";
 
 // A batch is limited, so that processing it blocks the event loop only briefly.
@@ -12,6 +13,8 @@ const DEFAULT_MAX_QUEUED_BYTES = 64 * 1024 * 1024;
 
 /** The result for an item that was not processed. It keeps its place, and joins the next batch. */
 export const DEFERRED: unique symbol = Symbol("deferred");
+
+const NOT_NEEDED = new Error("The result is no longer needed");
 
 /** What became of one item of a batch. An `Error` rejects only that item. */
 export type BatchResult<Result> = Result | Error | typeof DEFERRED;
@@ -28,6 +31,8 @@ export interface BatchedOptions<Item> {
 export interface EnqueueOptions {
   /** Drops the item if it is still waiting. An item in the running batch gets its result. */
   signal?: AbortSignal | undefined;
+  /** Checked when the turn of the item comes, which is cheaper than a signal of its own. */
+  isNeeded?: (() => boolean) | undefined;
   /** Accepts the item even if the queue is full. Default: false. */
   ignoreCapacity?: boolean;
 }
@@ -37,8 +42,8 @@ export interface BatchQueue<Item, Result> {
   /**
    * Queues an item, and resolves to its result.
    *
-   * @throws {StoreError} `too-many-requests` if the queue is full, or the reason of the signal. In
-   *   both cases the item was not processed.
+   * @throws {StoreError} `too-many-requests` if the queue is full; another error if the item is
+   *   dropped. In both cases the item was not processed.
    */
   (item: Item, options?: EnqueueOptions): Promise<Result>;
   /** Whether an item of this size would be accepted now. */
@@ -49,8 +54,9 @@ interface Waiter<Item, Result> {
   item: Item;
   bytes: number;
   signal: AbortSignal | undefined;
+  isNeeded: (() => boolean) | undefined;
   isRunning: boolean;
-  onAbort: () => void;
+  drop: () => void;
   resolve(result: Result): void;
   reject(error: unknown): void;
 }
@@ -80,10 +86,10 @@ export function batched<Item, Result>(
   function remove(waiter: Waiter<Item, Result>): void {
     waiters.delete(waiter);
     queuedBytes -= waiter.bytes;
-    waiter.signal?.removeEventListener("abort", waiter.onAbort);
+    offAbort(waiter.signal, waiter.drop);
   }
 
-  function dropIfAbandoned(waiter: Waiter<Item, Result>): void {
+  function dropIfAborted(waiter: Waiter<Item, Result>): void {
     if (waiter.signal?.aborted === true && !waiter.isRunning) {
       remove(waiter);
       waiter.reject(waiter.signal.reason);
@@ -94,6 +100,12 @@ export function batched<Item, Result>(
     const batch: Waiter<Item, Result>[] = [];
     let bytes = 0;
     for (const waiter of waiters) {
+      if (waiter.isNeeded?.() === false) {
+        remove(waiter);
+        waiter.reject(NOT_NEEDED);
+        continue;
+      }
+
       bytes += waiter.bytes;
       if (batch.length === MAX_BATCH_ITEMS || (bytes > MAX_BATCH_BYTES && batch.length > 0)) {
         break;
@@ -120,7 +132,7 @@ export function batched<Item, Result>(
       const result = results[position];
       if (result === DEFERRED) {
         waiter.isRunning = false;
-        dropIfAbandoned(waiter);
+        dropIfAborted(waiter);
       } else if (result instanceof Error) {
         remove(waiter);
         waiter.reject(result);
@@ -136,14 +148,16 @@ export function batched<Item, Result>(
     while (waiters.size > 0) {
       // Yield once, so that callers released by the previous batch can join this one.
       await new Promise((resolve) => setImmediate(resolve));
-      if (waiters.size > 0) {
-        await runBatch(startBatch());
+      const batch = startBatch();
+      if (batch.length > 0) {
+        await runBatch(batch);
       }
     }
     isDraining = false;
   }
 
-  function enqueue(item: Item, { signal, ignoreCapacity }: EnqueueOptions = {}): Promise<Result> {
+  function enqueue(item: Item, options: EnqueueOptions = {}): Promise<Result> {
+    const { signal, isNeeded, ignoreCapacity } = options;
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       const bytes = sizeOf?.(item) ?? 0;
@@ -151,11 +165,11 @@ export function batched<Item, Result>(
         throw new StoreError("too-many-requests", `Overloaded: ${name} is full. Retry later`);
       }
 
-      const onAbort = () => dropIfAbandoned(waiter);
-      const waiter = { item, bytes, signal, isRunning: false, onAbort, resolve, reject };
+      const drop = () => dropIfAborted(waiter);
+      const waiter = { item, bytes, signal, isNeeded, isRunning: false, drop, resolve, reject };
       waiters.add(waiter);
       queuedBytes += bytes;
-      signal?.addEventListener("abort", onAbort);
+      onAbort(signal, drop);
 
       if (!isDraining) {
         void drain();

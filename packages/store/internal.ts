@@ -4,6 +4,7 @@
  *
  * @module
  */
+export { offAbort, onAbort } from "./abort.ts";
 export { batched, type BatchResult, DEFERRED, MAX_QUEUED_ITEMS } from "./batched.ts";
 export { type DirectoryLock, LOCK_FILE, lockDirectory } from "./directory/directory_lock.ts";
 export { syncDirectory } from "./directory/sync_directory.ts";

@@ -49,6 +49,9 @@ export interface LocalReplica {
    */
   getRecord(key: string, options?: RecordOptions): Promise<Entry | undefined>;
 
+  /** Like `getRecord`, but returns undefined unless the answer is in the record cache. */
+  peekRecord(key: string, options?: RecordOptions): { entry: Entry | undefined } | undefined;
+
   /** Whether the write queue would accept a value of this size now. */
   hasRoomFor(valueBytes: number): boolean;
 
@@ -140,8 +143,15 @@ export class EngineReplica implements LocalReplica {
   }
 
   async getRecord(key: string, options: RecordOptions = {}): Promise<Entry | undefined> {
-    const record = await this.#engine.reader.readRecord(key, options);
+    const { reader } = this.#engine;
+    const hit = reader.peekRecord(key, options);
+    const record = hit === undefined ? await reader.readRecord(key, options) : hit.entry;
     return record && applyExpiry(record, this.#now());
+  }
+
+  peekRecord(key: string, options: RecordOptions = {}): { entry: Entry | undefined } | undefined {
+    const hit = this.#engine.reader.peekRecord(key, options);
+    return hit?.entry === undefined ? hit : { entry: applyExpiry(hit.entry, this.#now()) };
   }
 
   hasRoomFor(valueBytes: number): boolean {

@@ -164,14 +164,20 @@ export class Database {
     return true;
   }
 
-  /** Returns how many bytes remain for new values. */
-  async availableBytes(): Promise<number> {
+  /**
+   * Returns how many bytes remain for new values.
+   *
+   * @param options.allowsRecent reuse a recent measurement if it showed plenty of space
+   */
+  async availableBytes({ allowsRecent }: { allowsRecent?: boolean } = {}): Promise<number> {
     if (this.#diskSpace === undefined) {
       return Infinity;
     }
     this.#assertOpen();
 
-    const usage = await this.#diskSpace.measure().catch((error: unknown) => this.#fail(error));
+    const recent = allowsRecent === true ? this.#diskSpace.recentAmpleUsage : undefined;
+    const usage =
+      recent ?? (await this.#diskSpace.measure().catch((error: unknown) => this.#fail(error)));
     return usage.availableBytes;
   }
 

@@ -20,6 +20,10 @@ const BYTES_TO_OPEN = 4 * MIB;
 /** How much data LevelDB rewrites at once under a heavy write load. */
 const COMPACTION_HEADROOM_BYTES = 256 * MIB;
 
+/** A store cannot write this much in this time, so a commit may rely on such a measurement. */
+const AMPLE_BYTES = 1024 * MIB;
+const RECENT_MS = 100;
+
 export interface DiskUsage {
   /** The free space beyond the headroom. At 0, only deletes are accepted. */
   availableBytes: number;
@@ -32,10 +36,17 @@ export class DiskSpace {
   readonly #directory: string;
   readonly #reserveFile: string;
   #hasReserve = false;
+  #lastAmple: { usage: DiskUsage; measuredAt: number } | undefined;
 
   constructor(directory: string) {
     this.#directory = directory;
     this.#reserveFile = join(directory, RESERVE_FILE);
+  }
+
+  /** The last measurement, if it was made a moment ago and showed plenty of space. */
+  get recentAmpleUsage(): DiskUsage | undefined {
+    const last = this.#lastAmple;
+    return last && performance.now() - last.measuredAt < RECENT_MS ? last.usage : undefined;
   }
 
   /** Measures the free space, and writes the reserve file if this process has not done so yet. */
@@ -56,7 +67,10 @@ export class DiskSpace {
 
     const headroomBytes = Math.min(COMPACTION_HEADROOM_BYTES, totalBytes / 2);
     const availableBytes = Math.max(freeBytes - headroomBytes, 0);
-    return { availableBytes, canCompact: freeBytes > RESERVE_BYTES };
+    const usage = { availableBytes, canCompact: freeBytes > RESERVE_BYTES };
+    this.#lastAmple =
+      availableBytes > AMPLE_BYTES ? { usage, measuredAt: performance.now() } : undefined;
+    return usage;
   }
 
   /**

@@ -45,7 +45,7 @@ export async function repairKey(key: string, context: KeyRepairContext): Promise
   }
 
   try {
-    await writer.apply({ key, decide });
+    await writer.apply({ key, bypassesCache: true, decide });
   } catch {
     // The store is closed or cannot write. The next read or scrub of the key tries again.
   }

@@ -18,6 +18,7 @@ import type { CompactionScheduler } from "./compaction_scheduler.ts";
 import type { DigestTracker } from "./digest_tracker.ts";
 import type { KeyCounter } from "./key_counter.ts";
 import type { CommitEvent } from "./map_events.ts";
+import type { RecordCache } from "./record_cache.ts";
 import {
   counterRowWrite,
   decodeEntryOf,
@@ -46,6 +47,7 @@ type CommitResults = BatchResult<Entry | undefined>[];
 const BARRIER: Mutation = { key: "", decide: () => ({ action: "skip" }) };
 
 export interface GroupCommitOptions {
+  cache: RecordCache;
   keyCounter: KeyCounter;
   digestTracker: DigestTracker;
   compactionScheduler: CompactionScheduler;
@@ -148,11 +150,11 @@ export class GroupCommit {
 
     const wasReopened = await this.#database.recoverIfNeeded();
     if (wasReopened) {
-      await this.#reloadSizeAndDigests();
+      await this.#reloadState();
     }
 
     const [availableBytes, indexed] = await Promise.all([
-      this.#database.availableBytes(),
+      this.#database.availableBytes({ allowsRecent: true }),
       this.#readIndex(mutations),
     ]);
     const committed = new Map(indexed);
@@ -199,10 +201,24 @@ export class GroupCommit {
 
   /** Reads the index entries of the group's keys. A corrupted row is treated as absent. */
   async #readIndex(mutations: Mutation[]): Promise<Map<string, Entry>> {
-    const contents = await this.#database.getMany(mutations.map(({ key }) => indexRow(key)));
+    const { cache } = this.#options;
+    for (const { key } of mutations.filter(({ bypassesCache }) => bypassesCache)) {
+      cache.invalidate(key);
+    }
 
     const committed = new Map<string, Entry>();
-    for (const [position, { key }] of mutations.entries()) {
+    const uncachedKeys: string[] = [];
+    for (const key of new Set(mutations.map(({ key }) => key))) {
+      const hit = cache.get("index", key);
+      if (hit === undefined) {
+        uncachedKeys.push(key);
+      } else if (hit.entry !== undefined) {
+        committed.set(key, hit.entry);
+      }
+    }
+
+    const contents = await this.#readRows(uncachedKeys.map(indexRow));
+    for (const [position, key] of uncachedKeys.entries()) {
       const content = contents[position];
       const indexed = decodeEntryOf(key, content);
       if (indexed !== undefined) {
@@ -227,7 +243,7 @@ export class GroupCommit {
       ({ key, readsValue }) => readsValue && committed.get(key)?.value !== undefined,
     );
     const keys = [...new Set(readers.map(({ key }) => key))];
-    const contents = keys.length > 0 ? await this.#database.getMany(keys.map(valueRow)) : [];
+    const contents = await this.#readRows(keys.map(valueRow));
 
     const unreadableKeys = new Set<string>();
     for (const [position, key] of keys.entries()) {
@@ -241,21 +257,25 @@ export class GroupCommit {
     return unreadableKeys;
   }
 
+  async #readRows(rowNames: string[]): Promise<(Buffer | undefined)[]> {
+    return rowNames.length === 0 ? [] : this.#database.getMany(rowNames);
+  }
+
   async #write(changes: KeyChange[]): Promise<void> {
-    const { keyCounter, digestTracker, compactionScheduler } = this.#options;
+    const { cache, keyCounter, digestTracker, compactionScheduler } = this.#options;
     const sizeDelta = keyCounter.deltaOf(changes, this.#corruptedKeys);
     const rowWrites = changes.flatMap(rowWritesFor);
     rowWrites.push(counterRowWrite(SIZE_ROW, keyCounter.count + sizeDelta));
     rowWrites.push(...compactionScheduler.takeRowWrites());
 
     try {
-      await this.#database.write(rowWrites);
+      await cache.write(changes, () => this.#database.write(rowWrites));
     } catch {
       // The failed batch may or may not be on disk. Writing it again is idempotent and removes the
       // doubt. If that fails too, the callers get the error and the next commit recovers again.
       await this.#database.recoverIfNeeded();
       await this.#database.write(rowWrites);
-      await this.#reloadSizeAndDigests();
+      await this.#reloadState();
       return;
     }
 
@@ -263,8 +283,9 @@ export class GroupCommit {
     digestTracker.recordChanges(changes);
   }
 
-  /** Reloads the key count and digests, which may not match a reopened database. */
-  async #reloadSizeAndDigests(): Promise<void> {
+  /** Reloads the cache, the key count and the digests, which may not match a reopened database. */
+  async #reloadState(): Promise<void> {
+    this.#options.cache.clear();
     await this.#options.keyCounter.load();
     this.#options.digestTracker.rebuild();
   }

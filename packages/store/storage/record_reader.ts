@@ -6,6 +6,7 @@ import type { Entry } from "@dnd/protocol";
 import { batched, type BatchResult, DEFERRED } from "../batched.ts";
 import type { Database } from "../leveldb/database.ts";
 import type { RowRange } from "../leveldb/level.ts";
+import type { CacheHit, RecordCache, RowKind } from "./record_cache.ts";
 import { decodeEntry, decodeEntryOf, indexRow, keyOfRow, valueRow } from "./row_layout.ts";
 
 const EMPTY_VALUE = Buffer.alloc(0);
@@ -23,9 +24,16 @@ export interface RecordOptions {
   signal?: AbortSignal | undefined;
 }
 
+interface RecordReaderOptions {
+  cache: RecordCache;
+  /** Checks and repairs a key. Never rejects. */
+  repairKey: (key: string) => Promise<void>;
+}
+
 /** Reads and verifies records. Expired values are returned as they are stored. */
 export class RecordReader {
   readonly #database: Database;
+  readonly #cache: RecordCache;
   readonly #repairKey: (key: string) => Promise<void>;
   /** Concurrent reads share one trip to LevelDB's thread pool. */
   readonly #readRow = batched<string, Buffer | undefined>((rowNames) => this.#readRows(rowNames), {
@@ -34,8 +42,8 @@ export class RecordReader {
   });
   #rowsPerTrip = INITIAL_ROWS_PER_TRIP;
 
-  /** @param repairKey checks and repairs a key; never rejects */
-  constructor(database: Database, repairKey: (key: string) => Promise<void>) {
+  constructor(database: Database, { cache, repairKey }: RecordReaderOptions) {
+    this.#cache = cache;
     this.#database = database;
     this.#repairKey = repairKey;
   }
@@ -60,21 +68,33 @@ export class RecordReader {
    */
   async readRecord(key: string, { omitValue, signal }: RecordOptions): Promise<Entry | undefined> {
     if (!omitValue) {
-      const stored = decodeEntryOf(key, await this.#readRow(valueRow(key), { signal }));
+      const stored = await this.#readCached(key, { kind: "value", signal });
       if (stored !== undefined) {
         return stored;
       }
     }
 
-    const indexed = decodeEntryOf(key, await this.#readRow(indexRow(key), { signal }));
+    const indexed = await this.#readCached(key, { kind: "index", signal });
     if (omitValue || indexed?.value === undefined) {
-      return indexed?.value === undefined ? indexed : { ...indexed, value: EMPTY_VALUE };
+      return withoutValue(indexed);
     }
 
     // The index lists a value that was not found. Either it was written between the two reads, or
     // its row is corrupted.
     await this.#repairKey(key);
     return this.#readFromSnapshot(key);
+  }
+
+  /** Like {@linkcode readRecord}, but returns undefined unless the cache has the answer. */
+  peekRecord(key: string, { omitValue }: RecordOptions): CacheHit | undefined {
+    const stored = omitValue ? undefined : this.#cache.get("value", key);
+    if (stored !== undefined) {
+      return stored;
+    }
+
+    const indexed = this.#cache.get("index", key);
+    const needsValue = !omitValue && indexed?.entry?.value !== undefined;
+    return indexed === undefined || needsValue ? undefined : { entry: withoutValue(indexed.entry) };
   }
 
   /** Yields the records in a range of value rows or index rows, a page at a time. */
@@ -98,6 +118,25 @@ export class RecordReader {
     for await (const rowNames of this.#database.scanNames(range)) {
       yield rowNames.map(keyOfRow);
     }
+  }
+
+  async #readCached(
+    key: string,
+    { kind, signal }: { kind: RowKind; signal: AbortSignal | undefined },
+  ): Promise<Entry | undefined> {
+    const hit = this.#cache.get(kind, key);
+    if (hit !== undefined) {
+      return hit.entry;
+    }
+
+    return this.#cache.fill(kind, key, async () => {
+      const rowName = kind === "index" ? indexRow(key) : valueRow(key);
+      const content = await this.#readRow(rowName, { signal });
+      const entry = decodeEntryOf(key, content);
+      // Only the index can confirm that a key is absent, and a corrupted row confirms nothing.
+      const isConclusive = entry !== undefined || (kind === "index" && content === undefined);
+      return isConclusive ? { entry } : undefined;
+    });
   }
 
   async #readRows(rowNames: string[]): Promise<BatchResult<Buffer | undefined>[]> {
@@ -130,6 +169,10 @@ export class RecordReader {
     }
     await this.#repairKey(keyInName);
   }
+}
+
+function withoutValue(indexed: Entry | undefined): Entry | undefined {
+  return indexed?.value === undefined ? indexed : { ...indexed, value: EMPTY_VALUE };
 }
 
 function belongsInRow({ key }: Entry, rowName: string): boolean {

@@ -177,7 +177,8 @@ function gcPrefix(timeMs: number): string {
   return GC_PREFIX + toSortableDigits(timeMs, GC_TIME_DIGITS);
 }
 
-function toIndexEntry({ key, version, value, expiresAt, shortTombstone }: Entry): Entry {
+/** Returns the entry of the index row, in which the length of the value replaces the value. */
+export function toIndexEntry({ key, version, value, expiresAt, shortTombstone }: Entry): Entry {
   return { key, version, value: value && encodeLength(value), expiresAt, shortTombstone };
 }
 

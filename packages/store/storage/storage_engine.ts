@@ -2,6 +2,7 @@
 //
 //     RecordReader         the read path
 //     GroupCommit          the write path, which also updates the KeyCounter and the DigestTracker
+//     RecordCache          recently used rows, shared by both paths
 //     GarbageCollector     expiry and tombstone purging
 //     CompactionScheduler  returning the space of obsolete rows to the file system
 //     Scrubber             the background search for corruption
@@ -18,6 +19,7 @@ import { GarbageCollector } from "./garbage_collector.ts";
 import { GroupCommit } from "./group_commit.ts";
 import { KeyCounter } from "./key_counter.ts";
 import type { BackgroundTask, MapEvents } from "./map_events.ts";
+import { RecordCache } from "./record_cache.ts";
 import { RecordReader } from "./record_reader.ts";
 import { BUCKET_COUNT, indexRange } from "./row_layout.ts";
 
@@ -35,6 +37,7 @@ export class StorageEngine {
   readonly writer: GroupCommit;
   readonly keyCounter: KeyCounter;
   readonly digestTracker: DigestTracker;
+  readonly #cache = new RecordCache();
   readonly #garbageCollector: GarbageCollector;
   readonly #compactionScheduler: CompactionScheduler;
   readonly #scrubber: Scrubber;
@@ -45,10 +48,11 @@ export class StorageEngine {
 
   constructor(database: Database, { now, events }: StorageEngineOptions) {
     const repair = (key: string) => repairKey(key, { database, writer: this.writer });
+    const cache = this.#cache;
 
     this.#events = events;
     this.database = database;
-    this.reader = new RecordReader(database, repair);
+    this.reader = new RecordReader(database, { cache, repairKey: repair });
     this.keyCounter = new KeyCounter(database);
     this.#compactionScheduler = new CompactionScheduler(database);
 
@@ -65,6 +69,7 @@ export class StorageEngine {
     });
 
     this.writer = new GroupCommit(database, {
+      cache,
       keyCounter: this.keyCounter,
       digestTracker: this.digestTracker,
       compactionScheduler: this.#compactionScheduler,
@@ -143,6 +148,7 @@ export class StorageEngine {
   async #close(): Promise<void> {
     clearInterval(this.#maintenanceTimer);
     await this.writer.close();
+    this.#cache.clear();
 
     // Only now, after the last commit, do the digests describe the final contents of the database.
     await this.database.close(this.digestTracker.createCheckpoint());

@@ -15,6 +15,8 @@ export interface Mutation {
   valueBytes?: number;
   /** Whether `decide` needs the current value. Otherwise it may be given a placeholder. */
   readsValue?: boolean;
+  /** Whether `decide` must see what is on disk, even if the key is cached. */
+  bypassesCache?: boolean;
   /**
    * Receives the key's entry or tombstone, including the effect of earlier mutations in the group.
    * An expired value is passed as it is stored. Throwing rejects this mutation only.

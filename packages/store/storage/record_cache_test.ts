@@ -1,0 +1,94 @@
+import type { Entry } from "@dnd/protocol";
+import { expect } from "chai";
+import { InstrumentedLevel, withRandom } from "../_test_utils.ts";
+import { VersionedMap } from "../versioned_map.ts";
+import { RecordCache } from "./record_cache.ts";
+
+const OLD: Entry = { key: "k", version: "1", value: Buffer.from("old") };
+const NEW: Entry = { key: "k", version: "2", value: Buffer.from("new") };
+const OVERWRITE = [{ key: "k", before: OLD, after: NEW }];
+
+function createGate() {
+  let open = () => {};
+  const opened = new Promise<void>((resolve) => (open = resolve));
+  return { open, opened };
+}
+
+describe("RecordCache", () => {
+  it("ignores a read that started before a write and finished after it", async () => {
+    const cache = new RecordCache();
+    const { open, opened } = createGate();
+    const read = cache.fill("value", "k", () => opened.then(() => ({ entry: OLD })));
+
+    await cache.write(OVERWRITE, () => Promise.resolve());
+    open();
+    await read;
+
+    expect(cache.get("value", "k")).to.equal(undefined);
+  });
+
+  it("neither serves nor accepts a key while it is being written", async () => {
+    const cache = new RecordCache();
+    await cache.fill("value", "k", () => Promise.resolve({ entry: OLD }));
+    const { open, opened } = createGate();
+
+    const write = cache.write(OVERWRITE, () => opened);
+    await cache.fill("value", "k", () => Promise.resolve({ entry: OLD }));
+    expect(cache.get("value", "k")).to.equal(undefined);
+
+    open();
+    await write;
+    expect(cache.get("value", "k")?.entry).to.deep.include(NEW);
+  });
+
+  it("is not affected by a caller that modifies a value", async () => {
+    await using map = await VersionedMap.open();
+    await map.set("k", Buffer.from("abc"));
+
+    (await map.replica.getRecord("k"))?.value?.fill(0);
+    (await map.replica.getRecord("k"))?.value?.fill(0);
+
+    expect(map.replica.peekRecord("k")?.entry?.value).to.deep.equal(Buffer.from("abc"));
+  });
+
+  it("does not keep an old value after a write that failed but reached the disk", async () => {
+    const level = new InstrumentedLevel();
+    await using map = await VersionedMap.open(level);
+    await map.set("k", 1);
+    await map.replica.getRecord("k");
+
+    level.interceptNextWrite(async (write) => {
+      await write();
+      throw new Error("I/O error");
+    });
+    const { version } = await map.set("k", 2);
+
+    expect(await map.replica.getRecord("k")).to.include({ version });
+  });
+
+  it("never lets racing reads go back in time", () =>
+    withRandom(async (random) => {
+      await using map = await VersionedMap.open(undefined, { sync: false });
+      const newestSeen = new Map<string, string>();
+
+      async function client(): Promise<void> {
+        for (let step = 0; step < 200; step++) {
+          const key = random.pick(["a", "b", "c"]);
+          const floor = newestSeen.get(key) ?? "";
+          const entry = await random.pick([
+            () => map.set(key, step),
+            () => map.delete(key),
+            () => map.replica.getRecord(key),
+            () => map.replica.getRecord(key, { omitValue: true }),
+          ])();
+
+          const version = entry?.version ?? "";
+          expect(version >= floor, `${version} was returned after ${floor}`).to.equal(true);
+          if (version > (newestSeen.get(key) ?? "")) {
+            newestSeen.set(key, version);
+          }
+        }
+      }
+      await Promise.all(Array.from({ length: 8 }, client));
+    }));
+});
