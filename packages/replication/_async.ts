@@ -18,9 +18,6 @@ export function resultWithin<T>(promise: Promise<T>, timeoutMs: number): Promise
   });
 }
 
-/** The abort reason for work whose result is no longer needed. Shared, to save stack traces. */
-export const ABANDONED: Error = new Error("The result is no longer needed");
-
 const GIVE_UP_POLL_INTERVAL_MS = 25;
 
 interface GatherOptions<T> {

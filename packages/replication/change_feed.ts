@@ -56,7 +56,7 @@ interface ChangeFeedOptions {
   rpc: RpcClient;
 }
 
-/** Emits the puts, deletes and expirations of all keys in the cluster. */
+/** While subscribed, emits the puts, deletes and expirations of all keys in the cluster. */
 export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
   readonly #map: VersionedMap;
   readonly #placement: Placement;
@@ -107,7 +107,9 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
       this.#buffer[this.#sequence % BUFFER_SIZE] = change;
       this.#sequence++;
     }
-    this.#emitNew(changes);
+    if (this.#isSubscribed) {
+      this.#emitNew(changes);
+    }
     this.#bufferEvents.emit("append");
   }
 

@@ -91,6 +91,7 @@ describe("ChangeFeed", () => {
   });
 
   it("emits expirations, except those from before its start", async () => {
+    await watcher.changeFeed.subscribe();
     const { version } = watcher.map.replica.newEntry({ key: "old" });
     await watcher.map.merge([{ key: "old", version, expiresAt: Date.now() - 60_000 }]);
     const change = once(watcher.changeFeed, "change");

@@ -36,9 +36,10 @@ import { RpcClient } from "./rpc/client.ts";
 import { handleRpc } from "./rpc/handlers.ts";
 import { RPC_TIMEOUT_MS } from "./rpc/peer_channel.ts";
 import type { Transport } from "./rpc/transport.ts";
-import { TimeoutError, withTimeout } from "./timeout.ts";
+import { SharedDeadlines, TimeoutError } from "./timeout.ts";
 
 const DEFAULT_TIMEOUT_MS = 10_000;
+const READS_PER_YIELD = 128;
 
 export interface ReplicatorOptions extends PlacementOptions, MaintenanceOptions {
   /** The local store. The caller opens it, and closes it after the replicator. */
@@ -73,7 +74,13 @@ export class Replicator {
   readonly #startupGate: StartupGate;
   readonly #readRate = new EwmaRate();
   readonly #writeRate = new EwmaRate();
+  /** The grace period lets RPCs in flight end, so that a request can report its outcome. */
+  readonly #defaultDeadlines = new SharedDeadlines({
+    timeoutMs: DEFAULT_TIMEOUT_MS,
+    graceMs: 2 * RPC_TIMEOUT_MS,
+  });
   #requestsInFlight = 0;
+  #readCount = 0;
 
   constructor(options: ReplicatorOptions) {
     const { map, transport } = options;
@@ -298,11 +305,15 @@ export class Replicator {
 
     this.#requestsInFlight++;
     try {
+      // A cached read needs no I/O, so a caller's loop could otherwise starve the event loop.
+      if (writesTo === undefined && ++this.#readCount % READS_PER_YIELD === 0) {
+        await new Promise((resolve) => setImmediate(resolve));
+      }
+
       if (options.signal !== undefined) {
         return await run(options.signal);
       }
-      // The grace period lets RPCs in flight end, so that the request can report its outcome.
-      return await withTimeout(run, { timeoutMs: DEFAULT_TIMEOUT_MS, graceMs: 2 * RPC_TIMEOUT_MS });
+      return await this.#defaultDeadlines.run(run);
     } catch (cause) {
       if (cause instanceof TimeoutError) {
         throw new ReplicationError("timeout", cause.message, { outcome: "unknown", cause });

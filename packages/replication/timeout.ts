@@ -1,9 +1,10 @@
 /**
- * The timeout helper that `@dnd/replication` and `@dnd/server` share.
+ * The timeout helpers that `@dnd/replication` and `@dnd/server` share.
  *
  * @module
  */
 import { setMaxListeners } from "node:events";
+import { offAbort, onAbort } from "@dnd/store/internal";
 
 /** The longest delay that a Node.js timer supports, about 24.8 days. */
 export const MAX_TIMEOUT_MS: number = 2 ** 31 - 1;
@@ -61,12 +62,12 @@ export async function withTimeout<T>(
   }
 
   let timer: NodeJS.Timeout | undefined;
-  let onAbort = (): void => {};
+  let abandon = (): void => {};
   try {
     return await new Promise<T>((resolve, reject) => {
       result.then(resolve, reject);
 
-      onAbort = () => {
+      abandon = () => {
         reject(signal?.reason as Error);
         controller?.abort(signal?.reason);
       };
@@ -80,10 +81,10 @@ export async function withTimeout<T>(
       };
 
       if (signal?.aborted === true) {
-        onAbort();
+        abandon();
         return;
       }
-      signal?.addEventListener("abort", onAbort);
+      onAbort(signal, abandon);
       if (timeoutMs !== undefined) {
         const delayMs = Math.min(timeoutMs, MAX_TIMEOUT_MS);
         timer = setTimeout(() => onTimeout(new TimeoutError(timeoutMs)), delayMs);
@@ -91,6 +92,79 @@ export async function withTimeout<T>(
     });
   } finally {
     clearTimeout(timer);
-    signal?.removeEventListener("abort", onAbort);
+    offAbort(signal, abandon);
+  }
+}
+
+/** Operations that start within this time share a deadline, which is this much later at most. */
+const COHORT_WINDOW_MS = 50;
+
+/** The operations that time out together. */
+interface Cohort {
+  closesAt: number;
+  signal: AbortSignal;
+  /** Rejects each operation that has not settled yet. */
+  pending: Set<(error: unknown) => void>;
+  timer: NodeJS.Timeout;
+}
+
+/**
+ * Like `withTimeout` with a fixed timeout, for operations that are too frequent to afford a timer
+ * and an `AbortSignal` each. The signal may therefore abort after its operation has finished.
+ */
+export class SharedDeadlines {
+  readonly #timeoutMs: number;
+  readonly #graceMs: number;
+  #current: Cohort | undefined;
+
+  /** The options have the same meaning as those of `withTimeout`. */
+  constructor({ timeoutMs, graceMs }: { timeoutMs: number; graceMs: number }) {
+    this.#timeoutMs = timeoutMs;
+    this.#graceMs = graceMs;
+  }
+
+  /** @throws {TimeoutError} if the operation has not settled by the end of the grace period */
+  async run<T>(operation: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    if (this.#current === undefined || performance.now() >= this.#current.closesAt) {
+      this.#current = this.#createCohort();
+    }
+
+    const cohort = this.#current;
+    let fail: (error: unknown) => void = () => {};
+    try {
+      return await new Promise<T>((resolve, reject) => {
+        fail = reject;
+        cohort.pending.add(fail);
+        cohort.timer.ref();
+        operation(cohort.signal).then(resolve, reject);
+      });
+    } finally {
+      cohort.pending.delete(fail);
+      if (cohort.pending.size === 0) {
+        cohort.timer.unref();
+      }
+    }
+  }
+
+  #createCohort(): Cohort {
+    const controller = new AbortController();
+    setMaxListeners(0, controller.signal);
+
+    const onTimeout = () => {
+      const error = new TimeoutError(this.#timeoutMs);
+      if (cohort.pending.size > 0) {
+        const failAll = () => cohort.pending.forEach((fail) => fail(error));
+        cohort.timer = setTimeout(failAll, this.#graceMs);
+      }
+      controller.abort(error);
+    };
+
+    const cohort: Cohort = {
+      closesAt: performance.now() + COHORT_WINDOW_MS,
+      signal: controller.signal,
+      pending: new Set(),
+      timer: setTimeout(onTimeout, this.#timeoutMs + COHORT_WINDOW_MS),
+    };
+    return cohort;
   }
 }

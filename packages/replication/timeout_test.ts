@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { expect } from "chai";
-import { TimeoutError, withTimeout } from "./timeout.ts";
+import { SharedDeadlines, TimeoutError, withTimeout } from "./timeout.ts";
 
 const never = new Promise<never>(() => {});
 
@@ -39,5 +39,30 @@ describe("withTimeout", () => {
       withTimeout(() => assert.fail("started"), { signal }),
       /cancelled/,
     );
+  });
+});
+
+describe("SharedDeadlines", () => {
+  it("aborts the signal at the timeout, and lets the operation settle", async () => {
+    const deadlines = new SharedDeadlines({ timeoutMs: 1, graceMs: 60_000 });
+
+    expect(await deadlines.run((signal) => once(signal, "abort").then(() => "own"))).to.equal(
+      "own",
+    );
+  });
+
+  it("rejects only the operations that outlast the grace period", async () => {
+    const deadlines = new SharedDeadlines({ timeoutMs: 1, graceMs: 1 });
+
+    const stuck = deadlines.run(() => never);
+    expect(await deadlines.run(() => Promise.resolve(1))).to.equal(1);
+    await assert.rejects(stuck, TimeoutError);
+  });
+
+  it("gives a later operation a deadline of its own", async () => {
+    const deadlines = new SharedDeadlines({ timeoutMs: 1, graceMs: 1 });
+    await deadlines.run((signal) => once(signal, "abort"));
+
+    expect(await deadlines.run((signal) => Promise.resolve(signal.aborted))).to.equal(false);
   });
 });

@@ -4,6 +4,7 @@
 // of a partition intersect. That also holds during rebalancing, because a quorum is a majority of
 // all members that the routing table lists for the partition, old and new. rebalance/transfer.ts
 // has the other half of the argument.
+import { offAbort, onAbort } from "@dnd/store/internal";
 import { sleep } from "../_async.ts";
 import { ReplicationError } from "../errors.ts";
 import type { Member } from "../member.ts";
@@ -33,6 +34,15 @@ interface QuorumRequest extends QuorumOptions {
   local: () => Promise<ReplicaResponse>;
   /** Sends the request to a peer. It may be repeated, so it must be idempotent. */
   remote: (peer: Member) => Promise<ReplicaResponse>;
+  /** Contacts only as many replicas as needed, at first. Default: all of them at once. */
+  hedging?: Hedging;
+}
+
+/** Hedged requests (Dean and Barroso, "The Tail at Scale", 2013). */
+interface Hedging {
+  /** The remaining replicas are contacted after this delay, or when one of the first has failed. */
+  delayMs: number;
+  isResponsive: (peer: Member) => boolean;
 }
 
 interface ConsistencyRequest {
@@ -90,7 +100,7 @@ export async function requiredResponses(
 }
 
 /**
- * Sends a request to every replica of a partition, and waits until a quorum has responded or the
+ * Sends a request to the replicas of a partition, and waits until a quorum has responded or the
  * signal aborts. Replicas that fail or are not in sync yet are retried, and replicas that enter the
  * routing table in the meantime are included.
  */
@@ -98,41 +108,53 @@ export async function awaitQuorum(
   placement: Placement,
   request: QuorumRequest,
 ): Promise<QuorumResult> {
-  const { partition, required, signal } = request;
+  const { partition, required, signal, hedging } = request;
   const responses = new Map<string, ReplicaResponse>();
-  const contacted = new Set<string>();
+  /** When each replica may be contacted again. That is never while its request is outstanding. */
+  const retryAt = new Map<string, number>();
+  let outstanding = 0;
   let isFinished = false;
   let wakeUp = (): void => {};
 
   const replicaIds = () => placement.routingTable.replicasOf(partition);
   const reachedQuorum = () => isQuorum(responses, { replicaIds: replicaIds(), required });
 
+  /** The replicas to contact first. Undefined once the request goes to all of them. */
+  let firstChoice = hedging && chooseQuorum(placement, { ...hedging, partition, required });
+
   const contact = async (id: string) => {
-    contacted.add(id);
+    retryAt.set(id, Infinity);
+    outstanding++;
     const response = await sendTo(id, { placement, request });
+    outstanding--;
     if (isFinished) {
       return;
     }
+
     if (response !== undefined) {
       responses.set(id, response);
     }
-    wakeUp();
-
     if (response?.isInSync !== true) {
-      await sleep(RETRY_DELAY_MS);
-      contacted.delete(id);
-      wakeUp();
+      retryAt.set(id, performance.now() + RETRY_DELAY_MS);
     }
+    if (response?.isInSync !== true || outstanding === 0) {
+      firstChoice = undefined;
+    }
+    wakeUp();
   };
 
-  // The routing table can also change while no response is outstanding.
-  const recheck = () => wakeUp();
-  const recheckTimer = setInterval(recheck, RETRY_DELAY_MS);
-  signal.addEventListener("abort", recheck);
+  // The timer also covers retries, and a routing table that changes while nothing is outstanding.
+  const recheck = () => {
+    firstChoice = undefined;
+    wakeUp();
+  };
+  const recheckTimer = setInterval(recheck, hedging?.delayMs ?? RETRY_DELAY_MS / 2);
+  onAbort(signal, recheck);
 
   while (!reachedQuorum() && !signal.aborted) {
-    for (const id of replicaIds()) {
-      if (!contacted.has(id)) {
+    for (const id of firstChoice ?? replicaIds()) {
+      const dueAt = retryAt.get(id);
+      if (dueAt === undefined || (dueAt !== Infinity && dueAt <= performance.now())) {
         void contact(id);
       }
     }
@@ -142,13 +164,35 @@ export async function awaitQuorum(
   }
 
   clearInterval(recheckTimer);
-  signal.removeEventListener("abort", recheck);
+  offAbort(signal, recheck);
   const result = { responses: [...responses.values()], reachedQuorum: reachedQuorum() };
 
   // A request to a slow replica outlives this call, and must not keep the values in memory.
   isFinished = true;
   responses.clear();
   return result;
+}
+
+/**
+ * Chooses just enough replicas for a quorum: this node, then the responsive peers that follow it in
+ * the order of ids. That spreads the load evenly, but lets a coordinator's reads share few RPCs.
+ *
+ * @returns undefined if too few replicas are responsive
+ */
+function chooseQuorum(
+  placement: Placement,
+  { partition, required, isResponsive }: Hedging & { partition: number; required: number },
+): string[] | undefined {
+  const selfId = placement.self.id;
+  const ids = placement.routingTable.replicasOf(partition).sort();
+  const rotated = [...ids.filter((id) => id >= selfId), ...ids.filter((id) => id < selfId)];
+
+  const candidates = rotated.filter((id) => {
+    const peer = placement.findPeer(id);
+    return id === selfId || (peer?.isAlive === true && isResponsive(peer));
+  });
+  const size = Math.max(required, Math.floor(ids.length / 2) + 1);
+  return candidates.length < size ? undefined : candidates.slice(0, size);
 }
 
 export function countInSync(responses: readonly ReplicaResponse[]): number {

@@ -1,6 +1,13 @@
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
-import { briefly, failureOf, patiently, StaticCluster, type TestNode } from "../_test_utils.ts";
+import {
+  blackhole,
+  briefly,
+  failureOf,
+  patiently,
+  StaticCluster,
+  type TestNode,
+} from "../_test_utils.ts";
 import { awaitQuorum, type ConsistencyLevel, requiredResponses } from "./quorum.ts";
 
 const partition = partitionOf("k");
@@ -26,6 +33,43 @@ describe("Quorums", () => {
         expect(await failureOf(requiredFor(level))).to.include({ code: "invalid-argument" });
       });
     }
+  });
+
+  describe("a hedged quorum", () => {
+    /** Returns the peers that were contacted, where `respond` receives their position. */
+    async function contactedPeers(
+      respond: (position: number) => Promise<boolean>,
+      delayMs: number,
+    ) {
+      const contacted: string[] = [];
+      const { reachedQuorum } = await awaitQuorum(cluster.rolesFor("k").outsider.placement, {
+        partition,
+        required: 2,
+        ...patiently(),
+        hedging: { delayMs, isResponsive: () => true },
+        local: () => Promise.reject(new Error("The coordinator is not a replica")),
+        remote: async ({ id }) => ({
+          entry: undefined,
+          isInSync: await respond(contacted.push(id)),
+        }),
+      });
+      expect(reachedQuorum).to.equal(true);
+      return contacted;
+    }
+
+    it("contacts only as many replicas as it needs", async () => {
+      expect(await contactedPeers(() => Promise.resolve(true), 60_000)).to.have.length(2);
+    });
+
+    it("contacts the others at once if one is not in sync", async () => {
+      const respond = (position: number) => Promise.resolve(position > 1);
+      expect(await contactedPeers(respond, 60_000)).to.have.length(3);
+    });
+
+    it("contacts the others after the delay if one is silent", async () => {
+      const respond = (position: number) => (position > 1 ? Promise.resolve(true) : blackhole());
+      expect(await contactedPeers(respond, 1)).to.have.length(3);
+    });
   });
 
   describe("awaitQuorum", () => {

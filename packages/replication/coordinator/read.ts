@@ -1,9 +1,8 @@
 // The read path (Dynamo, section 4.5). A plain read uses one replica, the local one if possible. A
 // quorum read compares several, and returns the newest version.
-import { setMaxListeners } from "node:events";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { RecordOptions } from "@dnd/store/replica";
-import { ABANDONED, gatherResponses, resultWithin } from "../_async.ts";
+import { gatherResponses, resultWithin } from "../_async.ts";
 import type { NodeContext } from "../context.ts";
 import { ReplicationError } from "../errors.ts";
 import type { Member } from "../member.ts";
@@ -74,16 +73,17 @@ export async function queryQuorum(
   { required, signal, omitValue = false }: QuorumOptions & LookupOptions,
 ): Promise<{ newest: Entry | undefined; isUnanimous: boolean }> {
   // The reads that are still queued for a slow replica are dropped once the quorum is decided.
-  const reads = createReadController();
-  const readOptions = { omitValue, signal: reads.signal };
+  let isDecided = false;
+  const readOptions = { omitValue, signal, isNeeded: () => !isDecided };
   const { responses, reachedQuorum } = await awaitQuorum(context.placement, {
     partition: partitionOf(key),
     required,
     signal,
     local: () => readLocal(context, key, readOptions),
     remote: (peer) => context.rpc.to(peer).read(key, readOptions),
+    hedging: { delayMs: HEDGE_DELAY_MS, isResponsive: (peer) => context.rpc.to(peer).isResponsive },
   });
-  reads.abort(ABANDONED);
+  isDecided = true;
 
   if (!reachedQuorum) {
     const reason = `${countInSync(responses)} of ${required} required replicas responded`;
@@ -111,6 +111,11 @@ export async function queryOne(
   const isReadable = () => placement.states.isReadable(partition);
 
   const wasReadable = isReadable();
+  const cached = wasReadable ? map.replica.peekRecord(key, { omitValue }) : undefined;
+  if (cached !== undefined) {
+    return { entry: cached.entry, isInSync: true };
+  }
+
   const localRead = readLocal(context, key, { omitValue, signal });
   const promptLocalRead = resultWithin(localRead, HEDGE_DELAY_MS);
   if (wasReadable) {
@@ -160,9 +165,10 @@ async function queryPeers(
   { signal, omitValue, isBestEffort = false }: PlainLookupOptions,
 ): Promise<ReplicaResponse[]> {
   const partition = partitionOf(key);
-  const reads = createReadController();
+  let isDecided = false;
+  const isNeeded = () => !isDecided;
   const readFrom = (peer: Member) =>
-    rpc.to(peer).read(key, { omitValue, requireCaughtUp: true, signal: reads.signal });
+    rpc.to(peer).read(key, { omitValue, requireCaughtUp: true, signal, isNeeded });
   const replicas = placement.liveReplicas(partition);
   const requests = new Map<string, Promise<ReplicaResponse>>();
 
@@ -191,16 +197,8 @@ async function queryPeers(
     shouldGiveUp: isBestEffort ? () => rpc.areAllUnresponsive(awaitedPeers) : undefined,
     signal,
   });
-  reads.abort(ABANDONED);
+  isDecided = true;
   return responses;
-}
-
-/** Creates the controller that drops the queued reads of a lookup once it has its answer. */
-function createReadController(): AbortController {
-  const controller = new AbortController();
-  // Each replica adds a listener, and there may be any number of replicas.
-  setMaxListeners(0, controller.signal);
-  return controller;
 }
 
 /** Waits for a read from the local disk, which may be stalled. */

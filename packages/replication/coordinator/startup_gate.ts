@@ -1,3 +1,4 @@
+import { offAbort, onAbort } from "@dnd/store/internal";
 import { ReplicationError } from "../errors.ts";
 import type { Placement } from "../placement/placement.ts";
 
@@ -112,11 +113,11 @@ export class StartupGate {
     await new Promise<void>((resolve) => {
       const resume = () => {
         this.#waiting.delete(resume);
-        signal.removeEventListener("abort", resume);
+        offAbort(signal, resume);
         resolve();
       };
       this.#waiting.add(resume);
-      signal.addEventListener("abort", resume);
+      onAbort(signal, resume);
     });
   }
 

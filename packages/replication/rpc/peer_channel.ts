@@ -49,6 +49,8 @@ interface ReplicaReadOptions {
   requireCaughtUp?: boolean;
   /** Drops the read unless it has been sent. */
   signal?: AbortSignal | undefined;
+  /** Also drops it, by returning false when its turn comes. */
+  isNeeded?: () => boolean;
 }
 
 export interface ChannelOptions {
@@ -213,14 +215,14 @@ export class PeerChannel {
   /** Reads the peer's entry or tombstone for a key. */
   async read(
     key: string,
-    { omitValue = false, requireCaughtUp = false, signal }: ReplicaReadOptions = {},
+    { omitValue = false, requireCaughtUp = false, signal, isNeeded }: ReplicaReadOptions = {},
   ): Promise<ReplicaResponse> {
     if (!requireCaughtUp) {
-      return this.#enqueueQuorumRead({ key, omitValue }, { signal });
+      return this.#enqueueQuorumRead({ key, omitValue }, { signal, isNeeded });
     }
 
     await this.awaitPendingWrites(key, signal);
-    return this.#enqueuePlainRead({ key, omitValue }, { signal });
+    return this.#enqueuePlainRead({ key, omitValue }, { signal, isNeeded });
   }
 
   /**
@@ -321,13 +323,8 @@ export class PeerChannel {
     let error: Error | undefined;
 
     try {
-      return await withTimeout(
-        (timeout) => this.#transport(peer, { name, body, signal: timeout }),
-        {
-          timeoutMs,
-          signal,
-        },
-      );
+      const send = (timeout: AbortSignal) => this.#transport(peer, { name, body, signal: timeout });
+      return await withTimeout(send, { timeoutMs, signal });
     } catch (cause) {
       error = cause as Error;
       throw cause;

@@ -17,10 +17,12 @@ describe("PeerChannel", () => {
     cluster.network.rpcs.filter(({ to, name }) => to === id && name === rpcName);
 
   it("drops the reads for a slow replica once a quorum has responded, but no write", async () => {
-    const { first, third, outsider } = cluster.rolesFor("key");
+    const { outsider } = cluster.rolesFor("key");
     let resume = () => {};
     const resumed = new Promise<void>((resolve) => (resume = resolve));
-    cluster.network.intercept = ({ to }) => (to === third.id ? resumed : undefined);
+    // The slow replica is the one that the coordinator contacts first.
+    let slowId: string | undefined;
+    cluster.network.intercept = ({ to }) => (to === (slowId ??= to) ? resumed : undefined);
 
     for (const text of ["1", "2", "3"]) {
       await write(outsider, textEntry("key", text), { w: "quorum", ...patiently() });
@@ -28,9 +30,11 @@ describe("PeerChannel", () => {
     }
     resume();
 
-    await until("the writes arrive", () => textOf(third.map.entry("key")) === "3");
-    expect(rpcsTo(first.id, "Read")).to.have.length(6);
-    expect(rpcsTo(third.id, "Read")).to.have.length(1);
+    const { first, second, third } = cluster.rolesFor("key");
+    await until("the writes arrive", () =>
+      [first, second, third].every(({ map }) => textOf(map.entry("key")) === "3"),
+    );
+    expect(rpcsTo(slowId ?? "", "Read")).to.have.length(1);
   });
 
   it("resolves reads of large values as each response arrives", async () => {

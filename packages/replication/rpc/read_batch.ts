@@ -25,7 +25,7 @@ export async function readBatch(
   const entries: Entry[] = [];
   let keysRead = 0;
   let bytes = 0;
-  let concurrency = INITIAL_CONCURRENCY;
+  let concurrency = omitValues ? MAX_MESSAGE_ENTRIES : INITIAL_CONCURRENCY;
 
   while (keysRead < limit) {
     const chunk = keys.slice(keysRead, Math.min(keysRead + concurrency, limit));
