@@ -1,9 +1,10 @@
 // A route is declared as data: its schemas validate requests here, and generate the OpenAPI
 // document in openapi.ts, so the documentation cannot disagree with the implementation.
+import { LRUCache } from "lru-cache";
 import { z } from "zod";
 import { apiError } from "../services/errors.ts";
 import { validate } from "../services/validation.ts";
-import { awaitedReplicas, type Consistency, type Workload } from "./limits/lanes.ts";
+import { awaitedReplicas, type Workload } from "./limits/lanes.ts";
 import type { ResourceLimits } from "./limits/resource_limits.ts";
 import { readBody, readJson } from "./request_body.ts";
 import type { Middleware, RequestContext } from "./request_context.ts";
@@ -67,6 +68,7 @@ export interface RouteResponse {
 }
 
 const NO_QUERY = z.strictObject({});
+const MAX_CACHED_QUERIES = 32;
 const NO_VALUE = Buffer.alloc(0);
 const DEFAULT_MAX_BODY_BYTES = 64 * 1024;
 
@@ -88,6 +90,13 @@ export function toMiddleware(route: Route, limits: ResourceLimits): Middleware {
   const { workload = "admin", maxBodyBytes = DEFAULT_MAX_BODY_BYTES, maxValueBytes } = route;
   const unsupportedPreconditions = findUnsupportedPreconditions(route);
 
+  // Most requests repeat one of a few query strings, such as `w=quorum`.
+  const queries = new LRUCache<string, object>({
+    max: MAX_CACHED_QUERIES,
+    memoMethod: (text) =>
+      Object.freeze(validate(route.query ?? NO_QUERY, parseQuery(text)) as object),
+  });
+
   return async (ctx) => {
     ctx.state.routePath = route.path;
 
@@ -99,7 +108,7 @@ export function toMiddleware(route: Route, limits: ResourceLimits): Middleware {
       }
     }
 
-    const query = validate(route.query ?? NO_QUERY, parseQuery(ctx.querystring));
+    const query = queries.memo(ctx.querystring);
     const headers = route.headers && validate(route.headers, ctx.headers);
 
     if (workload === "exempt") {
@@ -107,7 +116,7 @@ export function toMiddleware(route: Route, limits: ResourceLimits): Middleware {
       return;
     }
 
-    const kind = { workload, waitsFor: awaitedReplicas(ctx, query as Consistency) };
+    const kind = { workload, waitsFor: awaitedReplicas(ctx, query) };
     limits.checkLoad(ctx, kind);
 
     // The body is read before admission, so that a slow client cannot occupy a slot.

@@ -1,5 +1,5 @@
 import type { CallOptions } from "@dnd/client";
-import { TimeoutError, withTimeout } from "@dnd/replication/timeout";
+import { SharedDeadlines, TimeoutError, withTimeout } from "@dnd/replication/timeout";
 import { apiError, toDndError } from "./errors.ts";
 
 const DEFAULT_TIMEOUT_MS = 10_000;
@@ -9,6 +9,8 @@ const DEFAULT_TIMEOUT_MS = 10_000;
  * how many replicas acknowledged a write.
  */
 const GRACE_MS = 250;
+
+const defaultDeadlines = new SharedDeadlines({ timeoutMs: DEFAULT_TIMEOUT_MS, graceMs: GRACE_MS });
 
 /**
  * Runs an API operation under the caller's timeout and abort signal. The returned promise settles
@@ -22,6 +24,9 @@ export async function withDeadline<T>(
   { signal, timeoutMs = DEFAULT_TIMEOUT_MS }: CallOptions = {},
 ): Promise<T> {
   try {
+    if (signal === undefined && timeoutMs === DEFAULT_TIMEOUT_MS) {
+      return await defaultDeadlines.run(run);
+    }
     return await withTimeout(run, { timeoutMs, signal, graceMs: GRACE_MS });
   } catch (error) {
     signal?.throwIfAborted();

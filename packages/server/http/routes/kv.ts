@@ -120,7 +120,6 @@ function getRoute(core: Core, { standalone }: KvRouteOptions): Route {
     async handle(ctx, { query }) {
       const key = keyFromPath(ctx);
 
-      // This is the hottest route, so it starts a timer only if the client asks for one.
       const signal = query.timeout === undefined ? undefined : AbortSignal.timeout(query.timeout);
       const entry = await getEntry(core, key, { r: query.r, signal });
       if (entry?.value === undefined) {
