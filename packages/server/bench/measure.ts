@@ -29,11 +29,16 @@ export function preciseNow(): number {
   return performance.timeOrigin + performance.now();
 }
 
+/** @throws if the condition is still false after `timeoutMs`. By default, there is no limit. */
 export async function pollUntil(
   condition: () => boolean | Promise<boolean>,
-  { intervalMs = 20 } = {},
+  { intervalMs = 20, timeoutMs = Infinity } = {},
 ): Promise<void> {
+  const deadline = performance.now() + timeoutMs;
   while (!(await condition())) {
+    if (performance.now() > deadline) {
+      throw new Error(`The condition was not met within ${timeoutMs} ms`);
+    }
     await setTimeout(intervalMs);
   }
 }

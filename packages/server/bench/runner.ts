@@ -1,5 +1,5 @@
 import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { stopAllServers } from "./servers.ts";
@@ -23,14 +23,27 @@ export function selectBenchmarks(
   return selected.map(([, benchmark]) => benchmark);
 }
 
+/** Runs benchmarks in order. Servers and directories do not outlive a failure or an interrupt. */
 export async function runBenchmarks(benchmarks: readonly Benchmark[]): Promise<void> {
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+    process.on(signal, () => process.exit(128 + constants.signals[signal]));
+  }
+
   for (const benchmark of benchmarks) {
     const directory = mkdtempSync(join(tmpdir(), "dnd-bench-"));
+    const cleanUp = () => {
+      void stopAllServers();
+      // A server that is being killed can still create a file.
+      rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
+    };
+
+    process.once("exit", cleanUp);
     try {
       await benchmark(directory);
     } finally {
       await stopAllServers();
-      rmSync(directory, { recursive: true, force: true });
+      cleanUp();
+      process.off("exit", cleanUp);
     }
   }
 }

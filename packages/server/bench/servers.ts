@@ -1,7 +1,8 @@
 // Starts, queries and stops the child processes that run the benchmarked servers.
-import { type ChildProcess, fork } from "node:child_process";
+import { type ChildProcess, fork, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
+import type { Readable } from "node:stream";
 import type { ClusterInfo } from "@dnd/client";
 import type { NodeOptions } from "../options.ts";
 import { pollUntil } from "./measure.ts";
@@ -28,8 +29,26 @@ export function startNode(options: NodeOptions): Promise<NodeServer> {
   return startServer({ type: "node", options });
 }
 
+/** Runs a program until `stopAllServers`. Its output is discarded unless the caller reads it. */
+export function spawnServer(command: string, args: string[]): { pid: number; stdout: Readable } {
+  const child = spawn(command, args, { stdio: ["ignore", "pipe", "inherit"] });
+  if (child.pid === undefined) {
+    throw new Error(`Cannot start ${command}`);
+  }
+
+  supervise(child);
+  return { pid: child.pid, stdout: child.stdout.resume() };
+}
+
 async function startServer<T extends Server>(config: ServerConfig): Promise<T> {
   const child = fork(new URL("./server_process.js", import.meta.url), [JSON.stringify(config)]);
+  supervise(child);
+
+  const [addresses] = (await once(child, "message")) as [Omit<T, "child">];
+  return { ...addresses, child } as T;
+}
+
+function supervise(child: ChildProcess): void {
   children.push(child);
   child.once("exit", (code, signal) => {
     // Nothing else would end the benchmark's wait for this server.
@@ -37,9 +56,6 @@ async function startServer<T extends Server>(config: ServerConfig): Promise<T> {
       throw new Error(`A server exited unexpectedly, with ${signal ?? `code ${code}`}`);
     }
   });
-
-  const [addresses] = (await once(child, "message")) as [Omit<T, "child">];
-  return { ...addresses, child } as T;
 }
 
 /** Starts three nodes with data directories under `directory`, and waits until all are ready. */
@@ -57,7 +73,7 @@ export async function startThreeNodes(
 }
 
 /** Waits until each node is ready and knows all the others. */
-export async function waitUntilReady(nodes: readonly NodeServer[]): Promise<void> {
+export async function waitUntilReady(nodes: readonly { httpAddress: string }[]): Promise<void> {
   for (const node of nodes) {
     await pollUntil(async () => {
       const { ready, members } = await fetchClusterInfo(node);
@@ -75,15 +91,17 @@ export async function stopNode(
   await once(child, "exit");
 }
 
+/** Kills every server synchronously, and resolves when all have exited. */
 export async function stopAllServers(): Promise<void> {
-  for (const child of children.splice(0)) {
-    if (child.kill("SIGKILL")) {
-      await once(child, "exit");
-    }
-  }
+  const killed = children.splice(0).filter((child) => child.kill("SIGKILL"));
+  await Promise.all(killed.map((child) => once(child, "exit")));
 }
 
-export async function fetchClusterInfo({ httpAddress }: NodeServer): Promise<ClusterInfo> {
+export async function fetchClusterInfo({
+  httpAddress,
+}: {
+  httpAddress: string;
+}): Promise<ClusterInfo> {
   const response = await fetch(`http://${httpAddress}/cluster`);
   return (await response.json()) as ClusterInfo;
 }

@@ -21,7 +21,8 @@ export async function measureCpuMs(pid: number, workload: () => Promise<void>): 
   return cpuTimeMs(pid) - before;
 }
 
-function cpuTimeMs(pid: number): number {
+/** Returns the user and system time that a process has used, in milliseconds. */
+export function cpuTimeMs(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
   const [user, system] = stat.slice(stat.lastIndexOf(")")).split(" ").slice(12);
   return (Number(user) + Number(system)) * MS_PER_CLOCK_TICK;

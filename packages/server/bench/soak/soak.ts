@@ -45,10 +45,6 @@ for (const [name, row] of Object.entries(ROWS)) {
   };
 }
 
-// Exiting kills the nodes, whereas the default action of a signal would leave them running.
-process.once("SIGINT", () => process.exit(130));
-process.once("SIGTERM", () => process.exit(143));
-
 const names = only?.split(",") ?? Object.keys(ROWS);
 await runBenchmarks(names.flatMap((name) => selectBenchmarks(benchmarks, name)));
 
