@@ -1,0 +1,95 @@
+// A Redis primary with two asynchronous replicas, all with `appendfsync always`. The primary serves
+// every request, and acknowledges a write after its own fsync, like dnd with `w=one`.
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { createClient } from "@redis/client";
+import { pollUntil } from "../../measure.ts";
+import { spawnServer } from "../../servers.ts";
+import {
+  type Connection,
+  freePorts,
+  installedVersion,
+  type KeyValuePair,
+  NODE_COUNT,
+  roundRobin,
+  START_TIMEOUT_MS,
+  type System,
+} from "./system.ts";
+
+export const redis: System = {
+  name: "redis-server",
+  hasJit: false,
+  version: () => installedVersion("redis-server"),
+
+  async start(directory) {
+    const ports = await freePorts(NODE_COUNT);
+    const primaryPort = roundRobin(ports, 0);
+
+    const servers = ports.map((port) => {
+      const dataDir = join(directory, `${port}`);
+      mkdirSync(dataDir, { recursive: true });
+
+      return spawnServer("redis-server", [
+        ...["--bind", "127.0.0.1", "--port", `${port}`, "--dir", dataDir],
+        ...["--appendonly", "yes", "--appendfsync", "always", "--repl-diskless-sync-delay", "0"],
+        // Snapshots and log rewrites run in child processes, whose CPU time would go uncounted.
+        ...["--save", "", "--auto-aof-rewrite-percentage", "0"],
+        ...(port === primaryPort ? [] : ["--replicaof", "127.0.0.1", `${primaryPort}`]),
+      ]);
+    });
+    await pollUntil(() => hasAllReplicas(primaryPort), { timeoutMs: START_TIMEOUT_MS });
+
+    return {
+      pids: servers.map(({ pid }) => pid),
+      load: (records) => load(primaryPort, records),
+      drivers: [
+        {
+          name: "Redis",
+          levels: { get: ["one"], put: ["one"], increment: [] },
+          connect: () => connect(primaryPort),
+        },
+      ],
+    };
+  },
+};
+
+function openClient(port: number) {
+  const client = createClient({ socket: { host: "127.0.0.1", port, reconnectStrategy: false } });
+  // A connection error also rejects the pending commands, which is where it is reported.
+  return client.on("error", () => {}).connect();
+}
+
+async function sendOnce<T>(port: number, command: string[]): Promise<T> {
+  const client = await openClient(port);
+  try {
+    return await client.sendCommand<T>(command);
+  } finally {
+    client.destroy();
+  }
+}
+
+function hasAllReplicas(port: number): Promise<boolean> {
+  return sendOnce<string>(port, ["INFO", "replication"]).then(
+    (info) => info.match(/state=online/g)?.length === NODE_COUNT - 1,
+    () => false,
+  );
+}
+
+async function load(port: number, records: KeyValuePair[]): Promise<void> {
+  await sendOnce(port, ["MSET", ...records.flat()]);
+}
+
+async function connect(port: number): Promise<Connection> {
+  const client = await openClient(port);
+  return {
+    async get(key) {
+      const value = await client.get(key);
+      if (value === null) {
+        throw new Error("Key not found");
+      }
+      return value.length;
+    },
+    put: (key, value) => client.set(key, value),
+    close: () => client.destroy(),
+  };
+}
