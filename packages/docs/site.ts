@@ -12,13 +12,14 @@ const PAGE_NAMES = [
   "guarantees.md",
   "how_it_works.md",
   "comparison.md",
+  "benchmarks.md",
   "reference.md",
 ];
 
 /** A file of the documentation site. */
 export interface DocsFile {
   /** The format of `body`, as a file extension. A Markdown page is rendered to `html`. */
-  type: "html" | "css" | "js" | "json";
+  type: "html" | "css" | "js" | "json" | "svg";
   body: string;
 }
 
@@ -42,6 +43,8 @@ function buildSite(): Map<string, DocsFile> {
 
   const site = new Map<string, DocsFile>([
     ["style.css", { type: "css", body: readPackageFile("style.css") }],
+    ["benchmarks.svg", { type: "svg", body: readPackageFile("benchmarks.svg") }],
+    ["benchmarks.json", { type: "json", body: readPackageFile("benchmarks.json") }],
     ["search.js", { type: "js", body: readPackageFile("dist/search.js") }],
     ["search.json", { type: "json", body: JSON.stringify(searchIndex) }],
   ]);

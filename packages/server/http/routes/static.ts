@@ -8,11 +8,12 @@ import { defineRoute, keyFromPath, type Route } from "../route.ts";
 const DOCS_HOME_PAGE = "getting_started.md";
 const DASHBOARD_ASSET_PREFIX = "dashboard/";
 
-/** Allows only same-origin scripts and styles, and forbids inline code and framing. */
+/** Allows only same-origin scripts, styles and images, and forbids inline code and framing. */
 const DOCS_CONTENT_SECURITY_POLICY = [
   "default-src 'none'",
   "script-src 'self'",
   "style-src 'self'",
+  "img-src 'self'",
   "connect-src 'self'",
   "base-uri 'none'",
   "form-action 'none'",

@@ -14,6 +14,14 @@ describe("/docs", () => {
     expect(withSlash.headers.location).to.equal("getting_started.md");
   });
 
+  it("serves images, and allows the pages to show them", async () => {
+    const page = await api.request("GET /docs/benchmarks.md");
+    const chart = await api.request("GET /docs/benchmarks.svg");
+
+    expect(page.headers["content-security-policy"]).to.include("img-src 'self'");
+    expect(chart.headers["content-type"]).to.include("image/svg+xml");
+  });
+
   it("responds with 404 for an unknown page", async () => {
     expect(await api.request("GET /docs/none")).to.include({ status: 404, code: "no-such-route" });
   });
