@@ -90,7 +90,7 @@ async function runWorkloads(
     for (const level of offeredLevels) {
       const workers = connections.map((connection) => () => run(connection, level));
       // The first case also has to compile the code that all requests share.
-      const warmUpMs = hasJit && results.length === 0 ? 2 * options.warmUpMs : options.warmUpMs;
+      const warmUpMs = hasJit && results.length === 0 ? 4 * options.warmUpMs : options.warmUpMs;
       const measurement = await runClosedLoop(workers, { ...options, warmUpMs });
       results.push({ workload: name, level, system: driver.name, ...measurement });
 
