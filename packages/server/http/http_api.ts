@@ -59,7 +59,7 @@ export class HttpApi {
     this.#context = context;
     const callback = createApp(context, () => this.#tokens).callback();
     // Koa handles its own errors, so the promise never rejects.
-    this.#listener = (request, response) => void callback(request, response);
+    this.#listener = context.limits.holdPipelined((req, res) => void callback(req, res));
   }
 
   /** Returns the API as middleware for another Koa app or router. Other requests pass through. */

@@ -1,23 +1,37 @@
 import { once } from "node:events";
 import { createServer, type RequestListener, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { AddressInfo, Socket } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { bodyParser } from "@koa/bodyparser";
 import Router from "@koa/router";
 import { expect } from "chai";
 import Koa from "koa";
+import { waitUntil } from "../e2e/harness/wait.ts";
 import { createNode } from "../node/create_node.ts";
 import type { DndNode } from "../node/dnd_node.ts";
-import { sendRequest, type TestResponse } from "./_test_utils.ts";
+import { openSocket, sendRequest, type TestResponse } from "./_test_utils.ts";
 
 type AsyncRequestListener = (...args: Parameters<RequestListener>) => unknown;
 
 describe("HttpApi in another server", () => {
   let node: DndNode;
   let server: Server;
+  let logged: { level: string; message: unknown }[];
 
   beforeEach(async () => {
-    node = await createNode();
+    logged = [];
+    const log = (level: string) => (_fields: unknown, message?: unknown) => {
+      logged.push({ level, message });
+    };
+    node = await createNode({
+      logger: {
+        trace: log("trace"),
+        debug: log("debug"),
+        info: log("info"),
+        warn: log("warn"),
+        error: log("error"),
+      },
+    });
     server = createServer().listen(0, "127.0.0.1");
     await once(server, "listening");
   });
@@ -29,6 +43,12 @@ describe("HttpApi in another server", () => {
 
   function serve(listener: AsyncRequestListener): void {
     server.on("request", listener);
+  }
+
+  function connect(): Socket {
+    const { port } = server.address() as AddressInfo;
+    // The node may reset the connection, which is the expected outcome.
+    return openSocket(`127.0.0.1:${port}`).on("error", () => {});
   }
 
   function request(requestLine: string, body?: string): Promise<TestResponse> {
@@ -97,6 +117,53 @@ describe("HttpApi in another server", () => {
 
       expect((await request("PUT /kv/a", "1")).status).to.equal(200);
       expect((await request("GET /other")).code).to.equal("no-such-route");
+    });
+
+    it("supplies the stall timeout that the server lacks", async () => {
+      serve(node.handler);
+      const client = connect();
+      client.write("GET /watch HTTP/1.1\r\nHost: localhost\r\n\r\n");
+      const [socket] = (await once(server, "connection")) as [Socket];
+
+      await once(client, "data");
+      client.destroy();
+
+      expect(socket.timeout).to.equal(30_000);
+    });
+
+    it("stops parsing the requests of a pipeline that it has no memory for", async () => {
+      let lateRequests = 0;
+      serve((req, res) => {
+        lateRequests += req.socket.destroyed ? 1 : 0;
+        node.handler(req, res);
+      });
+
+      // The watch never ends, so all the other requests have to wait.
+      const requests = ["/watch", ...Array<string>(1500).fill("/health")]
+        .map((path) => `GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`)
+        .join("");
+      const clients = Array.from({ length: 12 }, () => connect().resume());
+      clients.forEach((client) => client.write(requests));
+      await waitUntil("one is closed", () => clients.some((client) => client.destroyed));
+      const put = await request("PUT /kv/a", JSON.stringify("x".repeat(1_000_000)));
+      clients.forEach((client) => client.destroy());
+
+      expect(put.status).to.equal(200);
+      expect(lateRequests).to.equal(0);
+    });
+
+    it("does not log an aborted import as an error", async () => {
+      serve(node.handler);
+      const client = connect();
+      client.write("POST /import HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999\r\n\r\n");
+      client.write('{"key":"a","value":"1"}\n'.repeat(500));
+      await waitUntil("it has started", async () => (await node.get("a")) === 1);
+
+      client.destroy();
+
+      const findLine = () => logged.find(({ message }) => /^request /.test(String(message)));
+      await waitUntil("it has ended", () => findLine() !== undefined);
+      expect(findLine()?.level).to.equal("debug");
     });
 
     it("reports a body that was consumed before it ran", async () => {

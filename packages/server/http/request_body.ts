@@ -2,10 +2,11 @@
 // than the output of a body parser.
 import { isUtf8 } from "node:buffer";
 import type { DndError } from "@dnd/client";
-import { isFormType, isJsonType, scanJson } from "@dnd/protocol/value";
+import { isFormType, isJsonType } from "@dnd/protocol/value";
 import type { z } from "zod";
 import { apiError } from "../services/errors.ts";
 import { parseJson, validate } from "../services/validation.ts";
+import type { Lease } from "./limits/byte_budget.ts";
 import { charge, type RequestContext } from "./request_context.ts";
 
 /** Limits the total time for a body that is buffered rather than streamed. */
@@ -14,16 +15,24 @@ const BODY_TIMEOUT_MS = 30_000;
 /** Each chunk is charged this much extra, because a client can make the chunks one byte long. */
 const CHUNK_OVERHEAD_BYTES = 256;
 
-/** A few bytes of JSON, such as `{},`, can take twenty times as much memory once parsed. */
-const MAX_JSON_NODES = 500_000;
-const JSON_NODE_BYTES = 64;
+/** Enough for 1,000 values that each have 990 array elements or 490 properties. */
+const MAX_JSON_TOKENS = 1_000_000;
 
-/** Smaller bodies are parsed without counting their nodes first. */
-const MIN_SCANNED_BYTES = 64 * 1024;
+/** The approximate memory use of a token once it is parsed. */
+const JSON_TOKEN_BYTES = 32;
 
 /** Large enough for an export line that carries the largest possible value in base64. */
 const MAX_LINE_BYTES = 24 * 1024 * 1024;
 const PARTS_PER_MERGE = 1_024;
+
+/** The working memory of an import covers this much of a line. The rest is charged. */
+const PREPAID_LINE_BYTES = 2 * 1024 * 1024;
+
+/** A line is in memory both as bytes and as text. */
+const LINE_COPIES = 2;
+
+const LINE_TOO_LONG = apiError("invalid-json", `The line is longer than ${MAX_LINE_BYTES} bytes`);
+const LINE_NOT_UTF8 = apiError("invalid-json", "The line is not valid UTF-8");
 
 /** The size limit of a body, and the error code for exceeding it. */
 export interface BodyLimit {
@@ -57,31 +66,17 @@ export async function readJson<T>(
   }
 
   const text = body.toString();
-  if (body.length > MIN_SCANNED_BYTES) {
-    charge(ctx, text.length + countJsonNodes(text) * JSON_NODE_BYTES);
+  ctx.state.bodyText = text;
+  if (text === "") {
+    return validate(schema, undefined);
   }
 
-  ctx.state.bodyText = text;
-  return validate(schema, text === "" ? undefined : parseJson(text));
-}
-
-/**
- * Counts the objects, arrays and properties of a JSON text.
- *
- * @throws {DndError} `body-too-large` if there are too many
- */
-function countJsonNodes(text: string): number {
-  let count = 0;
-  scanJson(text, (start) => {
-    const token = text[start];
-    if ((token === "{" || token === "[" || token === ":") && ++count > MAX_JSON_NODES) {
-      const message =
-        `The request body has more than ${MAX_JSON_NODES} objects, arrays and properties: ` +
-        "split the batch, or send the values as text with the encoding utf8";
-      throw apiError("body-too-large", message);
-    }
+  const json = parseJson(text, {
+    maxTokens: MAX_JSON_TOKENS,
+    remedy: "split the batch, or send the values as text with the encoding utf8",
+    beforeParse: (tokenCount) => charge(ctx, text.length + tokenCount * JSON_TOKEN_BYTES),
   });
-  return count;
+  return validate(schema, json);
 }
 
 /** Reads the whole request body into memory, and charges it to the byte budget as it arrives. */
@@ -98,21 +93,19 @@ export async function readBody(ctx: RequestContext, limit: BodyLimit): Promise<B
 }
 
 /**
- * Yields the lines of a request body of any size as they arrive. A line that is too long or is not
- * valid UTF-8 yields `undefined`, so that the caller can report it and continue.
+ * Yields the lines of a request body of any size as they arrive. A line that is too long, is not
+ * valid UTF-8 or finds no memory yields an error, so that the caller can report it and continue.
+ *
+ * @throws {DndError} `invalid-argument` if the connection closes before the body has ended
  */
-export async function* readLines(ctx: RequestContext): AsyncGenerator<string | undefined, void> {
+export async function* readLines(ctx: RequestContext): AsyncGenerator<string | DndError, void> {
   rejectContentEncoding(ctx);
 
   const bufferedBody = bodyFromUpstreamParser(ctx);
-  const chunks: AsyncIterable<Buffer> | Buffer[] =
-    bufferedBody === undefined ? ctx.req.iterator({ destroyOnReturn: false }) : [bufferedBody];
+  const chunks = bufferedBody === undefined ? receiveChunks(ctx) : [bufferedBody];
 
-  const { lease } = ctx.state;
-  const line = new LineBuffer();
-  lease.startWaiting();
+  const line = new LineBuffer(ctx.state);
   for await (const chunk of chunks) {
-    lease.stopWaiting();
     let start = 0;
     for (let end = chunk.indexOf("\n"); end !== -1; end = chunk.indexOf("\n", start)) {
       line.append(chunk.subarray(start, end));
@@ -120,23 +113,57 @@ export async function* readLines(ctx: RequestContext): AsyncGenerator<string | u
       start = end + 1;
     }
     line.append(chunk.subarray(start));
-    lease.startWaiting();
   }
-  lease.stopWaiting();
   yield line.flush();
 }
 
-/** Collects a line that may span chunks, without buffering more than `MAX_LINE_BYTES`. */
+async function* receiveChunks({ req, state }: RequestContext): AsyncGenerator<Buffer, void> {
+  try {
+    state.lease.startWaiting();
+    for await (const chunk of req.iterator({ destroyOnReturn: false })) {
+      state.lease.stopWaiting();
+      yield chunk as Buffer;
+      state.lease.startWaiting();
+    }
+  } catch {
+    // A request stream fails only if its connection does, which is not an error of the node.
+    throw connectionClosedError();
+  } finally {
+    state.lease.stopWaiting();
+  }
+}
+
+/** Collects a line that may span chunks, within `MAX_LINE_BYTES` and the byte budget. */
 class LineBuffer {
+  readonly #lease: Lease;
+  readonly #outOfMemory: () => DndError;
+  /** The size of the lease without a line. */
+  readonly #baseBytes: number;
   #parts: Buffer[] = [];
   /** How many of the leading parts are the result of a merge. */
   #mergedCount = 0;
   #byteCount = 0;
+  /** Why the rest of the line is being discarded. */
+  #error: DndError | undefined;
+
+  constructor({ lease, outOfMemory }: RequestContext["state"]) {
+    this.#lease = lease;
+    this.#outOfMemory = outOfMemory;
+    this.#baseBytes = lease.bytes;
+  }
 
   append(part: Buffer): void {
     this.#byteCount += part.length;
     if (this.#byteCount > MAX_LINE_BYTES) {
-      this.#parts = [];
+      this.#discard(LINE_TOO_LONG);
+    }
+    if (this.#error !== undefined) {
+      return;
+    }
+
+    const chargedBytes = LINE_COPIES * Math.max(0, this.#byteCount - PREPAID_LINE_BYTES);
+    if (!this.#lease.tryResize(this.#baseBytes + chargedBytes)) {
+      this.#discard(this.#outOfMemory());
       return;
     }
 
@@ -148,14 +175,21 @@ class LineBuffer {
     }
   }
 
-  /** Empties the buffer. Returns the line, or `undefined` if it is too long or not UTF-8. */
-  flush(): string | undefined {
+  /** Empties the buffer, and returns the line. It stays charged until the next one begins. */
+  flush(): string | DndError {
     const bytes = Buffer.concat(this.#parts);
-    const isReadable = this.#byteCount <= MAX_LINE_BYTES && isUtf8(bytes);
+    const line = this.#error ?? (isUtf8(bytes) ? bytes.toString() : LINE_NOT_UTF8);
     this.#parts = [];
     this.#mergedCount = 0;
     this.#byteCount = 0;
-    return isReadable ? bytes.toString() : undefined;
+    this.#error = undefined;
+    return line;
+  }
+
+  #discard(error: DndError): void {
+    this.#error = error;
+    this.#parts = [];
+    this.#lease.tryResize(this.#baseBytes);
   }
 }
 
@@ -223,7 +257,7 @@ function receiveBody({ req: request, state }: RequestContext, limit: BodyLimit):
     }
 
     function onClose(): void {
-      fail(apiError("invalid-argument", "The connection closed before the request body ended"));
+      fail(connectionClosedError());
     }
 
     function failForLackOfMemory(): void {
@@ -246,6 +280,10 @@ function receiveBody({ req: request, state }: RequestContext, limit: BodyLimit):
       request.off("data", onData).off("end", onEnd).off("close", onClose);
     }
   });
+}
+
+function connectionClosedError(): DndError {
+  return apiError("invalid-argument", "The connection closed before the request body ended");
 }
 
 function tooLargeError(bytes: number, { maxBytes, errorCode }: BodyLimit): DndError {

@@ -10,6 +10,7 @@ import { invalidArgument } from "@dnd/client/internal";
 import { formatHostPort } from "@dnd/gossip";
 import type { NodeSettings } from "../options.ts";
 import { apiError } from "../services/errors.ts";
+import { STALL_TIMEOUT_MS } from "./limits/resource_limits.ts";
 import { rawProblemResponse } from "./problem.ts";
 
 const KEEP_ALIVE_TIMEOUT_MS = 75_000;
@@ -19,9 +20,6 @@ const MAX_CONNECTIONS = 16_384;
 
 /** How many connections the kernel queues. Node's default of 511 overflows in ordinary bursts. */
 const ACCEPT_BACKLOG = 4_096;
-
-/** A connection is closed if the node has waited this long for the client to send or read. */
-const STALL_TIMEOUT_MS = 30_000;
 
 /** Closing a socket with unread data resets it, so the client first gets time to read its error. */
 const LINGER_MS = 1_000;

@@ -1,6 +1,6 @@
 // Export and import of entries as NDJSON.
 import { setImmediate } from "node:timers/promises";
-import type { CallOptions, DndError, ExportLine, ImportResult } from "@dnd/client";
+import { type CallOptions, DndError, type ExportLine, type ImportResult } from "@dnd/client";
 import {
   addImportFailure,
   bytesToText,
@@ -13,13 +13,17 @@ import { z } from "zod";
 import type { Core } from "../node/core.ts";
 import type { Operation } from "./batch.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
-import { apiError, toDndError } from "./errors.ts";
+import { toDndError } from "./errors.ts";
 import { decodeBytes, toItem } from "./item.ts";
-import { parseJson, validate } from "./validation.ts";
+import { checkValueSize } from "./kv.ts";
+import { type JsonLimits, parseJson, validate } from "./validation.ts";
 
 /** An import writes a batch as soon as it reaches either of these limits. */
 const MAX_BATCH_LINES = 500;
 const MAX_BATCH_CHARACTERS = 4 * 1024 * 1024;
+
+/** An entry has about a dozen tokens. The margin lets the schema explain ordinary mistakes. */
+const LINE_LIMITS: JsonLimits = { maxTokens: 1_000, remedy: "the value must be a string" };
 
 /** A line of an export that holds an entry. */
 export const exportEntrySchema = z.strictObject({
@@ -56,12 +60,12 @@ export function toExportLine(entry: Entry): ExportLine {
  * stored is listed in the result and does not stop the import. The import slows down while the
  * node is overloaded. `timeoutMs` applies to each batch.
  *
- * @param lines parsed or unparsed lines, with undefined in place of a line that was unreadable
+ * @param lines parsed or unparsed lines, with an error in place of a line that was unreadable
  * @throws {DndError} `invalid-argument` if the export is truncated
  */
 export async function importLines(
   core: Core,
-  lines: AsyncIterable<ExportLine | string | undefined> | Iterable<ExportLine | string>,
+  lines: AsyncIterable<ExportLine | string | DndError> | Iterable<ExportLine | string>,
   options?: CallOptions,
 ): Promise<ImportResult> {
   const result: ImportResult = { imported: 0, failed: [] };
@@ -99,17 +103,17 @@ export async function importLines(
   };
 
   let lineNumber = 0;
-  const readLine = (text: string | undefined) => {
-    if (verifier.read(text) !== "entry") {
+  const readLine = (text: string | DndError) => {
+    if (verifier.read(text instanceof DndError ? undefined : text) !== "entry") {
       return;
     }
-    if (text === undefined) {
-      recordFailure(lineNumber, apiError("invalid-json", "The line is too long or is not UTF-8"));
+    if (text instanceof DndError) {
+      recordFailure(lineNumber, text);
       return;
     }
 
     try {
-      const operation = parseEntryLine(text);
+      const operation = parseEntryLine(core, text);
       const hasExpired = operation.ttlMs !== undefined && operation.ttlMs <= 0;
       if (hasExpired) {
         // The entry expired after the export, so there is nothing to store and nothing has failed.
@@ -124,11 +128,11 @@ export async function importLines(
 
   for await (const line of lines) {
     lineNumber++;
-    const text = typeof line === "string" || line === undefined ? line : JSON.stringify(line);
+    const text = typeof line === "string" || line instanceof DndError ? line : JSON.stringify(line);
     readLine(text);
 
     batchLines++;
-    batchCharacters += text?.length ?? 0;
+    batchCharacters += typeof text === "string" ? text.length : 0;
     if (batchLines >= MAX_BATCH_LINES || batchCharacters >= MAX_BATCH_CHARACTERS) {
       await writeBatch();
     }
@@ -139,9 +143,11 @@ export async function importLines(
   return result;
 }
 
-function parseEntryLine(text: string): Operation {
-  const line = validate(exportEntrySchema, parseJson(text));
-  const value = encodeValue(decodeBytes(line), line.contentType);
+function parseEntryLine({ settings }: Core, text: string): Operation {
+  const line = validate(exportEntrySchema, parseJson(text, LINE_LIMITS));
+  const bytes = decodeBytes(line);
+  checkValueSize(bytes, settings);
+  const value = encodeValue(bytes, line.contentType);
   const ttlMs = line.expires === undefined ? undefined : Date.parse(line.expires) - Date.now();
   return { op: "put", key: line.key, value: () => value, ttlMs };
 }

@@ -15,7 +15,7 @@ export const MAX_OPERATIONS = 1000;
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 
 /** The approximate memory use of a running operation, apart from its value. */
-const OPERATION_WORKING_BYTES = 8 * 1024;
+export const OPERATION_WORKING_BYTES = 8 * 1024;
 
 /** A batch yields to the event loop after starting this many operations. */
 const OPERATIONS_PER_TICK = 50;
@@ -50,7 +50,12 @@ export interface OperationResult {
   error?: DndError;
 }
 
-type BatchOptions = ReadOptions & WriteOptions;
+interface BatchOptions extends ReadOptions, WriteOptions {
+  /** Schedules the operations that load a value. Default: a fixed number run at a time. */
+  limitReads?: (read: () => Promise<OperationResult>) => Promise<OperationResult>;
+  /** Receives the entry of each get, which the result then omits. Throwing fails the get. */
+  takeEntry?: (entry: Entry, operation: Operation) => void;
+}
 
 /**
  * Runs operations concurrently, so that their writes share disk flushes. Operations on the same key
@@ -92,16 +97,20 @@ export async function runBatch(
       const result = await runOperation(core, operation, options);
       remainingBytes -= result.entry?.value?.length ?? 0;
       checkResponseSize();
-      return result;
+      if (options.takeEntry === undefined || result.entry === undefined) {
+        return result;
+      }
+      options.takeEntry(result.entry, operation);
+      return { status: result.status };
     } catch (error) {
       return toFailedResult(operation, toDndError(error));
     }
   };
 
   // The size of a value is unknown until it has been read, so few are read at a time.
-  const limitReads = pLimit(readConcurrency(core));
+  const limitReads = options.limitReads ?? pLimit(readConcurrency(core));
   const runWithinLimit = (operation: Operation) =>
-    readsValue(operation) ? limitReads(run, operation) : run(operation);
+    readsValue(operation) ? limitReads(() => run(operation)) : run(operation);
 
   const lastResultByKey = new Map<string, Promise<OperationResult>>();
   const results: Promise<OperationResult>[] = [];
@@ -119,12 +128,9 @@ export async function runBatch(
   return Promise.all(results);
 }
 
-/** Estimates the most memory that running a batch can take, in bytes, apart from its input. */
-export function batchWorkingBytes(core: Core, operations: readonly OperationKind[]): number {
-  // Like a request for a single key, a batch may read one value without reserving memory first.
-  const extraReads = Math.max(0, operations.filter(readsValue).length - 1);
-  const valueBytes = Math.min(extraReads * core.settings.maxValueBytes, 2 * MAX_RESPONSE_BYTES);
-  return operations.length * OPERATION_WORKING_BYTES + valueBytes;
+/** Returns the most values that a batch may read at a time. */
+export function maxConcurrentReads(core: Core, operations: readonly OperationKind[]): number {
+  return Math.min(operations.filter(readsValue).length, readConcurrency(core));
 }
 
 /** Whether an operation loads the stored value. A plain put or delete needs only its version. */

@@ -31,14 +31,22 @@ export async function putValue(
   { key, bytes, contentType }: EncodedValue & { key: string },
   options: WriteOptions = {},
 ): Promise<WriteResult> {
-  if (bytes.length > settings.maxValueBytes) {
+  checkValueSize(bytes, settings);
+  return replicator.write({ key, value: bytes, contentType }, options);
+}
+
+/**
+ * Call this before validating an untrusted value, because validating JSON means parsing it.
+ *
+ * @throws {DndError} `value-too-large` if the value exceeds the `maxValueBytes` setting
+ */
+export function checkValueSize(bytes: Uint8Array, { maxValueBytes }: Core["settings"]): void {
+  if (bytes.length > maxValueBytes) {
     throw apiError(
       "value-too-large",
-      `Cannot store a value of ${bytes.length} bytes: the limit is ${settings.maxValueBytes} bytes`,
+      `Cannot store a value of ${bytes.length} bytes: the limit is ${maxValueBytes} bytes`,
     );
   }
-
-  return replicator.write({ key, value: bytes, contentType }, options);
 }
 
 /** Deletes a key by writing a tombstone, which is an entry without a value. */

@@ -1,4 +1,4 @@
-import { checkJsonDepth } from "@dnd/protocol/value";
+import { checkJsonDepth, scanJson } from "@dnd/protocol/value";
 import type { z } from "zod";
 import { apiError } from "./errors.ts";
 
@@ -28,12 +28,32 @@ export function validate<T>(schema: z.ZodType<T>, input: unknown): T {
   throw apiError("invalid-argument", message);
 }
 
+/** The limit on the cost of parsing a JSON text. */
+export interface JsonLimits {
+  /** The most brackets, property names and scalar values that the text may have. */
+  maxTokens: number;
+  /** Tells the client how to stay within the limit. */
+  remedy: string;
+  /** Receives the number of tokens before the text is parsed, and may throw to prevent that. */
+  beforeParse?: (tokenCount: number) => void;
+}
+
 /**
- * Parses untrusted JSON text.
+ * Parses untrusted JSON text. Time and memory depend on the number of tokens rather than on the
+ * length: `{},` takes twenty times its size once parsed.
  *
- * @throws {DndError} `invalid-json`
+ * @throws {DndError} `invalid-json`; `body-too-large` if the text has too many tokens
  */
-export function parseJson(text: string): unknown {
+export function parseJson(text: string, { maxTokens, remedy, beforeParse }: JsonLimits): unknown {
+  let tokenCount = 0;
+  scanJson(text, (start) => {
+    if (text[start] !== "," && text[start] !== ":" && ++tokenCount > maxTokens) {
+      const message = `The JSON has more than ${maxTokens} brackets, names and values: ${remedy}`;
+      throw apiError("body-too-large", message);
+    }
+  });
+  beforeParse?.(tokenCount);
+
   try {
     checkJsonDepth(text, MAX_DOCUMENT_DEPTH);
     return JSON.parse(text);

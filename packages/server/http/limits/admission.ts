@@ -3,7 +3,8 @@
 //
 // A request starts when its lane has a free slot, the byte budget has room for it, and the current
 // event-loop iteration has not run for too long. Otherwise it waits in its lane's queue. Lanes are
-// bulkheads: requests that wait for an unavailable quorum cannot use up the slots of plain ones.
+// bulkheads: requests that wait for an unavailable quorum cannot use up the slots or the memory of
+// requests that need only one replica.
 //
 // Queue length cannot distinguish a burst, which should be absorbed, from overload, which should
 // be shed. As in CoDel (Nichols and Jacobson, "Controlling Queue Delay", 2012), the signal is a
@@ -25,7 +26,13 @@ export interface AdmissionLimits {
   /** How long requests may be held back so that pending connections are accepted. */
   acceptPauseMs: number;
   /** Estimates are capped at this size, so that any request can start on an idle node. */
-  maxReservationBytes: number;
+  maxEstimateBytes: number;
+  /**
+   * The most that queued requests may hold while they wait for more memory. Without this limit,
+   * their bodies could fill the budget, and none of them could ever start. Together with
+   * `maxEstimateBytes`, it must fit into the part of the budget that large requests may use.
+   */
+  maxQueuedBytes: number;
 }
 
 export const ADMISSION_LIMITS: AdmissionLimits = {
@@ -35,7 +42,8 @@ export const ADMISSION_LIMITS: AdmissionLimits = {
   maxDelayMs: 5_000,
   timeSliceMs: 10,
   acceptPauseMs: 100,
-  maxReservationBytes: 48 * 1024 * 1024,
+  maxEstimateBytes: 48 * 1024 * 1024,
+  maxQueuedBytes: 48 * 1024 * 1024,
 };
 
 /** How often queues are checked for expired requests, and for memory that was freed. */
@@ -48,6 +56,8 @@ export interface LaneSpec {
   concurrency: number;
   /** How many requests may arrive late, behind an overdue one, before the lane sheds load. */
   burstSize: number;
+  /** Limits the total `workingBytes` of its running requests, unless only one is running. */
+  maxWorkingBytes?: number;
 }
 
 export interface AdmissionRequest {
@@ -72,6 +82,8 @@ interface Waiter extends AdmissionRequest {
 
 interface Lane {
   running: number;
+  /** The total of the running requests. */
+  workingBytes: number;
   queue: Waiter[];
   /** How many requests have recently arrived behind an overdue one. */
   lateArrivals: number;
@@ -141,7 +153,7 @@ export class Admission {
   run(request: AdmissionRequest, work: () => Promise<void>): Promise<void> {
     const lane = this.#laneOf(request.lane);
     if (lane.queue.length === 0 && this.#tryAcquire(lane, request)) {
-      return this.#runInLane(lane, work);
+      return this.#runInLane(lane, request, work);
     }
     if (lane.queue.length >= this.#limits.queueCapacity) {
       return Promise.reject(this.#createError("overloaded"));
@@ -151,10 +163,13 @@ export class Admission {
       lane.queue.push({
         ...request,
         queuedAt: performance.now(),
-        start: () => resolve(this.#runInLane(lane, work)),
+        start: () => resolve(this.#runInLane(lane, request, work)),
         reject: (reason) => reject(this.#createError(reason)),
       });
       this.#sweepTimer ??= setInterval(() => this.#sweep(), SWEEP_INTERVAL_MS);
+      if (this.#missingBytes(request) > 0) {
+        this.#limitQueuedBytes();
+      }
     });
   }
 
@@ -187,32 +202,61 @@ export class Admission {
   #laneOf({ name }: LaneSpec): Lane {
     let lane = this.#lanes.get(name);
     if (lane === undefined) {
-      lane = { running: 0, queue: [], lateArrivals: 0, lastLateArrivalAt: 0 };
+      lane = { running: 0, workingBytes: 0, queue: [], lateArrivals: 0, lastLateArrivalAt: 0 };
       this.#lanes.set(name, lane);
     }
     return lane;
   }
 
-  async #runInLane(lane: Lane, work: () => Promise<void>): Promise<void> {
+  async #runInLane(
+    lane: Lane,
+    { workingBytes }: AdmissionRequest,
+    work: () => Promise<void>,
+  ): Promise<void> {
     lane.running++;
+    lane.workingBytes += workingBytes;
     this.#openTimeSlice();
     try {
       await work();
     } finally {
       lane.running--;
+      lane.workingBytes -= workingBytes;
       this.#openTimeSlice();
     }
   }
 
-  #tryAcquire(lane: Lane, { lane: spec, lease, workingBytes }: AdmissionRequest): boolean {
+  #tryAcquire(lane: Lane, request: AdmissionRequest): boolean {
+    const { lease, workingBytes } = request;
+    const { concurrency, maxWorkingBytes = Infinity } = request.lane;
     const sliceMs =
       this.#sliceStartedAt === undefined ? 0 : performance.now() - this.#sliceStartedAt;
     const isLoopBusy = sliceMs > this.#limits.timeSliceMs || this.#acceptingSince !== undefined;
-    if (isLoopBusy || lane.running >= spec.concurrency) {
+    const exceedsShare = lane.running > 0 && lane.workingBytes + workingBytes > maxWorkingBytes;
+    if (isLoopBusy || lane.running >= concurrency || exceedsShare) {
       return false;
     }
-    const bytes = Math.min(lease.bytes + workingBytes, this.#limits.maxReservationBytes);
-    return bytes <= lease.bytes || lease.tryResize(bytes);
+
+    const missingBytes = this.#missingBytes(request);
+    return missingBytes === 0 || lease.tryResize(lease.bytes + missingBytes);
+  }
+
+  /** How much the lease of a request has to grow before the request can start. */
+  #missingBytes({ lease, workingBytes }: AdmissionRequest): number {
+    return Math.max(0, Math.min(workingBytes, this.#limits.maxEstimateBytes - lease.bytes));
+  }
+
+  /** Enforces `maxQueuedBytes`, by rejecting the newest requests of the lane that holds most. */
+  #limitQueuedBytes(): void {
+    const heldBytes = (waiter: Waiter) => (this.#missingBytes(waiter) > 0 ? waiter.lease.bytes : 0);
+
+    while (true) {
+      const queues = [...this.#lanes.values()].map(({ queue }) => queue);
+      const sizes = queues.map((queue) => sum(queue.map(heldBytes)));
+      if (sum(sizes) <= this.#limits.maxQueuedBytes) {
+        return;
+      }
+      queues[sizes.indexOf(Math.max(...sizes))]?.pop()?.reject("overloaded");
+    }
   }
 
   /** A time slice ends with the event-loop iteration. Waiting requests then get their turn. */
@@ -284,4 +328,8 @@ export class Admission {
       this.#isShedding = false;
     }
   }
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, number) => total + number, 0);
 }

@@ -8,9 +8,11 @@ import {
 } from "./admission.ts";
 import { BUDGET_LIMITS, ByteBudget } from "./byte_budget.ts";
 
+type SubmitOptions = Partial<AdmissionRequest> & { bodyBytes?: number };
+
 /** Each request resolves to "done" or to the reason for its rejection. */
 function createAdmission(limits: Partial<AdmissionLimits> = {}) {
-  const budget = new ByteBudget({ ...BUDGET_LIMITS, totalBytes: 100, reservedBytes: 0 });
+  const budget = new ByteBudget({ ...BUDGET_LIMITS, totalBytes: 100, headroomBytes: 0 });
   const admission = new Admission((reason) => new Error(reason), {
     ...ADMISSION_LIMITS,
     ...limits,
@@ -21,8 +23,10 @@ function createAdmission(limits: Partial<AdmissionLimits> = {}) {
     unblock = resolve;
   });
 
-  async function submit(work: () => Promise<void>, request: Partial<AdmissionRequest> = {}) {
+  async function submit(work: () => Promise<void>, options: SubmitOptions = {}) {
+    const { bodyBytes = 0, ...request } = options;
     const lease = budget.lease(() => {});
+    lease.forceResize(bodyBytes);
     const lane = { name: "default", concurrency: 1, burstSize: 1 };
     try {
       if (admission.shouldShed(request.lane ?? lane)) {
@@ -96,6 +100,31 @@ describe("Admission", () => {
     expect(await submit(mustNotRun, { timeoutMs: 1 })).to.equal("queue-timeout");
     expect(await submit(mustNotRun, { isAbandoned: () => true })).to.equal("abandoned");
     unblock();
+  });
+
+  it("does not let queued bodies take the memory that their requests need to start", async () => {
+    const { submit, block, unblock } = createAdmission({ maxQueuedBytes: 50, maxDelayMs: 500 });
+    void submit(block);
+
+    const request = { bodyBytes: 20, workingBytes: 30 };
+    const results = Array.from({ length: 5 }, () => submit(finishAtOnce, request));
+    unblock();
+
+    expect((await Promise.all(results)).join()).to.equal(
+      "done,done,overloaded,overloaded,overloaded",
+    );
+  });
+
+  it("leaves memory for other lanes while one is stuck", async () => {
+    const { submit, block, unblock } = createAdmission({ maxDelayMs: 500 });
+    const lane = { name: "stuck", concurrency: 10, burstSize: 10, maxWorkingBytes: 50 };
+    for (let count = 0; count < 5; count++) {
+      void submit(block, { lane, workingBytes: 20 });
+    }
+
+    const result = await submit(finishAtOnce, { workingBytes: 20 });
+    unblock();
+    expect(result).to.equal("done");
   });
 
   it("holds a request back until the budget has room for it", async () => {

@@ -3,7 +3,7 @@
 //
 // A shared budget is easy to monopolize, so two rules protect well-behaved clients:
 //
-//   - The last part of the budget is reserved for small requests.
+//   - The last part of the budget is headroom, which only small requests may use.
 //   - Bytes that wait for a slow client can be reclaimed, by rejecting its request or, if the
 //     response has begun, by closing its connection.
 
@@ -14,8 +14,8 @@ export interface BudgetLimits {
   totalBytes: number;
   /** A lease up to this size may use the whole budget. */
   smallLeaseBytes: number;
-  /** A larger lease must leave this much free. */
-  reservedBytes: number;
+  /** A larger lease must leave this much free for the small ones. */
+  headroomBytes: number;
   /** When the budget runs out, slow clients may keep this much in total. */
   slowClientBytes: number;
   /** A client is slow once the node has waited this long for it to send or to read. */
@@ -25,7 +25,7 @@ export interface BudgetLimits {
 export const BUDGET_LIMITS: BudgetLimits = {
   totalBytes: 128 * MIB,
   smallLeaseBytes: 64 * 1024,
-  reservedBytes: 32 * MIB,
+  headroomBytes: 32 * MIB,
   slowClientBytes: 32 * MIB,
   slowClientMs: 1_000,
 };
@@ -61,6 +61,15 @@ interface Account {
 
 interface Wait extends WaitOptions {
   startedAt: number;
+}
+
+interface RoomOptions {
+  ceiling: number;
+  /**
+   * Whether a lack of room means that not even a small request can be served. Every waiting lease
+   * may then be reclaimed, however small it is and however briefly it has waited.
+   */
+  isEmergency: boolean;
 }
 
 /** Accounts for the bytes that requests hold. */
@@ -100,7 +109,7 @@ export class ByteBudget {
       tryResize: (bytes) => this.#tryResize(account, bytes),
       forceResize: (bytes) => {
         this.#resize(account, bytes);
-        this.#makeRoom(0, this.#limits.totalBytes);
+        this.#reclaimOverdraft();
       },
       startWaiting: (options = {}) => this.#startWaiting(account, options),
       stopWaiting: () => this.#stopWaiting(account),
@@ -109,10 +118,12 @@ export class ByteBudget {
   }
 
   #tryResize(account: Account, bytes: number): boolean {
-    const { totalBytes, smallLeaseBytes, reservedBytes } = this.#limits;
-    const ceiling = bytes <= smallLeaseBytes ? totalBytes : totalBytes - reservedBytes;
+    const { totalBytes, smallLeaseBytes, headroomBytes } = this.#limits;
+    const isSmall = bytes <= smallLeaseBytes;
+    const ceiling = isSmall ? totalBytes : totalBytes - headroomBytes;
     const heldBytes = account.bytes;
-    const hasRoom = bytes <= heldBytes || this.#makeRoom(bytes - heldBytes, ceiling);
+    const hasRoom =
+      bytes <= heldBytes || this.#makeRoom(bytes - heldBytes, { ceiling, isEmergency: isSmall });
 
     // Making room may have reclaimed this very lease.
     if (!hasRoom || account.bytes !== heldBytes) {
@@ -134,24 +145,27 @@ export class ByteBudget {
     account.bytes = bytes;
   }
 
-  /** Reclaims the leases of slow clients until `extraBytes` fit below the ceiling, if that is possible. */
-  #makeRoom(extraBytes: number, ceiling: number): boolean {
+  #reclaimOverdraft(): void {
+    this.#makeRoom(0, { ceiling: this.#limits.totalBytes, isEmergency: false });
+  }
+
+  /** Reclaims the leases of slow clients until `extraBytes` fit, if that is possible. */
+  #makeRoom(extraBytes: number, { ceiling, isEmergency }: RoomOptions): boolean {
     const hasRoom = () => this.#usedBytes + extraBytes <= ceiling;
     if (hasRoom()) {
       return true;
     }
 
-    const { totalBytes, slowClientBytes, slowClientMs, smallLeaseBytes } = this.#limits;
+    const { slowClientBytes, slowClientMs, smallLeaseBytes } = this.#limits;
     const now = performance.now();
     for (const [account, { startedAt, chunk, onReclaim }] of this.#waits) {
-      // If even the reserve is used up, there is no time to give clients the benefit of the doubt.
-      const isSlow = ceiling === totalBytes || now - startedAt >= slowClientMs;
+      const isSlow = isEmergency || now - startedAt >= slowClientMs;
       if (hasRoom() || !isSlow || this.#waitingBytes <= slowClientBytes) {
         break;
       }
 
       const heldBytes = account.bytes + (chunk?.length ?? 0);
-      const isWorthReclaiming = heldBytes > (ceiling === totalBytes ? 0 : smallLeaseBytes);
+      const isWorthReclaiming = heldBytes > (isEmergency ? 0 : smallLeaseBytes);
       if (isWorthReclaiming) {
         this.#stopWaiting(account);
         this.#resize(account, 0);
@@ -168,7 +182,7 @@ export class ByteBudget {
 
     if (chunk !== undefined) {
       this.#referenceChunk(chunk, +1);
-      this.#makeRoom(0, this.#limits.totalBytes);
+      this.#reclaimOverdraft();
     }
     this.#waits.set(account, { startedAt: performance.now(), chunk, onReclaim });
     this.#waitingBytes += account.bytes;

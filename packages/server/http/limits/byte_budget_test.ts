@@ -4,7 +4,7 @@ import { type BudgetLimits, ByteBudget } from "./byte_budget.ts";
 const LIMITS: BudgetLimits = {
   totalBytes: 1000,
   smallLeaseBytes: 10,
-  reservedBytes: 200,
+  headroomBytes: 200,
   slowClientBytes: 200,
   slowClientMs: 0,
 };
@@ -21,7 +21,7 @@ function createBudget(limits: Partial<BudgetLimits> = {}) {
 }
 
 describe("ByteBudget", () => {
-  it("keeps its reserve for small requests", () => {
+  it("keeps its headroom for small requests", () => {
     const { open } = createBudget();
     open("large", 800);
 
@@ -48,13 +48,23 @@ describe("ByteBudget", () => {
     expect(disconnected).to.deep.equal([]);
   });
 
-  it("gives a client time before it counts as slow, unless the reserve is exhausted", () => {
+  it("gives a client time before it counts as slow, unless a small request finds no room", () => {
     const { open, disconnected } = createBudget({ slowClientMs: Infinity });
     open("reader", 1000).startWaiting();
 
     expect(open("large").tryResize(100)).to.equal(false);
     expect(open("small").tryResize(10)).to.equal(true);
     expect(disconnected).to.deep.equal(["reader"]);
+  });
+
+  it("does not disconnect a prompt client because another response is too large", () => {
+    const { open, disconnected } = createBudget({ slowClientMs: Infinity });
+    open("reader", 600).startWaiting();
+
+    open("response", 600);
+    open("stream").startWaiting({ chunk: Buffer.alloc(100) });
+
+    expect(disconnected).to.deep.equal([]);
   });
 
   it("charges a shared chunk once, until the last client has taken it", () => {

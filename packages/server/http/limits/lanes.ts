@@ -8,9 +8,14 @@ const LANES = {
   key: { concurrency: 128, burstSize: 1_000 },
   bulk: { concurrency: 128, burstSize: 1_000 },
   upload: { concurrency: 8, burstSize: 64 },
-  backup: { concurrency: 4, burstSize: 64 },
+  export: { concurrency: 4, burstSize: 64 },
+  import: { concurrency: 4, burstSize: 64 },
   admin: { concurrency: 32, burstSize: 1_000 },
 };
+
+/** A lane that an unresponsive replica can hold up gets a smaller share of the byte budget. */
+const LANE_WORKING_BYTES = 64 * 1024 * 1024;
+const BLOCKABLE_LANE_WORKING_BYTES = 32 * 1024 * 1024;
 
 /** A request with a larger body belongs to the `upload` workload, whatever its route. */
 const UPLOAD_THRESHOLD_BYTES = 256 * 1024;
@@ -32,9 +37,11 @@ export interface Consistency {
 }
 
 export function laneFor({ workload, waitsFor }: RequestKind, bodyBytes: number): LaneSpec {
-  const name = bodyBytes > UPLOAD_THRESHOLD_BYTES ? "upload" : workload;
+  // The body of an import is streamed, so its length does not matter.
+  const name = bodyBytes > UPLOAD_THRESHOLD_BYTES && workload !== "import" ? "upload" : workload;
   const { concurrency, burstSize } = LANES[name];
-  return { name: `${name}/${waitsFor}`, concurrency, burstSize };
+  const maxWorkingBytes = waitsFor === "one" ? LANE_WORKING_BYTES : BLOCKABLE_LANE_WORKING_BYTES;
+  return { name: `${name}/${waitsFor}`, concurrency, burstSize, maxWorkingBytes };
 }
 
 /** Names the replicas whose failure would hold a request up, so that it cannot hold up others. */

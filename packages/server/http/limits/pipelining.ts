@@ -3,13 +3,24 @@
 // of a connection run one at a time, and the socket is not read while too many are waiting.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import type { Lease } from "./byte_budget.ts";
+import { BUDGET_LIMITS, type BudgetLimits, type Lease } from "./byte_budget.ts";
 
 /** Reading stops at this many waiting requests, although data already read is still parsed. */
 const MAX_WAITING_REQUESTS = 8;
 
 /** The approximate memory use of a parsed request that has not started. */
-const WAITING_REQUEST_BYTES = 8 * 1024;
+const WAITING_REQUEST_BYTES = 4 * 1024;
+
+/** Pipelining needs no token, so waiting requests have a small budget of their own. */
+export const PIPELINE_BUDGET_LIMITS: BudgetLimits = {
+  ...BUDGET_LIMITS,
+  totalBytes: 24 * 1024 * 1024,
+  headroomBytes: 8 * 1024 * 1024,
+  slowClientBytes: 4 * 1024 * 1024,
+};
+
+/** Tells Node's HTTP parser that the rest of the data is not HTTP. */
+const STOP_PARSING = 2;
 
 /** The pipelined requests of one connection. */
 export class Pipeline {
@@ -64,6 +75,7 @@ export class Pipeline {
     }
     if (!this.#lease.tryResize(this.#waiting.size * WAITING_REQUEST_BYTES)) {
       this.#onOverflow();
+      stopParsing(this.#socket);
       return;
     }
 
@@ -83,5 +95,17 @@ export class Pipeline {
     if (this.#waiting.size >= MAX_WAITING_REQUESTS) {
       this.#socket.pause();
     }
+  }
+}
+
+/**
+ * Node.js parses all the data that it has read, even from a destroyed socket, and keeps the
+ * resulting requests until the event-loop iteration ends. With thousands of requests per read, a
+ * few hundred sockets would take gigabytes. No public API prevents this.
+ */
+function stopParsing(socket: Socket): void {
+  const { parser } = socket as { parser?: { onIncoming: () => number } | null };
+  if (parser) {
+    parser.onIncoming = () => STOP_PARSING;
   }
 }

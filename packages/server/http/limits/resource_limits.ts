@@ -1,4 +1,5 @@
 // Applies the byte budget, admission control and the pipelining limit to HTTP requests.
+import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { DndError } from "@dnd/client";
 import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
@@ -8,8 +9,13 @@ import type { Middleware, RequestContext } from "../request_context.ts";
 import { Admission, type RejectionReason } from "./admission.ts";
 import { ByteBudget, type Lease } from "./byte_budget.ts";
 import { awaitedReplicas, laneFor, type RequestKind } from "./lanes.ts";
-import { Pipeline } from "./pipelining.ts";
+import { Pipeline, PIPELINE_BUDGET_LIMITS } from "./pipelining.ts";
+import { PROGRESS_BYTES, trackProgress } from "./progress.ts";
+import { READ_AHEAD_BUDGET_LIMITS, ReadWindow, type ReadWindowLimits } from "./read_window.ts";
 import { SMALL_BODY_BYTES, UnreadBodies } from "./unread_bodies.ts";
+
+/** A connection is closed if the node has waited this long for the client to send or read. */
+export const STALL_TIMEOUT_MS = 30_000;
 
 /** Rejections share their errors, because creating one would cost more than the rejection. */
 const REJECTIONS = {
@@ -41,6 +47,8 @@ interface AdmitOptions {
 export class ResourceLimits {
   readonly #metrics: LimitMetrics;
   readonly #budget = new ByteBudget();
+  readonly #pipelineBudget = new ByteBudget(PIPELINE_BUDGET_LIMITS);
+  readonly #readAheadBudget = new ByteBudget(READ_AHEAD_BUDGET_LIMITS);
   readonly #admission = new Admission((reason) => this.#rejection(reason));
   readonly #pipelines = new WeakMap<Socket, Pipeline>();
   readonly #unreadBodies = new UnreadBodies((socket) => this.#disconnect(socket, "stalled"));
@@ -48,9 +56,23 @@ export class ResourceLimits {
   constructor(metrics: LimitMetrics) {
     this.#metrics = metrics;
     metrics.track({
-      bufferedBytes: () => this.#budget.usedBytes,
+      bufferedBytes: () => this.#budget.usedBytes + this.#pipelineBudget.usedBytes,
       queuedRequests: () => this.#admission.queuedCount,
     });
+  }
+
+  /** Wraps a listener so that a pipelined request costs nothing more until it is its turn. */
+  holdPipelined(listener: RequestListener): RequestListener {
+    return (request, response) => {
+      if (response.socket !== null) {
+        listener(request, response);
+        return;
+      }
+
+      void this.#pipelineOf(request.socket)
+        .awaitTurn(response)
+        .then((isOpen) => isOpen && listener(request, response));
+    };
   }
 
   /**
@@ -83,15 +105,17 @@ export class ResourceLimits {
   /** Gives each request a lease, which covers its response until that has been flushed. */
   readonly middleware: Middleware = async (ctx, next) => {
     const { req, res } = ctx;
+    // Only routes that are mounted in another Koa app can get here before their turn.
     const isPipelined = res.socket === null;
     if (isPipelined && !(await this.#pipelineOf(req.socket).awaitTurn(res))) {
       ctx.respond = false;
       return;
     }
 
-    const lease = this.#openLease(req.socket);
+    const lease = this.#openLease(this.#budget, req.socket);
     ctx.state.lease = lease;
     ctx.state.outOfMemory = () => this.#rejection("memory");
+    ensureStallTimeout(req, res);
     // An idle socket is normal while the node is working. This listener overrides the default.
     res.on("timeout", () => {
       if (lease.isWaitingForClient) {
@@ -113,9 +137,7 @@ export class ResourceLimits {
    * @throws {DndError} `too-many-requests`
    */
   checkLoad(ctx: RequestContext, kind: RequestKind): void {
-    // The body of an import is streamed, so its length does not matter.
-    const declaredBytes = kind.workload === "backup" ? 0 : (ctx.request.length ?? 0);
-    if (this.#admission.shouldShed(laneFor(kind, declaredBytes))) {
+    if (this.#admission.shouldShed(laneFor(kind, ctx.request.length ?? 0))) {
       throw this.#rejection("overloaded");
     }
   }
@@ -128,9 +150,14 @@ export class ResourceLimits {
   admit(ctx: RequestContext, options: AdmitOptions): Promise<void> {
     const { kind, workingBytes, timeoutMs, handle } = options;
     const { lease } = ctx.state;
-    const lane = laneFor(kind, lease.bytes);
+    const lane = laneFor(kind, ctx.request.length ?? lease.bytes);
     const isAbandoned = () => !ctx.writable;
     return this.#admission.run({ lane, lease, workingBytes, timeoutMs, isAbandoned }, handle);
+  }
+
+  /** Opens the read window of a batch, which the caller must close. */
+  openReadWindow({ req }: RequestContext, limits: ReadWindowLimits): ReadWindow {
+    return new ReadWindow(this.#openLease(this.#readAheadBudget, req.socket), limits);
   }
 
   /** Call this for each new connection; see {@linkcode Admission.connectionAccepted}. */
@@ -160,20 +187,27 @@ export class ResourceLimits {
     state.lease.forceResize(isWritten ? res.writableLength : (ctx.length ?? 0));
     state.lease.startWaiting();
     res.on("close", () => state.lease.release());
+
+    if (!isWritten && Buffer.isBuffer(ctx.body) && ctx.body.length > PROGRESS_BYTES) {
+      const { length } = ctx.body;
+      ctx.body = trackProgress(ctx.body, state.lease);
+      ctx.length = length;
+    }
   }
 
   #pipelineOf(socket: Socket): Pipeline {
     let pipeline = this.#pipelines.get(socket);
     if (pipeline === undefined) {
       const onOverflow = () => this.#disconnect(socket, "memory");
-      pipeline = new Pipeline(socket, { lease: this.#openLease(socket), onOverflow });
+      const lease = this.#openLease(this.#pipelineBudget, socket);
+      pipeline = new Pipeline(socket, { lease, onOverflow });
       this.#pipelines.set(socket, pipeline);
     }
     return pipeline;
   }
 
-  #openLease(socket: Socket): Lease {
-    return this.#budget.lease(() => this.#disconnect(socket, "memory"));
+  #openLease(budget: ByteBudget, socket: Socket): Lease {
+    return budget.lease(() => this.#disconnect(socket, "memory"));
   }
 
   #disconnect(socket: Socket, reason: "memory" | "stalled"): void {
@@ -188,6 +222,15 @@ export class ResourceLimits {
     const reason = cause === "abandoned" ? "queue-timeout" : cause;
     this.#metrics.rejections.inc({ reason });
     return REJECTIONS[reason];
+  }
+}
+
+/** The server of a program that embeds the node has no socket timeout by default. */
+function ensureStallTimeout({ socket }: IncomingMessage, response: ServerResponse): void {
+  if ((socket.timeout ?? 0) === 0) {
+    socket.setTimeout(STALL_TIMEOUT_MS);
+    // This has to run before Node's own listener, which starts the keep-alive timeout.
+    response.prependListener("finish", () => socket.setTimeout(0));
   }
 }
 

@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import type { Socket } from "node:net";
+import type { WireResult } from "@dnd/client/internal";
 import { expect } from "chai";
 import { eventually } from "../../e2e/harness/wait.ts";
 import { openSocket, sendRaw, useNode } from "../_test_utils.ts";
@@ -113,6 +114,71 @@ describe("resource limits", () => {
     const body = `{"ops":[${"{},".repeat(600_000)}{}]}`;
 
     expect(await api.request("POST /batch", { body })).to.include({ code: "body-too-large" });
+  });
+
+  it("counts array elements against the limit for JSON, which realistic batches fit", async () => {
+    const batchOf = (length: number) => {
+      const value = Array<number>(length).fill(1);
+      const ops = Array.from({ length: 100 }, (_, key) => ({ op: "put", key: `v${key}`, value }));
+      return { body: JSON.stringify({ ops }) };
+    };
+
+    expect(await api.request("POST /batch", batchOf(11_000))).to.include({ status: 413 });
+    expect(await api.request("POST /batch", batchOf(7_680))).to.include({ status: 200 });
+  });
+
+  it("does not parse an import line that is not flat", async () => {
+    const body = `{"key":"a","value":[${"{},".repeat(10_000)}{}]}`;
+
+    expect((await api.request("POST /import", { body })).body).to.include("body-too-large");
+  });
+
+  it("checks the size of a value in text form before parsing it", async () => {
+    const line = { key: "a", value: "?".repeat(2 * MIB), contentType: "application/json" };
+    const batch = { ops: [{ op: "put", encoding: "utf8", ...line }] };
+
+    const imported = await api.request("POST /import", { body: JSON.stringify(line) });
+    const batched = await api.request("POST /batch", { body: JSON.stringify(batch) });
+
+    expect(imported.body).to.include("value-too-large");
+    expect(batched.body).to.include("value-too-large");
+  });
+
+  it("charges an unfinished import line", async () => {
+    const head = `POST /import HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${30 * MIB}\r\n\r\n`;
+    openAbusiveSockets(1, head, Buffer.alloc(12 * MIB, " "));
+
+    await eventually(async () => {
+      expect(await metric("dnd_http_buffered_bytes")).to.be.above(12 * MIB);
+    });
+  });
+
+  it("imports while exports are not being read", async () => {
+    for (let index = 0; index < 12; index++) {
+      await api.node.put(`export/${index}`, "x".repeat(MIB - 2));
+    }
+    openAbusiveSockets(4, "GET /export?prefix=export/ HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    await Promise.all(sockets.map((socket) => once(socket, "readable")));
+
+    const response = await api.request("POST /import", { body: '{"key":"a","value":"1"}' });
+
+    expect(response.status).to.equal(200);
+  });
+
+  it("fails single gets, and not the connection, if batch responses do not fit", async () => {
+    // Escaping doubles the size of this value.
+    await api.node.put("escaped", '"'.repeat(MIB), { contentType: "text/plain" });
+    const gets = Array.from({ length: 16 }, () => ({ op: "get", key: "escaped" }));
+    const body = JSON.stringify({ ops: [{ op: "put", key: "a", value: 1 }, ...gets] });
+
+    const responses = await Promise.all(
+      Array.from({ length: 6 }, () => api.request("POST /batch", { body })),
+    );
+
+    const statuses = responses
+      .flatMap((response) => (JSON.parse(response.body) as { results: WireResult[] }).results)
+      .map(({ status }) => status);
+    expect(new Set(statuses)).to.deep.equal(new Set([200, 429]));
   });
 
   it("closes a malformed connection even if the client keeps its side open", async () => {

@@ -46,7 +46,7 @@ function exportRoute(core: Core): Route {
       "Streams a header line, one line per entry in key order, and a trailer line with the " +
       "number of entries. An export is not a snapshot: it may include concurrent writes.",
     role: "read",
-    workload: "backup",
+    workload: "export",
     workingBytes: () => WORKING_BYTES,
     query: z.strictObject({ prefix: prefixParam }),
     responses: {
@@ -78,7 +78,7 @@ function importRoute(core: Core): Route {
       "Stores each entry of an export as a new write. Invalid lines are skipped and listed in " +
       "`failed`. A truncated export results in 400, but earlier lines may already be stored.",
     role: "write",
-    workload: "backup",
+    workload: "import",
     workingBytes: () => WORKING_BYTES,
     rawBody: {
       description: "The output of `GET /export`, of any size",

@@ -6,10 +6,13 @@ import {
   type WireResult,
   writeEtag,
 } from "@dnd/client/internal";
+import type { Entry } from "@dnd/protocol";
 import { z } from "zod";
+import type { Core } from "../../node/core.ts";
 import {
-  batchWorkingBytes,
   MAX_OPERATIONS,
+  maxConcurrentReads,
+  OPERATION_WORKING_BYTES,
   type Operation,
   type OperationResult,
   runBatch,
@@ -17,8 +20,11 @@ import {
 import { withDeadline } from "../../services/deadline.ts";
 import { apiError } from "../../services/errors.ts";
 import { decodeBytes, toItem, toWireItem } from "../../services/item.ts";
+import { checkValueSize } from "../../services/kv.ts";
 import type { ApiContext } from "../api_context.ts";
+import { initialWindowBytes } from "../limits/read_window.ts";
 import { requireRole } from "../middleware/auth.ts";
+import { charge } from "../request_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   ackedSchema,
@@ -70,6 +76,8 @@ const operationSchema = z.discriminatedUnion("op", [
   z.strictObject({ op: z.literal("touch"), key: z.string(), ttl: ttlField, ...preconditionFields }),
 ]);
 
+type WireOperation = z.output<typeof operationSchema>;
+
 const batchSchema = z.strictObject({
   // zod checks the length of an array only after it has validated every element.
   ops: z.preprocess(
@@ -94,7 +102,14 @@ const resultSchema = z.toZod<WireResult>()(
   }),
 );
 
-export function batchRoute({ core }: ApiContext): Route {
+export function batchRoute({ core, limits }: ApiContext): Route {
+  const windowLimits = (ops: WireOperation[]) => ({
+    maxReads: maxConcurrentReads(core, ops),
+    maxValueBytes: core.settings.maxValueBytes,
+  });
+  const workingBytes = (ops: WireOperation[]) =>
+    ops.length * OPERATION_WORKING_BYTES + initialWindowBytes(windowLimits(ops));
+
   return defineRoute({
     method: "post",
     path: "/batch",
@@ -106,7 +121,7 @@ export function batchRoute({ core }: ApiContext): Route {
       "`get` also needs the `write` role.",
     role: "read",
     workload: "bulk",
-    workingBytes: ({ body }) => batchWorkingBytes(core, body.ops),
+    workingBytes: ({ body }) => workingBytes(body.ops),
     maxBodyBytes: MAX_BODY_BYTES,
     query: z.strictObject({
       w: writeConsistencyParam,
@@ -126,23 +141,45 @@ export function batchRoute({ core }: ApiContext): Route {
       }
 
       const sourceTexts = findInexactValues(ctx.state.bodyText ?? "");
-      const operations = ops.map((op, index) => toOperation(op, sourceTexts.get(index)));
-      const results = await withDeadline(
-        (signal) => runBatch(core, operations, { w: query.w, r: query.r, signal }),
-        { timeoutMs: query.timeout },
-      );
+      const operations = ops.map((op, index) => toOperation(core, op, sourceTexts.get(index)));
 
-      const wantsRawValue = ops.map((op) => op.op === "get" && op.raw === true);
-      ctx.body = {
-        results: results.map((result, index) =>
-          toWireResult(result, { raw: wantsRawValue[index] }),
-        ),
+      // Values are encoded and charged as they are read. Afterwards it would be too late to refuse
+      // the response, because the writes of the batch have been applied.
+      const encodedGets = new Map<Operation | undefined, Buffer>();
+      let prepaidBytes = workingBytes(ops);
+      const takeEntry = (entry: Entry, get: Operation) => {
+        const raw = "raw" in get && get.raw === true;
+        const encoded = Buffer.from(JSON.stringify(toGetResult(entry, { raw })));
+        charge(ctx, Math.max(0, encoded.length - prepaidBytes));
+        prepaidBytes = Math.max(0, prepaidBytes - encoded.length);
+        encodedGets.set(get, encoded);
       };
+
+      const window = limits.openReadWindow(ctx, windowLimits(ops));
+      const options = { w: query.w, r: query.r, limitReads: window.run.bind(window), takeEntry };
+      const results = await withDeadline(
+        (signal) => runBatch(core, operations, { ...options, signal }),
+        { timeoutMs: query.timeout },
+      ).finally(() => window.close());
+
+      ctx.type = "json";
+      ctx.body = joinResults(
+        results.map(
+          (result, index) =>
+            encodedGets.get(operations[index]) ?? Buffer.from(JSON.stringify(toWireResult(result))),
+        ),
+      );
     },
   });
 }
 
-function toOperation(operation: z.output<typeof operationSchema>, sourceText?: string): Operation {
+function joinResults(results: readonly Buffer[]): Buffer {
+  const comma = Buffer.from(",");
+  const elements = results.flatMap((result) => [comma, result]).slice(1);
+  return Buffer.concat([Buffer.from('{"results":['), ...elements, Buffer.from("]}")]);
+}
+
+function toOperation(core: Core, operation: WireOperation, sourceText?: string): Operation {
   switch (operation.op) {
     case "get":
     case "delete":
@@ -154,20 +191,26 @@ function toOperation(operation: z.output<typeof operationSchema>, sourceText?: s
       return {
         ...operation,
         ttlMs: operation.ttl,
-        value: () => encodePutValue(operation, sourceText),
+        value: () => encodePutValue(core, operation, sourceText),
       };
   }
 }
 
 /** @param sourceText the original JSON of the value, if parsing it has rounded a number */
-function encodePutValue(put: z.output<typeof putSchema>, sourceText?: string): EncodedValue {
+function encodePutValue(
+  core: Core,
+  put: z.output<typeof putSchema>,
+  sourceText?: string,
+): EncodedValue {
   const { encoding, value, contentType = DEFAULT_CONTENT_TYPE[encoding] } = put;
 
   if (encoding !== "json") {
     if (typeof value !== "string") {
       throw apiError("invalid-argument", `Invalid value: encoding ${encoding} requires a string`);
     }
-    return encodeValue(decodeBytes({ encoding, value }), contentType);
+    const bytes = decodeBytes({ encoding, value });
+    checkValueSize(bytes, core.settings);
+    return encodeValue(bytes, contentType);
   }
 
   if (!isJsonType(contentType)) {
@@ -180,18 +223,17 @@ function encodePutValue(put: z.output<typeof putSchema>, sourceText?: string): E
   return encodeValue(json, contentType);
 }
 
-function toWireResult(result: OperationResult, { raw }: { raw?: boolean }): WireResult {
-  const { status, entry, write, error } = result;
-
-  if (entry !== undefined) {
-    const item = toItem(entry);
-    if (raw === true && entry.value !== undefined) {
-      const value = Buffer.from(entry.value).toString("base64");
-      return { status, ...toWireItem(item), encoding: "base64", value };
-    }
-    return { status, ...toWireItem(item, entry.value) };
+function toGetResult(entry: Entry, { raw }: { raw: boolean }): WireResult {
+  const item = toItem(entry);
+  if (raw && entry.value !== undefined) {
+    const value = Buffer.from(entry.value).toString("base64");
+    return { status: 200, ...toWireItem(item), encoding: "base64", value };
   }
+  return { status: 200, ...toWireItem(item, entry.value) };
+}
 
+/** Converts the result of a write, or of any operation that has failed. */
+function toWireResult({ status, write, error }: OperationResult): WireResult {
   if (write !== undefined) {
     const { existed, acked, required, replicas } = write;
     return { status, etag: writeEtag(write.entry.version), existed, acked, required, replicas };
