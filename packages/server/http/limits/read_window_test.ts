@@ -34,6 +34,22 @@ describe("ReadWindow", () => {
     expect(Math.max(...widths)).to.equal(16);
   });
 
+  it("yields to the event loop between large values", async () => {
+    const lease = new ByteBudget().lease(() => {});
+    const window = new ReadWindow(lease, LIMITS);
+    let readCount = 0;
+    const read = () => {
+      readCount++;
+      window.recordValue(1024 * 1024);
+      return Promise.resolve();
+    };
+
+    const countAtNextTick = setImmediate().then(() => readCount);
+    await Promise.all(Array.from({ length: 16 }, () => window.run(read)));
+
+    expect(await countAtNextTick).to.be.at.most(2);
+  });
+
   it("widens only as far as it can borrow memory", async () => {
     expect(Math.max(...(await measureWindow(0)))).to.equal(2);
     expect(Math.max(...(await measureWindow(300)))).to.equal(5);

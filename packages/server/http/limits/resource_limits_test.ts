@@ -166,9 +166,8 @@ describe("resource limits", () => {
   });
 
   it("fails single gets, and not the connection, if batch responses do not fit", async () => {
-    // Escaping doubles the size of this value.
-    await api.node.put("escaped", '"'.repeat(MIB), { contentType: "text/plain" });
-    const gets = Array.from({ length: 16 }, () => ({ op: "get", key: "escaped" }));
+    // The raw values would fit into the budget, but not their base64 encoding.
+    const gets = Array.from({ length: 16 }, () => ({ op: "get", key: "large" }));
     const body = JSON.stringify({ ops: [{ op: "put", key: "a", value: 1 }, ...gets] });
 
     const responses = await Promise.all(

@@ -143,6 +143,8 @@ export function batchRoute({ core, limits }: ApiContext): Route {
       const sourceTexts = findInexactValues(ctx.state.bodyText ?? "");
       const operations = ops.map((op, index) => toOperation(core, op, sourceTexts.get(index)));
 
+      const window = limits.openReadWindow(ctx, windowLimits(ops));
+
       // Values are encoded and charged as they are read. Afterwards it would be too late to refuse
       // the response, because the writes of the batch have been applied.
       const encodedGets = new Map<Operation | undefined, Buffer>();
@@ -150,12 +152,12 @@ export function batchRoute({ core, limits }: ApiContext): Route {
       const takeEntry = (entry: Entry, get: Operation) => {
         const raw = "raw" in get && get.raw === true;
         const encoded = Buffer.from(JSON.stringify(toGetResult(entry, { raw })));
+        window.recordValue(encoded.length);
         charge(ctx, Math.max(0, encoded.length - prepaidBytes));
         prepaidBytes = Math.max(0, prepaidBytes - encoded.length);
         encodedGets.set(get, encoded);
       };
 
-      const window = limits.openReadWindow(ctx, windowLimits(ops));
       const options = { w: query.w, r: query.r, limitReads: window.run.bind(window), takeEntry };
       const results = await withDeadline(
         (signal) => runBatch(core, operations, { ...options, signal }),
