@@ -21,6 +21,9 @@ const MAX_CONNECTIONS = 16_384;
 /** How many connections the kernel queues. Node's default of 511 overflows in ordinary bursts. */
 const ACCEPT_BACKLOG = 4_096;
 
+/** A pipeline counts as moving for this long after one of its responses has been flushed. */
+const PIPELINE_PROGRESS_MS = 5_000;
+
 /** Closing a socket with unread data resets it, so the client first gets time to read its error. */
 const LINGER_MS = 1_000;
 
@@ -55,6 +58,8 @@ export class HttpServer {
   readonly #server: http.Server | https.Server;
   /** The response to the latest request of each connection, until it has been flushed. */
   readonly #pendingResponses = new Map<Duplex, http.ServerResponse>();
+  /** When each connection last flushed a response that had others waiting behind it. */
+  readonly #pipelineAdvancedAt = new WeakMap<Duplex, number>();
   #isClosing = false;
 
   constructor(listener: RequestListener, { tls, getNodeId, onConnection }: HttpServerOptions) {
@@ -70,6 +75,11 @@ export class HttpServer {
     });
 
     this.#server.on("clientError", (error: NodeJS.ErrnoException, socket: Duplex) => {
+      // Backpressure can pause a connection halfway through the headers of a later request.
+      if (error.code === "ERR_HTTP_REQUEST_TIMEOUT" && this.#isPipelineMoving(socket)) {
+        return;
+      }
+
       if (error.code !== "ECONNRESET" && this.#canRespond(socket)) {
         rejectConnection(socket, rawProblemResponse(translateClientError(error), getNodeId()));
       } else if (!socket.writableEnded) {
@@ -85,6 +95,8 @@ export class HttpServer {
       response.on("close", () => {
         if (this.#pendingResponses.get(socket) === response) {
           this.#pendingResponses.delete(socket);
+        } else {
+          this.#pipelineAdvancedAt.set(socket, performance.now());
         }
       });
     });
@@ -140,6 +152,11 @@ export class HttpServer {
 
     await closed;
     clearInterval(drainTimer);
+  }
+
+  #isPipelineMoving(socket: Duplex): boolean {
+    const advancedAt = this.#pipelineAdvancedAt.get(socket) ?? -Infinity;
+    return performance.now() - advancedAt < PIPELINE_PROGRESS_MS;
   }
 
   /** Whether the client would not mistake an error for the response to an earlier request. */
