@@ -16,8 +16,8 @@ const PLAIN_OBJECT: IConversionOptions = { defaults: true, longs: Number };
 /**
  * Encodes a message in the protobuf wire format. Omitted fields take their default values.
  *
- * The message is not validated. An integer field must be a non-negative safe integer; a fraction is
- * truncated.
+ * The message is not validated. An integer field must be a safe integer, and not negative unless it
+ * is signed; a fraction is truncated.
  *
  * @param name the name of the message in the `.proto` files
  * @example

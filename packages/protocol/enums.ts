@@ -48,5 +48,8 @@ export const ModifyStatus: PlainEnum<typeof dnd.v1.ModifyStatus, "MODIFY_STATUS_
   deferred: 7,
   storageFailed: 8,
   overloaded: 9,
+  wrongType: 10,
+  overflow: 11,
+  tooLarge: 12,
 };
 export type ModifyStatus = PlainNumber<dnd.v1.ModifyStatus>;

@@ -12,6 +12,7 @@ export const RPC_NAMES = [
   "List",
   "PollChanges",
   "Modify",
+  "Claim",
   "GetDigests",
   "ListVersions",
   "GetStatus",

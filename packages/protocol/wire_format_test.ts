@@ -191,6 +191,41 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
       "0038014002",
   },
   {
+    name: "ModifyRequest",
+    message: {
+      operations: [
+        {
+          key: "k",
+          increment: { by: -2 },
+          requestedAt: 1,
+          supersededAfter: 2,
+          requiresClaim: true,
+        },
+        {
+          key: "k",
+          mergePatch: { patch: Uint8Array.of(0x31), maxValueBytes: 9 },
+          requestedAt: 1,
+          supersededAfter: 2,
+        },
+        { key: "k", replace: { keepTtl: true }, requestedAt: 1, supersededAfter: 2 },
+      ],
+    },
+    hex:
+      "0a0d0a016b38014002520208036001" +
+      "0a0e0a016b380140025a050a01311009" +
+      "0a0b0a016b1202180138014002",
+  },
+  {
+    name: "ClaimRequest",
+    message: { memberId: "a", keys: ["k"] },
+    hex: "0a016112016b",
+  },
+  {
+    name: "ClaimResponse",
+    message: { refusedKeys: ["k"] },
+    hex: "0a016b",
+  },
+  {
     name: "ModifyResponse",
     message: {
       results: [{ status: ModifyStatus.applied, entry: tombstone, existed: true, modifiedAt: 1 }],

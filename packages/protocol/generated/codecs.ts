@@ -5362,17 +5362,20 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReadModifyWrite.prototype.key = "";
             ReadModifyWrite.prototype.replace = null;
             ReadModifyWrite.prototype.touch = null;
+            ReadModifyWrite.prototype.increment = null;
+            ReadModifyWrite.prototype.mergePatch = null;
             ReadModifyWrite.prototype.ttlMs = null;
             ReadModifyWrite.prototype.ifMatch = null;
             ReadModifyWrite.prototype.ifNoneMatch = null;
             ReadModifyWrite.prototype.requestedAt = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             ReadModifyWrite.prototype.supersededAfter = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             ReadModifyWrite.prototype.newestKnown = null;
+            ReadModifyWrite.prototype.requiresClaim = null;
 
             let $oneOfFields;
 
             $Object.defineProperty(ReadModifyWrite.prototype, "operation", {
-                get: $util.oneOfGetter($oneOfFields = ["replace", "touch"]),
+                get: $util.oneOfGetter($oneOfFields = ["replace", "touch", "increment", "mergePatch"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -5397,6 +5400,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ReadModifyWrite.prototype, "_newestKnown", {
                 get: $util.oneOfGetter($oneOfFields = ["newestKnown"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ReadModifyWrite.prototype, "_requiresClaim", {
+                get: $util.oneOfGetter($oneOfFields = ["requiresClaim"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -5425,6 +5434,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(64).uint64(message.supersededAfter);
                 if (message.newestKnown != null && $Object.hasOwnProperty.call(message, "newestKnown"))
                     $root.dnd.v1.Entry.encode(message.newestKnown, writer.uint32(74).fork(), _depth + 1).ldelim();
+                if (message.increment != null && $Object.hasOwnProperty.call(message, "increment"))
+                    $root.dnd.v1.Increment.encode(message.increment, writer.uint32(82).fork(), _depth + 1).ldelim();
+                if (message.mergePatch != null && $Object.hasOwnProperty.call(message, "mergePatch"))
+                    $root.dnd.v1.MergePatch.encode(message.mergePatch, writer.uint32(90).fork(), _depth + 1).ldelim();
+                if (message.requiresClaim != null && $Object.hasOwnProperty.call(message, "requiresClaim"))
+                    writer.uint32(96).bool(message.requiresClaim);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -5481,6 +5496,20 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.operation = "touch";
                             continue;
                         }
+                    case 10: {
+                            if (wireType !== 2)
+                                break;
+                            message.increment = $root.dnd.v1.Increment.decode(reader, reader.size(), $undefined, _depth + 1, message.increment);
+                            message.operation = "increment";
+                            continue;
+                        }
+                    case 11: {
+                            if (wireType !== 2)
+                                break;
+                            message.mergePatch = $root.dnd.v1.MergePatch.decode(reader, reader.size(), $undefined, _depth + 1, message.mergePatch);
+                            message.operation = "mergePatch";
+                            continue;
+                        }
                     case 4: {
                             if (wireType !== 0)
                                 break;
@@ -5527,6 +5556,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._newestKnown = "newestKnown";
                             continue;
                         }
+                    case 12: {
+                            if (wireType !== 0)
+                                break;
+                            message.requiresClaim = reader.bool();
+                            message._requiresClaim = "requiresClaim";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -5567,6 +5603,16 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         throw $TypeError(".dnd.v1.ReadModifyWrite.touch: object expected");
                     message.touch = $root.dnd.v1.Touch.fromObject(object.touch, _depth + 1);
                 }
+                if (object.increment != null) {
+                    if (!$util.isObject(object.increment))
+                        throw $TypeError(".dnd.v1.ReadModifyWrite.increment: object expected");
+                    message.increment = $root.dnd.v1.Increment.fromObject(object.increment, _depth + 1);
+                }
+                if (object.mergePatch != null) {
+                    if (!$util.isObject(object.mergePatch))
+                        throw $TypeError(".dnd.v1.ReadModifyWrite.mergePatch: object expected");
+                    message.mergePatch = $root.dnd.v1.MergePatch.fromObject(object.mergePatch, _depth + 1);
+                }
                 if (object.ttlMs != null)
                     if ($util.Long)
                         message.ttlMs = $util.Long.fromValue(object.ttlMs, true);
@@ -5605,6 +5651,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         throw $TypeError(".dnd.v1.ReadModifyWrite.newestKnown: object expected");
                     message.newestKnown = $root.dnd.v1.Entry.fromObject(object.newestKnown, _depth + 1);
                 }
+                if (object.requiresClaim != null)
+                    message.requiresClaim = $Boolean(object.requiresClaim);
                 return message;
             };
 
@@ -5668,6 +5716,18 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.supersededAfter = options.longs === $String ? $util.Long.prototype.toString.call(message.supersededAfter) : options.longs === $Number ? new $util.LongBits(message.supersededAfter.low >>> 0, message.supersededAfter.high >>> 0).toNumber(true) : message.supersededAfter;
                 if (message.newestKnown != null && $Object.hasOwnProperty.call(message, "newestKnown"))
                     object.newestKnown = $root.dnd.v1.Entry.toObject(message.newestKnown, options, _depth + 1);
+                if (message.increment != null && $Object.hasOwnProperty.call(message, "increment")) {
+                    object.increment = $root.dnd.v1.Increment.toObject(message.increment, options, _depth + 1);
+                    if (options.oneofs)
+                        object.operation = "increment";
+                }
+                if (message.mergePatch != null && $Object.hasOwnProperty.call(message, "mergePatch")) {
+                    object.mergePatch = $root.dnd.v1.MergePatch.toObject(message.mergePatch, options, _depth + 1);
+                    if (options.oneofs)
+                        object.operation = "mergePatch";
+                }
+                if (message.requiresClaim != null && $Object.hasOwnProperty.call(message, "requiresClaim"))
+                    object.requiresClaim = message.requiresClaim;
                 return object;
             };
 
@@ -5689,6 +5749,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             Replace.prototype.value = null;
             Replace.prototype.contentType = null;
+            Replace.prototype.keepTtl = null;
 
             let $oneOfFields;
 
@@ -5704,6 +5765,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 set: $util.oneOfSetter($oneOfFields)
             });
 
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Replace.prototype, "_keepTtl", {
+                get: $util.oneOfGetter($oneOfFields = ["keepTtl"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
             Replace.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -5715,6 +5782,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(10).bytes(message.value);
                 if (message.contentType != null && $Object.hasOwnProperty.call(message, "contentType"))
                     writer.uint32(18).string(message.contentType);
+                if (message.keepTtl != null && $Object.hasOwnProperty.call(message, "keepTtl"))
+                    writer.uint32(24).bool(message.keepTtl);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -5762,6 +5831,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._contentType = "contentType";
                             continue;
                         }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            message.keepTtl = reader.bool();
+                            message._keepTtl = "keepTtl";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -5796,6 +5872,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.value = object.value;
                 if (object.contentType != null)
                     message.contentType = $String(object.contentType);
+                if (object.keepTtl != null)
+                    message.keepTtl = $Boolean(object.keepTtl);
                 return message;
             };
 
@@ -5811,6 +5889,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.value = options.bytes === $String ? $util.base64.encode(message.value, 0, message.value.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.value) : message.value;
                 if (message.contentType != null && $Object.hasOwnProperty.call(message, "contentType"))
                     object.contentType = message.contentType;
+                if (message.keepTtl != null && $Object.hasOwnProperty.call(message, "keepTtl"))
+                    object.keepTtl = message.keepTtl;
                 return object;
             };
 
@@ -5907,6 +5987,284 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             return Touch;
         })();
 
+        v1.Increment = (function() {
+
+            const Increment = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            Increment.prototype.by = $util.Long ? $util.Long.fromBits(0,0,false) : 0;
+
+            Increment.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.by != null && $Object.hasOwnProperty.call(message, "by") && (typeof message.by === "object" ? message.by.low || message.by.high : message.by !== 0))
+                    writer.uint32(8).sint64(message.by);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            Increment.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.Increment();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.sint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.by = value;
+                            else
+                                delete message.by;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            Increment.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.Increment)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.Increment: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.Increment();
+                if (object.by != null)
+                    if (typeof object.by === "object" ? object.by.low || object.by.high : $Number(object.by) !== 0)
+                        if ($util.Long)
+                            message.by = $util.Long.fromValue(object.by, false);
+                        else if (typeof object.by === "string")
+                            message.by = $parseInt(object.by, 10);
+                        else if (typeof object.by === "number")
+                            message.by = object.by;
+                        else if (typeof object.by === "object")
+                            message.by = new $util.LongBits(object.by.low >>> 0, object.by.high >>> 0).toNumber();
+                return message;
+            };
+
+            Increment.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults)
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, false);
+                        object.by = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.by = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                if (message.by != null && $Object.hasOwnProperty.call(message, "by"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.by = typeof message.by === "number" ? $BigInt(message.by) : $util.Long.fromBits(message.by.low >>> 0, message.by.high >>> 0, false).toBigInt();
+                    else if (typeof message.by === "number")
+                        object.by = options.longs === $String ? $String(message.by) : message.by;
+                    else
+                        object.by = options.longs === $String ? $util.Long.prototype.toString.call(message.by) : options.longs === $Number ? new $util.LongBits(message.by.low >>> 0, message.by.high >>> 0).toNumber() : message.by;
+                return object;
+            };
+
+            Increment.prototype.toJSON = function() {
+                return Increment.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return Increment;
+        })();
+
+        v1.MergePatch = (function() {
+
+            const MergePatch = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            MergePatch.prototype.patch = $util.newBuffer([]);
+            MergePatch.prototype.maxValueBytes = 0;
+
+            MergePatch.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.patch != null && $Object.hasOwnProperty.call(message, "patch") && message.patch.length)
+                    writer.uint32(10).bytes(message.patch);
+                if (message.maxValueBytes != null && $Object.hasOwnProperty.call(message, "maxValueBytes") && message.maxValueBytes !== 0)
+                    writer.uint32(16).uint32(message.maxValueBytes);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            MergePatch.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.MergePatch();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.patch = value;
+                            else
+                                delete message.patch;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.maxValueBytes = value;
+                            else
+                                delete message.maxValueBytes;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            MergePatch.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.MergePatch)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.MergePatch: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.MergePatch();
+                if (object.patch != null)
+                    if (object.patch.length)
+                        if (typeof object.patch === "string")
+                            $util.base64.decode(object.patch, message.patch = $util.newBuffer($util.base64.length(object.patch)), 0);
+                        else if (object.patch.length >= 0)
+                            message.patch = object.patch;
+                if (object.maxValueBytes != null)
+                    if ($Number(object.maxValueBytes) !== 0)
+                        message.maxValueBytes = object.maxValueBytes >>> 0;
+                return message;
+            };
+
+            MergePatch.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    if (options.bytes === $String)
+                        object.patch = "";
+                    else {
+                        object.patch = [];
+                        if (options.bytes !== $Array)
+                            object.patch = $util.newBuffer(object.patch);
+                    }
+                    object.maxValueBytes = 0;
+                }
+                if (message.patch != null && $Object.hasOwnProperty.call(message, "patch"))
+                    object.patch = options.bytes === $String ? $util.base64.encode(message.patch, 0, message.patch.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.patch) : message.patch;
+                if (message.maxValueBytes != null && $Object.hasOwnProperty.call(message, "maxValueBytes"))
+                    object.maxValueBytes = message.maxValueBytes;
+                return object;
+            };
+
+            MergePatch.prototype.toJSON = function() {
+                return MergePatch.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return MergePatch;
+        })();
+
         v1.ModifyStatus = (function() {
             const valuesById = $Object.create(null), values = $Object.create(valuesById);
             values[valuesById[0] = "MODIFY_STATUS_UNSPECIFIED"] = 0;
@@ -5919,6 +6277,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             values[valuesById[7] = "MODIFY_STATUS_DEFERRED"] = 7;
             values[valuesById[8] = "MODIFY_STATUS_STORAGE_FAILED"] = 8;
             values[valuesById[9] = "MODIFY_STATUS_OVERLOADED"] = 9;
+            values[valuesById[10] = "MODIFY_STATUS_WRONG_TYPE"] = 10;
+            values[valuesById[11] = "MODIFY_STATUS_OVERFLOW"] = 11;
+            values[valuesById[12] = "MODIFY_STATUS_TOO_LARGE"] = 12;
             return values;
         })();
 
@@ -6095,6 +6456,18 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     case 9:
                         message.status = 9;
                         break;
+                    case "MODIFY_STATUS_WRONG_TYPE":
+                    case 10:
+                        message.status = 10;
+                        break;
+                    case "MODIFY_STATUS_OVERFLOW":
+                    case 11:
+                        message.status = 11;
+                        break;
+                    case "MODIFY_STATUS_TOO_LARGE":
+                    case 12:
+                        message.status = 12;
+                        break;
                     default:
                         if (typeof object.status === "number" && (object.status | 0) === object.status)
                             message.status = object.status;
@@ -6158,6 +6531,275 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             return ModifyResult;
+        })();
+
+        v1.ClaimRequest = (function() {
+
+            const ClaimRequest = function (properties) {
+                this.keys = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ClaimRequest.prototype.memberId = "";
+            ClaimRequest.prototype.keys = $util.emptyArray;
+
+            ClaimRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.memberId != null && $Object.hasOwnProperty.call(message, "memberId") && message.memberId !== "")
+                    writer.uint32(10).string(message.memberId);
+                if (message.keys != null && message.keys.length)
+                    for (let i = 0; i < message.keys.length; ++i)
+                        writer.uint32(18).string(message.keys[i]);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            ClaimRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.ClaimRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.memberId = value;
+                            else
+                                delete message.memberId;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.keys && message.keys.length))
+                                message.keys = [];
+                            message.keys.push(reader.stringVerify());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            ClaimRequest.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.ClaimRequest)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.ClaimRequest: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.ClaimRequest();
+                if (object.memberId != null)
+                    if (typeof object.memberId !== "string" || object.memberId.length)
+                        message.memberId = $String(object.memberId);
+                if (object.keys) {
+                    if (!$Array.isArray(object.keys))
+                        throw $TypeError(".dnd.v1.ClaimRequest.keys: array expected");
+                    message.keys = $Array(object.keys.length);
+                    for (let i = 0; i < object.keys.length; ++i)
+                        message.keys[i] = $String(object.keys[i]);
+                }
+                return message;
+            };
+
+            ClaimRequest.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.keys = [];
+                if (options.defaults)
+                    object.memberId = "";
+                if (message.memberId != null && $Object.hasOwnProperty.call(message, "memberId"))
+                    object.memberId = message.memberId;
+                if (message.keys && message.keys.length) {
+                    object.keys = $Array(message.keys.length);
+                    for (let j = 0; j < message.keys.length; ++j)
+                        object.keys[j] = message.keys[j];
+                }
+                return object;
+            };
+
+            ClaimRequest.prototype.toJSON = function() {
+                return ClaimRequest.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return ClaimRequest;
+        })();
+
+        v1.ClaimResponse = (function() {
+
+            const ClaimResponse = function (properties) {
+                this.refusedKeys = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ClaimResponse.prototype.refusedKeys = $util.emptyArray;
+
+            ClaimResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.refusedKeys != null && message.refusedKeys.length)
+                    for (let i = 0; i < message.refusedKeys.length; ++i)
+                        writer.uint32(10).string(message.refusedKeys[i]);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            ClaimResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.ClaimResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.refusedKeys && message.refusedKeys.length))
+                                message.refusedKeys = [];
+                            message.refusedKeys.push(reader.stringVerify());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            ClaimResponse.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.ClaimResponse)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.ClaimResponse: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.ClaimResponse();
+                if (object.refusedKeys) {
+                    if (!$Array.isArray(object.refusedKeys))
+                        throw $TypeError(".dnd.v1.ClaimResponse.refusedKeys: array expected");
+                    message.refusedKeys = $Array(object.refusedKeys.length);
+                    for (let i = 0; i < object.refusedKeys.length; ++i)
+                        message.refusedKeys[i] = $String(object.refusedKeys[i]);
+                }
+                return message;
+            };
+
+            ClaimResponse.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.refusedKeys = [];
+                if (message.refusedKeys && message.refusedKeys.length) {
+                    object.refusedKeys = $Array(message.refusedKeys.length);
+                    for (let j = 0; j < message.refusedKeys.length; ++j)
+                        object.refusedKeys[j] = message.refusedKeys[j];
+                }
+                return object;
+            };
+
+            ClaimResponse.prototype.toJSON = function() {
+                return ClaimResponse.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return ClaimResponse;
         })();
 
         v1.GetDigestsRequest = (function() {

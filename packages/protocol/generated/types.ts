@@ -1867,7 +1867,16 @@ export declare namespace dnd {
             /** Keeps the value. */
             touch: (dnd.v1.Touch|null);
 
-            /** The time to live of the new entry, at least 1. Absent if the entry does not expire. */
+            /** Adds to an integer. */
+            increment: (dnd.v1.Increment|null);
+
+            /** Changes parts of a JSON document. */
+            mergePatch: (dnd.v1.MergePatch|null);
+
+            /**
+             * The time to live of the new entry, at least 1. If it is absent, the entry does not expire,
+             * unless the operation says that it keeps the expiry time.
+             */
             ttlMs: (number|null);
 
             /**
@@ -1897,8 +1906,14 @@ export declare namespace dnd {
             /** The newest entry of the key that the coordinator knows. The primary replica merges it first. */
             newestKnown: (dnd.v1.Entry|null);
 
+            /**
+             * The primary replica must claim the key before it applies the operation; see "Claims" in
+             * SPEC.md. Coordinators set this for writes that wait for a quorum.
+             */
+            requiresClaim: (boolean|null);
+
             /** The modification. */
-            operation?: ("replace"|"touch");
+            operation?: ("replace"|"touch"|"increment"|"mergePatch");
         }
 
         namespace ReadModifyWrite {
@@ -1915,7 +1930,16 @@ export declare namespace dnd {
                 /** Keeps the value. */
                 touch?: (dnd.v1.Touch.$Properties|null);
 
-                /** The time to live of the new entry, at least 1. Absent if the entry does not expire. */
+                /** Adds to an integer. */
+                increment?: (dnd.v1.Increment.$Properties|null);
+
+                /** Changes parts of a JSON document. */
+                mergePatch?: (dnd.v1.MergePatch.$Properties|null);
+
+                /**
+                 * The time to live of the new entry, at least 1. If it is absent, the entry does not expire,
+                 * unless the operation says that it keeps the expiry time.
+                 */
                 ttlMs?: (number|null);
 
                 /**
@@ -1945,8 +1969,14 @@ export declare namespace dnd {
                 /** The newest entry of the key that the coordinator knows. The primary replica merges it first. */
                 newestKnown?: (dnd.v1.Entry.$Properties|null);
 
+                /**
+                 * The primary replica must claim the key before it applies the operation; see "Claims" in
+                 * SPEC.md. Coordinators set this for writes that wait for a quorum.
+                 */
+                requiresClaim?: (boolean|null);
+
                 /** The modification. */
-                operation?: ("replace"|"touch");
+                operation?: ("replace"|"touch"|"increment"|"mergePatch");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1957,15 +1987,18 @@ export declare namespace dnd {
               key?: string;
               replace?: dnd.v1.Replace.$Shape|null;
               touch?: dnd.v1.Touch.$Shape|null;
+              increment?: dnd.v1.Increment.$Shape|null;
+              mergePatch?: dnd.v1.MergePatch.$Shape|null;
               ttlMs?: number|null;
               ifMatch?: string|null;
               ifNoneMatch?: string|null;
               requestedAt?: number;
               supersededAfter?: number;
               newestKnown?: dnd.v1.Entry.$Shape|null;
+              requiresClaim?: boolean|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ operation?: undefined; replace?: null; touch?: null }|{ operation?: "replace"; replace: dnd.v1.Replace.$Shape; touch?: null }|{ operation?: "touch"; replace?: null; touch: dnd.v1.Touch.$Shape })
+              ({ operation?: undefined; replace?: null; touch?: null; increment?: null; mergePatch?: null }|{ operation?: "replace"; replace: dnd.v1.Replace.$Shape; touch?: null; increment?: null; mergePatch?: null }|{ operation?: "touch"; replace?: null; touch: dnd.v1.Touch.$Shape; increment?: null; mergePatch?: null }|{ operation?: "increment"; replace?: null; touch?: null; increment: dnd.v1.Increment.$Shape; mergePatch?: null }|{ operation?: "mergePatch"; replace?: null; touch?: null; increment?: null; mergePatch: dnd.v1.MergePatch.$Shape })
             );
         }
 
@@ -1993,6 +2026,9 @@ export declare namespace dnd {
 
             /** The media type of the value. Absent means application/json. */
             contentType: (string|null);
+
+            /** Keeps the expiry time of the current value if `ttl_ms` is absent. */
+            keepTtl: (boolean|null);
         }
 
         namespace Replace {
@@ -2005,6 +2041,9 @@ export declare namespace dnd {
 
                 /** The media type of the value. Absent means application/json. */
                 contentType?: (string|null);
+
+                /** Keeps the expiry time of the current value if `ttl_ms` is absent. */
+                keepTtl?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2047,6 +2086,94 @@ export declare namespace dnd {
             type $Shape = dnd.v1.Touch.$Properties;
         }
 
+        /**
+         * Properties of an Increment.
+         * @deprecated Use dnd.v1.Increment.$Properties instead.
+         */
+        interface IIncrement extends dnd.v1.Increment.$Properties {
+        }
+
+        /**
+         * Adds to a JSON integer, or to 0 if the key has no value. An existing value keeps its expiry time,
+         * so `ttl_ms` applies only to a new one. Increments commute, so for them `superseded_after` is
+         * compared with the first stamp of a live value.
+         */
+        class Increment {
+
+            /**
+             * Constructs a new Increment.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.Increment.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The amount to add. It, the value and the sum must all be within +-(2^53 - 1). */
+            by: number;
+        }
+
+        namespace Increment {
+
+            /** Properties of an Increment. */
+            interface $Properties {
+
+                /** The amount to add. It, the value and the sum must all be within +-(2^53 - 1). */
+                by?: number;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an Increment. */
+            type $Shape = dnd.v1.Increment.$Properties;
+        }
+
+        /**
+         * Properties of a MergePatch.
+         * @deprecated Use dnd.v1.MergePatch.$Properties instead.
+         */
+        interface IMergePatch extends dnd.v1.MergePatch.$Properties {
+        }
+
+        /** Applies a JSON Merge Patch (RFC 7396). Keeps the expiry time if `ttl_ms` is absent. */
+        class MergePatch {
+
+            /**
+             * Constructs a new MergePatch.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.MergePatch.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The patch, as JSON text in UTF-8. */
+            patch: Uint8Array;
+
+            /** The size limit of the resulting document. */
+            maxValueBytes: number;
+        }
+
+        namespace MergePatch {
+
+            /** Properties of a MergePatch. */
+            interface $Properties {
+
+                /** The patch, as JSON text in UTF-8. */
+                patch?: Uint8Array;
+
+                /** The size limit of the resulting document. */
+                maxValueBytes?: number;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a MergePatch. */
+            type $Shape = dnd.v1.MergePatch.$Properties;
+        }
+
         /** The outcome of a ReadModifyWrite. */
         enum ModifyStatus {
 
@@ -2063,8 +2190,8 @@ export declare namespace dnd {
             MODIFY_STATUS_NOT_FOUND = 3,
 
             /**
-             * Not applied: the receiver is not a caught-up, in-sync replica of the key. Try the next member
-             * of the preference list.
+             * Not applied: the receiver is not a caught-up, in-sync replica of the key, is shutting down, or
+             * was refused its claim. Try the next member of the preference list.
              */
             MODIFY_STATUS_NOT_REPLICA = 4,
 
@@ -2077,14 +2204,26 @@ export declare namespace dnd {
              */
             MODIFY_STATUS_SUPERSEDED = 6,
 
-            /** Not applied: the response is full. Send the operation again. */
+            /**
+             * Not applied: the response is full, or another replica has claimed the key. Send the operation
+             * again.
+             */
             MODIFY_STATUS_DEFERRED = 7,
 
             /** The receiver's storage failed. The operation may or may not have been applied. */
             MODIFY_STATUS_STORAGE_FAILED = 8,
 
             /** Not applied: the receiver's write queue is full. The client may retry later. */
-            MODIFY_STATUS_OVERLOADED = 9
+            MODIFY_STATUS_OVERLOADED = 9,
+
+            /** Not applied: an Increment found no JSON integer, or a MergePatch found no valid JSON. */
+            MODIFY_STATUS_WRONG_TYPE = 10,
+
+            /** Not applied: the value or the result of an Increment is out of range. */
+            MODIFY_STATUS_OVERFLOW = 11,
+
+            /** Not applied: the result of a MergePatch exceeds `max_value_bytes`. */
+            MODIFY_STATUS_TOO_LARGE = 12
         }
 
         /**
@@ -2142,6 +2281,96 @@ export declare namespace dnd {
 
             /** Shape of a ModifyResult. */
             type $Shape = dnd.v1.ModifyResult.$Properties;
+        }
+
+        /**
+         * Properties of a ClaimRequest.
+         * @deprecated Use dnd.v1.ClaimRequest.$Properties instead.
+         */
+        interface IClaimRequest extends dnd.v1.ClaimRequest.$Properties {
+        }
+
+        /** The request of PeerService.Claim. */
+        class ClaimRequest {
+
+            /**
+             * Constructs a new ClaimRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.ClaimRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The id of the caller. */
+            memberId: string;
+
+            /** The keys that the caller claims. */
+            keys: string[];
+        }
+
+        namespace ClaimRequest {
+
+            /** Properties of a ClaimRequest. */
+            interface $Properties {
+
+                /** The id of the caller. */
+                memberId?: string;
+
+                /** The keys that the caller claims. */
+                keys?: string[];
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ClaimRequest. */
+            type $Shape = dnd.v1.ClaimRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ClaimResponse.
+         * @deprecated Use dnd.v1.ClaimResponse.$Properties instead.
+         */
+        interface IClaimResponse extends dnd.v1.ClaimResponse.$Properties {
+        }
+
+        /** The response of PeerService.Claim. */
+        class ClaimResponse {
+
+            /**
+             * Constructs a new ClaimResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.ClaimResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /**
+             * The keys that the caller must not modify, because the receiver cannot reach the caller, or does
+             * not know yet that it is a live replica.
+             */
+            refusedKeys: string[];
+        }
+
+        namespace ClaimResponse {
+
+            /** Properties of a ClaimResponse. */
+            interface $Properties {
+
+                /**
+                 * The keys that the caller must not modify, because the receiver cannot reach the caller, or does
+                 * not know yet that it is a live replica.
+                 */
+                refusedKeys?: string[];
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ClaimResponse. */
+            type $Shape = dnd.v1.ClaimResponse.$Properties;
         }
 
         /**

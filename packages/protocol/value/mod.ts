@@ -15,4 +15,5 @@
 export { decodeUtf8, decodeValue, type EncodedValue, encodeValue, isWellFormed } from "./codec.ts";
 export { checkJsonDepth, hasInexactNumber, MAX_JSON_DEPTH, scanJson } from "./json.ts";
 export { contentTypeOf, isFormType, isJsonType, isTextType } from "./media_type.ts";
+export { applyMergePatch } from "./merge_patch.ts";
 export { ValueError } from "./value_error.ts";

@@ -1,0 +1,51 @@
+import { expect } from "chai";
+import { applyMergePatch } from "./merge_patch.ts";
+
+/** RFC 7396, appendix A: the original, the patch and the result. */
+const RFC_EXAMPLES = [
+  ['{"a":"b"}', '{"a":"c"}', '{"a":"c"}'],
+  ['{"a":"b"}', '{"b":"c"}', '{"a":"b","b":"c"}'],
+  ['{"a":"b"}', '{"a":null}', "{}"],
+  ['{"a":"b","b":"c"}', '{"a":null}', '{"b":"c"}'],
+  ['{"a":["b"]}', '{"a":"c"}', '{"a":"c"}'],
+  ['{"a":"c"}', '{"a":["b"]}', '{"a":["b"]}'],
+  ['{"a":{"b":"c"}}', '{"a":{"b":"d","c":null}}', '{"a":{"b":"d"}}'],
+  ['{"a":[{"b":"c"}]}', '{"a":[1]}', '{"a":[1]}'],
+  ['["a","b"]', '["c","d"]', '["c","d"]'],
+  ['{"a":"b"}', '["c"]', '["c"]'],
+  ['{"a":"foo"}', "null", "null"],
+  ['{"a":"foo"}', '"bar"', '"bar"'],
+  ['{"e":null}', '{"a":1}', '{"e":null,"a":1}'],
+  ["[1,2]", '{"a":"b","c":null}', '{"a":"b"}'],
+  ["{}", '{"a":{"bb":{"ccc":null}}}', '{"a":{"bb":{}}}'],
+] as const;
+
+describe("applyMergePatch", () => {
+  it("passes the examples of RFC 7396", () => {
+    for (const [original, patch, result] of RFC_EXAMPLES) {
+      expect(applyMergePatch(original, patch), `${original} + ${patch}`).to.equal(result);
+    }
+  });
+
+  it("keeps the text of numbers and arrays", () => {
+    const result = applyMergePatch('{"a":9007199254740993,"b":[[-0], {"c":null}]}', '{"":1e400}');
+    expect(result).to.equal('{"a":9007199254740993,"b":[[-0], {"c":null}],"":1e400}');
+  });
+
+  it("treats __proto__ as an ordinary member", () => {
+    const result = applyMergePatch('{"__proto__":{"a":1}}', '{"__proto__":{"b":2}}');
+    expect(result).to.equal('{"__proto__":{"a":1,"b":2}}');
+  });
+
+  it("compares names by their meaning, and uses the last of duplicates", () => {
+    expect(applyMergePatch('{"a":1,"a":2,"b":1}', '{"b":2,"\\u0062":null}')).to.equal('{"a":2}');
+  });
+
+  it("rejects malformed or deeply nested JSON", () => {
+    const nested = (depth: number) => `${'{"a":'.repeat(depth)}1${"}".repeat(depth)}`;
+
+    expect(applyMergePatch(nested(512), nested(512))).to.equal(nested(512));
+    expect(() => applyMergePatch("{}", nested(513))).to.throw(RangeError);
+    expect(() => applyMergePatch("{", "{}")).to.throw(SyntaxError);
+  });
+});
