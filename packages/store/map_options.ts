@@ -66,4 +66,6 @@ export interface Modification {
   contentType?: string;
   /** Time to live in milliseconds. Default: no expiry. */
   ttlMs?: number;
+  /** Keeps the expiry time of the current value if `ttlMs` is absent. Default: false. */
+  keepTtl?: boolean;
 }

@@ -24,4 +24,4 @@ export type { KeyVersion, NewEntryOptions } from "./model/entry.ts";
 export type { RecordOptions } from "./storage/record_reader.ts";
 export { TOMBSTONE_GRACE_MS } from "./model/tombstone.ts";
 export { checkKey } from "./model/validation.ts";
-export { nextVersion, versionTime } from "./model/version.ts";
+export { baseVersionTime, nextVersion, versionTime } from "./model/version.ts";

@@ -164,10 +164,10 @@ export class VersionedMap extends EventEmitter<MapEvents> {
         return { action: "skip" };
       }
 
-      const { value, contentType, ttlMs } = modification;
+      const { value, contentType, ttlMs, keepTtl } = modification;
       written = this.replica.newEntry(
         { key, value, contentType },
-        { ttlMs, requestedAt, replaces: current, isReadModifyWrite: true },
+        { ttlMs, keepTtl, requestedAt, replaces: current, isReadModifyWrite: true },
       );
       // `requestedAt` may come from the network, and determines the version and the expiry.
       checkEntry(written);

@@ -19,6 +19,8 @@ export interface KeyVersion {
 export interface NewEntryOptions {
   /** Time to live in milliseconds. Default: no expiry. */
   ttlMs?: number;
+  /** Keeps the expiry time of the replaced value if `ttlMs` is absent. Default: false. */
+  keepTtl?: boolean;
   /** The entry or tombstone that the new entry must supersede. */
   replaces?: Entry;
   /** Whether the write depends on `replaces`, and must be ordered directly after it. */
@@ -37,19 +39,25 @@ export function createEntry(
   options: NewEntryOptions & { requestedAt: number },
 ): Entry {
   const { key, value, contentType } = content;
-  const { ttlMs, replaces, isReadModifyWrite, requestedAt } = options;
+  const { ttlMs, keepTtl, replaces, isReadModifyWrite, requestedAt } = options;
   checkContent(content);
 
   const version =
     isReadModifyWrite && replaces?.value !== undefined
       ? derivedVersion(requestedAt, replaces.version)
       : nextVersion(requestedAt, replaces?.version);
-  if (ttlMs === undefined) {
+
+  let expiresAt: number | undefined;
+  if (ttlMs !== undefined) {
+    checkTtl(ttlMs);
+    expiresAt = Math.ceil(requestedAt + ttlMs);
+  } else if (keepTtl === true && replaces?.value !== undefined) {
+    expiresAt = replaces.expiresAt;
+  }
+  if (expiresAt === undefined) {
     return { key, version, value, contentType };
   }
 
-  checkTtl(ttlMs);
-  const expiresAt = Math.ceil(requestedAt + ttlMs);
   const shortTombstone = allowsShortTombstone(expiresAt, replaces);
   return { key, version, value, contentType, expiresAt, shortTombstone };
 }

@@ -48,6 +48,11 @@ export function versionTime(version: string): number {
   return ticksOf(lastStamp(version)) / TICKS_PER_MS;
 }
 
+/** Returns the time of the plain write that a version derives from, in Unix milliseconds. */
+export function baseVersionTime(version: string): number {
+  return versionTime(firstStamp(version));
+}
+
 /** Checks an untrusted version. Stamps from 2200 onwards are rejected, as they would always win. */
 export function isVersion(text: string): boolean {
   return VERSION_PATTERN.test(text) && firstStamp(text) < MAX_TIME && lastStamp(text) < MAX_TIME;
