@@ -9,6 +9,7 @@ import { type Entry, partitionOf, type RpcName } from "@dnd/protocol";
 import { VersionedMap } from "@dnd/store";
 import { ChangeFeed } from "./change_feed.ts";
 import type { NodeContext } from "./context.ts";
+import { Claims } from "./coordinator/claims.ts";
 import { ReplicationError } from "./errors.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import type { Member } from "./member.ts";
@@ -139,6 +140,7 @@ export class StaticCluster {
       placement,
       rpc,
       events,
+      claims: new Claims({ map, placement, rpc }),
       changeFeed: new ChangeFeed({ map, placement, rpc }),
     };
 

@@ -5,6 +5,9 @@
  * - `quorum-unavailable`: fewer replicas than required responded in time
  * - `precondition-failed`: the precondition of a conditional write was not met
  * - `not-found`: the key to touch does not exist
+ * - `wrong-type`: the value to increment is not a JSON integer, or the one to patch is not JSON
+ * - `overflow`: an increment would leave the range of safe integers
+ * - `value-too-large`: the result of a patch exceeds its size limit
  * - `storage-full`, `storage-failed`: no replica confirmed that it stored the write
  * - `invalid-argument`: the consistency level is malformed or exceeds the replication factor
  * - `timeout`: the primary replica or the local disk did not respond in time
@@ -16,6 +19,9 @@ export type ReplicationErrorCode =
   | "quorum-unavailable"
   | "precondition-failed"
   | "not-found"
+  | "wrong-type"
+  | "overflow"
+  | "value-too-large"
   | "storage-full"
   | "storage-failed"
   | "invalid-argument"

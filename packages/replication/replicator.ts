@@ -4,8 +4,10 @@ import type { VersionedMap } from "@dnd/store";
 import { MAX_QUEUED_ITEMS } from "@dnd/store/internal";
 import { ChangeFeed } from "./change_feed.ts";
 import type { NodeContext } from "./context.ts";
+import { Claims } from "./coordinator/claims.ts";
 import { list, type ListRequest, type ListResult } from "./coordinator/list.ts";
 import { read, type ReadOptions } from "./coordinator/read.ts";
+import type { Operation } from "./coordinator/read_modify_write.ts";
 import { StartupGate } from "./coordinator/startup_gate.ts";
 import {
   type NewEntry,
@@ -82,7 +84,8 @@ export class Replicator {
     const rpc = new RpcClient({ placement, transport, events });
 
     this.changeFeed = new ChangeFeed({ map, placement, rpc });
-    this.#context = { map, placement, rpc, events, changeFeed: this.changeFeed };
+    const claims = new Claims({ map, placement, rpc });
+    this.#context = { map, placement, rpc, claims, events, changeFeed: this.changeFeed };
     this.#isNewcomer = placement.states.routed.size === 0;
     this.#maintenance = new MaintenanceLoop(this.#context, options);
     this.#startupGate = new StartupGate(placement, () => this.hasCaughtUp);
@@ -150,11 +153,33 @@ export class Replicator {
    * @throws {ReplicationError} `not-found` if the key is absent; otherwise as {@linkcode write}
    */
   touch(key: string, options: WriteOptions = {}): Promise<WriteResult> {
-    this.#writeRate.record();
-    return this.#coordinate(
-      (signal) => readModifyWrite(this.#context, { key, touch: {} }, { ...options, signal }),
-      { signal: options.signal, writesTo: partitionOf(key) },
-    );
+    return this.#modify({ key, touch: {} }, options);
+  }
+
+  /**
+   * Adds a safe integer to a JSON integer. An absent key starts at 0, and only then gets `ttlMs`.
+   *
+   * @throws {ReplicationError} `wrong-type` or `overflow`; otherwise as {@linkcode write}
+   */
+  increment(
+    { key, by }: { key: string; by: number },
+    options: WriteOptions = {},
+  ): Promise<WriteResult> {
+    return this.#modify({ key, increment: { by } }, options);
+  }
+
+  /**
+   * Applies a JSON Merge Patch (RFC 7396), which must be valid JSON in UTF-8. Creates an absent
+   * key, and keeps the expiry time unless `ttlMs` is given.
+   *
+   * @throws {ReplicationError} `wrong-type`; `value-too-large` if the result exceeds
+   * `maxValueBytes`; otherwise as {@linkcode write}
+   */
+  patch(
+    { key, ...mergePatch }: { key: string; patch: Uint8Array; maxValueBytes: number },
+    options: WriteOptions = {},
+  ): Promise<WriteResult> {
+    return this.#modify({ key, mergePatch }, options);
   }
 
   /**
@@ -260,14 +285,16 @@ export class Replicator {
   }
 
   /**
-   * Prepares a graceful shutdown: stops the background work, and withdraws from the partitions that
-   * this node has not finished taking over. Takes a few seconds at most, and needs the transport.
+   * Prepares a graceful shutdown: hands over the keys that this node is the primary replica of,
+   * stops the background work, and withdraws from the partitions that this node has not finished
+   * taking over. Takes a few seconds at most, and needs the transport.
    *
    * @returns whether this node joined during this run and has no partitions left. It should then
    * leave the cluster, so that no partitions stay assigned to a member that may never return.
    */
   async withdraw(): Promise<boolean> {
-    const { placement } = this.#context;
+    const { placement, claims } = this.#context;
+    await claims.resign();
     await this.#maintenance.close();
     await withdraw(this.#context, { isNewcomer: this.#isNewcomer });
     return this.#isNewcomer && placement.livePeers.length > 0 && placement.states.routed.size === 0;
@@ -279,6 +306,14 @@ export class Replicator {
     this.changeFeed.close();
     this.#context.rpc.close();
     await this.#maintenance.close();
+  }
+
+  #modify(operation: Operation, options: WriteOptions): Promise<WriteResult> {
+    this.#writeRate.record();
+    return this.#coordinate(
+      (signal) => readModifyWrite(this.#context, operation, { ...options, signal }),
+      { signal: options.signal, writesTo: partitionOf(operation.key) },
+    );
   }
 
   /** Runs a client request through the startup gate, with a default timeout. */

@@ -8,12 +8,18 @@ import {
   type ReadModifyWrite,
 } from "@dnd/protocol";
 import { type Modification, StoreError } from "@dnd/store";
-import { versionTime } from "@dnd/store/replica";
+import { baseVersionTime, versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
+import { evaluate } from "./operations.ts";
 
 /** A `ModifyResult` in which the fields that do not apply to its status are omitted. */
 export type PrimaryResult = Partial<ModifyResult>;
+
+/** The bytes of values that the operations of one request have produced so far. */
+interface ResponseSize {
+  bytes: number;
+}
 
 interface Decision {
   result: PrimaryResult;
@@ -31,34 +37,27 @@ export function applyOnPrimary(
 }
 
 async function apply(
-  { map, placement, changeFeed }: NodeContext,
+  context: NodeContext,
   operation: ReadModifyWrite,
-  { response }: { response: { bytes: number } },
+  options: { response: ResponseSize },
 ): Promise<PrimaryResult> {
-  const { key, newestKnown, requestedAt } = operation;
-  if (!placement.states.isReadable(partitionOf(key))) {
+  const { placement, claims } = context;
+  const { key, requiresClaim = false } = operation;
+  const isEligible = () => placement.states.isReadable(partitionOf(key)) && !claims.hasResigned;
+  const lacksClaim = () => requiresClaim && !claims.holds(key);
+
+  if (isEligible() && lacksClaim()) {
+    await claims.acquire(key);
+  }
+  if (!isEligible()) {
     return { status: ModifyStatus.notReplica };
   }
-
-  let decision: Decision = { result: { status: ModifyStatus.deferred } };
-  const modify = (current: Entry | undefined) => {
-    if (response.bytes < MAX_MESSAGE_BYTES) {
-      decision = decide(operation, current);
-      response.bytes += decision.modification?.value?.length ?? 0;
-    }
-    return decision.modification;
-  };
+  if (lacksClaim()) {
+    return { status: claims.wasRefused(key) ? ModifyStatus.notReplica : ModifyStatus.deferred };
+  }
 
   try {
-    if (newestKnown?.key === key) {
-      changeFeed.publish(await map.merge([newestKnown]));
-    }
-    const valueBytes = operation.replace?.value?.length;
-    const entry = await map.readModifyWrite(key, modify, { requestedAt, valueBytes });
-    if (entry !== undefined) {
-      changeFeed.publish([entry]);
-    }
-    return { ...decision.result, entry };
+    return await commit(context, operation, options);
   } catch (error) {
     if (!(error instanceof StoreError)) {
       throw error;
@@ -72,30 +71,79 @@ async function apply(
   }
 }
 
+/** Queues the coordinator's newest entry and the operation together, so they share an fsync. */
+async function commit(
+  { map, changeFeed }: NodeContext,
+  operation: ReadModifyWrite,
+  { response }: { response: ResponseSize },
+): Promise<PrimaryResult> {
+  const { key, requestedAt, replace, mergePatch } = operation;
+  const newestKnown = operation.newestKnown?.key === key ? operation.newestKnown : undefined;
+
+  let decision: Decision = { result: { status: ModifyStatus.deferred } };
+  const modify = (current: Entry | undefined) => {
+    if (response.bytes < MAX_MESSAGE_BYTES && !isOlder(current, newestKnown)) {
+      decision = decide(operation, current);
+      // A patch parses the whole document even if it fails, which must not block the node for long.
+      const parsedBytes = mergePatch === undefined ? 0 : (current?.value?.length ?? 0);
+      response.bytes += Math.max(decision.modification?.value?.length ?? 0, parsedBytes);
+    }
+    return decision.modification;
+  };
+
+  const valueBytes = (replace?.value ?? mergePatch?.patch)?.length;
+  const [merged, modified] = await Promise.allSettled([
+    newestKnown === undefined ? [] : map.merge([newestKnown]),
+    map.readModifyWrite(key, modify, { requestedAt, valueBytes }),
+  ]);
+  if (merged.status === "fulfilled") {
+    changeFeed.publish(merged.value);
+  } else if (decision.result.status === ModifyStatus.deferred) {
+    throw merged.reason;
+  }
+  if (modified.status === "rejected") {
+    throw modified.reason;
+  }
+
+  const entry = modified.value;
+  if (entry !== undefined) {
+    changeFeed.publish([entry]);
+  }
+  return { ...decision.result, entry };
+}
+
+/** Whether merging `newestKnown` has failed. An old tombstone is merged by removing the key. */
+function isOlder(current: Entry | undefined, newestKnown: Entry | undefined): boolean {
+  if (current === undefined || newestKnown === undefined) {
+    return newestKnown?.value !== undefined;
+  }
+  return current.version < newestKnown.version;
+}
+
 /** Evaluates an operation against the key's current entry or tombstone. */
 function decide(operation: ReadModifyWrite, current: Entry | undefined): Decision {
   const live = current?.value === undefined ? undefined : current;
-  // A touch writes the current value again.
-  const content = operation.touch ? live : operation.replace;
-  if (content === undefined) {
+  if (operation.touch !== undefined && live === undefined) {
     return { result: { status: ModifyStatus.notFound } };
   }
   if (!meetsPreconditions(operation, live?.version)) {
     return { result: { status: ModifyStatus.preconditionFailed } };
   }
 
-  const modifiedAt = current === undefined ? 0 : versionTime(current.version);
+  // Increments commute, so a late one conflicts only with a write that has reset the counter.
+  const timeOf = operation.increment && live ? baseVersionTime : versionTime;
+  const modifiedAt = current === undefined ? 0 : timeOf(current.version);
   if (modifiedAt > operation.supersededAfter) {
     return { result: { status: ModifyStatus.superseded, modifiedAt: Math.ceil(modifiedAt) } };
   }
 
+  const evaluation = evaluate(operation, live);
+  if (typeof evaluation === "number") {
+    return { result: { status: evaluation } };
+  }
   return {
     result: { status: ModifyStatus.applied, existed: live !== undefined },
-    modification: {
-      value: content.value,
-      contentType: content.contentType,
-      ttlMs: operation.ttlMs,
-    },
+    modification: evaluation,
   };
 }
 

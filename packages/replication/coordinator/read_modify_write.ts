@@ -1,6 +1,7 @@
 // The coordinator's side of a read-modify-write. Every operation on a key goes to its primary
 // replica, the highest-ranked live replica that is in sync, which applies them one at a time. This
-// is not consensus: during a network partition or a failover a key can have two primaries.
+// is not consensus: during a network partition or after a crash a key can have two primaries.
+// claims.ts prevents that for quorum operations while the replicas can reach each other.
 //
 // A request can reach the primary long after the client has given up and written something else. If
 // the primary has not seen that later write, the ordering of versions makes the old operation lose
@@ -20,7 +21,10 @@ import { applyOnPrimary, type PrimaryResult } from "./primary.ts";
 const CONCURRENCY_WINDOW_MS = 50;
 
 /** A key and what to do with it. */
-export type Operation = Pick<ReadModifyWrite, "key" | "replace" | "touch">;
+export type Operation = Pick<
+  ReadModifyWrite,
+  "key" | "replace" | "touch" | "increment" | "mergePatch"
+>;
 
 type Request = Omit<ReadModifyWrite, "supersededAfter">;
 
@@ -71,6 +75,19 @@ export async function sendToPrimary(
         throw new ReplicationError("precondition-failed", describe("the precondition failed"));
       case ModifyStatus.notFound:
         throw new ReplicationError("not-found", describe("the key does not exist"));
+      case ModifyStatus.wrongType: {
+        const expected = request.increment === undefined ? "JSON" : "a JSON integer";
+        throw new ReplicationError("wrong-type", describe(`its value is not ${expected}`));
+      }
+      case ModifyStatus.overflow: {
+        const limit = Number.MAX_SAFE_INTEGER;
+        const reason = `its value and the sum must be between -${limit} and ${limit}`;
+        throw new ReplicationError("overflow", describe(reason));
+      }
+      case ModifyStatus.tooLarge: {
+        const reason = `the result exceeds the limit of ${request.mergePatch?.maxValueBytes} bytes`;
+        throw new ReplicationError("value-too-large", describe(reason));
+      }
       case ModifyStatus.overloaded:
         throw new ReplicationError("too-many-requests", describe("its primary is overloaded"));
       default: {

@@ -23,6 +23,8 @@ import { sloppyWrite } from "./sloppy_write.ts";
 export interface WriteOptions {
   /** Time to live in milliseconds. Default: no expiry. */
   ttlMs?: number;
+  /** For a conditional write without `ttlMs`: keeps the key's expiry time. Default: false. */
+  keepTtl?: boolean;
   /** How many replicas must have stored the write before it is acknowledged. Default: `one`. */
   w?: ConsistencyLevel;
   /** Write only if the current version is one of these (comma-separated), or `*` for any. */
@@ -60,7 +62,8 @@ export async function write(
 ): Promise<WriteResult> {
   const { key, value, contentType } = newEntry;
   if (options.ifMatch !== undefined || options.ifNoneMatch !== undefined) {
-    return readModifyWrite(context, { key, replace: { value, contentType } }, options);
+    const replace = { value, contentType, keepTtl: options.keepTtl };
+    return readModifyWrite(context, { key, replace }, options);
   }
 
   const { map, placement } = context;
@@ -117,6 +120,7 @@ export async function readModifyWrite(
     ifNoneMatch,
     requestedAt,
     newestKnown,
+    requiresClaim: needsQuorum(w),
   };
   const { entry, existed, primaryId } = await sendToPrimary(context, request, { signal });
 

@@ -103,6 +103,10 @@ const handlers: Handlers = {
     return { results: await applyOnPrimary(context, operations) };
   },
 
+  async Claim({ claims }, { memberId, keys }) {
+    return { refusedKeys: await claims.release(keys, memberId) };
+  },
+
   async GetDigests({ map: { replica }, placement }, { partitions }) {
     try {
       await withTimeout(replica.digestsReady, { timeoutMs: DIGESTS_TIMEOUT_MS });

@@ -342,7 +342,8 @@ function entryBytes({ key, value }: Entry): number {
 }
 
 function operationBytes(operation: ReadModifyWrite): number {
-  const { key, replace, newestKnown, ifMatch = "", ifNoneMatch = "" } = operation;
-  const valueBytes = (replace?.value?.length ?? 0) + (newestKnown?.value?.length ?? 0);
+  const { key, replace, mergePatch, newestKnown, ifMatch = "", ifNoneMatch = "" } = operation;
+  const input = replace?.value ?? mergePatch?.patch;
+  const valueBytes = (input?.length ?? 0) + (newestKnown?.value?.length ?? 0);
   return ENTRY_OVERHEAD_BYTES + key.length + ifMatch.length + ifNoneMatch.length + valueBytes;
 }

@@ -50,9 +50,10 @@ const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
   Modify: {
     // One operation can carry two values of the maximum size.
     maxBytes: 40 * MIB,
-    shape: { 1: { 2: {}, 3: {}, 9: {} } },
+    shape: { 1: { 2: {}, 3: {}, 9: {}, 10: {}, 11: {} } },
     check: ({ operations }) => checkCount(operations, "operations"),
   },
+  Claim: { maxBytes: MIB, check: ({ keys }) => checkCount(keys, "keys") },
   GetDigests: PARTITIONS_LIMITS,
   ListVersions: {
     maxBytes: 64 * KIB,

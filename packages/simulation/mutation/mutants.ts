@@ -106,6 +106,12 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "false",
     caughtBy: "late-create-after-seen-delete",
   },
+  "a new primary applies quorum operations without claiming the key": {
+    file: "replication/dist/coordinator/write.js",
+    original: "requiresClaim: needsQuorum(w)",
+    replacement: "requiresClaim: false",
+    caughtBy: "increments-while-primary-returns",
+  },
 
   // Startup
   "a stale replica serves plain reads alone": {

@@ -1,5 +1,6 @@
-// Conditional writes and touches, which the primary replica of a key applies.
+// Conditional writes, touches and increments, which the primary replica of a key applies.
 import type { SimulatedCluster } from "../cluster/cluster.ts";
+import { invariant } from "../invariant_violation.ts";
 import { HOUR_MS, SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertStored } from "./assertions.ts";
 import { KEY, keyWithPrimary, put, rankNodes, rebalanceTo, textEntry } from "./fixtures.ts";
@@ -64,6 +65,42 @@ export const READ_MODIFY_WRITE_SCENARIOS: readonly Scenario[] = [
 
       // Each result contains the value, so the results do not fit into one response.
       await Promise.all(Array.from({ length: 12 }, () => coordinator.replicator.touch(key)));
+    },
+  },
+  {
+    id: "increments-while-primary-returns",
+    title: "loses no quorum increment while the primary replica returns from a restart",
+    size: 5,
+    replicationFactor: 3,
+    async run(cluster) {
+      const [primary, ...coordinators] = rankNodes(cluster, KEY);
+      await cluster.shutDown(primary);
+      await sleep(5 * SECOND_MS);
+
+      const counts = new Set<string>();
+      let isDone = false;
+      // With several clients per node, operations are always in flight when the primary changes.
+      const clients = [...coordinators, ...coordinators, ...coordinators].map(
+        async ({ replicator }) => {
+          while (!isDone) {
+            const { entry } = await replicator.increment({ key: KEY, by: 1 }, { w: "quorum" });
+            const count = Buffer.from(entry.value ?? []).toString();
+            invariant(!counts.has(count), `Two increments returned ${count}`);
+            counts.add(count);
+          }
+        },
+      );
+
+      const restart = async () => {
+        await sleep(SECOND_MS / 2);
+        await primary.start();
+        while (!primary.replicator.hasCaughtUp) {
+          await sleep(100);
+        }
+        await sleep(2 * SECOND_MS);
+        isDone = true;
+      };
+      await Promise.all([restart(), ...clients]);
     },
   },
 ];
