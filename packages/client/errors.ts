@@ -11,6 +11,8 @@ export type HttpErrorCode =
   | "no-such-route"
   | "method-not-allowed"
   | "last-replica"
+  | "wrong-type"
+  | "overflow"
   | "precondition-failed"
   | "value-too-large"
   | "body-too-large"

@@ -11,6 +11,13 @@ export { formatDuration, parseDuration } from "./api/duration.ts";
 export { ExportVerifier } from "./api/export_format.ts";
 export { addImportFailure } from "./api/import_failures.ts";
 export { splitLines } from "./api/split_lines.ts";
-export { type BytesAsText, bytesToText, encodeValue, textToBytes } from "./api/value.ts";
+export { runUpdate } from "./api/update.ts";
+export {
+  type BytesAsText,
+  bytesToText,
+  encodePatch,
+  encodeValue,
+  textToBytes,
+} from "./api/value.ts";
 export { type WireItem, type WireOperation, type WireResult, writeEtag } from "./api/wire.ts";
 export { invalidArgument } from "./errors.ts";

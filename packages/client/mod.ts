@@ -34,14 +34,26 @@ export type {
   ConsistencyLevel,
   DeletePrefixOptions,
   EntriesOptions,
+  IncrementOptions,
   ListOptions,
+  PatchOptions,
   PutOptions,
   ReadOptions,
   TouchOptions,
+  UpdateOptions,
   WatchOptions,
   WriteOptions,
 } from "./api/options.ts";
-export type { BatchResult, Change, DeleteResult, Item, Page, WriteResult } from "./api/results.ts";
+export type {
+  BatchResult,
+  Change,
+  DeleteResult,
+  Item,
+  Page,
+  UpdateResult,
+  WriteResult,
+} from "./api/results.ts";
+export type { Updater } from "./api/update.ts";
 export { type Client, type ClientOptions, createClient } from "./create_client.ts";
 export {
   DndError,

@@ -3,15 +3,27 @@ import type {
   CallOptions,
   DeletePrefixOptions,
   EntriesOptions,
+  IncrementOptions,
   ListOptions,
+  PatchOptions,
   Preconditions,
   PutOptions,
   ReadOptions,
   TouchOptions,
+  UpdateOptions,
   WatchOptions,
   WriteOptions,
 } from "./options.ts";
-import type { BatchResult, Change, DeleteResult, Item, Page, WriteResult } from "./results.ts";
+import type {
+  BatchResult,
+  Change,
+  DeleteResult,
+  Item,
+  Page,
+  UpdateResult,
+  WriteResult,
+} from "./results.ts";
+import type { Updater } from "./update.ts";
 
 /**
  * The key-value API, implemented by both the HTTP client and an embedded node.
@@ -34,6 +46,35 @@ export interface KeyValue {
 
   /** Replaces or removes a key's TTL and keeps its value. Returns undefined if it is absent. */
   touch(key: string, options?: TouchOptions): Promise<WriteResult | undefined>;
+
+  /**
+   * Atomically adds to a JSON integer. An absent key starts at 0.
+   *
+   * @throws {DndError} `wrong-type` for any other value, `overflow` beyond the safe integers
+   */
+  increment(key: string, options?: IncrementOptions): Promise<UpdateResult<number>>;
+
+  /**
+   * Atomically applies a JSON Merge Patch (RFC 7396): objects are merged, `null` removes a field,
+   * and anything else replaces it. Creates an absent key, unless `ifMatch` is given.
+   *
+   * @param patch any JSON value, or a `Uint8Array` of JSON text, whose numbers are kept exactly
+   * @throws {DndError} `wrong-type` if the stored value is not JSON, `value-too-large`
+   */
+  patch<T = unknown>(key: string, patch: unknown, options?: PatchOptions): Promise<UpdateResult<T>>;
+
+  /**
+   * Reads a value, passes it to `fn`, and stores the result unless the key has changed meanwhile.
+   * In that case it starts again after a random delay, so `fn` should have no side effects.
+   *
+   * @throws {DndError} `precondition-failed` if every attempt until the timeout met a conflict
+   * @throws whatever `fn` throws, without writing
+   */
+  update<T = unknown>(
+    key: string,
+    fn: Updater<T>,
+    options?: UpdateOptions,
+  ): Promise<UpdateResult<T>>;
 
   /** Deletes every key with a non-empty prefix and returns how many there were. Not atomic. */
   deletePrefix(prefix: string, options?: DeletePrefixOptions): Promise<number>;
@@ -71,7 +112,8 @@ export interface KeyValue {
 }
 
 /** One operation in a batch. A write whose precondition fails gets a result with status 412. */
-export type BatchOperation = BatchGet | BatchPut | BatchTouch | BatchDelete;
+export type BatchOperation =
+  BatchGet | BatchPut | BatchTouch | BatchDelete | BatchIncrement | BatchPatch;
 
 interface BatchGet {
   op: "get";
@@ -92,4 +134,16 @@ interface BatchTouch extends Preconditions, Pick<TouchOptions, "ttlMs"> {
 interface BatchDelete extends Preconditions {
   op: "delete";
   key: string;
+}
+
+interface BatchIncrement extends Pick<IncrementOptions, "by" | "ttlMs"> {
+  op: "increment";
+  key: string;
+}
+
+interface BatchPatch extends Preconditions, Pick<PatchOptions, "ttlMs"> {
+  op: "patch";
+  key: string;
+  /** The merge patch. */
+  value: unknown;
 }

@@ -58,6 +58,29 @@ export interface TouchOptions extends WriteOptions {
   ttlMs?: number;
 }
 
+/** Options for `increment()`. */
+export interface IncrementOptions extends CallOptions, Pick<WriteOptions, "w"> {
+  /** The amount to add: a safe integer, which may be negative. Default: 1. */
+  by?: number;
+  /** Time to live in milliseconds. It applies only if the increment creates the key. */
+  ttlMs?: number;
+}
+
+/** Options for `patch()`. */
+export interface PatchOptions extends WriteOptions, Pick<ReadOptions, "raw"> {
+  /** A new time to live in milliseconds. By default the key keeps its expiry time. */
+  ttlMs?: number;
+}
+
+/** Options for `update()`. The timeout covers all attempts. */
+export interface UpdateOptions
+  extends CallOptions, Pick<ReadOptions, "raw">, Pick<PutOptions, "w" | "contentType"> {
+  /** The consistency level of each read. Default: the same as `w`. */
+  r?: ConsistencyLevel;
+  /** A new time to live in milliseconds. By default the key keeps its expiry time. */
+  ttlMs?: number;
+}
+
 /** Options for `deletePrefix()`. */
 export interface DeletePrefixOptions extends CallOptions {
   /** How many replicas must acknowledge each delete. Default: `one`. */

@@ -18,6 +18,14 @@ export interface DeleteResult extends WriteResult {
   existed: boolean;
 }
 
+/** The result of a successful `increment()`, `patch()` or `update()`. */
+export interface UpdateResult<T = unknown> extends WriteResult {
+  /** The key's new value. */
+  value: T;
+  /** When the key expires, in milliseconds since the Unix epoch. Absent if it has no TTL. */
+  expiresAt?: number;
+}
+
 /** A key with its metadata and, if requested, its value. */
 export interface Item<T = unknown> {
   key: string;
@@ -53,6 +61,13 @@ export interface BatchResult<T = unknown> {
   version?: string;
   /** For a successful `get`, the item that was read. */
   item?: Item<T>;
+  /**
+   * For a successful `increment` or `patch`, the new value. A patched document is left out if the
+   * values of the batch would exceed 16 MiB.
+   */
+  value?: T;
+  /** With `value`: when the key expires, in milliseconds since the Unix epoch. */
+  expiresAt?: number;
   /** For a successful `delete`, whether the key had a value. */
   existed?: boolean;
   /** Why the operation failed and, for a write, whether it may have been applied. */

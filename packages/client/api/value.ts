@@ -37,6 +37,17 @@ export function encodeValue(value: unknown, contentType?: string): codec.Encoded
   }
 }
 
+/**
+ * Encodes a merge patch as JSON text. Bytes are taken to be JSON text already.
+ *
+ * @throws {DndError} as {@linkcode encodeValue}
+ */
+export function encodePatch(patch: unknown): Uint8Array<ArrayBuffer> {
+  // `encodeValue` would treat a bare string as JSON that is already serialized.
+  const value = typeof patch === "string" ? JSON.stringify(patch) : patch;
+  return encodeValue(value, "application/json").bytes;
+}
+
 /** Bytes embedded in a JSON document, either as UTF-8 text or in base64. */
 export interface BytesAsText {
   encoding: "utf8" | "base64";

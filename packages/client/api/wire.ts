@@ -21,8 +21,9 @@ export interface WireItem {
 
 /** One operation in the body of `POST /batch`. */
 export interface WireOperation {
-  op: "put" | "get" | "delete" | "touch";
+  op: "put" | "get" | "delete" | "touch" | "increment" | "patch";
   key: string;
+  by?: number;
   value?: unknown;
   encoding?: WireEncoding;
   contentType?: string;
@@ -30,6 +31,8 @@ export interface WireOperation {
   raw?: boolean;
   /** A duration such as `90s`. */
   ttl?: string;
+  /** Makes a conditional `put` without `ttl` keep the key's expiry time. */
+  keepTtl?: boolean;
   ifMatch?: string;
   ifNoneMatch?: string;
 }

@@ -2,9 +2,9 @@ import { Backoff } from "../api/backoff.ts";
 import { formatDuration } from "../api/duration.ts";
 import type { BatchOperation } from "../api/key_value.ts";
 import type { ReadOptions, WriteOptions } from "../api/options.ts";
-import { bytesToText, encodeValue } from "../api/value.ts";
+import { bytesToText, encodePatch, encodeValue } from "../api/value.ts";
 import type { WireOperation, WireResult } from "../api/wire.ts";
-import { DndError } from "../errors.ts";
+import { DndError, invalidArgument } from "../errors.ts";
 import { consistencyQuery } from "./consistency.ts";
 import { decodeJson } from "./decode.ts";
 import { withQuery } from "./paths.ts";
@@ -137,17 +137,24 @@ export function encodeOperation(operation: BatchOperation): WireOperation {
     return { op, key };
   }
 
+  const ttlMs = operation.op === "delete" ? undefined : operation.ttlMs;
+  const ttl = ttlMs === undefined ? undefined : formatDuration(ttlMs);
+  if (operation.op === "increment") {
+    // JSON would turn NaN into null.
+    if (operation.by !== undefined && !Number.isSafeInteger(operation.by)) {
+      throw invalidArgument(`Cannot increment by ${operation.by}: expected a safe integer`);
+    }
+    return { op, key, by: operation.by, ttl };
+  }
+
   const { ifMatch, ifNoneMatch } = operation;
-  const write = { op, key, ifMatch, ifNoneMatch };
-  if (operation.op !== "put" && operation.op !== "touch") {
-    return write;
+  const write = { op, key, ifMatch, ifNoneMatch, ttl };
+  if (operation.op === "patch") {
+    return { ...write, ...bytesToText(encodePatch(operation.value)) };
   }
-
-  const ttl = operation.ttlMs === undefined ? undefined : formatDuration(operation.ttlMs);
-  if (operation.op === "touch") {
-    return { ...write, ttl };
+  if (operation.op === "put") {
+    const { bytes, contentType } = encodeValue(operation.value, operation.contentType);
+    return { ...write, contentType, ...bytesToText(bytes) };
   }
-
-  const { bytes, contentType } = encodeValue(operation.value, operation.contentType);
-  return { ...write, contentType, ttl, ...bytesToText(bytes) };
+  return write;
 }

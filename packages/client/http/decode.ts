@@ -1,6 +1,6 @@
 // Converts responses of the HTTP API into the public result types.
 import { decodeValue } from "@dnd/protocol/value";
-import type { BatchResult, Item, Page, WriteResult } from "../api/results.ts";
+import type { BatchResult, Item, Page, UpdateResult, WriteResult } from "../api/results.ts";
 import { textToBytes } from "../api/value.ts";
 import { readEtag, type WireItem, type WireResult } from "../api/wire.ts";
 import { DndError } from "../errors.ts";
@@ -125,10 +125,53 @@ export function decodeBatchResult<T>(result: WireResult, key: string): BatchResu
   }
 
   const version = readEtag(result.etag);
+  if (result.value !== undefined) {
+    const value = decodeItemValue({ ...result, contentType: "application/json" }) as T;
+    return { status, version, value, ...decodeExpiry(result.expires) };
+  }
   return existed === undefined ? { status, version } : { status, version, existed };
 }
 
-function decodeItemValue({ value, encoding, contentType }: WireItem): unknown {
+/** Decodes the response to an increment or a patch, whose body is the new value. */
+export function decodeUpdateResponse<T>(
+  response: ApiResponse,
+  { raw = false }: { raw?: boolean } = {},
+): UpdateResult<T> {
+  return {
+    ...decodeWriteResult(parseWriteHeaders(response)),
+    value: raw ? (response.body as T) : decodeJson<T>(response),
+    ...decodeExpiry(response.headers.get("dnd-expires") ?? undefined),
+  };
+}
+
+/** Decodes the result of an increment or a patch that was sent as a batch of one. */
+export function decodeUpdateResult<T>(
+  result: WireResult,
+  { raw = false }: { raw?: boolean } = {},
+): UpdateResult<T> {
+  const { encoding = "json", value } = result;
+  const bytes =
+    encoding === "json"
+      ? new TextEncoder().encode(JSON.stringify(value))
+      : textToBytes({ encoding, value: String(value) });
+
+  return {
+    ...decodeWriteResult(result),
+    value: (raw ? bytes : decodeValue(bytes, "application/json")) as T,
+    ...decodeExpiry(result.expires),
+  };
+}
+
+/** Converts an RFC 3339 time to the property `expiresAt`, which is absent without a TTL. */
+export function decodeExpiry(expires: string | undefined): { expiresAt?: number } {
+  return expires === undefined ? {} : { expiresAt: Date.parse(expires) };
+}
+
+function decodeItemValue({
+  value,
+  encoding,
+  contentType,
+}: Pick<WireItem, "value" | "encoding" | "contentType">): unknown {
   if (encoding === undefined || encoding === "json") {
     return value;
   }

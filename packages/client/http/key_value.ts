@@ -1,17 +1,21 @@
 // Single-key operations normally use `/kv/{key}`. They fall back to a batch of one where that route
-// cannot express them: for `touch`, for keys with dot segments, and for form-encoded values.
+// cannot express them: for `touch` and `update`, for keys with dot segments, and for
+// form-encoded values.
 import { isFormType } from "@dnd/protocol/value";
 import { formatDuration } from "../api/duration.ts";
 import type { BatchOperation, KeyValue } from "../api/key_value.ts";
 import type {
   CallOptions,
   EntriesOptions,
+  PatchOptions,
   PutOptions,
   ReadOptions,
+  UpdateOptions,
   WriteOptions,
 } from "../api/options.ts";
 import type { Item } from "../api/results.ts";
-import { encodeValue, textToBytes } from "../api/value.ts";
+import { runUpdate, type Updater } from "../api/update.ts";
+import { encodePatch, encodeValue, textToBytes } from "../api/value.ts";
 import { type WireItem, writeEtag } from "../api/wire.ts";
 import { DndError } from "../errors.ts";
 import { encodeOperation, sendAsBatch, sendBatch } from "./batch.ts";
@@ -19,7 +23,10 @@ import { consistencyQuery } from "./consistency.ts";
 import {
   decodeBatchResult,
   decodeEntry,
+  decodeExpiry,
   decodeItem,
+  decodeUpdateResponse,
+  decodeUpdateResult,
   decodeWriteResult,
   parseWriteHeaders,
   type WireWriteResult,
@@ -35,7 +42,7 @@ type KeyValueApi = Omit<KeyValue, "ready" | "close" | typeof Symbol.asyncDispose
 /** Implements {@linkcode KeyValue} over HTTP, except for its lifecycle methods. */
 export function createKeyValueApi(transport: Transport): KeyValueApi {
   function keyRequest(
-    method: "GET" | "PUT" | "DELETE",
+    method: "GET" | "PUT" | "PATCH" | "DELETE",
     key: string,
     options: ReadOptions & PutOptions = {},
   ): ApiRequest {
@@ -78,7 +85,7 @@ export function createKeyValueApi(transport: Transport): KeyValueApi {
     return parseWriteHeaders(await transport.send(keyRequest("DELETE", key, options)));
   }
 
-  return {
+  const api: KeyValueApi = {
     async get<T>(key: string, options?: ReadOptions) {
       const item = await undefinedIfNotFound(readItem<T>(key, options));
       return item?.value;
@@ -113,6 +120,48 @@ export function createKeyValueApi(transport: Transport): KeyValueApi {
       return result === undefined ? undefined : decodeWriteResult(result);
     },
 
+    async increment(key, { by, ttlMs, w, signal, timeoutMs } = {}) {
+      const options = { w, signal, timeoutMs };
+      const operation = encodeOperation({ op: "increment", key, by, ttlMs });
+      if (hasDotSegment(key)) {
+        return decodeUpdateResult(await sendAsBatch(transport, operation, options));
+      }
+
+      const consistency = consistencyQuery(options, transport.defaultTimeoutMs);
+      const response = await transport.send({
+        action: `increment ${JSON.stringify(key)}`,
+        method: "POST",
+        path: withQuery(keyPath("/increment", key), { by, ttl: operation.ttl, ...consistency }),
+        isWrite: true,
+        signal,
+        timeoutMs,
+      });
+      return decodeUpdateResponse(response);
+    },
+
+    async patch<T>(key: string, patch: unknown, options: PatchOptions = {}) {
+      if (hasDotSegment(key)) {
+        const operation = encodeOperation({ op: "patch", key, value: patch, ttlMs: options.ttlMs });
+        return decodeUpdateResult<T>(await sendAsBatch(transport, operation, options), options);
+      }
+
+      const request = keyRequest("PATCH", key, options);
+      const headers = { ...request.headers, "content-type": "application/merge-patch+json" };
+      const response = await transport.send({ ...request, headers, body: encodePatch(patch) });
+      return decodeUpdateResponse<T>(response, options);
+    },
+
+    update<T>(key: string, fn: Updater<T>, options: UpdateOptions = {}) {
+      const write = async (value: T, writeOptions: PutOptions) => {
+        const operation = encodeOperation({ op: "put", key, value, ...writeOptions });
+        const result = await sendAsBatch(transport, { ...operation, keepTtl: true }, writeOptions);
+        return { ...decodeWriteResult(result), ...decodeExpiry(result.expires) };
+      };
+
+      const { timeoutMs = transport.defaultTimeoutMs } = options;
+      return runUpdate({ key, store: api, write }, fn, { ...options, timeoutMs });
+    },
+
     deletePrefix: (prefix, options) => deletePrefix(transport, prefix, options),
 
     list: (options = {}) => listPage(transport, options),
@@ -132,6 +181,7 @@ export function createKeyValueApi(transport: Transport): KeyValueApi {
 
     watch: (options = {}) => watchChanges(transport, options),
   };
+  return api;
 }
 
 function preconditionHeaders({ ifMatch, ifNoneMatch }: WriteOptions): Record<string, string> {

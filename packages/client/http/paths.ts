@@ -4,7 +4,7 @@ import { DndError, invalidArgument } from "../errors.ts";
 export type Query = Record<string, string | number | boolean | undefined>;
 
 /** Builds the path for a key, percent-encoding everything except its slashes. */
-export function keyPath(route: "/kv" | "/explain", key: string): string {
+export function keyPath(route: "/kv" | "/increment" | "/explain", key: string): string {
   if (key === "") {
     throw new DndError("invalid-key", "A key must not be empty", {
       status: 400,

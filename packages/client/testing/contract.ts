@@ -9,6 +9,7 @@ import type { KeyValue } from "../api/key_value.ts";
 import { assertRejectsWith } from "./contract/assertions.ts";
 import { describeBatches } from "./contract/batches.ts";
 import { describeKeys, describeListing } from "./contract/keys.ts";
+import { describeIncrement, describePatch, describeUpdate } from "./contract/updates.ts";
 import { describeValues } from "./contract/values.ts";
 import { describeWatches } from "./contract/watches.ts";
 import { describeConditionalWrites, describeTtl, describeWrites } from "./contract/writes.ts";
@@ -37,6 +38,9 @@ export function keyValueContract(name: string, open: () => Promise<KeyValue>): v
     describeWrites(subject);
     describeConditionalWrites(subject);
     describeTtl(subject);
+    describeIncrement(subject);
+    describePatch(subject);
+    describeUpdate(subject);
     describeListing(subject);
     describeBatches(subject);
     describeWatches(subject);

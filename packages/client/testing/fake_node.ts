@@ -8,7 +8,7 @@ import type { DndErrorCode } from "../errors.ts";
 import { hasDotSegment } from "../http/paths.ts";
 import { FakeStore, toWireItem } from "./fake_store.ts";
 
-const KEY_ROUTE = "/kv/";
+const KEY_ROUTE = /^\/(?:kv|increment)\//;
 const MAX_BATCH_SIZE = 1000;
 const DEFAULT_PAGE_SIZE = 100;
 
@@ -79,8 +79,8 @@ export class FakeNode {
     // `new URL()` would normalize the path and hide dot segments that the client must not send.
     const [path = "", search] = (request.url ?? "").split("?");
     const exchange = { request, response, query: new URLSearchParams(search) };
-    if (path.startsWith(KEY_ROUTE)) {
-      return this.#serveKey(decodeURIComponent(path.slice(KEY_ROUTE.length)), exchange);
+    if (KEY_ROUTE.test(path)) {
+      return this.#serveKey(decodeURIComponent(path.replace(KEY_ROUTE, "")), exchange);
     }
 
     switch (`${request.method} ${path}`) {
@@ -103,12 +103,14 @@ export class FakeNode {
     }
 
     const { headers } = request;
-    const op = request.method?.toLowerCase() as WireOperation["op"];
+    const method = request.method?.toLowerCase();
+    const op = method === "post" ? "increment" : (method as WireOperation["op"]);
     const result = this.#store.execute({
       op,
       key,
       ...bytesToText(await buffer(request)),
       contentType: headers["content-type"],
+      by: Number(query.get("by") ?? 1),
       ttl: query.get("ttl") ?? undefined,
       ifMatch: headers["if-match"]?.replaceAll('"', ""),
       ifNoneMatch: headers["if-none-match"]?.replaceAll('"', ""),
@@ -130,7 +132,7 @@ export class FakeNode {
       }
     }
 
-    const body = op === "get" ? this.#store.get(key)?.bytes : undefined;
+    const body = op === "put" ? undefined : this.#store.get(key)?.bytes;
     response.writeHead(result.status).end(body);
   }
 

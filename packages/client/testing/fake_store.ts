@@ -1,5 +1,5 @@
 import { EventEmitter } from "node:events";
-import { isJsonType, isTextType } from "@dnd/protocol/value";
+import { applyMergePatch, isJsonType, isTextType } from "@dnd/protocol/value";
 import { parseDuration } from "../api/duration.ts";
 import { type BytesAsText, bytesToText, textToBytes } from "../api/value.ts";
 import { type WireItem, type WireOperation, type WireResult, writeEtag } from "../api/wire.ts";
@@ -71,9 +71,15 @@ export class FakeStore extends EventEmitter {
       return { status: 204, etag: this.#delete(key), existed: current !== undefined };
     }
 
-    const content = op === "touch" && current !== undefined ? current : contentOf(operation);
-    const ttlMs = operation.ttl === undefined ? undefined : parseDuration(operation.ttl);
-    return { status: 200, etag: this.#put(key, { ...content, ttlMs }) };
+    const content = nextContent(operation, current);
+    if ("status" in content) {
+      return content;
+    }
+
+    const entry = this.#put(key, { ...content, expiresAt: nextExpiry(operation, current) });
+    const { etag, expires } = toWireItem(key, entry);
+    const value = op === "increment" || op === "patch" ? toWireValue(entry) : {};
+    return { status: 200, etag, expires, ...value };
   }
 
   /** Returns the body of a response to `GET /kv`. */
@@ -106,18 +112,17 @@ export class FakeStore extends EventEmitter {
     return { items, prefixes };
   }
 
-  /** Stores a value and returns its entity tag. */
-  #put(key: string, content: { bytes: Uint8Array; contentType: string; ttlMs?: number }): string {
-    const { bytes, contentType, ttlMs } = content;
+  #put(key: string, content: Pick<Entry, "bytes" | "contentType" | "expiresAt">): Entry {
+    const { bytes, contentType, expiresAt } = content;
     const entry = this.#newEntry(bytes, contentType);
-    if (ttlMs !== undefined) {
-      entry.expiresAt = Date.now() + ttlMs;
-      setTimeout(() => this.#expire(key, entry), ttlMs).unref();
+    if (expiresAt !== undefined) {
+      entry.expiresAt = expiresAt;
+      setTimeout(() => this.#expire(key, entry), expiresAt - Date.now()).unref();
     }
 
     this.#entries.set(key, entry);
     this.#log({ type: "put", key, entry });
-    return writeEtag(entry.version);
+    return entry;
   }
 
   /** Deletes a key and returns the entity tag of its tombstone. */
@@ -187,6 +192,47 @@ function contentOf(operation: WireOperation): Pick<Entry, "bytes" | "contentType
     bytes: textToBytes(operation as BytesAsText),
     contentType: operation.contentType ?? "application/json",
   };
+}
+
+/** Computes the value that a write stores, or its failure. */
+function nextContent(
+  operation: WireOperation,
+  current: Entry | undefined,
+): Pick<Entry, "bytes" | "contentType"> | WireResult {
+  const { op, by = 1 } = operation;
+  if (op !== "increment" && op !== "patch") {
+    return op === "touch" && current !== undefined ? current : contentOf(operation);
+  }
+
+  const { contentType = "application/json", bytes } = current ?? {};
+  if (!isJsonType(contentType)) {
+    return failure(409, "wrong-type");
+  }
+
+  const text = bytes && Buffer.from(bytes).toString();
+  if (op === "patch") {
+    const patch = Buffer.from(contentOf(operation).bytes).toString();
+    return { contentType, bytes: Buffer.from(applyMergePatch(text, patch)) };
+  }
+
+  const count = JSON.parse(text ?? "0") as number;
+  if (!Number.isInteger(count)) {
+    return failure(409, "wrong-type");
+  }
+  if (!Number.isSafeInteger(count) || !Number.isSafeInteger(count + by)) {
+    return failure(409, "overflow");
+  }
+  return { contentType, bytes: Buffer.from(String(count + by)) };
+}
+
+function nextExpiry(operation: WireOperation, current: Entry | undefined): number | undefined {
+  const { op, ttl, keepTtl = op === "patch" } = operation;
+  const ttlMs = ttl === undefined ? undefined : parseDuration(ttl);
+
+  if ((op === "increment" && current !== undefined) || (keepTtl && ttlMs === undefined)) {
+    return current?.expiresAt;
+  }
+  return ttlMs === undefined ? undefined : Date.now() + ttlMs;
 }
 
 function preconditionsHold(operation: WireOperation, current: Entry | undefined): boolean {

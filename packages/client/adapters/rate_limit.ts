@@ -1,0 +1,111 @@
+/**
+ * A store for [express-rate-limit](https://express-rate-limit.mintlify.app).
+ *
+ * @module
+ */
+import type { KeyValue } from "../api/key_value.ts";
+import type { ConsistencyLevel } from "../api/options.ts";
+import { invalidArgument } from "../errors.ts";
+
+const DEFAULT_PREFIX = "rate-limit/";
+/** The default of express-rate-limit, which passes the actual window to `init()`. */
+const DEFAULT_WINDOW_MS = 60_000;
+
+/** Options for {@linkcode DndRateLimitStore}. */
+export interface DndRateLimitStoreOptions {
+  /** A client or an embedded node. The caller remains responsible for closing it. */
+  client: KeyValue;
+  /** The prefix of the counters' keys. Each limiter needs its own. Default: `rate-limit/`. */
+  prefix?: string;
+  /** The consistency level of both reads and writes. Default: `one`. */
+  consistency?: ConsistencyLevel;
+}
+
+/** The hits of one client in its current window. */
+export interface RateLimitInfo {
+  totalHits: number;
+  /** When the window ends. */
+  resetTime: Date | undefined;
+}
+
+/**
+ * Counts requests in dnd, so that several servers share one limit. A client's window starts with
+ * its first request, and is one counter that expires when the window ends.
+ *
+ * @example
+ * ```ts
+ * const store = new DndRateLimitStore({ client: dnd });
+ * app.use(rateLimit({ windowMs: 60_000, limit: 100, store }));
+ * ```
+ */
+export class DndRateLimitStore {
+  /** Tells express-rate-limit that the counters are shared with other instances. */
+  readonly localKeys: boolean = false;
+  readonly prefix: string;
+  readonly #client: KeyValue;
+  readonly #consistency: ConsistencyLevel | undefined;
+  #windowMs = DEFAULT_WINDOW_MS;
+
+  /** @throws {DndError} `invalid-argument` if the prefix is empty */
+  constructor({ client, prefix = DEFAULT_PREFIX, consistency }: DndRateLimitStoreOptions) {
+    if (prefix === "") {
+      throw invalidArgument("Cannot create a rate limit store: the prefix must not be empty");
+    }
+
+    this.prefix = prefix;
+    this.#client = client;
+    this.#consistency = consistency;
+  }
+
+  /** Called by the middleware with its options. */
+  init({ windowMs }: { windowMs: number }): void {
+    this.#windowMs = windowMs;
+  }
+
+  /** Returns a client's hits, or undefined if it has no current window. */
+  async get(key: string): Promise<RateLimitInfo | undefined> {
+    const item = await this.#client.entry<number>(this.prefix + key, { r: this.#consistency });
+    return item && toInfo(item);
+  }
+
+  /** Counts a hit, and starts a window if the client has none. */
+  async increment(key: string): Promise<RateLimitInfo> {
+    const { value, expiresAt } = await this.#add(key, 1);
+    // The middleware requires a positive count, even while a decrement is being undone.
+    return toInfo({ value: Math.max(1, value), expiresAt });
+  }
+
+  /** Takes back a hit. Does nothing if the window has ended or has no hits. */
+  async decrement(key: string): Promise<void> {
+    const current = await this.get(key);
+    if (current === undefined || current.totalHits === 0) {
+      return;
+    }
+
+    // The window may have ended since the read, and the next one must not start with a credit.
+    const { value } = await this.#add(key, -1);
+    if (value < 0) {
+      await this.#add(key, 1);
+    }
+  }
+
+  /** Ends a client's window. */
+  async resetKey(key: string): Promise<void> {
+    await this.#client.delete(this.prefix + key, { w: this.#consistency });
+  }
+
+  /** Ends the windows of all clients. */
+  async resetAll(): Promise<void> {
+    await this.#client.deletePrefix(this.prefix, { w: this.#consistency });
+  }
+
+  #add(key: string, by: number): Promise<{ value: number; expiresAt?: number }> {
+    const options = { by, ttlMs: this.#windowMs, w: this.#consistency };
+    return this.#client.increment(this.prefix + key, options);
+  }
+}
+
+function toInfo({ value = 0, expiresAt }: { value?: number; expiresAt?: number }): RateLimitInfo {
+  const resetTime = expiresAt === undefined ? undefined : new Date(expiresAt);
+  return { totalHits: Math.max(0, value), resetTime };
+}
