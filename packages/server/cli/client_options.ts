@@ -1,6 +1,6 @@
 // The options shared by every command that sends requests to a running node.
 import { readFileSync } from "node:fs";
-import { type Client, createClient } from "@dnd/client";
+import { type Client, type ConsistencyLevel, createClient } from "@dnd/client";
 import { parseDuration } from "@dnd/client/internal";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { createHttpFetch } from "./http_fetch.ts";
@@ -60,6 +60,22 @@ export function parseDurationFlag(text: string): number {
     throw new InvalidArgumentError("Expected a positive duration, such as 90, 500ms, 15m or 7d.");
   }
   return durationMs;
+}
+
+/** Creates `--consistency`, which sets `r` for a read and `w` for a write. */
+export function consistencyOption(): Option {
+  const description = "replicas to wait for: one, quorum, all or a number (default: one)";
+  return new Option("--consistency <level>", description).argParser(parseConsistencyFlag);
+}
+
+function parseConsistencyFlag(text: string): ConsistencyLevel {
+  if (text === "one" || text === "quorum" || text === "all") {
+    return text;
+  }
+  if (!/^[1-9]\d*$/.test(text)) {
+    throw new InvalidArgumentError("Expected one, quorum, all or a positive integer.");
+  }
+  return Number(text);
 }
 
 function readOptionalFile(path: string | undefined): Buffer | undefined {

@@ -17,7 +17,7 @@ interface CommandModule {
 const COMMAND_MODULES: CommandModule[] = [
   { names: ["start", "join"], load: () => import("./commands/start.ts") },
   {
-    names: ["get", "put", "set", "del", "delete", "rm", "ls", "list", "watch"],
+    names: ["get", "put", "set", "incr", "patch", "del", "delete", "rm", "ls", "list", "watch"],
     load: () => import("./commands/key_value.ts"),
   },
   { names: ["status"], load: () => import("./commands/status.ts") },

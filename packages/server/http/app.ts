@@ -20,6 +20,7 @@ import { assignRequestId, recordRequest } from "./middleware/observability.ts";
 import { openApiRoute } from "./openapi.ts";
 import type { Middleware, RequestContext, RequestState } from "./request_context.ts";
 import { type Route, toMiddleware } from "./route.ts";
+import { atomicRoutes } from "./routes/atomic.ts";
 import { backupRoutes } from "./routes/backup.ts";
 import { batchRoute } from "./routes/batch.ts";
 import { clusterRoutes } from "./routes/cluster.ts";
@@ -85,7 +86,7 @@ function createRoutes(
   api: ApiContext,
   options: { standalone: boolean },
 ): { keyRoutes: Route[]; otherRoutes: Route[] } {
-  const keyRoutes = kvRoutes(api, options);
+  const keyRoutes = [...kvRoutes(api, options), ...atomicRoutes(api)];
   const otherRoutes = [
     ...listRoutes(api),
     batchRoute(api),

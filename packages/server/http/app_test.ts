@@ -13,11 +13,11 @@ describe("routing", () => {
   });
 
   it("lists the allowed methods when it rejects another one", async () => {
-    const response = await api.request("PATCH /kv/a");
+    const response = await api.request("TRACE /kv/a");
 
     expect(response).to.include({ status: 405, code: "method-not-allowed" });
     const allowed = response.headers.allow?.split(", ");
-    expect(allowed).to.have.members(["GET", "HEAD", "PUT", "POST", "DELETE", "OPTIONS"]);
+    expect(allowed).to.have.members(["GET", "HEAD", "PUT", "POST", "PATCH", "DELETE", "OPTIONS"]);
   });
 
   it("rejects a method that no route supports with 405", async () => {

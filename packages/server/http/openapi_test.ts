@@ -91,7 +91,7 @@ describe("the OpenAPI document", () => {
 
   /** A parameter is text on the wire, but its schema may describe an integer or a boolean. */
   function allowsParameter({ schema }: Parameter, text: string): boolean {
-    const isLiteral = /^(0|[1-9]\d*|true|false)$/.test(text);
+    const isLiteral = /^(-?(0|[1-9]\d*)|true|false)$/.test(text);
     return matchesSchema(schema, text) || (isLiteral && matchesSchema(schema, JSON.parse(text)));
   }
 

@@ -11,7 +11,7 @@ import type { Role } from "./tokens.ts";
 
 /** One operation of the HTTP API. */
 export interface Route<Query = unknown, Headers = unknown, Body = unknown> {
-  method: "get" | "put" | "post" | "delete";
+  method: "get" | "put" | "post" | "patch" | "delete";
   /** An OpenAPI path template. `{key}` matches the rest of the path, including slashes. */
   path: string;
   /** A short imperative phrase, without a final period. */
@@ -25,6 +25,8 @@ export interface Route<Query = unknown, Headers = unknown, Body = unknown> {
    * An `exempt` route is never queued or rejected, and cannot have a body.
    */
   workload?: Workload | "exempt";
+  /** Whether every request waits for its key's primary replica. Default: false. */
+  waitsForPrimary?: boolean;
   /** The most memory that the handler uses, in bytes, apart from the request body. Default: 0. */
   workingBytes?(input: RouteInput<Query, Headers, Body>): number;
   /** The meaning of `{key}`, if it is not a key of the store. */
@@ -107,7 +109,7 @@ export function toMiddleware(route: Route, limits: ResourceLimits): Middleware {
       return;
     }
 
-    const kind = { workload, waitsFor: awaitedReplicas(ctx, query as Consistency) };
+    const kind = { workload, waitsFor: awaitedReplicas(ctx, query as Consistency, route) };
     limits.checkLoad(ctx, kind);
 
     // The body is read before admission, so that a slow client cannot occupy a slot.

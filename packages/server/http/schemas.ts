@@ -68,6 +68,11 @@ export const ttlField = z
   .optional()
   .describe("Time to live, as a duration or a number of seconds. Default: no expiry");
 
+/** The amount of an increment. */
+export const amountField = z.int({
+  error: `expected an integer from ${Number.MIN_SAFE_INTEGER} to ${Number.MAX_SAFE_INTEGER}`,
+});
+
 /** `timeout` in a query, parsed to milliseconds. */
 export const timeoutParam = durationMs
   .transform((ms) => Math.min(ms, MAX_TIMEOUT_MS))

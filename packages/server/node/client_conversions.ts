@@ -1,7 +1,7 @@
 // Converts between the types of the services and the public types of `@dnd/client`, so that an
 // embedded node returns exactly what the HTTP client returns.
 import type * as client from "@dnd/client";
-import { encodeValue } from "@dnd/client/internal";
+import { encodePatch, encodeValue } from "@dnd/client/internal";
 import type { ListedEntry, WriteResult } from "@dnd/replication";
 import type { Operation, OperationResult } from "../services/batch.ts";
 import type { WatchEvent } from "../services/change_log.ts";
@@ -15,6 +15,19 @@ export function toWriteResult(result: WriteResult): client.WriteResult {
   return { version: entry.version, acked, required, replicas };
 }
 
+export function toUpdateResult<T>(
+  result: WriteResult,
+  options: { raw?: boolean } = {},
+): client.UpdateResult<T> {
+  const value = toDecodedItem<T>(result.entry, options).value as T;
+  return { ...toWriteResult(result), value, ...toExpiry(result) };
+}
+
+/** Returns the property `expiresAt`, which is absent without a TTL. */
+export function toExpiry({ entry: { expiresAt } }: WriteResult): { expiresAt?: number } {
+  return expiresAt === undefined ? {} : { expiresAt };
+}
+
 export function toListedItem<T>(
   entry: ListedEntry,
   { values = false }: { values?: boolean },
@@ -23,6 +36,9 @@ export function toListedItem<T>(
 }
 
 export function toOperation(operation: client.BatchOperation): Operation {
+  if (operation.op === "patch") {
+    return { ...operation, patch: () => encodePatch(operation.value) };
+  }
   if (operation.op !== "put") {
     return operation;
   }
@@ -43,6 +59,9 @@ export function toBatchResult<T>(result: OperationResult): client.BatchResult<T>
   }
 
   const version = write?.entry.version;
+  if (write?.entry.value !== undefined) {
+    return { status, version, value: toDecodedItem<T>(write.entry).value, ...toExpiry(write) };
+  }
   return status === NO_CONTENT ? { status, version, existed: write?.existed } : { status, version };
 }
 

@@ -1,13 +1,14 @@
 import type { RequestListener } from "node:http";
 import type * as client from "@dnd/client";
 import { DndError } from "@dnd/client";
-import { encodeValue } from "@dnd/client/internal";
+import { encodePatch, encodeValue, runUpdate } from "@dnd/client/internal";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
+import { incrementKey, patchKey } from "../services/atomic.ts";
 import { importLines, toExportLine } from "../services/backup.ts";
 import { runBatch } from "../services/batch.ts";
 import type { ChangeLog } from "../services/change_log.ts";
 import { describeCluster, forgetMember, joinCluster } from "../services/cluster.ts";
-import { withDeadline } from "../services/deadline.ts";
+import { DEFAULT_TIMEOUT_MS, withDeadline } from "../services/deadline.ts";
 import { apiError } from "../services/errors.ts";
 import { explainKey } from "../services/explain.ts";
 import { toDecodedItem } from "../services/item.ts";
@@ -19,8 +20,10 @@ import { watchEvents } from "../services/watch.ts";
 import {
   toBatchResult,
   toChange,
+  toExpiry,
   toListedItem,
   toOperation,
+  toUpdateResult,
   toWriteResult,
 } from "./client_conversions.ts";
 import type { Core } from "./core.ts";
@@ -137,6 +140,50 @@ export class DndNode implements client.KeyValue, client.AdminApi {
       options,
     );
     return result && toWriteResult(result);
+  }
+
+  async increment(
+    key: string,
+    options: client.IncrementOptions = {},
+  ): Promise<client.UpdateResult<number>> {
+    checkKeyType(key);
+    const result = await withDeadline(
+      (signal) => incrementKey(this.#core, { key, by: options.by }, { ...options, signal }),
+      options,
+    );
+    return toUpdateResult(result);
+  }
+
+  async patch<T = unknown>(
+    key: string,
+    patch: unknown,
+    options: client.PatchOptions = {},
+  ): Promise<client.UpdateResult<T>> {
+    checkKeyType(key);
+    const request = { key, patch: encodePatch(patch) };
+    const result = await withDeadline(
+      (signal) => patchKey(this.#core, request, { ...options, signal }),
+      options,
+    );
+    return toUpdateResult(result, options);
+  }
+
+  update<T = unknown>(
+    key: string,
+    fn: client.Updater<T>,
+    options: client.UpdateOptions = {},
+  ): Promise<client.UpdateResult<T>> {
+    const write = async (value: T, writeOptions: client.PutOptions) => {
+      const entry = { key, ...encodeValue(value, writeOptions.contentType) };
+      const result = await withDeadline(
+        (signal) => putValue(this.#core, entry, { ...writeOptions, keepTtl: true, signal }),
+        writeOptions,
+      );
+      return { ...toWriteResult(result), ...toExpiry(result) };
+    };
+
+    const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+    return runUpdate({ key, store: this, write }, fn, { ...options, timeoutMs });
   }
 
   /** Deletes all keys with a prefix. `timeoutMs` applies to each batch of up to 1,000 keys. */

@@ -6,6 +6,7 @@ import type { ReadOptions, WriteOptions, WriteResult } from "@dnd/replication";
 import { checkKey } from "@dnd/store/replica";
 import pLimit from "p-limit";
 import type { Core } from "../node/core.ts";
+import { incrementKey, patchKey } from "./atomic.ts";
 import { apiError, keyNotFoundError, toDndError } from "./errors.ts";
 import { deleteKey, getEntry, putValue, touchKey } from "./kv.ts";
 
@@ -28,6 +29,18 @@ interface PutOperation extends OperationBase {
   op: "put";
   /** Encodes the value. This is deferred so that an invalid value fails only its own operation. */
   value: () => EncodedValue;
+  keepTtl?: boolean;
+}
+
+interface PatchOperation extends OperationBase {
+  op: "patch";
+  /** Encodes the patch as JSON text. This is deferred, like the value of a put. */
+  patch: () => Uint8Array;
+}
+
+interface IncrementOperation extends OperationBase {
+  op: "increment";
+  by?: number;
 }
 
 interface KeyOperation extends OperationBase {
@@ -35,7 +48,7 @@ interface KeyOperation extends OperationBase {
 }
 
 /** One operation of a batch. */
-export type Operation = PutOperation | KeyOperation;
+export type Operation = PutOperation | PatchOperation | IncrementOperation | KeyOperation;
 
 type OperationKind = Pick<Operation, "op" | "ifMatch" | "ifNoneMatch">;
 
@@ -45,7 +58,7 @@ export interface OperationResult {
   status: number;
   /** The entry that a get found. */
   entry?: Entry;
-  /** The result of a put, delete or touch. */
+  /** The result of a write. Its entry has a value only after an increment or a patch. */
   write?: WriteResult;
   error?: DndError;
 }
@@ -83,6 +96,19 @@ export async function runBatch(
 
   const run = async (operation: Operation): Promise<OperationResult> => {
     try {
+      if (operation.op === "increment") {
+        return await runOperation(core, operation, options);
+      }
+      if (operation.op === "patch") {
+        // The patch has been applied, so a full response drops the document instead of failing.
+        const result = await runOperation(core, operation, options);
+        const bytes = result.write?.entry.value?.length ?? 0;
+        if (bytes > remainingBytes) {
+          return withoutValue(result);
+        }
+        remainingBytes -= bytes;
+        return result;
+      }
       if (operation.op !== "get") {
         return withoutValue(await runOperation(core, operation, options));
       }
@@ -163,8 +189,20 @@ async function runOperation(
       }
       return { status: 200, entry };
     }
-    case "put":
-      return { status: 200, write: await putValue(core, { key, ...operation.value() }, options) };
+    case "put": {
+      const putOptions = { ...options, keepTtl: operation.keepTtl };
+      return {
+        status: 200,
+        write: await putValue(core, { key, ...operation.value() }, putOptions),
+      };
+    }
+    case "increment":
+      return { status: 200, write: await incrementKey(core, operation, options) };
+    case "patch":
+      return {
+        status: 200,
+        write: await patchKey(core, { key, patch: operation.patch() }, options),
+      };
     case "delete":
       return { status: 204, write: await deleteKey(core, key, options) };
     case "touch": {
@@ -178,7 +216,7 @@ async function runOperation(
       const name = JSON.stringify((operation as Operation).op);
       throw apiError(
         "invalid-argument",
-        `Unknown operation ${name}: expected get, put, delete or touch`,
+        `Unknown operation ${name}: expected get, put, delete, touch, increment or patch`,
       );
     }
   }

@@ -2,7 +2,7 @@ import type { CallOptions } from "@dnd/client";
 import { TimeoutError, withTimeout } from "@dnd/replication/timeout";
 import { apiError, toDndError } from "./errors.ts";
 
-const DEFAULT_TIMEOUT_MS = 10_000;
+export const DEFAULT_TIMEOUT_MS = 10_000;
 
 /**
  * Time for an aborted operation to fail with its own, more precise error, such as one that says

@@ -15,6 +15,8 @@ export const HTTP_STATUS_BY_CODE: Readonly<Record<HttpErrorCode, number>> = {
   "no-such-route": 404,
   "method-not-allowed": 405,
   "last-replica": 409,
+  "wrong-type": 409,
+  overflow: 409,
   "precondition-failed": 412,
   "value-too-large": 413,
   "body-too-large": 413,

@@ -64,7 +64,10 @@ export function toWireItem(item: Item, value?: Uint8Array): WireItem {
 }
 
 /** Embeds JSON as itself where that is lossless, and any other value as text or base64. */
-function toWireValue(value: Uint8Array, contentType: string): Pick<WireItem, "encoding" | "value"> {
+export function toWireValue(
+  value: Uint8Array,
+  contentType: string,
+): Pick<WireItem, "encoding" | "value"> {
   if (isJsonType(contentType)) {
     const decoded = decodeValue(value, contentType);
     const isMalformed = decoded instanceof Uint8Array;

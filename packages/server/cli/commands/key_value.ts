@@ -1,12 +1,13 @@
 import { readFileSync } from "node:fs";
 import process from "node:process";
 import { buffer } from "node:stream/consumers";
-import { DndError } from "@dnd/client";
+import { type ConsistencyLevel, DndError } from "@dnd/client";
 import { isJsonType, isTextType } from "@dnd/client/internal";
-import type { Command } from "commander";
+import { type Command, InvalidArgumentError } from "commander";
 import {
   addClientCommand,
   type ClientFlags,
+  consistencyOption,
   createClientFromFlags,
   parseDurationFlag,
 } from "../client_options.ts";
@@ -15,17 +16,28 @@ import { escapeControls, formatCount, print, printJson } from "../output.ts";
 import { Progress } from "../progress.ts";
 import { detectContentType, previewValue, storedValueToJson, valueToJson } from "../values.ts";
 
-interface PutFlags extends ClientFlags {
+interface KeyFlags extends ClientFlags {
+  consistency?: ConsistencyLevel;
+}
+
+interface IncrementFlags extends KeyFlags {
+  by?: number;
+  /** In milliseconds. */
+  ttl?: number;
+}
+
+interface PutFlags extends KeyFlags {
   file?: string;
   type?: string;
   /** In milliseconds. */
   ttl?: number;
 }
 
-/** Registers `dnd get`, `put`, `del`, `ls` and `watch`. */
+/** Registers `dnd get`, `put`, `incr`, `patch`, `del`, `ls` and `watch`. */
 export function register(program: Command): void {
   addClientCommand(program, "get <key>")
     .description("print the value of a key")
+    .addOption(consistencyOption())
     .addHelpText("after", "\nExample: dnd get user/1")
     .action(get);
 
@@ -35,15 +47,34 @@ export function register(program: Command): void {
     .option("--file <file>", "read the value from a file (default: standard input)")
     .option("--type <type>", "media type (default: detect JSON, text or binary)")
     .option("--ttl <duration>", "time to live, such as 90, 15m, 2h or 7d", parseDurationFlag)
+    .addOption(consistencyOption())
     .addHelpText("after", `\nExample: dnd put user/1 '{"name": "Jack"}' --ttl 1h`)
     .action(put);
+
+  addClientCommand(program, "incr <key>")
+    .description("atomically add to a counter, and print the new number")
+    .argument("[by]", "the amount to add, which may be negative (default: 1)", parseAmount)
+    .option("--by <amount>", "the same as the argument [by]", parseAmount)
+    .option("--ttl <duration>", "time to live, if this creates the key", parseDurationFlag)
+    .addOption(consistencyOption())
+    .addHelpText("after", "\nExample: dnd incr stock/42 -3")
+    .action(increment);
+
+  addClientCommand(program, "patch <key> [patch]")
+    .description("atomically apply a JSON Merge Patch, and print the new document")
+    .option("--file <file>", "read the patch from a file (default: standard input)")
+    .option("--ttl <duration>", "a new time to live (default: keep it)", parseDurationFlag)
+    .addOption(consistencyOption())
+    .addHelpText("after", `\nExample: dnd patch user/1 '{"city": "Oslo", "phone": null}'`)
+    .action(patch);
 
   addClientCommand(program, "del <key>")
     .aliases(["delete", "rm"])
     .description("delete a key")
     .option("--prefix", "delete every key that starts with <key>")
+    .addOption(consistencyOption())
     .addHelpText("after", "\nExample: dnd del session/ --prefix")
-    .action((key: string, flags: ClientFlags & { prefix?: boolean }) =>
+    .action((key: string, flags: KeyFlags & { prefix?: boolean }) =>
       flags.prefix ? deletePrefix(key, flags) : deleteKey(key, flags),
     );
 
@@ -59,8 +90,11 @@ export function register(program: Command): void {
     .action(watch);
 }
 
-async function get(key: string, flags: ClientFlags): Promise<void> {
-  const entry = await createClientFromFlags(flags).entry<Uint8Array>(key, { raw: true });
+async function get(key: string, flags: KeyFlags): Promise<void> {
+  const entry = await createClientFromFlags(flags).entry<Uint8Array>(key, {
+    raw: true,
+    r: flags.consistency,
+  });
   if (entry === undefined) {
     throw keyNotFound(key);
   }
@@ -84,14 +118,11 @@ async function put(
   flags: PutFlags,
   command: Command,
 ): Promise<void> {
-  if (value !== undefined && flags.file !== undefined) {
-    command.error("Pass either a value or --file, not both", { exitCode: ExitCode.usage });
-  }
-
-  const bytes = await readValue(value, flags);
+  const bytes = await readValue(value, command);
   const result = await createClientFromFlags(flags).put(key, bytes, {
     contentType: flags.type ?? detectContentType(bytes),
     ttlMs: flags.ttl,
+    w: flags.consistency,
   });
 
   if (flags.json) {
@@ -99,7 +130,51 @@ async function put(
   }
 }
 
-async function readValue(argument: string | undefined, { file }: PutFlags): Promise<Uint8Array> {
+async function increment(
+  key: string,
+  by: number | undefined,
+  flags: IncrementFlags,
+  command: Command,
+): Promise<void> {
+  if (by !== undefined && flags.by !== undefined) {
+    command.error("Pass either an amount or --by, not both", { exitCode: ExitCode.usage });
+  }
+
+  const options = { by: by ?? flags.by, ttlMs: flags.ttl, w: flags.consistency };
+  const result = await createClientFromFlags(flags).increment(key, options);
+  await (flags.json ? printJson(result) : print(`${result.value}\n`));
+}
+
+function parseAmount(text: string): number {
+  if (!/^[+-]?\d+$/.test(text) || !Number.isSafeInteger(Number(text))) {
+    throw new InvalidArgumentError("Expected a safe integer, such as 5 or -1.");
+  }
+  return Number(text);
+}
+
+async function patch(
+  key: string,
+  text: string | undefined,
+  flags: PutFlags,
+  command: Command,
+): Promise<void> {
+  const bytes = await readValue(text, command);
+  const options = { raw: true, ttlMs: flags.ttl, w: flags.consistency };
+  const result = await createClientFromFlags(flags).patch<Uint8Array>(key, bytes, options);
+
+  if (flags.json) {
+    await printJson({ ...result, ...storedValueToJson(result.value, "application/json") });
+  } else {
+    await print(`${Buffer.from(result.value).toString()}\n`);
+  }
+}
+
+async function readValue(argument: string | undefined, command: Command): Promise<Uint8Array> {
+  const { file } = command.opts<PutFlags>();
+  if (argument !== undefined && file !== undefined) {
+    command.error("Pass either a value or --file, not both", { exitCode: ExitCode.usage });
+  }
+
   if (file !== undefined) {
     return readFileSync(file);
   }
@@ -109,8 +184,8 @@ async function readValue(argument: string | undefined, { file }: PutFlags): Prom
   return Buffer.from(argument);
 }
 
-async function deleteKey(key: string, flags: ClientFlags): Promise<void> {
-  const result = await createClientFromFlags(flags).delete(key);
+async function deleteKey(key: string, flags: KeyFlags): Promise<void> {
+  const result = await createClientFromFlags(flags).delete(key, { w: flags.consistency });
 
   if (flags.json) {
     await printJson(result);
@@ -120,10 +195,10 @@ async function deleteKey(key: string, flags: ClientFlags): Promise<void> {
   }
 }
 
-async function deletePrefix(prefix: string, flags: ClientFlags): Promise<void> {
+async function deletePrefix(prefix: string, flags: KeyFlags): Promise<void> {
   const progress = new Progress("keys");
   const deleted = await createClientFromFlags(flags)
-    .deletePrefix(prefix, { onProgress: (count) => progress.update(count) })
+    .deletePrefix(prefix, { w: flags.consistency, onProgress: (count) => progress.update(count) })
     .finally(() => progress.clear());
 
   if (flags.json) {

@@ -38,6 +38,24 @@ describe("key-value commands", () => {
     expect(result).to.include({ exitCode: 1, stderr: 'dnd: Key "missing" not found\n' });
   });
 
+  it("incr prints the new number, and accepts a negative amount", async () => {
+    expect(await dnd("incr", "stock")).to.include({ exitCode: 0, stdout: "1\n" });
+    expect(await dnd("incr", "stock", "-3")).to.include({ stdout: "-2\n" });
+    expect(await dnd("incr", "stock", "--by", "-3")).to.include({ stdout: "-5\n" });
+  });
+
+  it("patch prints the new document with its exact numbers", async () => {
+    const result = await dnd("patch", "order", '{"id":9007199254740993}', "--consistency", "all");
+
+    expect(result).to.include({ exitCode: 0, stdout: '{"id":9007199254740993}\n' });
+  });
+
+  it("passes --consistency to the node", async () => {
+    const result = await dnd("get", "missing", "--consistency", "2");
+
+    expect(result.stderr).to.include("Cannot require 2 replicas");
+  });
+
   it("ls prints one key per line to a pipe", async () => {
     await node.put("cart/1", "apples");
     await node.put("cart/2", "pears");

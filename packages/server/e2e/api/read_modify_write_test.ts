@@ -62,6 +62,39 @@ for (const clusterSize of [1, 5]) {
       expect(new Set(versions).size).to.equal(200);
     });
 
+    it("answer 5,000 increments from 50 clients with exactly 1 to 5,000", async () => {
+      const counts: number[] = [];
+
+      const clients = Array.from({ length: 50 }, async (_, index) => {
+        for (let round = 0; round < 100; round++) {
+          counts.push((await node(index).increment("counter", GENEROUS_TIMEOUT)).value);
+        }
+      });
+      await Promise.all(clients);
+
+      const expected = Array.from({ length: 5_000 }, (_, index) => index + 1);
+      expect(counts.sort((a, b) => a - b)).to.deep.equal(expected);
+    });
+
+    it("keep all fields of 200 concurrent patches", async () => {
+      const fields = generateKeys(200);
+
+      await Promise.all(
+        fields.map((field, index) => node(index).patch("cart", { [field]: 1 }, GENEROUS_TIMEOUT)),
+      );
+
+      expect(await node(0).get("cart", READ_ALL)).to.have.all.keys(fields);
+    });
+
+    it("carry the extreme amounts of an increment exactly", async () => {
+      const amounts = [Number.MIN_SAFE_INTEGER, -(2 ** 32), 0, Number.MAX_SAFE_INTEGER];
+
+      for (const [index, by] of amounts.entries()) {
+        const { value } = await node(index).increment(`extreme${index}`, { by, ...WRITE_ALL });
+        expect(value).to.equal(by);
+      }
+    });
+
     it("let exactly one of many conditional writes succeed", async () => {
       const { version } = await node(0).put("contended", "initial", WRITE_ALL);
 

@@ -41,6 +41,7 @@ export function laneFor({ workload, waitsFor }: RequestKind, bodyBytes: number):
 export function awaitedReplicas(
   ctx: RequestContext,
   { r = "one", w = "one" }: Consistency,
+  { waitsForPrimary = false }: { waitsForPrimary?: boolean } = {},
 ): string {
   const levels = [r, w].filter(needsQuorum);
   if (levels.length > 0) {
@@ -48,5 +49,5 @@ export function awaitedReplicas(
   }
 
   const isConditional = ctx.get("if-match") !== "" || ctx.get("if-none-match") !== "";
-  return isConditional && ctx.method !== "GET" ? "primary" : "one";
+  return waitsForPrimary || (isConditional && ctx.method !== "GET") ? "primary" : "one";
 }

@@ -62,7 +62,9 @@ export class ResourceLimits {
       return next();
     }
 
-    const waitsFor = awaitedReplicas(ctx, ctx.querystring === "" ? {} : ctx.query);
+    const waitsFor = awaitedReplicas(ctx, ctx.querystring === "" ? {} : ctx.query, {
+      waitsForPrimary: ctx.method === "PATCH" || ctx.url.startsWith("/increment/"),
+    });
     if (!this.#admission.shouldShed(laneFor({ workload: "key", waitsFor }, 0))) {
       return next();
     }
@@ -194,7 +196,7 @@ export class ResourceLimits {
 /** Excludes requests that need CORS headers, and those whose body is expensive to discard. */
 function isSimpleKeyRequest({ req: { url = "", headers } }: RequestContext): boolean {
   return (
-    url.startsWith("/kv/") &&
+    (url.startsWith("/kv/") || url.startsWith("/increment/")) &&
     headers.origin === undefined &&
     headers["transfer-encoding"] === undefined &&
     Number(headers["content-length"] ?? 0) <= SMALL_BODY_BYTES

@@ -2,7 +2,7 @@ import type { NodeSettings } from "../../options.ts";
 import { apiError } from "../../services/errors.ts";
 import type { Middleware, RequestContext } from "../request_context.ts";
 
-const ALLOWED_METHODS = "GET, HEAD, PUT, POST, DELETE";
+const ALLOWED_METHODS = "GET, HEAD, PUT, POST, PATCH, DELETE";
 
 const ALLOWED_HEADERS = [
   "Authorization",

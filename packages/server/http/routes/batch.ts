@@ -16,12 +16,13 @@ import {
 } from "../../services/batch.ts";
 import { withDeadline } from "../../services/deadline.ts";
 import { apiError } from "../../services/errors.ts";
-import { decodeBytes, toItem, toWireItem } from "../../services/item.ts";
+import { decodeBytes, toItem, toWireItem, toWireValue } from "../../services/item.ts";
 import type { ApiContext } from "../api_context.ts";
 import { requireRole } from "../middleware/auth.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   ackedSchema,
+  amountField,
   errorCodeSchema,
   itemSchema,
   outcomeSchema,
@@ -56,11 +57,28 @@ const putSchema = z.strictObject({
     .describe("How `value` is represented. Default: json"),
   contentType: z.string().optional().describe("Media type. The default depends on `encoding`"),
   ttl: ttlField,
+  keepTtl: z
+    .boolean()
+    .optional()
+    .describe("Keep the key's expiry time if there is no `ttl`. Requires a precondition"),
   ...preconditionFields,
+});
+
+const patchSchema = putSchema.omit({ contentType: true, keepTtl: true }).extend({
+  op: z.literal("patch"),
+  value: z.unknown().describe("The JSON Merge Patch"),
+  ttl: ttlField.describe("A new time to live. Default: the key keeps its expiry time"),
 });
 
 const operationSchema = z.discriminatedUnion("op", [
   putSchema,
+  patchSchema,
+  z.strictObject({
+    op: z.literal("increment"),
+    key: z.string(),
+    by: amountField.optional().describe("The amount to add, which may be negative. Default: 1"),
+    ttl: ttlField.describe("Time to live, if the increment creates the key. Default: no expiry"),
+  }),
   z.strictObject({
     op: z.literal("get"),
     key: z.string(),
@@ -102,8 +120,9 @@ export function batchRoute({ core }: ApiContext): Route {
     description:
       "Runs up to 1,000 operations. A batch is not atomic: each operation succeeds or fails on " +
       "its own. Operations on the same key run in order, and all others run concurrently. " +
-      "`touch` replaces a key's TTL and keeps its value. A batch with any operation other than " +
-      "`get` also needs the `write` role.",
+      "`touch` replaces a key's TTL and keeps its value. `increment` and `patch` return the new " +
+      "`value`, but a patched document is left out if the response would exceed 16 MiB. A batch " +
+      "with any operation other than `get` also needs the `write` role.",
     role: "read",
     workload: "bulk",
     workingBytes: ({ body }) => batchWorkingBytes(core, body.ops),
@@ -148,7 +167,13 @@ function toOperation(operation: z.output<typeof operationSchema>, sourceText?: s
     case "delete":
       return operation;
     case "touch":
+    case "increment":
       return { ...operation, ttlMs: operation.ttl };
+    case "patch": {
+      const put = { ...operation, op: "put", contentType: "application/json" } as const;
+      const patch = () => encodePutValue(put, sourceText).bytes;
+      return { ...operation, ttlMs: operation.ttl, patch };
+    }
     case "put":
       // Encode lazily, so that an invalid value fails its own operation and not the whole batch.
       return {
@@ -162,6 +187,10 @@ function toOperation(operation: z.output<typeof operationSchema>, sourceText?: s
 /** @param sourceText the original JSON of the value, if parsing it has rounded a number */
 function encodePutValue(put: z.output<typeof putSchema>, sourceText?: string): EncodedValue {
   const { encoding, value, contentType = DEFAULT_CONTENT_TYPE[encoding] } = put;
+
+  if (put.keepTtl === true && put.ifMatch === undefined && put.ifNoneMatch === undefined) {
+    throw apiError("invalid-argument", "Invalid keepTtl: it requires ifMatch or ifNoneMatch");
+  }
 
   if (encoding !== "json") {
     if (typeof value !== "string") {
@@ -194,7 +223,11 @@ function toWireResult(result: OperationResult, { raw }: { raw?: boolean }): Wire
 
   if (write !== undefined) {
     const { existed, acked, required, replicas } = write;
-    return { status, etag: writeEtag(write.entry.version), existed, acked, required, replicas };
+    const { version, value, expiresAt } = write.entry;
+    const expires = expiresAt === undefined ? undefined : new Date(expiresAt).toISOString();
+    const counts = { acked, required, replicas };
+    const newValue = value && toWireValue(value, "application/json");
+    return { status, etag: writeEtag(version), existed, ...counts, expires, ...newValue };
   }
 
   return { status, code: error?.code, detail: error?.message, outcome: error?.outcome };

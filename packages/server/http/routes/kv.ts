@@ -25,7 +25,7 @@ export interface KvRouteOptions {
   standalone: boolean;
 }
 
-const preconditionsSchema = z.object({
+export const preconditionsSchema = z.object({
   "if-match": preconditionHeader.describe(
     "Write only if the key has one of these ETags or, with `*`, if it exists",
   ),
@@ -34,7 +34,7 @@ const preconditionsSchema = z.object({
   ),
 });
 
-const WRITE_RESULT_HEADERS = {
+export const WRITE_RESULT_HEADERS = {
   ETag: "The version that was written",
   "Dnd-Replicas":
     "`acked=A, required=R, replicas=N`: how many replicas acknowledged the write, how many the " +
@@ -183,11 +183,11 @@ function deleteRoute(core: Core): Route {
   });
 }
 
-function toPreconditions(headers: z.output<typeof preconditionsSchema>): WriteOptions {
+export function toPreconditions(headers: z.output<typeof preconditionsSchema>): WriteOptions {
   return { ifMatch: headers["if-match"], ifNoneMatch: headers["if-none-match"] };
 }
 
-function setWriteResultHeaders(ctx: RequestContext, result: WriteResult): void {
+export function setWriteResultHeaders(ctx: RequestContext, result: WriteResult): void {
   const { entry, acked, required, replicas } = result;
   ctx.set("ETag", writeEtag(entry.version));
   ctx.set("Dnd-Replicas", `acked=${acked}, required=${required}, replicas=${replicas}`);

@@ -1,0 +1,142 @@
+// `POST /increment/{key}` and `PATCH /kv/{key}`: updates that the key's primary replica applies.
+import { encodePatch, isJsonType } from "@dnd/client/internal";
+import type { WriteResult } from "@dnd/replication";
+import { z } from "zod";
+import type { Core } from "../../node/core.ts";
+import { incrementKey, patchKey } from "../../services/atomic.ts";
+import { withDeadline } from "../../services/deadline.ts";
+import { apiError } from "../../services/errors.ts";
+import type { ApiContext } from "../api_context.ts";
+import { bodyContentType } from "../request_body.ts";
+import type { RequestContext } from "../request_context.ts";
+import { defineRoute, jsonResponse, keyFromPath, type Route } from "../route.ts";
+import { amountField, timeoutParam, ttlParam, writeConsistencyParam } from "../schemas.ts";
+import {
+  preconditionsSchema,
+  setWriteResultHeaders,
+  toPreconditions,
+  WRITE_RESULT_HEADERS,
+} from "./kv.ts";
+
+const MERGE_PATCH_TYPE = "application/merge-patch+json";
+
+/** A JSON Patch (RFC 6902) is an array, so as a merge patch it would replace the whole document. */
+const JSON_PATCH_TYPE = /^application\/json-patch\+json/i;
+
+const SIGNED_INTEGER = /^-?(0|[1-9]\d*)$/;
+
+const UPDATE_HEADERS = {
+  ...WRITE_RESULT_HEADERS,
+  "Dnd-Expires": "Expiry time (RFC 3339), if the key has a TTL",
+};
+
+const amountParam = z.preprocess(
+  (text) => (typeof text === "string" && SIGNED_INTEGER.test(text) ? Number(text) : text),
+  amountField,
+);
+
+export function atomicRoutes({ core }: ApiContext): Route[] {
+  return [incrementRoute(core), patchRoute(core)];
+}
+
+function incrementRoute(core: Core): Route {
+  return defineRoute({
+    method: "post",
+    path: "/increment/{key}",
+    summary: "Increment a counter",
+    description:
+      "Atomically adds to a JSON integer. An absent key starts at 0. Any other value results in " +
+      "409 `wrong-type`, and a number beyond the safe integers in 409 `overflow`. Do not resend " +
+      "a request that failed, unless its `outcome` is `not-applied`.",
+    role: "write",
+    workload: "key",
+    waitsForPrimary: true,
+    query: z.strictObject({
+      by: amountParam.optional().describe("The amount to add, which may be negative. Default: 1"),
+      ttl: ttlParam.describe("Time to live, if the increment creates the key. Default: no expiry"),
+      w: writeConsistencyParam,
+      timeout: timeoutParam,
+    }),
+    responses: { 200: { ...jsonResponse("The new number", z.int()), headers: UPDATE_HEADERS } },
+    async handle(ctx, { query }) {
+      const key = keyFromPath(ctx);
+      // Ignoring a body such as {"by": 5} would silently add the wrong amount.
+      if ((ctx.request.length ?? 0) > 0) {
+        throw apiError("invalid-argument", "An increment has no body: pass the amount as ?by=");
+      }
+
+      const options = { ttlMs: query.ttl, w: query.w };
+      const result = await withDeadline(
+        (signal) => incrementKey(core, { key, by: query.by }, { signal, ...options }),
+        { timeoutMs: query.timeout },
+      );
+      respondWithValue(ctx, result);
+    },
+  });
+}
+
+function patchRoute(core: Core): Route {
+  return defineRoute({
+    method: "patch",
+    path: "/kv/{key}",
+    summary: "Patch a JSON value",
+    description:
+      "Atomically applies a JSON Merge Patch (RFC 7396), and keeps all numbers exactly. Creates " +
+      "an absent key, unless `If-Match` is given. A stored value that is not JSON results in 409 " +
+      "`wrong-type`, and a result above the size limit in 413.",
+    role: "write",
+    workload: "key",
+    waitsForPrimary: true,
+    maxValueBytes: core.settings.maxValueBytes,
+    query: z.strictObject({
+      ttl: ttlParam.describe("A new time to live. Default: the key keeps its expiry time"),
+      w: writeConsistencyParam,
+      timeout: timeoutParam,
+    }),
+    headers: preconditionsSchema,
+    rawBody: {
+      description: "The merge patch",
+      required: true,
+      content: { [MERGE_PATCH_TYPE]: { schema: {} }, "application/json": { schema: {} } },
+    },
+    responses: {
+      200: { ...jsonResponse("The new document", z.unknown()), headers: UPDATE_HEADERS },
+    },
+    async handle(ctx, { query, headers, value }) {
+      const key = keyFromPath(ctx);
+      checkPatchType(ctx);
+      const patch = encodePatch(value);
+
+      const options = { ttlMs: query.ttl, w: query.w, ...toPreconditions(headers) };
+      const result = await withDeadline(
+        (signal) => patchKey(core, { key, patch }, { signal, ...options }),
+        { timeoutMs: query.timeout },
+      );
+      respondWithValue(ctx, result);
+    },
+  });
+}
+
+function checkPatchType(ctx: RequestContext): void {
+  const contentType = bodyContentType(ctx);
+  if (!isJsonType(contentType) || JSON_PATCH_TYPE.test(contentType)) {
+    ctx.set("Accept-Patch", MERGE_PATCH_TYPE);
+    const message = `Unsupported Content-Type ${contentType}: expected ${MERGE_PATCH_TYPE}`;
+    throw apiError("unsupported-media-type", message);
+  }
+}
+
+/**
+ * The update has been applied, so this must not `charge` the body, which could fail with 429. The
+ * byte budget accounts for it once the handler has returned.
+ */
+function respondWithValue(ctx: RequestContext, result: WriteResult): void {
+  const { value = new Uint8Array(), expiresAt } = result.entry;
+
+  setWriteResultHeaders(ctx, result);
+  if (expiresAt !== undefined) {
+    ctx.set("Dnd-Expires", new Date(expiresAt).toISOString());
+  }
+  ctx.set("Content-Type", "application/json");
+  ctx.body = Buffer.from(value.buffer, value.byteOffset, value.length);
+}
