@@ -96,6 +96,14 @@ export class NodeProcess {
     this.#child?.kill("SIGCONT");
   }
 
+  /** Shuts the node down gracefully with SIGTERM, and waits for the process to exit. */
+  async stop(): Promise<void> {
+    if (isRunning(this.#child)) {
+      this.#child.kill("SIGTERM");
+      await once(this.#child, "exit");
+    }
+  }
+
   /** Sends SIGKILL synchronously, then waits for the process to exit. */
   async kill(): Promise<void> {
     if (isRunning(this.#child)) {
