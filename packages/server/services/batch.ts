@@ -68,6 +68,8 @@ interface BatchOptions extends ReadOptions, WriteOptions {
   limitReads?: (read: () => Promise<OperationResult>) => Promise<OperationResult>;
   /** Receives the entry of each get, which the result then omits. Throwing fails the get. */
   takeEntry?: (entry: Entry, operation: Operation) => void;
+  /** Returns whether a patched document of this size may be kept in the results. Default: yes. */
+  reserveDocument?: (bytes: number) => boolean;
 }
 
 /**
@@ -108,7 +110,7 @@ export async function runBatch(
         // The patch has been applied, so a full response drops the document instead of failing.
         const result = await runOperation(core, operation, options);
         const bytes = result.write?.entry.value?.length ?? 0;
-        if (bytes > remainingBytes) {
+        if (bytes > remainingBytes || options.reserveDocument?.(bytes) === false) {
           return withoutValue(result);
         }
         remainingBytes -= bytes;

@@ -136,8 +136,9 @@ export function batchRoute({ core, limits }: ApiContext): Route {
       "Runs up to 1,000 operations. A batch is not atomic: each operation succeeds or fails on " +
       "its own. Operations on the same key run in order, and all others run concurrently. " +
       "`touch` replaces a key's TTL and keeps its value. `increment` and `patch` return the new " +
-      "`value`, but a patched document is left out if the response would exceed 16 MiB. A batch " +
-      "with any operation other than `get` also needs the `write` role.",
+      "`value`, but a patched document is left out if the response would exceed 16 MiB or the " +
+      "node is short of memory. A batch with any operation other than `get` also needs the " +
+      "`write` role.",
     role: "read",
     workload: "bulk",
     workingBytes: ({ body }) => workingBytes(body.ops),
@@ -177,7 +178,11 @@ export function batchRoute({ core, limits }: ApiContext): Route {
         encodedGets.set(get, encoded);
       };
 
-      const options = { w: query.w, r: query.r, limitReads: window.run.bind(window), takeEntry };
+      const { lease } = ctx.state;
+      const reserveDocument = (bytes: number) => lease.tryResize(lease.bytes + bytes);
+
+      const limitReads = window.run.bind(window);
+      const options = { w: query.w, r: query.r, limitReads, takeEntry, reserveDocument };
       const results = await withDeadline(
         (signal) => runBatch(core, operations, { ...options, signal }),
         { timeoutMs: query.timeout },
