@@ -96,7 +96,7 @@ export async function withTimeout<T>(
   }
 }
 
-/** Operations that start within this time share a deadline, which is this much later at most. */
+/** Operations that start within this time share a deadline, so each may get this much extra. */
 const COHORT_WINDOW_MS = 50;
 
 /** The operations that time out together. */

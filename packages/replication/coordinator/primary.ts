@@ -16,7 +16,7 @@ import { evaluate } from "./operations.ts";
 /** A `ModifyResult` in which the fields that do not apply to its status are omitted. */
 export type PrimaryResult = Partial<ModifyResult>;
 
-/** The bytes of values that the operations of one request have produced so far. */
+/** The bytes of values that the operations of one request have parsed or produced so far. */
 interface ResponseSize {
   bytes: number;
 }
@@ -112,7 +112,10 @@ async function commit(
   return { ...decision.result, entry };
 }
 
-/** Whether merging `newestKnown` has failed. An old tombstone is merged by removing the key. */
+/**
+ * Whether the stored entry is older than `newestKnown`, which means that merging it has failed. An
+ * absent key is not older than a tombstone, because merging an old tombstone removes the key.
+ */
 function isOlder(current: Entry | undefined, newestKnown: Entry | undefined): boolean {
   if (current === undefined || newestKnown === undefined) {
     return newestKnown?.value !== undefined;

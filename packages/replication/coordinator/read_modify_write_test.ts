@@ -1,5 +1,12 @@
 import { expect } from "chai";
-import { failureOf, patiently, StaticCluster, textEntry, textOf } from "../_test_utils.ts";
+import {
+  blackhole,
+  failureOf,
+  patiently,
+  StaticCluster,
+  textEntry,
+  textOf,
+} from "../_test_utils.ts";
 import { read } from "./read.ts";
 import { readModifyWrite, write } from "./write.ts";
 
@@ -29,8 +36,27 @@ describe("readModifyWrite", () => {
     const { second, outsider } = roles;
     await second.map.delete("k");
 
+    cluster.network.update(second.id, { isAlive: false });
     await readModifyWrite(outsider, touch, patiently());
+    cluster.network.update(second.id, { isAlive: true });
+
     expect(await read(outsider, "k", { r: "all", ...patiently() })).to.equal(undefined);
+  });
+
+  it("builds on a write that has reached only another replica", async () => {
+    const { third, outsider } = roles;
+    await third.map.set("k", "new");
+
+    const { entry } = await readModifyWrite(outsider, touch, patiently());
+    expect(textOf(entry)).to.equal("new");
+  });
+
+  it("does not wait for a silent replica that is not the primary", async () => {
+    const { third, outsider } = roles;
+    cluster.network.intercept = ({ to }) => (to === third.id ? blackhole() : undefined);
+
+    const { entry } = await readModifyWrite(outsider, touch, patiently());
+    expect(textOf(entry)).to.equal("old");
   });
 
   it("fails over to the next replica if the primary is down", async () => {
@@ -43,8 +69,10 @@ describe("readModifyWrite", () => {
   });
 
   it("does not resend an operation that the primary may have applied", async () => {
-    cluster.network.intercept = () => {
-      throw new Error("Connection reset");
+    cluster.network.intercept = ({ name }) => {
+      if (name === "Modify") {
+        throw new Error("Connection reset");
+      }
     };
 
     const error = await failureOf(readModifyWrite(roles.outsider, touch, patiently()));

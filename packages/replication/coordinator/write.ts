@@ -4,9 +4,9 @@
 // The version is fixed before the entry is sent to any replica. A request that is delayed in the
 // network is therefore still the same, old write when it arrives.
 import { type Entry, partitionOf } from "@dnd/protocol";
-import { resultWithin } from "../_async.ts";
 import type { NodeContext } from "../context.ts";
 import { ReplicationError } from "../errors.ts";
+import { findNewestKnown } from "./newest_known.ts";
 import {
   type ConsistencyLevel,
   countInSync,
@@ -14,7 +14,7 @@ import {
   type QuorumOptions,
   requiredResponses,
 } from "./quorum.ts";
-import { HEDGE_DELAY_MS, queryOne, queryQuorum } from "./read.ts";
+import { queryOne, queryQuorum } from "./read.ts";
 import { type Operation, sendToPrimary } from "./read_modify_write.ts";
 import { replicateAsync, replicateToQuorum } from "./replicate.ts";
 import { sloppyWrite } from "./sloppy_write.ts";
@@ -108,10 +108,10 @@ export async function readModifyWrite(
   map.replica.newEntry({ key, ...operation.replace }, { ttlMs });
   const required = await requiredResponses(placement, { level: w, partition, signal });
 
-  // The primary may not yet have received a write that a quorum, or this node, has acknowledged.
+  // The primary may not yet have received a write that has been acknowledged.
   const newestKnown = needsQuorum(w)
     ? (await queryQuorum(context, key, { required, signal })).newest
-    : await resultWithin(map.replica.getRecord(key, { signal }), HEDGE_DELAY_MS);
+    : await findNewestKnown(context, key, { signal });
 
   const request = {
     ...operation,
