@@ -10,6 +10,7 @@ export { BulkWrite } from "./api/bulk_write.ts";
 export { formatDuration, parseDuration } from "./api/duration.ts";
 export { ExportVerifier } from "./api/export_format.ts";
 export { addImportFailure } from "./api/import_failures.ts";
+export { checkAmount, checkIncrementOptions } from "./api/increment.ts";
 export { splitLines } from "./api/split_lines.ts";
 export { runUpdate } from "./api/update.ts";
 export {

@@ -67,6 +67,9 @@ export interface KeyValue {
    * Reads a value, passes it to `fn`, and stores the result unless the key has changed meanwhile.
    * In that case it starts again after a random delay, so `fn` should have no side effects.
    *
+   * The key keeps its media type. JSON is read with `JSON.parse`, which rounds very large numbers;
+   * to keep them, use `patch`, or work on the bytes with the `raw` option.
+   *
    * @throws {DndError} `precondition-failed` if every attempt until the timeout met a conflict
    * @throws whatever `fn` throws, without writing
    */

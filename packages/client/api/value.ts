@@ -45,7 +45,16 @@ export function encodeValue(value: unknown, contentType?: string): codec.Encoded
 export function encodePatch(patch: unknown): Uint8Array<ArrayBuffer> {
   // `encodeValue` would treat a bare string as JSON that is already serialized.
   const value = typeof patch === "string" ? JSON.stringify(patch) : patch;
-  return encodeValue(value, "application/json").bytes;
+  try {
+    return encodeValue(value, "application/json").bytes;
+  } catch (cause) {
+    if (!(cause instanceof DndError && cause.code === "invalid-json")) {
+      throw cause;
+    }
+    // The original message suggests another media type, which a patch cannot have.
+    const message = 'Invalid patch: expected JSON, such as {"name": "Jack"}';
+    throw new DndError(cause.code, message, { status: 400, outcome: "not-applied", cause });
+  }
 }
 
 /** Bytes embedded in a JSON document, either as UTF-8 text or in base64. */

@@ -1,10 +1,11 @@
 import { Backoff } from "../api/backoff.ts";
 import { formatDuration } from "../api/duration.ts";
+import { checkAmount } from "../api/increment.ts";
 import type { BatchOperation } from "../api/key_value.ts";
 import type { ReadOptions, WriteOptions } from "../api/options.ts";
 import { bytesToText, encodePatch, encodeValue } from "../api/value.ts";
 import type { WireOperation, WireResult } from "../api/wire.ts";
-import { DndError, invalidArgument } from "../errors.ts";
+import { DndError } from "../errors.ts";
 import { consistencyQuery } from "./consistency.ts";
 import { decodeJson } from "./decode.ts";
 import { withQuery } from "./paths.ts";
@@ -141,9 +142,7 @@ export function encodeOperation(operation: BatchOperation): WireOperation {
   const ttl = ttlMs === undefined ? undefined : formatDuration(ttlMs);
   if (operation.op === "increment") {
     // JSON would turn NaN into null.
-    if (operation.by !== undefined && !Number.isSafeInteger(operation.by)) {
-      throw invalidArgument(`Cannot increment by ${operation.by}: expected a safe integer`);
-    }
+    checkAmount(operation.by);
     return { op, key, by: operation.by, ttl };
   }
 

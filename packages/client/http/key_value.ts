@@ -13,6 +13,7 @@ import type {
   UpdateOptions,
   WriteOptions,
 } from "../api/options.ts";
+import { checkIncrementOptions } from "../api/increment.ts";
 import type { Item } from "../api/results.ts";
 import { runUpdate, type Updater } from "../api/update.ts";
 import { encodePatch, encodeValue, textToBytes } from "../api/value.ts";
@@ -120,7 +121,9 @@ export function createKeyValueApi(transport: Transport): KeyValueApi {
       return result === undefined ? undefined : decodeWriteResult(result);
     },
 
-    async increment(key, { by, ttlMs, w, signal, timeoutMs } = {}) {
+    async increment(key, incrementOptions = {}) {
+      checkIncrementOptions(incrementOptions);
+      const { by, ttlMs, w, signal, timeoutMs } = incrementOptions;
       const options = { w, signal, timeoutMs };
       const operation = encodeOperation({ op: "increment", key, by, ttlMs });
       if (hasDotSegment(key)) {
@@ -152,7 +155,7 @@ export function createKeyValueApi(transport: Transport): KeyValueApi {
     },
 
     update<T>(key: string, fn: Updater<T>, options: UpdateOptions = {}) {
-      const write = async (value: T, writeOptions: PutOptions) => {
+      const write = async (value: unknown, writeOptions: PutOptions) => {
         const operation = encodeOperation({ op: "put", key, value, ...writeOptions });
         const result = await sendAsBatch(transport, { ...operation, keepTtl: true }, writeOptions);
         return { ...decodeWriteResult(result), ...decodeExpiry(result.expires) };

@@ -2,8 +2,8 @@
 //
 // A patch must not change the parts of a document that it does not name. `JSON.parse` would round
 // large numbers, and parsers that avoid this, such as lossless-json, build plain objects, which
-// lose a member named `__proto__` and reorder members with numeric names. Here objects become Maps,
-// and every other value stays source text, since a merge patch never looks inside one.
+// reorder members with numeric names. Here objects become Maps, and every other value stays source
+// text, since a merge patch never looks inside one.
 import { checkJsonDepth, scanJson } from "./json.ts";
 
 /** The members of an object, or the source text of any other value. */

@@ -1,7 +1,7 @@
 import type { RequestListener } from "node:http";
 import type * as client from "@dnd/client";
 import { DndError } from "@dnd/client";
-import { encodePatch, encodeValue, runUpdate } from "@dnd/client/internal";
+import { checkIncrementOptions, encodePatch, encodeValue, runUpdate } from "@dnd/client/internal";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
 import { incrementKey, patchKey } from "../services/atomic.ts";
 import { importLines, toExportLine } from "../services/backup.ts";
@@ -147,6 +147,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     options: client.IncrementOptions = {},
   ): Promise<client.UpdateResult<number>> {
     checkKeyType(key);
+    checkIncrementOptions(options);
     const result = await withDeadline(
       (signal) => incrementKey(this.#core, { key, by: options.by }, { ...options, signal }),
       options,
@@ -173,7 +174,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     fn: client.Updater<T>,
     options: client.UpdateOptions = {},
   ): Promise<client.UpdateResult<T>> {
-    const write = async (value: T, writeOptions: client.PutOptions) => {
+    const write = async (value: unknown, writeOptions: client.PutOptions) => {
       const entry = { key, ...encodeValue(value, writeOptions.contentType) };
       const result = await withDeadline(
         (signal) => putValue(this.#core, entry, { ...writeOptions, keepTtl: true, signal }),

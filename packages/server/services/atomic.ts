@@ -1,4 +1,5 @@
 // Atomic updates of a single key, shared by the HTTP API and the embedded API.
+import { checkAmount } from "@dnd/client/internal";
 import type { WriteOptions, WriteResult } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
 import { apiError } from "./errors.ts";
@@ -13,10 +14,7 @@ export async function incrementKey(
   { key, by = 1 }: { key: string; by?: number },
   { ttlMs, w, signal }: WriteOptions = {},
 ): Promise<WriteResult> {
-  if (!Number.isSafeInteger(by)) {
-    throw apiError("invalid-argument", `Cannot increment by ${by}: expected a safe integer`);
-  }
-
+  checkAmount(by);
   return replicator.increment({ key, by }, { ttlMs, w, signal });
 }
 

@@ -38,8 +38,8 @@ const ABSENT = Symbol("absent");
 /** Caches rows, and keeps them consistent with the writes of the group commit. */
 export class RecordCache {
   readonly #rows = { index: createLru(INDEX_CACHE_BYTES), value: createLru(VALUE_CACHE_BYTES) };
-  /** Identifies the reads of each key that no write has overlapped so far. */
-  readonly #validReads = new Map<string, object>();
+  /** A token for each key that is being read. A write removes it, so the read is not cached. */
+  readonly #readTokens = new Map<string, object>();
   readonly #keysBeingWritten = new Set<string>();
 
   get(kind: RowKind, key: string): CacheHit | undefined {
@@ -60,17 +60,17 @@ export class RecordCache {
     key: string,
     read: () => Promise<CacheHit | undefined>,
   ): Promise<Entry | undefined> {
-    const ticket = this.#validReads.get(key) ?? {};
+    const token = this.#readTokens.get(key) ?? {};
     if (!this.#keysBeingWritten.has(key)) {
-      this.#validReads.set(key, ticket);
+      this.#readTokens.set(key, token);
     }
 
     let result: CacheHit | undefined;
     try {
       result = await read();
     } finally {
-      if (this.#validReads.get(key) === ticket) {
-        this.#validReads.delete(key);
+      if (this.#readTokens.get(key) === token) {
+        this.#readTokens.delete(key);
         if (result !== undefined) {
           this.#set(kind, key, result.entry);
         }
@@ -107,13 +107,13 @@ export class RecordCache {
   invalidate(key: string): void {
     this.#rows.index.delete(key);
     this.#rows.value.delete(key);
-    this.#validReads.delete(key);
+    this.#readTokens.delete(key);
   }
 
   clear(): void {
     this.#rows.index.clear();
     this.#rows.value.clear();
-    this.#validReads.clear();
+    this.#readTokens.clear();
   }
 
   #set(kind: RowKind, key: string, entry: Entry | undefined): void {

@@ -8,6 +8,12 @@ const MINUTE_MS = 60_000;
 /** Registers the tests of `increment()`. */
 export function describeIncrement(subject: () => KeyValue): void {
   describe("increment()", () => {
+    it("rejects an amount in place of the options", async () => {
+      const incremented = subject().increment("increment/positional", 5 as never);
+
+      await assert.rejects(incremented, { code: "invalid-argument" });
+    });
+
     for (const key of ["count/plain", "count/../dotted"]) {
       it(`starts ${key} at 0, and applies the TTL only then`, async () => {
         const first = await subject().increment(key, { ttlMs: MINUTE_MS });
@@ -135,6 +141,30 @@ export function describeUpdate(subject: () => KeyValue): void {
 
       assert.equal(typeof first.expiresAt, "number");
       assert.deepEqual([second.value, second.expiresAt], [2, first.expiresAt]);
+    });
+
+    it("keeps the media type", async () => {
+      const samples: [value: unknown, contentType: string][] = [
+        ["<p>", "text/html"],
+        [new Uint8Array([1]), "image/png"],
+        ['"text"', "application/json"],
+      ];
+      for (const [value, contentType] of samples) {
+        await subject().put("update/type", value, { contentType });
+        const before = await subject().entry("update/type");
+        await subject().update("update/type", (current) => current);
+
+        const after = await subject().entry("update/type");
+        assert.deepEqual([after?.value, after?.contentType], [before?.value, contentType]);
+      }
+    });
+
+    it("times out while the function is still running", async () => {
+      const updated = subject().update("update/slow", () => new Promise(() => {}), {
+        timeoutMs: 200,
+      });
+
+      await assert.rejects(updated, { code: "timeout", outcome: "not-applied" });
     });
 
     it("writes nothing if the function throws", async () => {

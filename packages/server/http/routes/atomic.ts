@@ -51,6 +51,7 @@ function incrementRoute(core: Core): Route {
     role: "write",
     workload: "key",
     waitsForPrimary: true,
+    maxValueBytes: core.settings.maxValueBytes,
     query: z.strictObject({
       by: amountParam.optional().describe("The amount to add, which may be negative. Default: 1"),
       ttl: ttlParam.describe("Time to live, if the increment creates the key. Default: no expiry"),
@@ -58,10 +59,10 @@ function incrementRoute(core: Core): Route {
       timeout: timeoutParam,
     }),
     responses: { 200: { ...jsonResponse("The new number", z.int()), headers: UPDATE_HEADERS } },
-    async handle(ctx, { query }) {
+    async handle(ctx, { query, value }) {
       const key = keyFromPath(ctx);
       // Ignoring a body such as {"by": 5} would silently add the wrong amount.
-      if ((ctx.request.length ?? 0) > 0) {
+      if (value.length > 0) {
         throw apiError("invalid-argument", "An increment has no body: pass the amount as ?by=");
       }
 
