@@ -132,7 +132,7 @@ export class FakeNode {
       }
     }
 
-    const body = op === "put" ? undefined : this.#store.get(key)?.bytes;
+    const body = op === "put" ? undefined : this.#store.lastBytes(key);
     response.writeHead(result.status).end(body);
   }
 

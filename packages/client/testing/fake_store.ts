@@ -6,6 +6,8 @@ import { type WireItem, type WireOperation, type WireResult, writeEtag } from ".
 import type { DndErrorCode } from "../errors.ts";
 
 const MAX_KEY_BYTES = 1024;
+/** `setTimeout` fires at once if its delay is longer than this. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
 const TICKS_PER_MS = 1024;
 const WRITER_ID = "fakenode";
 
@@ -43,6 +45,11 @@ export class FakeStore extends EventEmitter {
     const entry = this.#entries.get(key);
     const isExpired = entry?.expiresAt !== undefined && entry.expiresAt <= Date.now();
     return isExpired ? undefined : entry;
+  }
+
+  /** Returns the bytes last stored under a key, even if their TTL has just passed. */
+  lastBytes(key: string): Uint8Array | undefined {
+    return this.#entries.get(key)?.bytes;
   }
 
   /** Executes one operation, as `POST /batch` does. */
@@ -117,7 +124,8 @@ export class FakeStore extends EventEmitter {
     const entry = this.#newEntry(bytes, contentType);
     if (expiresAt !== undefined) {
       entry.expiresAt = expiresAt;
-      setTimeout(() => this.#expire(key, entry), expiresAt - Date.now()).unref();
+      const delayMs = Math.min(expiresAt - Date.now(), MAX_TIMER_MS);
+      setTimeout(() => this.#expire(key, entry), delayMs).unref();
     }
 
     this.#entries.set(key, entry);
