@@ -59,7 +59,7 @@ export function createClient(options: ClientOptions): Client {
     urls,
     token: options.token,
     timeoutMs: options.timeoutMs ?? DEFAULT_TIMEOUT_MS,
-    fetch: options.fetch ?? ((url, init) => globalThis.fetch(url, init)),
+    fetch: options.fetch ?? globalFetch(),
   });
   const close = async (): Promise<void> => transport.close();
 
@@ -70,6 +70,15 @@ export function createClient(options: ClientOptions): Client {
     close,
     [Symbol.asyncDispose]: close,
   };
+}
+
+/**
+ * Returns the runtime's own `fetch`. Next.js replaces the global one with a wrapper that treats
+ * each request as data of the page being rendered, and that never sends it during a prerender.
+ */
+function globalFetch(): Fetch {
+  const fetch: Fetch & { _nextOriginalFetch?: Fetch } = globalThis.fetch;
+  return fetch._nextOriginalFetch ?? fetch;
 }
 
 /** Validates a node's URL and returns it without a query or trailing slash. */

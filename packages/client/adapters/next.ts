@@ -1,21 +1,27 @@
 /**
  * A cache handler for the `"use cache"` directive of Next.js. All servers of an application share
- * the cache, and it survives restarts.
- *
- * Revalidating a tag does not search for the entries that carry it. It stores the time of the
- * revalidation under the tag's own key, and each read compares that time with the entry's.
+ * the cache, and it survives restarts. While the cluster is unavailable, every read is a miss.
  *
  * @module
  */
-import { createHash } from "node:crypto";
+import { AsyncLocalStorage } from "node:async_hooks";
+import { setTimeout } from "node:timers/promises";
 import type { KeyValue } from "../api/key_value.ts";
 import { type BytesAsText, bytesToText, textToBytes } from "../api/value.ts";
+import { CircuitBreaker } from "./circuit_breaker.ts";
+import { MAX_TTL_MS, TagRevalidations } from "./next_tags.ts";
+import { hashedKey } from "./storage_key.ts";
 
-/** Next.js represents "never expires" as more than a century, so TTLs are capped at a year. */
-const MAX_TTL_SECONDS = 365 * 86_400;
+const DEFAULT_TIMEOUT_MS = 500;
+
+/** Bounds the memory and the connections that writes to a hung node can hold. */
+const MAX_WRITES_DURING_OUTAGE = 100;
 
 /** This `revalidate` value makes Next.js serve an entry and regenerate it in the background. */
 const REVALIDATE_NOW = -1;
+
+/** The duration that means "forever" in Next.js. Unlike `Infinity`, JSON can represent it. */
+const FOREVER_SECONDS = 0xfffffffe;
 
 /** Options for {@linkcode nextCache}. */
 export interface NextCacheOptions {
@@ -23,6 +29,10 @@ export interface NextCacheOptions {
   client: KeyValue;
   /** The prefix of every key that the handler stores. Default: `next/`. */
   prefix?: string;
+  /** How long a page waits for each request to the cluster, in milliseconds. Default: 500. */
+  timeoutMs?: number;
+  /** Receives the first error of an outage, and other failed writes. Default: logs a warning. */
+  onError?: (error: unknown) => void;
 }
 
 /**
@@ -49,16 +59,9 @@ export interface NextCache {
 
 type StoredEntry = Omit<NextCacheEntry, "value"> & BytesAsText;
 
-/** The latest revalidation of a tag. Times are in milliseconds since the Unix epoch. */
-interface TagRevalidation {
-  /** Entries created before this time are stale. */
-  stale?: number;
-  /** Once this time has passed, entries created before it must not be served. */
-  expired?: number;
-}
-
 /**
- * Creates a cache handler for Next.js 16 or later.
+ * Creates a cache handler for Next.js 16 or later. Only its `updateTags()` rejects, because a lost
+ * revalidation would leave outdated pages in the cache.
  *
  * @example
  * ```ts
@@ -66,66 +69,108 @@ interface TagRevalidation {
  * export default nextCache({ client: createClient({ urls: ["http://10.0.0.7:6080"] }) });
  * ```
  */
-export function nextCache({ client, prefix = "next/" }: NextCacheOptions): NextCache {
-  const pendingWrites = new Map<string, Promise<void>>();
+export function nextCache(options: NextCacheOptions): NextCache {
+  const { client, prefix = "next/", timeoutMs = DEFAULT_TIMEOUT_MS, onError = warn } = options;
+  const entryKey = (key: string) => hashedKey(`${prefix}entry/`, key);
+  const revalidations = new TagRevalidations(client, prefix);
+  const breaker = new CircuitBreaker(() => client.get(entryKey(""), { timeoutMs }));
+  const pendingSets = new Map<string, Promise<void>>();
+  let activeWrites = 0;
 
-  /** Hashes the name, because the keys and tags of Next.js can exceed dnd's key size limit. */
-  function storageKey(kind: "entry" | "tag", name: string): string {
-    return `${prefix}${kind}/${createHash("sha256").update(name).digest("hex")}`;
+  // Within a prerender, Next.js takes any use of `fetch`, `Date.now()` or `Math.random()` as a sign
+  // that the page is dynamic. It loads the handler before it renders, so this context is neutral.
+  const outsideRender = AsyncLocalStorage.snapshot();
+
+  async function get(key: string, softTags: string[]): Promise<NextCacheEntry | undefined> {
+    // Next.js requires a read to wait for a write of the same key that is in progress.
+    await pendingSets.get(key);
+    if (breaker.isOpen) {
+      return undefined;
+    }
+
+    try {
+      return await readEntry(key, softTags);
+    } catch (error) {
+      report(error);
+      breaker.open();
+      return undefined;
+    }
   }
 
   async function readEntry(key: string, softTags: string[]): Promise<NextCacheEntry | undefined> {
-    // Next.js requires a read to wait for a write of the same key that is in progress.
-    await pendingWrites.get(key);
-    const stored = await client.get<StoredEntry>(storageKey("entry", key));
+    const stored = await client.get<StoredEntry>(entryKey(key), { timeoutMs });
     if (stored === undefined) {
       return undefined;
     }
 
     const { encoding, value, ...metadata } = stored;
     const tags = [...metadata.tags, ...softTags];
-    const revalidations = await Promise.all(
-      tags.map((tag) => client.get<TagRevalidation>(storageKey("tag", tag))),
-    );
-
-    for (const revalidation of revalidations) {
-      const { stale, expired } = revalidation ?? {};
-      if (expired !== undefined && expired > metadata.timestamp && expired <= Date.now()) {
-        return undefined;
-      }
-      if (stale !== undefined && stale > metadata.timestamp) {
-        metadata.revalidate = REVALIDATE_NOW;
-      }
+    const freshness = await revalidations.freshness({ ...metadata, tags }, { timeoutMs });
+    if (freshness === "expired") {
+      return undefined;
     }
 
-    return { ...metadata, value: new Blob([textToBytes({ encoding, value })]).stream() };
+    return {
+      ...metadata,
+      revalidate: freshness === "stale" ? REVALIDATE_NOW : metadata.revalidate,
+      value: new Blob([textToBytes({ encoding, value })]).stream(),
+    };
   }
 
-  async function writeEntry(key: string, pendingEntry: Promise<NextCacheEntry>): Promise<void> {
-    const { value, ...metadata } = await pendingEntry;
-    const bytes = new Uint8Array(await new Response(value).arrayBuffer());
-    if (metadata.expire <= 0) {
+  async function set(key: string, pendingEntry: Promise<NextCacheEntry>): Promise<void> {
+    // Next.js reports a failed render itself, and a partial result must not be cached.
+    const stored = await pendingEntry.then(toStoredEntry).catch(() => undefined);
+    if (stored === undefined || stored.expire <= 0) {
+      return;
+    }
+    if (breaker.isOpen && activeWrites >= MAX_WRITES_DURING_OUTAGE) {
       return;
     }
 
-    const stored: StoredEntry = { ...metadata, ...bytesToText(bytes) };
-    const ttlMs = Math.min(metadata.expire, MAX_TTL_SECONDS) * 1000;
-    await client.put(storageKey("entry", key), stored, { ttlMs });
+    // A write continues in the background. A busy process, such as a build, can exceed the timeout
+    // although the cluster is healthy, and should still fill the cache.
+    const write = writeEntry(key, stored);
+    if (!breaker.isOpen) {
+      await Promise.race([write, setTimeout(timeoutMs, undefined, { ref: false })]);
+    }
+  }
+
+  async function writeEntry(key: string, stored: StoredEntry): Promise<void> {
+    const ttlMs = Math.min(Math.ceil(stored.expire * 1000), MAX_TTL_MS);
+
+    activeWrites++;
+    try {
+      await client.put(entryKey(key), stored, { ttlMs });
+    } catch (error) {
+      report(error);
+    } finally {
+      activeWrites--;
+    }
+  }
+
+  function report(error: unknown): void {
+    if (!breaker.isOpen) {
+      onError(error);
+    }
   }
 
   return {
-    // A failed read counts as a cache miss, so that an outage slows pages but does not break them.
-    get: (key, softTags) => readEntry(key, softTags).catch(() => undefined),
+    get: (key, softTags = []) => outsideRender(get, key, softTags),
 
     async set(key, pendingEntry) {
-      const write = writeEntry(key, pendingEntry).finally(() => pendingWrites.delete(key));
-      pendingWrites.set(key, write);
-      await write;
+      const pendingSet = outsideRender(set, key, pendingEntry);
+      pendingSets.set(key, pendingSet);
+      await pendingSet;
+
+      if (pendingSets.get(key) === pendingSet) {
+        pendingSets.delete(key);
+      }
     },
 
-    async updateTags(tags, durations) {
-      const revalidation = newRevalidation(durations);
-      await Promise.all(tags.map((tag) => client.put(storageKey("tag", tag), revalidation)));
+    updateTags(tags, durations) {
+      // Without durations, tagged entries expire at once. With them, they become stale first.
+      const graceSeconds = durations === undefined ? 0 : (durations.expire ?? Infinity);
+      return outsideRender(() => revalidations.revalidate(tags, graceSeconds * 1000));
     },
 
     // Every `get()` reads the tags from the cluster, so there is no local state to refresh.
@@ -136,15 +181,17 @@ export function nextCache({ client, prefix = "next/" }: NextCacheOptions): NextC
   };
 }
 
-/** Without durations, tagged entries expire at once. With them, the entries become stale first. */
-function newRevalidation(durations: { expire?: number } | undefined): TagRevalidation {
-  const now = Date.now();
-  if (durations === undefined) {
-    return { expired: now };
-  }
-  if (durations.expire === undefined) {
-    return { stale: now };
-  }
+async function toStoredEntry({ value, ...metadata }: NextCacheEntry): Promise<StoredEntry> {
+  const bytes = new Uint8Array(await new Response(value).arrayBuffer());
 
-  return { stale: now, expired: now + durations.expire * 1000 };
+  for (const duration of ["stale", "revalidate", "expire"] as const) {
+    if (metadata[duration] === Infinity) {
+      metadata[duration] = FOREVER_SECONDS;
+    }
+  }
+  return { ...metadata, ...bytesToText(bytes) };
+}
+
+function warn(error: unknown): void {
+  console.warn(`The dnd cache handler failed: ${String(error)}`);
 }

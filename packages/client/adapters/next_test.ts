@@ -1,9 +1,16 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
 import { useFakeNode } from "../_test_utils.ts";
-import { type NextCache, nextCache } from "./next.ts";
+import { createClient } from "../create_client.ts";
+import { type NextCache, type NextCacheEntry, nextCache } from "./next.ts";
 
 const KEY = "page";
 const REVALIDATE_SECONDS = 30;
+/** Long enough that a busy machine causes no misses. */
+const TIMEOUT_MS = 30_000;
+
+const now = () => performance.timeOrigin + performance.now();
 
 describe("nextCache()", () => {
   const fixture = useFakeNode();
@@ -11,20 +18,27 @@ describe("nextCache()", () => {
   let writer: NextCache;
   let reader: NextCache;
 
+  const nativeFetch = globalThis.fetch;
+
   beforeEach(() => {
-    writer = nextCache({ client: fixture.client });
-    reader = nextCache({ client: fixture.client });
+    writer = nextCache({ client: fixture.client, timeoutMs: TIMEOUT_MS });
+    reader = nextCache({ client: fixture.client, timeoutMs: TIMEOUT_MS });
+  });
+
+  afterEach(() => {
+    globalThis.fetch = nativeFetch;
   });
 
   /** Caches a page with the tag `news`. By default it predates any later revalidation. */
-  function writePage(text: string, timestamp = Date.now() - 1): Promise<void> {
+  function writePage(text: string, overrides: Partial<NextCacheEntry> = {}): Promise<void> {
     const entry = {
       value: new Blob([text]).stream(),
       tags: ["news"],
-      timestamp,
+      timestamp: now() - 1,
       stale: 1,
       expire: 60,
       revalidate: REVALIDATE_SECONDS,
+      ...overrides,
     };
     return writer.set(KEY, Promise.resolve(entry));
   }
@@ -58,9 +72,9 @@ describe("nextCache()", () => {
 
   it("serves an entry as fresh if it was created after the revalidation", async () => {
     await writePage("one");
-    await writer.updateTags(["news"], { expire: 60 });
+    await writer.updateTags(["news"], { expire: 0.001 });
 
-    await writePage("two", Date.now());
+    await writePage("two", { timestamp: now() });
 
     expect(await readPage()).to.deep.equal({ text: "two", revalidate: REVALIDATE_SECONDS });
   });
@@ -71,5 +85,88 @@ describe("nextCache()", () => {
     await writer.updateTags(["/"]);
 
     expect(await readPage(["/"])).to.equal(undefined);
+  });
+
+  it("does not bring back an expired entry when its tag is marked as stale", async () => {
+    await writePage("one");
+
+    await writer.updateTags(["news"], { expire: 0 });
+    await writer.updateTags(["news"], { expire: Infinity });
+
+    expect(await readPage()).to.equal(undefined);
+  });
+
+  it("stores an entry that never expires", async () => {
+    await writePage("one", { revalidate: Infinity, expire: Infinity });
+
+    expect(await readPage()).to.include({ text: "one" });
+  });
+
+  it("stores nothing if the render fails", async () => {
+    await writer.set(KEY, Promise.reject(new Error("The render failed")));
+
+    expect(await readPage()).to.equal(undefined);
+  });
+
+  it("lets a read wait for a pending write", async () => {
+    reader = writer;
+
+    const [, page] = await Promise.all([writePage("one"), readPage()]);
+
+    expect(page).to.include({ text: "one" });
+  });
+
+  it("bypasses the fetch that Next.js has patched", async () => {
+    const patchedFetch = () => Promise.reject(new Error("The prerender is complete"));
+    globalThis.fetch = Object.assign(patchedFetch, { _nextOriginalFetch: nativeFetch });
+    writer = nextCache({
+      client: createClient({ urls: [fixture.node.url] }),
+      timeoutMs: TIMEOUT_MS,
+    });
+
+    await writePage("one");
+
+    expect(await readPage()).to.include({ text: "one" });
+  });
+
+  it("sends its requests outside the async context of the render", async () => {
+    const render = new AsyncLocalStorage<string>();
+    const contexts: unknown[] = [];
+    globalThis.fetch = (url, init) => {
+      contexts.push(render.getStore());
+      return nativeFetch(url, init);
+    };
+    writer = nextCache({
+      client: createClient({ urls: [fixture.node.url] }),
+      timeoutMs: TIMEOUT_MS,
+    });
+
+    await render.run("prerender", () => writePage("one"));
+
+    expect(contexts).to.deep.equal([undefined]);
+  });
+
+  it("waits for a hung node only once, and hits again after it has recovered", async () => {
+    await writePage("one");
+    const errors: unknown[] = [];
+    reader = nextCache({
+      client: fixture.client,
+      timeoutMs: 200,
+      onError: (error) => errors.push(error),
+    });
+    writer = reader;
+    fixture.node.intercept(() => undefined);
+
+    expect(await readPage()).to.equal(undefined);
+    const requestCount = fixture.node.requests.length;
+    expect(await readPage()).to.equal(undefined);
+    expect(fixture.node.requests).to.have.lengthOf(requestCount);
+    await writePage("two");
+    expect(errors).to.have.lengthOf(1);
+
+    fixture.node.intercept(() => undefined, { method: "PUT" });
+    while ((await readPage()) === undefined) {
+      await setTimeout(20);
+    }
   });
 });

@@ -1,0 +1,46 @@
+import { setTimeout } from "node:timers/promises";
+import { DndError } from "../errors.ts";
+
+const PROBE_INTERVAL_MS = 250;
+
+/**
+ * Remembers that a cluster is unavailable, so that callers can skip it instead of each waiting for
+ * a timeout. Recovery is detected by a probe in the background, and never delays a caller.
+ */
+export class CircuitBreaker {
+  readonly #probe: () => Promise<unknown>;
+  #isOpen = false;
+
+  /** @param probe resolves if the cluster is available */
+  constructor(probe: () => Promise<unknown>) {
+    this.#probe = probe;
+  }
+
+  /** Whether the cluster has failed, and no probe has succeeded since. */
+  get isOpen(): boolean {
+    return this.#isOpen;
+  }
+
+  open(): void {
+    if (!this.#isOpen) {
+      this.#isOpen = true;
+      void this.#probeUntilAvailable();
+    }
+  }
+
+  async #probeUntilAvailable(): Promise<void> {
+    while (this.#isOpen) {
+      await setTimeout(PROBE_INTERVAL_MS, undefined, { ref: false });
+
+      try {
+        await this.#probe();
+        this.#isOpen = false;
+      } catch (error) {
+        // Any other error means that the outage continues.
+        if (error instanceof DndError && error.code === "closed") {
+          return;
+        }
+      }
+    }
+  }
+}

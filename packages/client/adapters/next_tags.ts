@@ -1,0 +1,85 @@
+// Revalidating a tag does not search for the entries that carry it. It stores the time of the
+// revalidation under a key of the tag, and each read compares that time with the entry's.
+//
+// A tag has one key for each kind of revalidation, so that marking its entries as stale cannot
+// bring back entries that had already expired.
+import type { KeyValue } from "../api/key_value.ts";
+import type { CallOptions } from "../api/options.ts";
+import { DndError } from "../errors.ts";
+import { hashedKey } from "./storage_key.ts";
+
+/** Next.js represents "never expires" as more than a century, so TTLs are capped at a year. */
+export const MAX_TTL_MS: number = 365 * 86_400_000;
+
+const KINDS = ["stale", "expired"] as const;
+
+/** Whether an entry may be served as it is, served while it is regenerated, or not served. */
+export type Freshness = "fresh" | (typeof KINDS)[number];
+
+/** Times are in milliseconds since the Unix epoch. */
+interface Revalidation {
+  /** Entries created before this time are stale. */
+  revalidatedAt: number;
+  /** From this time on, those entries must not be served. */
+  expiresAt: number;
+}
+
+/** The revalidations of Next.js cache tags, shared by all servers of an application. */
+export class TagRevalidations {
+  readonly #client: KeyValue;
+  readonly #prefix: string;
+
+  constructor(client: KeyValue, prefix: string) {
+    this.#client = client;
+    this.#prefix = prefix;
+  }
+
+  /** Marks the entries with these tags as stale, and lets them expire after `graceMs`. */
+  async revalidate(tags: readonly string[], graceMs: number): Promise<void> {
+    const kind = graceMs > 0 ? "stale" : "expired";
+    const revalidatedAt = now();
+    const expiresAt = revalidatedAt + Math.min(graceMs, MAX_TTL_MS);
+    const revalidation: Revalidation = { revalidatedAt, expiresAt };
+
+    const writes = tags.map((tag) =>
+      this.#client.put(this.#key(kind, tag), revalidation, { ttlMs: MAX_TTL_MS }),
+    );
+    await Promise.all(writes);
+  }
+
+  /** Checks an entry against the revalidations of its tags, in a single request. */
+  async freshness(
+    { tags, timestamp }: { tags: readonly string[]; timestamp: number },
+    options: CallOptions,
+  ): Promise<Freshness> {
+    const keys = tags.flatMap((tag) => KINDS.map((kind) => this.#key(kind, tag)));
+    const reads = keys.map((key) => ({ op: "get", key }) as const);
+
+    let freshness: Freshness = "fresh";
+    for (const { status, item, error } of await this.#client.batch<Revalidation>(reads, options)) {
+      if (error !== undefined && status !== 404) {
+        throw new DndError(error.code, error.detail, { status });
+      }
+
+      const revalidation = item?.value;
+      if (revalidation === undefined || revalidation.revalidatedAt <= timestamp) {
+        continue;
+      }
+      // An immediate expiry must hold even if this server's clock is behind the writer's.
+      if (revalidation.expiresAt <= Math.max(now(), revalidation.revalidatedAt)) {
+        return "expired";
+      }
+      freshness = "stale";
+    }
+    return freshness;
+  }
+
+  #key(kind: string, tag: string): string {
+    return hashedKey(`${this.#prefix}${kind}/`, tag);
+  }
+}
+
+/** The clock that Next.js uses for the timestamps of entries. */
+function now(): number {
+  return performance.timeOrigin + performance.now();
+}
