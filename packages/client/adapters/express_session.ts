@@ -28,25 +28,37 @@ export class DndStore extends ExpressStore {
     callbackify(() => this.#storage.set(id, session, cookieTtlMs(session)))(callback);
   }
 
-  /** Renews the TTL of an active session. */
+  /** Renews the TTL of an active session, and the expiry date of its stored cookie. */
   touch(id: string, session: SessionData, callback: Callback = noop): void {
+    const changes = { cookie: { expires: session.cookie.expires || undefined } };
+
     // An error is ignored instead of failing the request, since the next request touches again.
-    callbackify(() => this.#storage.touch(id, cookieTtlMs(session)))(() => callback(null));
+    callbackify(() => this.#storage.renew(id, changes, cookieTtlMs(session)))(() => callback(null));
   }
 
   destroy(id: string, callback: Callback = noop): void {
     callbackify(() => this.#storage.destroy(id))(callback);
   }
+
+  /** Lists all sessions, each with its `id`. */
+  all(callback: Callback<SessionData[]>): void {
+    callbackify(() => this.#storage.all<SessionData>())(callback);
+  }
+
+  /** Counts all sessions. */
+  length(callback: Callback<number>): void {
+    callbackify(() => this.#storage.count())(callback);
+  }
+
+  /** Deletes all sessions. */
+  clear(callback: Callback = noop): void {
+    callbackify(() => this.#storage.clear())(callback);
+  }
 }
 
 /** Returns the time until the session's cookie expires, or undefined if it has no expiry date. */
 function cookieTtlMs({ cookie }: SessionData): number | undefined {
-  if (!cookie.expires) {
-    return undefined;
-  }
-
-  // A TTL must be positive, even if the cookie has already expired.
-  return Math.max(new Date(cookie.expires).getTime() - Date.now(), 1);
+  return cookie?.expires ? new Date(cookie.expires).getTime() - Date.now() : undefined;
 }
 
 function noop(): void {}

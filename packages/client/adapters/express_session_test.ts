@@ -1,3 +1,4 @@
+import { promisify } from "node:util";
 import { expect } from "chai";
 import session from "express-session";
 import { useFakeNode } from "../_test_utils.ts";
@@ -24,6 +25,13 @@ function route(request: Request, response: Response): void {
     case "/logout":
       request.session.destroy(() => response.end());
       break;
+    case "/unset":
+      Reflect.set(request, "session", null);
+      response.end();
+      break;
+    case "/save":
+      request.session.save(() => response.end());
+      break;
     default:
       response.end(request.session.user);
   }
@@ -32,13 +40,14 @@ function route(request: Request, response: Response): void {
 describe("DndStore", () => {
   const fixture = useFakeNode();
 
-  function startApp(): Promise<TestApp> {
+  function startApp(options: Partial<session.SessionOptions> = {}): Promise<TestApp> {
     const middleware = session({
-      store: new DndStore({ client: fixture.client, consistency: "quorum" }),
+      store: new DndStore({ client: fixture.client }),
       secret: "secret",
       resave: false,
       saveUninitialized: false,
       cookie: { maxAge: COOKIE_MAX_AGE_MS },
+      ...options,
     });
 
     return serveApp((request, response) => {
@@ -85,6 +94,82 @@ describe("DndStore", () => {
     expect(items[0]?.expiresAt).to.be.within(Date.now(), Date.now() + COOKIE_MAX_AGE_MS);
   });
 
+  async function storedSession() {
+    const { items } = await fixture.client.list({ prefix: "session/" });
+    return items[0];
+  }
+
+  it("applies the default TTL to a cookie without maxAge, also when renewing it", async () => {
+    const store = new DndStore({ client: fixture.client, ttlMs: 90_000 });
+    using app = await startApp({ store, cookie: {} });
+    const { cookie } = await app.get("/login");
+
+    expect((await app.get("/", cookie)).body).to.equal(USER);
+
+    expect((await storedSession())?.expiresAt).to.be.within(Date.now(), Date.now() + 90_000);
+  });
+
+  it("keeps a rolling session that is saved after its original expiry date", async () => {
+    using app = await startApp({ rolling: true });
+    const { cookie } = await app.get("/login");
+    const key = String((await storedSession())?.key);
+    await fixture.client.patch(key, { cookie: { expires: new Date(0) } });
+
+    await app.get("/", cookie);
+    await app.get("/save", cookie);
+
+    expect(fixture.node.requests.join()).not.to.include("ttl=1ms");
+    expect((await app.get("/", cookie)).body).to.equal(USER);
+  });
+
+  it("does not bring back a destroyed session by renewing it", async () => {
+    const store = new DndStore({ client: fixture.client });
+    const cookie = { originalMaxAge: 60_000, expires: new Date(Date.now() + 60_000) };
+
+    await promisify(store.touch.bind(store))("id", { cookie });
+
+    expect(await storedSession()).to.equal(undefined);
+  });
+
+  for (const [unset, user] of [
+    ["keep", USER],
+    ["destroy", ""],
+  ] as const) {
+    it(`supports unset: "${unset}"`, async () => {
+      using app = await startApp({ unset, resave: true });
+      const { cookie } = await app.get("/login");
+
+      await app.get("/unset", cookie);
+
+      expect((await app.get("/", cookie)).body).to.equal(user);
+    });
+  }
+
+  it("serializes a session like JSON.stringify()", async () => {
+    const store = new DndStore({ client: fixture.client });
+    const data = { cookie: { originalMaxAge: null }, nonce: Buffer.from("a"), score: NaN };
+
+    await promisify(store.set.bind(store))("id", data);
+
+    const loaded = await promisify(store.get.bind(store))("id");
+    expect(loaded).to.deep.equal(JSON.parse(JSON.stringify(data)));
+  });
+
+  it("lists, counts and clears sessions, and no other keys", async () => {
+    const store = new DndStore({ client: fixture.client });
+    using app = await startApp({ store, saveUninitialized: true, genid: () => "a/../b?" });
+    await app.get("/");
+    await fixture.client.put("unrelated", 1);
+
+    const sessions = await promisify(store.all.bind(store))();
+    expect(sessions).to.have.nested.property("[0].id", "a/../b?");
+    expect(await promisify(store.length.bind(store))()).to.equal(1);
+
+    await promisify(store.clear.bind(store))();
+    expect(await promisify(store.length.bind(store))()).to.equal(0);
+    expect(await fixture.client.get("unrelated")).to.equal(1);
+  });
+
   it("does not fail a request when renewing the TTL fails", async () => {
     const store = new DndStore({ client: fixture.client });
     fixture.node.intercept((_, response) =>
@@ -95,7 +180,7 @@ describe("DndStore", () => {
       store.touch("id", { cookie: { originalMaxAge: null } }, resolve);
     });
 
-    expect(fixture.node.requests).to.deep.equal(["POST /batch"]);
+    expect(fixture.node.requests).to.have.lengthOf(1);
     expect(error).to.equal(null);
   });
 });

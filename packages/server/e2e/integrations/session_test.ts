@@ -1,11 +1,13 @@
 // The adapters are tested with their frameworks in @dnd/client. These tests cover what a single
-// fake node cannot: that `consistency: "quorum"` replicates a session before the store returns.
+// fake node cannot: that by default, a session is replicated before the store returns.
 import { promisify } from "node:util";
+import type { KeyValue } from "@dnd/client";
 import { DndStore, koaStore } from "@dnd/client/session";
 import { expect } from "chai";
+import { createTestCluster, type TestCluster } from "../../testing.ts";
 import { startCluster } from "../harness/cluster.ts";
 import { useNodeProcesses } from "../harness/fixtures.ts";
-import type { NodeProcess } from "../harness/node_process.ts";
+import { TEST_TIMEOUT_MS } from "../harness/wait.ts";
 
 const SESSION = { user: "Jack", cookie: { originalMaxAge: null } };
 
@@ -15,11 +17,11 @@ interface SessionStore {
   destroy(id: string): Promise<unknown>;
 }
 
-const ADAPTERS: Record<string, (node: NodeProcess) => SessionStore> = {
-  "koa-session": ({ client }) => koaStore({ client, consistency: "quorum" }),
+const ADAPTERS: Record<string, (node: { client: KeyValue }) => SessionStore> = {
+  "koa-session": ({ client }) => koaStore({ client }),
 
   "express-session": ({ client }) => {
-    const store = new DndStore({ client, consistency: "quorum" });
+    const store = new DndStore({ client });
     return {
       get: promisify(store.get.bind(store)),
       set: promisify(store.set.bind(store)),
@@ -28,7 +30,38 @@ const ADAPTERS: Record<string, (node: NodeProcess) => SessionStore> = {
   },
 };
 
-describe("Quorum sessions whose coordinator has crashed", function () {
+describe("Sessions behind a round-robin load balancer", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+  let cluster: TestCluster;
+
+  before(async () => {
+    cluster = await createTestCluster({ nodes: 5, profile: "wan" });
+  });
+  after(() => cluster.close());
+
+  for (const [framework, storeOn] of Object.entries(ADAPTERS)) {
+    it(`show each change made through ${framework} to the next request`, async () => {
+      const stores = cluster.nodes.map((client) => storeOn({ client }));
+
+      const browse = async (user: number) => {
+        const id = `${framework}-${user}`;
+        let turn = user;
+        const nextStore = () => stores[turn++ % stores.length] as SessionStore;
+
+        for (let visit = 0; visit < 5; visit++) {
+          const session = { ...SESSION, visit };
+          await nextStore().set(id, session);
+          expect(await nextStore().get(id)).to.deep.equal(session);
+        }
+        await nextStore().destroy(id);
+        expect(await nextStore().get(id)).to.equal(undefined);
+      };
+      await Promise.all(Array.from({ length: 20 }, (_, user) => browse(user)));
+    });
+  }
+});
+
+describe("Sessions whose coordinator has crashed", function () {
   const { define } = useNodeProcesses(this);
   const first = define("first");
   const second = define("second");
