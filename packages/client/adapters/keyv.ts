@@ -5,16 +5,23 @@
  */
 import { EventEmitter } from "node:events";
 import type { KeyValue } from "../api/key_value.ts";
+import type { ConsistencyLevel } from "../api/options.ts";
+import { hashedKey, isHashedKey, storageKey } from "./storage_key.ts";
+
+/** A longer TTL, such as `Infinity`, is not passed on to dnd. */
+const MAX_TTL_MS = 10 * 365 * 86_400_000;
 
 /** Options for {@linkcode KeyvDnd}. */
 export interface KeyvDndOptions {
   /** The prefix of every key that the adapter stores, before Keyv's namespace. Default: `keyv/`. */
   prefix?: string;
+  /** The consistency level of both reads and writes. Default: `one`. */
+  consistency?: ConsistencyLevel;
 }
 
 /**
  * Stores Keyv's entries in dnd, through a client or an embedded node. The caller remains
- * responsible for closing that client or node.
+ * responsible for closing that client or node. Each Keyv instance needs its own adapter.
  *
  * @example
  * ```ts
@@ -25,49 +32,80 @@ export interface KeyvDndOptions {
 export default class KeyvDnd extends EventEmitter {
   /** Keyv enables iteration only for dialects that it knows. This adapter iterates like Redis. */
   readonly opts: { dialect: string; url: string } = { dialect: "redis", url: "" };
-  /** Set by Keyv, which also prepends it to every key that it passes to the adapter. */
+  /** Set by Keyv, which also prepends it to every key, unless `useKeyPrefix` is false. */
   namespace?: string;
   readonly #client: KeyValue;
   readonly #prefix: string;
+  readonly #consistency: ConsistencyLevel | undefined;
 
-  constructor(client: KeyValue, { prefix = "keyv/" }: KeyvDndOptions = {}) {
+  constructor(client: KeyValue, { prefix = "keyv/", consistency }: KeyvDndOptions = {}) {
     super();
     this.#client = client;
     this.#prefix = prefix;
+    this.#consistency = consistency;
   }
 
-  get<Value>(key: string): Promise<Value | undefined> {
-    return this.#client.get<Value>(this.#prefix + key);
+  async get<Value>(key: string): Promise<Value | undefined> {
+    const storedKey = this.#storageKey(key);
+    const stored = await this.#client.get(storedKey, { r: this.#consistency });
+    return stored === undefined ? undefined : this.#toEntry<Value>(storedKey, stored)[1];
   }
 
   async set(key: string, value: unknown, ttlMs?: number): Promise<boolean> {
-    await this.#client.put(this.#prefix + key, value, { ttlMs });
+    const storedKey = this.#storageKey(key);
+    const stored = isHashedKey(storedKey) ? [key, value] : value;
+    await this.#client.put(storedKey, stored, { ttlMs: toValidTtl(ttlMs), w: this.#consistency });
     return true;
   }
 
   /** Deletes a key and returns whether it existed. */
   async delete(key: string): Promise<boolean> {
-    const { existed } = await this.#client.delete(this.#prefix + key);
+    const { existed } = await this.#client.delete(this.#storageKey(key), { w: this.#consistency });
     return existed;
   }
 
-  /** Deletes every key in the adapter's namespace. */
+  /** Deletes every key in the adapter's namespace. Without one, deletes those of all namespaces. */
   async clear(): Promise<void> {
-    await this.#client.deletePrefix(this.#namespacePrefix(this.namespace));
+    const prefix = this.#prefix + keyPrefixOf(this.namespace);
+    await this.#client.deletePrefix(prefix, { w: this.#consistency });
   }
 
-  /** Yields the keys and values of a namespace, in key order. */
+  /** Yields the keys and values of a namespace. */
   async *iterator<Value>(namespace?: string): AsyncGenerator<[string, Value], void> {
-    const prefix = this.#namespacePrefix(namespace);
+    const prefix = this.#prefix + keyPrefixOf(namespace);
 
-    for await (const { key, value } of this.#client.entries<Value>({ prefix, values: true })) {
+    for await (const { key, value } of this.#client.entries({ prefix, values: true })) {
       if (value !== undefined) {
-        yield [key.slice(this.#prefix.length), value];
+        yield this.#toEntry<Value>(key, value);
       }
     }
   }
 
-  #namespacePrefix(namespace: string | undefined): string {
-    return namespace === undefined ? this.#prefix : `${this.#prefix}${namespace}:`;
+  /** Maps a key into the namespace. One that lacks Keyv's prefix, or is too long, is hashed. */
+  #storageKey(key: string): string {
+    const keyPrefix = keyPrefixOf(this.namespace);
+    const prefix = this.#prefix + keyPrefix;
+
+    return key.startsWith(keyPrefix)
+      ? storageKey(prefix, key.slice(keyPrefix.length))
+      : hashedKey(`${prefix}unprefixed`, key);
   }
+
+  /** A hashed key cannot be reversed, so its value is stored in a pair with the original key. */
+  #toEntry<Value>(storedKey: string, stored: unknown): [key: string, value: Value] {
+    return isHashedKey(storedKey)
+      ? (stored as [string, Value])
+      : [storedKey.slice(this.#prefix.length), stored as Value];
+  }
+}
+
+function keyPrefixOf(namespace: string | undefined): string {
+  return namespace ? `${namespace}:` : "";
+}
+
+/** Keyv accepts any number and checks expiry itself, so dnd's TTL only has to free the space. */
+function toValidTtl(ttlMs: number | undefined): number | undefined {
+  return typeof ttlMs === "number" && ttlMs <= MAX_TTL_MS
+    ? Math.max(Math.ceil(ttlMs), 1)
+    : undefined;
 }

@@ -1,15 +1,35 @@
+import { gunzipSync, gzipSync } from "node:zlib";
 import { expect } from "chai";
-import Keyv from "keyv";
+import Keyv, { type KeyvOptions } from "keyv";
 import { useFakeNode } from "../_test_utils.ts";
 import KeyvDnd from "./keyv.ts";
+
+const OPTIONS: Record<string, KeyvOptions> = {
+  "the default options": {},
+  "useKeyPrefix: false": { useKeyPrefix: false },
+  "a default TTL": { ttl: 60_000.5 },
+  "a TTL beyond dnd's limit": { ttl: Number.MAX_SAFE_INTEGER },
+  "no serializer": { serialize: undefined, deserialize: undefined },
+  "a custom serializer": {
+    serialize: (data) => btoa(JSON.stringify(data)),
+    deserialize: (text) => JSON.parse(atob(text)) as never,
+  },
+  compression: {
+    compression: {
+      compress: async (value: string) => gzipSync(value),
+      decompress: async (value: Buffer) => gunzipSync(value).toString(),
+    } as KeyvOptions["compression"],
+  },
+};
 
 describe("KeyvDnd", () => {
   const fixture = useFakeNode();
   let pages: Keyv;
   let users: Keyv;
 
-  function createKeyv(namespace: string): Keyv {
-    return new Keyv({ store: new KeyvDnd(fixture.client), namespace, throwOnErrors: true });
+  function createKeyv(namespace: string, options: KeyvOptions = {}): Keyv {
+    const store = new KeyvDnd(fixture.client);
+    return new Keyv({ store, namespace, throwOnErrors: true, ...options });
   }
 
   beforeEach(() => {
@@ -42,27 +62,48 @@ describe("KeyvDnd", () => {
     expect(await pages.delete("a")).to.equal(false);
   });
 
-  it("iterates over one namespace only", async () => {
-    await pages.set("a", "A");
-    await users.set("a", "Jack");
+  it("treats a negative TTL as already expired", async () => {
+    await pages.set("a", "A", -1);
 
-    const entries: unknown[] = [];
-    for await (const entry of users.iterator?.("users") ?? []) {
-      entries.push(entry);
-    }
-
-    expect(entries).to.deep.equal([["a", "Jack"]]);
+    expect(await pages.get("a")).to.equal(undefined);
   });
 
-  it("clears one namespace only", async () => {
-    await fixture.client.put("unrelated", 1);
-    await pages.set("a", "A");
-    await users.set("a", "Jack");
+  for (const [name, options] of Object.entries(OPTIONS)) {
+    describe(`with ${name}`, () => {
+      const keys = ["a", "", "a:b/../c", "k".repeat(2000), "\ud800", `#${"0".repeat(64)}`];
+      const values = keys.map((_, index) => `value ${index}`);
 
-    await pages.clear();
+      beforeEach(async () => {
+        pages = createKeyv("pages", options);
+        users = createKeyv("users", options);
+        await pages.setMany(keys.map((key, index) => ({ key, value: values[index] })));
+        await users.set("a", "Jack");
+      });
 
-    expect(await pages.has("a")).to.equal(false);
-    expect(await users.has("a")).to.equal(true);
-    expect(await fixture.client.get("unrelated")).to.equal(1);
-  });
+      it("reads and deletes any string key", async () => {
+        expect(await pages.getMany(keys)).to.deep.equal(values);
+        expect(await pages.deleteMany(keys)).to.equal(true);
+        expect(await pages.hasMany(keys)).not.to.include(true);
+      });
+
+      it("iterates over one namespace only", async () => {
+        const entries: unknown[] = [];
+        for await (const entry of pages.iterator?.("pages") ?? []) {
+          entries.push(entry);
+        }
+
+        expect(entries).to.have.deep.members(keys.map((key, index) => [key, values[index]]));
+      });
+
+      it("clears one namespace only", async () => {
+        await fixture.client.put("unrelated", 1);
+
+        await pages.clear();
+
+        expect(await pages.hasMany(keys)).not.to.include(true);
+        expect(await users.get("a")).to.equal("Jack");
+        expect(await fixture.client.get("unrelated")).to.equal(1);
+      });
+    });
+  }
 });

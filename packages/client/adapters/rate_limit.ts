@@ -6,6 +6,7 @@
 import type { KeyValue } from "../api/key_value.ts";
 import type { ConsistencyLevel } from "../api/options.ts";
 import { invalidArgument } from "../errors.ts";
+import { storageKey } from "./storage_key.ts";
 
 const DEFAULT_PREFIX = "rate-limit/";
 /** The default of express-rate-limit, which passes the actual window to `init()`. */
@@ -64,7 +65,7 @@ export class DndRateLimitStore {
 
   /** Returns a client's hits, or undefined if it has no current window. */
   async get(key: string): Promise<RateLimitInfo | undefined> {
-    const item = await this.#client.entry<number>(this.prefix + key, { r: this.#consistency });
+    const item = await this.#client.entry<number>(this.#key(key), { r: this.#consistency });
     return item && toInfo(item);
   }
 
@@ -91,7 +92,7 @@ export class DndRateLimitStore {
 
   /** Ends a client's window. */
   async resetKey(key: string): Promise<void> {
-    await this.#client.delete(this.prefix + key, { w: this.#consistency });
+    await this.#client.delete(this.#key(key), { w: this.#consistency });
   }
 
   /** Ends the windows of all clients. */
@@ -99,9 +100,13 @@ export class DndRateLimitStore {
     await this.#client.deletePrefix(this.prefix, { w: this.#consistency });
   }
 
+  #key(key: string): string {
+    return storageKey(this.prefix, key);
+  }
+
   #add(key: string, by: number): Promise<{ value: number; expiresAt?: number }> {
     const options = { by, ttlMs: this.#windowMs, w: this.#consistency };
-    return this.#client.increment(this.prefix + key, options);
+    return this.#client.increment(this.#key(key), options);
   }
 }
 

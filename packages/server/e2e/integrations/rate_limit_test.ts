@@ -27,6 +27,8 @@ describe("express-rate-limit on two servers", function () {
         limit: LIMIT,
         windowMs: WINDOW_MS,
         keyGenerator: ({ path }) => path,
+        skipSuccessfulRequests: true,
+        requestWasSuccessful: ({ path }) => path === "/free",
       });
       const app = express().use(limiter, (_request, response) => response.end());
       const server = app.listen(0, "127.0.0.1");
@@ -70,6 +72,18 @@ describe("express-rate-limit on two servers", function () {
 
     expect(await countAllowed("/refund", 2 * LIMIT)).to.equal(LIMIT);
     expect(await stores[1]?.get("/unknown")).to.equal(undefined);
+  });
+
+  it("does not count requests that the limiter skips", async () => {
+    await countAllowed("/free", 2);
+
+    await eventually(async () =>
+      expect(await stores[0]?.get("/free")).to.include({ totalHits: 0 }),
+    );
+  });
+
+  it("limits a client whose key exceeds the size limit of keys", async () => {
+    expect(await countAllowed(`/${"k".repeat(2000)}`, LIMIT + 1)).to.equal(LIMIT);
   });
 
   it("resets one client or all", async () => {
