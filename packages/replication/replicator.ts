@@ -115,6 +115,16 @@ export class Replicator {
     return this.#maintenance.hasCaughtUp;
   }
 
+  /** Whether this node has founded a cluster, or met one and learned its replication factor. */
+  get hasJoined(): boolean {
+    return this.#context.placement.isInitialized && !this.awaitsFirstPeer;
+  }
+
+  /** Whether this node has seeds other than itself, but has never met a peer. */
+  get awaitsFirstPeer(): boolean {
+    return this.#context.placement.awaitsFirstPeer;
+  }
+
   /** How many of its assigned partitions this node cannot serve yet. */
   get partitionsBehind(): number {
     return this.#maintenance.partitionsBehind;

@@ -37,6 +37,7 @@ const SILENT_LOGGER: Logger = {
  * import { createNode } from "@dnd/server";
  *
  * const node = await createNode();
+ * await node.ready();
  * await node.put("user1", { name: "Jack" });
  * console.log(await node.get("user1")); // { name: "Jack" }
  * await node.close();

@@ -232,7 +232,10 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     }
   }
 
-  /** Resolves once the node has caught up. Rejects with `not-ready` after `timeoutMs`. */
+  /**
+   * Resolves once the node has joined its cluster and caught up. Rejects with `not-ready` after
+   * `timeoutMs`, for example if the node has never reached a seed. The node then keeps trying.
+   */
   ready(options?: client.CallOptions): Promise<void> {
     return withDeadline((signal) => waitUntilReady(this.#core, signal), options);
   }

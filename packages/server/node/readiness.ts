@@ -44,18 +44,28 @@ export async function checkReadiness(sources: ReadinessSources): Promise<Readine
 }
 
 /**
- * Resolves once the node is ready.
+ * Resolves once the node is ready and, if it has seeds, has joined their cluster. An application
+ * that went ahead without that would read from an empty store, and write where no one else reads.
  *
  * @throws {DndError} `not-ready`, listing the remaining issues, if the signal aborts first
  */
 export async function waitUntilReady(core: Core, signal: AbortSignal): Promise<void> {
+  const { replicator } = core;
+  const hadToJoin = !replicator.hasJoined;
+
   while (true) {
     const { ready, issues = [] } = await core.readiness();
-    if (ready) {
+    // A node that joins late has already been ready on its own, and must still catch up.
+    const pendingPartitions = hadToJoin ? replicator.partitionsBehind : 0;
+    if (ready && replicator.hasJoined && pendingPartitions === 0) {
       return;
     }
     if (signal.aborted) {
-      throw apiError("not-ready", `The node is not ready: ${joinMessages(issues)}`);
+      const remaining = ready ? [catchingUpIssue(pendingPartitions, core.map.size)] : issues;
+      const reason = replicator.awaitsFirstPeer
+        ? describeFailedJoin(core)
+        : joinMessages(remaining);
+      throw apiError("not-ready", `The node is not ready: ${reason}`);
     }
     await setTimeout(POLL_INTERVAL_MS);
   }
@@ -75,6 +85,18 @@ export function logReadiness(core: Core, lifecycle: Lifecycle): void {
     wasReady = ready;
   };
   lifecycle.repeat(logStatus, { name: "log-readiness", intervalMs: LOG_INTERVAL_MS });
+}
+
+function describeFailedJoin({ gossip }: Core): string {
+  const seeds = gossip
+    .seeds()
+    .filter(({ state }) => state !== "self")
+    .map(({ address, reason }) => (reason === undefined ? address : `${address} (${reason})`));
+
+  return (
+    `it has not joined a cluster through ${seeds.join(" or ")}. Check that a seed is running, ` +
+    `has the same cluster name and key file, and can reach this node at ${gossip.address}`
+  );
 }
 
 function catchingUpIssue(pendingPartitions: number, keyCount: number): Issue {

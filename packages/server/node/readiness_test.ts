@@ -1,6 +1,7 @@
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { expect } from "chai";
+import { eventually } from "../e2e/harness/wait.ts";
 import { createNode } from "./create_node.ts";
 import type { DndNode } from "./dnd_node.ts";
 
@@ -28,9 +29,14 @@ describe("readiness of a new node whose seeds do not respond", () => {
   it("becomes ready on its own after the discovery period, and keeps earlier writes", async () => {
     await node.put("user1", "Jack");
 
-    await node.ready({ timeoutMs: 30_000 });
+    await eventually(async () => expect(await node.readiness()).to.include({ ready: true }));
 
     expect(await node.readiness()).to.deep.equal({ ready: true, alone: true });
     expect(await node.get("user1")).to.equal("Jack");
+
+    // The node serves requests, but an embedding application must learn that it has not joined.
+    const error = await node.ready({ timeoutMs: 100 }).catch((reason: unknown) => reason);
+    expect(error).to.include({ code: "not-ready" });
+    expect(String(error)).to.include(`through 127.0.0.1:${silentSeed.address().port}`);
   });
 });

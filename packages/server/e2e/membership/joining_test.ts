@@ -18,7 +18,7 @@ describe("A node whose seeds do not respond", function () {
   it("serves plain requests but refuses quorum requests, even after a restart", async () => {
     const refusal = { status: 503, code: "quorum-unavailable", outcome: "not-applied" };
     const node = await start("node", { seeds: [UNREACHABLE_SEED] });
-    await node.ready(GENEROUS_TIMEOUT);
+    await eventually(async () => expect(await node.readiness()).to.include({ ready: true }));
 
     await node.put("key", "plain", GENEROUS_TIMEOUT);
     await rejects(node.put("key", "quorum", { w: "quorum" }), refusal);
@@ -50,8 +50,9 @@ describe("A node whose seeds do not respond", function () {
     await seed.close();
 
     const late = await start("late", { replicas: 3, seeds: [seed.gossipAddress] });
-    await late.ready(GENEROUS_TIMEOUT);
+    await eventually(async () => expect(await late.readiness()).to.include({ ready: true }));
     await putAll(late, lateKeys);
+    const lateJoin = late.ready(GENEROUS_TIMEOUT);
     const returnedSeed = await start("seed", addressOf(seed));
 
     // A quorum read may fail until the node has joined, but must never report a key as absent.
@@ -59,6 +60,7 @@ describe("A node whose seeds do not respond", function () {
       return Promise.all(seedKeys.map((key) => late.get(key, { r: "quorum" })));
     });
     expect(firstValues).to.deep.equal(seedKeys);
+    await lateJoin;
 
     await waitUntilSettled([late, returnedSeed]);
     for (const node of [late, returnedSeed]) {
