@@ -7,6 +7,8 @@ import type { SearchEntry } from "./search.ts";
 const PAGE_NAMES = [
   "getting_started.md",
   "guide.md",
+  "embedding.md",
+  "integrations.md",
   "operations.md",
   "runbook.md",
   "guarantees.md",

@@ -62,7 +62,10 @@ describe("the pages", () => {
       const reference = readMarkdown("reference.md");
 
       for (const fileName of MARKDOWN_FILES) {
-        const codeSpans = inlineCodeOf(readMarkdown(fileName));
+        // The flags of a command such as `node --watch` are not dnd's.
+        const codeSpans = inlineCodeOf(readMarkdown(fileName)).filter(
+          (code) => !/^`?node /.test(code),
+        );
         const names = codeSpans.flatMap((code) => code.match(pattern) ?? []);
         const unknownNames = names.filter((name) => !reference.includes(name));
 

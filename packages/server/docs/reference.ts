@@ -53,7 +53,7 @@ function renderOptions(): string {
     "These options configure a node. Each flag has a corresponding environment variable: " +
       "`--data-dir` is `DND_DATA_DIR`, and the seeds are `DND_SEEDS`, separated by commas. " +
       "Flags take precedence over the environment. `createNode()` takes the options in camel " +
-      "case, such as `dataDir`, and has [different defaults](guide.md#embedding-a-node).",
+      "case, such as `dataDir`, and has [different defaults](embedding.md#long-running-services).",
     table(["Option", "Default", "Description"], rows),
   ]);
 }
