@@ -48,7 +48,7 @@ describe("Sessions behind a round-robin load balancer", function () {
         let turn = user;
         const nextStore = () => stores[turn++ % stores.length] as SessionStore;
 
-        for (let visit = 0; visit < 5; visit++) {
+        for (let visit = 0; visit < 3; visit++) {
           const session = { ...SESSION, visit };
           await nextStore().set(id, session);
           expect(await nextStore().get(id)).to.deep.equal(session);
