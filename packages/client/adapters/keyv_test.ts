@@ -18,7 +18,7 @@ const OPTIONS: Record<string, KeyvOptions> = {
     compression: {
       compress: async (value: string) => gzipSync(value),
       decompress: async (value: Buffer) => gunzipSync(value).toString(),
-    } as KeyvOptions["compression"],
+    },
   },
 };
 
