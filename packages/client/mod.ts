@@ -28,7 +28,7 @@ export type {
   RingMember,
 } from "./api/cluster.ts";
 export { type ExportLine, serializeExport } from "./api/export_format.ts";
-export type { BatchOperation, KeyValue } from "./api/key_value.ts";
+export type { BatchOperation, KeyValue, Updater } from "./api/key_value.ts";
 export type {
   CallOptions,
   ConsistencyLevel,
@@ -53,7 +53,6 @@ export type {
   UpdateResult,
   WriteResult,
 } from "./api/results.ts";
-export type { Updater } from "./api/update.ts";
 export { type Client, type ClientOptions, createClient } from "./create_client.ts";
 export {
   DndError,

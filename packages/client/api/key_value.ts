@@ -23,7 +23,9 @@ import type {
   UpdateResult,
   WriteResult,
 } from "./results.ts";
-import type { Updater } from "./update.ts";
+
+/** Computes a key's new value from its current one, which is undefined if the key is absent. */
+export type Updater<T> = (current: T | undefined) => T | Promise<T>;
 
 /**
  * The key-value API, implemented by both the HTTP client and an embedded node.

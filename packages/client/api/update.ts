@@ -1,7 +1,7 @@
 // The compare-and-set loop behind `update()`, shared by the HTTP client and the embedded node.
 import { isJsonType } from "@dnd/protocol/value";
 import { DndError } from "../errors.ts";
-import type { KeyValue } from "./key_value.ts";
+import type { KeyValue, Updater } from "./key_value.ts";
 import type { PutOptions, UpdateOptions } from "./options.ts";
 import type { Item, UpdateResult } from "./results.ts";
 
@@ -13,9 +13,6 @@ const MAX_WINDOW_MS = 500;
 const RESERVED_SHARE = 0.1;
 
 const MAX_TIMER_MS = 2 ** 31 - 1;
-
-/** Computes a key's new value from its current one, which is undefined if the key is absent. */
-export type Updater<T> = (current: T | undefined) => T | Promise<T>;
 
 /** The key that {@linkcode runUpdate} reads and writes. */
 export interface UpdateTarget {

@@ -3,7 +3,7 @@
 // form-encoded values.
 import { isFormType } from "@dnd/protocol/value";
 import { formatDuration } from "../api/duration.ts";
-import type { BatchOperation, KeyValue } from "../api/key_value.ts";
+import type { BatchOperation, KeyValue, Updater } from "../api/key_value.ts";
 import type {
   CallOptions,
   EntriesOptions,
@@ -15,7 +15,7 @@ import type {
 } from "../api/options.ts";
 import { checkIncrementOptions } from "../api/increment.ts";
 import type { Item } from "../api/results.ts";
-import { runUpdate, type Updater } from "../api/update.ts";
+import { runUpdate } from "../api/update.ts";
 import { encodePatch, encodeValue, textToBytes } from "../api/value.ts";
 import { type WireItem, writeEtag } from "../api/wire.ts";
 import { DndError } from "../errors.ts";
