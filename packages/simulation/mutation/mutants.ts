@@ -32,7 +32,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "store/dist/storage/record_reader.js",
     original: "if (omitValue || indexed?.value === undefined)",
     replacement: "if (indexed?.value === undefined) return undefined; if (omitValue)",
-    caughtBy: "touch-after-missed-delete",
+    caughtBy: "seed 1",
   },
   "a crash loses writes that the disk has acknowledged": {
     file: "simulation/dist/cluster/disk.js",
