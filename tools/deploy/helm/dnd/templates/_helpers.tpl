@@ -1,0 +1,76 @@
+{{/* Shortens a name to a maximum length. A hash keeps different names distinct. */}}
+{{- define "dnd.shorten" -}}
+{{- if le (len .name) .length -}}
+{{ .name }}
+{{- else -}}
+{{ trunc (sub .length 9 | int) .name }}-{{ sha256sum .name | trunc 8 }}
+{{- end -}}
+{{- end }}
+
+{{/* The name of a CronJob is limited to 52 characters, including the suffix "-restore". */}}
+{{- define "dnd.fullname" -}}
+{{- $name := ternary .Release.Name (printf "%s-dnd" .Release.Name) (contains "dnd" .Release.Name) -}}
+{{ include "dnd.shorten" (dict "name" $name "length" 44) }}
+{{- end }}
+
+{{/* Pod addresses are reused, so releases that share a key must differ in their cluster name. */}}
+{{- define "dnd.clusterName" -}}
+{{- $name := printf "%s.%s" .Release.Namespace (include "dnd.fullname" .) -}}
+{{ .Values.clusterName | default (include "dnd.shorten" (dict "name" $name "length" 64)) }}
+{{- end }}
+
+{{- define "dnd.secretName" -}}
+{{ .Values.existingSecret | default (include "dnd.fullname" .) }}
+{{- end }}
+
+{{- define "dnd.image" -}}
+image: {{ printf "%s:%v" .Values.image.repository .Values.image.tag | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+{{- end }}
+
+{{- define "dnd.releaseLabels" -}}
+app.kubernetes.io/name: dnd
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "dnd.labels" -}}
+{{ include "dnd.releaseLabels" . }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+{{- end }}
+
+{{/* Selects the pods of the nodes, and not those of backups. */}}
+{{- define "dnd.nodeLabels" -}}
+{{ include "dnd.releaseLabels" . }}
+app.kubernetes.io/component: node
+{{- end }}
+
+{{/* The fields that all pods have in common. */}}
+{{- define "dnd.podSpec" -}}
+# A Service named dnd would otherwise set DND_PORT, which the node reads as its option --port.
+enableServiceLinks: false
+automountServiceAccountToken: false
+securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" }}
+{{- with get $.Values $field }}
+{{ $field }}: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/*
+Refuses to remove a pod that is ready, because its node still has partitions. A decommissioned node
+exits whenever it is started, so its pod is never ready.
+*/}}
+{{- define "dnd.checkScaleDown" -}}
+{{- $name := include "dnd.fullname" . }}
+{{- $current := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "replicas" 0 }}
+{{- range $ordinal := untilStep (int .Values.replicaCount) (int $current) 1 }}
+{{- $pod := printf "%s-%d" $name $ordinal }}
+{{- range lookup "v1" "Pod" $.Release.Namespace $pod | dig "status" "conditions" list }}
+{{- if and (eq .type "Ready") (eq .status "True") }}
+{{- fail (printf "Cannot scale down from %d to %d nodes: %s is still a member. Decommission it with `dnd leave` first, or set replicaCount=%d" (int $current) (int $.Values.replicaCount) $pod (int $current)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}

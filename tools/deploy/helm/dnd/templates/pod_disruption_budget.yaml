@@ -1,0 +1,14 @@
+{{- if .Values.podDisruptionBudget.enabled }}
+# Limits voluntary disruptions, such as `kubectl drain`. It counts ready pods, and not replicas, so
+# check that `dnd status` reports a healthy cluster before maintenance.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ include "dnd.fullname" . }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- include "dnd.labels" . | nindent 4 }}
+spec:
+  maxUnavailable: {{ .Values.podDisruptionBudget.maxUnavailable }}
+  selector:
+    matchLabels: {{- include "dnd.nodeLabels" . | nindent 6 }}
+{{- end }}

@@ -1,0 +1,132 @@
+{{- include "dnd.checkScaleDown" . }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ include "dnd.fullname" . }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- include "dnd.labels" . | nindent 4 }}
+spec:
+  serviceName: {{ include "dnd.fullname" . }}-nodes
+  replicas: {{ .Values.replicaCount }}
+  # After a full outage, each node needs its peers to catch up. Updates still go one pod at a time.
+  podManagementPolicy: Parallel
+  # Leaves the other nodes time to see a restarted node before the next one stops.
+  minReadySeconds: 10
+  selector:
+    matchLabels: {{- include "dnd.nodeLabels" . | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- include "dnd.nodeLabels" . | nindent 8 }}
+        {{- with .Values.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- with .Values.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
+    spec:
+      {{- include "dnd.podSpec" . | nindent 6 }}
+      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
+      {{- with .Values.priorityClassName }}
+      priorityClassName: {{ quote . }}
+      {{- end }}
+      {{- with .Values.affinity }}
+      affinity: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: {{ .Values.hostSpread }}
+          nodeTaintsPolicy: Honor
+          labelSelector:
+            matchLabels: {{- include "dnd.nodeLabels" . | nindent 14 }}
+        {{- if .Values.zones.enabled }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: {{- include "dnd.nodeLabels" . | nindent 14 }}
+        {{- end }}
+      containers:
+        - name: dnd
+          {{- include "dnd.image" . | nindent 10 }}
+          args: [start]
+          env:
+            # A pod that has lost its volume keeps its name, and so replaces its former self.
+            - name: DND_NAME
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: DND_ADVERTISE
+              valueFrom: { fieldRef: { fieldPath: status.podIP } }
+            {{- if .Values.zones.enabled }}
+            # Without the label, the value is empty and the node refuses to start.
+            - name: DND_ZONE
+              valueFrom:
+                fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
+            {{- end }}
+            - { name: DND_ADDRESS, value: 0.0.0.0 }
+            - { name: DND_CLUSTER, value: {{ include "dnd.clusterName" . | quote }} }
+            - { name: DND_SEEDS, value: "{{ include "dnd.fullname" . }}-nodes:5000" }
+            - { name: DND_REPLICAS, value: {{ quote .Values.replicationFactor }} }
+            - { name: DND_REPLACE_AFTER, value: {{ quote .Values.replaceAfter }} }
+            - { name: DND_LOG_LEVEL, value: {{ .Values.logLevel }} }
+            - { name: DND_DATA_DIR, value: /data }
+            - { name: DND_KEY_FILE, value: /secrets/keys }
+            - { name: DND_TOKEN_FILE, value: /secrets/tokens }
+            # For commands such as `kubectl exec <pod> -- dnd status`.
+            - name: DND_TOKEN
+              valueFrom:
+                secretKeyRef:
+                  name: {{ include "dnd.secretName" . | quote }}
+                  key: admin-token
+                  optional: true
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+          ports:
+            - { name: rpc, containerPort: 5000, protocol: TCP }
+            - { name: gossip, containerPort: 5000, protocol: UDP }
+            - { name: http, containerPort: 6000, protocol: TCP }
+            - { name: web, containerPort: 6080, protocol: TCP }
+          # Allows half an hour, because a restart cannot speed up the recovery of a large store.
+          startupProbe:
+            httpGet: { path: /health, port: http }
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 360
+          livenessProbe:
+            httpGet: { path: /health, port: http }
+            timeoutSeconds: 5
+            failureThreshold: 6
+          # A pod is ready once it has caught up, for as long as its storage works. A rolling update
+          # waits for that. The failure of other pods does not take this one out of the service.
+          readinessProbe:
+            httpGet: { path: /health/ready, port: http }
+            periodSeconds: 5
+            timeoutSeconds: 5
+          lifecycle:
+            # Keeps serving until the pod's removal from the Service has reached every proxy.
+            preStop: { exec: { command: [sleep, "5"] } }
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          securityContext: {{- toYaml .Values.securityContext | nindent 12 }}
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: secrets, mountPath: /secrets, readOnly: true }
+            - { name: tmp, mountPath: /tmp }
+      volumes:
+        - name: secrets
+          secret:
+            secretName: {{ include "dnd.secretName" . | quote }}
+            defaultMode: 288 # 0440
+        - { name: tmp, emptyDir: {} }
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.persistence.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: { storage: {{ .Values.persistence.size }} }
