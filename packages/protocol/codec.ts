@@ -62,8 +62,9 @@ const START_GROUP = 3;
  * Counts the fields of an encoded message without decoding it, which bounds the memory that
  * {@linkcode decode} would need. A packed repeated field counts once.
  *
- * @param options.shape the nested messages whose fields count too. Default: none.
- * @param options.upTo the count at which to stop
+ * The fields of the nested messages in `shape` count too, by default none. Counting stops at
+ * `upTo`.
+ *
  * @throws {Error} if the input is truncated or malformed
  * @example
  * ```ts

@@ -27,7 +27,7 @@ export type Logger = Record<
 /**
  * The options of `createNode()`: the flags of `dnd start` in camelCase, plus `http` and `logger`.
  * Unlike the command, an embedded node is ephemeral unless `dataDir` is set, picks a free peer
- * port, and opens no HTTP port by default.
+ * port, and opens no HTTP port by default. `dnd start --help` describes each flag.
  */
 export interface NodeOptions extends OptionsInput {
   /** Serves the HTTP API. `port` defaults to 0, which picks a free port, and `webPort` to "off". */
