@@ -143,6 +143,34 @@ describe("Monitoring with Prometheus", function () {
   });
 });
 
+// `npx nx run server:chart-check` installs the chart and runs its pods.
+describe("The Helm chart", () => {
+  before(function () {
+    requirePrograms(this, ["helm"]);
+  });
+
+  function lint(values: string) {
+    const args = ["lint", "--strict", join(DEPLOY_DIRECTORY, "helm/dnd"), "--set", values];
+    return spawnSync("helm", args, { encoding: "utf8" });
+  }
+
+  it("passes helm lint with and without its optional parts", () => {
+    for (const isEnabled of [true, false]) {
+      const parts = ["zones", "backup", "serviceMonitor", "podDisruptionBudget"];
+
+      const { status, stdout } = lint(parts.map((part) => `${part}.enabled=${isEnabled}`).join());
+
+      expect(status, stdout).to.equal(0);
+    }
+  });
+
+  it("rejects misspelled and invalid values", () => {
+    for (const value of ["replicas=5", "replicaCount=0", "backup.keep=0", "replaceAfter=soon"]) {
+      expect(lint(value).stdout, value).to.include("values don't meet the specifications");
+    }
+  });
+});
+
 describe("The systemd unit", () => {
   it("passes systemd-analyze without a warning", function () {
     requirePrograms(this, ["systemd-analyze"]);
