@@ -1,9 +1,13 @@
+import { highlightCodeBlocks } from "./highlight.ts";
 import type { Page } from "./page.ts";
 
-/** Wraps a page in a complete HTML document, with a navigation that lists all pages. */
-export function renderLayout(page: Page, allPages: readonly Page[]): string {
-  const navigationItems = allPages.flatMap((other) =>
-    other === page ? currentPageItems(page) : [`<li><a href="${other.name}">${other.title}</a>`],
+/** Wraps a page in a complete HTML document. A page that is not listed comes last in the list. */
+export function renderLayout(page: Page, listedPages: readonly Page[]): string {
+  const root = "../".repeat(page.name.split("/").length - 1);
+  const navigationItems = [...new Set([...listedPages, page])].flatMap((other) =>
+    other === page
+      ? currentPageItems(page, root)
+      : [`<li><a href="${root}${other.name}">${other.title}</a>`],
   );
 
   // The search field stays hidden unless search.js runs.
@@ -12,26 +16,28 @@ export function renderLayout(page: Page, allPages: readonly Page[]): string {
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>${page.title} - dnd</title>
-<link rel="stylesheet" href="style.css">
-<script type="module" src="search.js"></script>
+<link rel="stylesheet" href="${root}style.css">
+<script type="module" src="${root}search.js"></script>
 <nav aria-label="Pages">
-<a href="../">dnd</a>
+<a href="${root}../">dnd</a>
 <input type="search" placeholder="Search" aria-label="Search" hidden>
 <ul aria-live="polite">
 ${navigationItems.join("\n")}
 </ul>
 </nav>
 <main>
-${page.html}</main>
+${highlightCodeBlocks(page.html)}</main>
 </html>
 `;
 }
 
 /** The current page is the only one whose sections appear in the navigation. */
-function currentPageItems({ name, title, sections }: Page): string[] {
+function currentPageItems({ name, title, sections }: Page, root: string): string[] {
+  // In the API reference, the third level names the exports, and the second only groups them.
+  const listedLevel = name.startsWith("api/") ? 3 : 2;
   const sectionItems = sections
-    .filter(({ level }) => level === 2)
-    .map((section) => `<li class="section"><a href="${section.href}">${section.title}</a>`);
+    .filter(({ level }) => level === listedLevel)
+    .map((section) => `<li class="section"><a href="${root}${section.href}">${section.title}</a>`);
 
-  return [`<li><a href="${name}" aria-current="page">${title}</a>`, ...sectionItems];
+  return [`<li><a href="${root}${name}" aria-current="page">${title}</a>`, ...sectionItems];
 }

@@ -1,20 +1,15 @@
 // Converts a Markdown page to HTML, and splits it into sections for the navigation and the search.
 import { marked } from "marked";
+import { unescapeHtml } from "./html.ts";
 
 /** Captures the level and the content of a heading, and everything up to the next heading. */
-const SECTION_PATTERN = /<h([1-3])>(.*?)<\/h\1>(.*?)(?=<h[1-3]>|$)/gs;
+const SECTION_PATTERN = /<h([1-6])>(.*?)<\/h\1>(.*?)(?=<h[1-6]>|$)/gs;
 
-/** The entities that marked emits. */
-const CHARACTER_BY_ENTITY: Record<string, string> = {
-  "&quot;": '"',
-  "&#39;": "'",
-  "&lt;": "<",
-  "&gt;": ">",
-  "&amp;": "&",
-};
+/** Deeper headings, such as the methods of a class, are part of the section that contains them. */
+const MAX_SECTION_LEVEL = 3;
 
 export interface Page {
-  /** The file name, which is also the page's relative URL. */
+  /** The path of the file, which is also the page's URL relative to the root of the site. */
   name: string;
   /** The text of the first heading. */
   title: string;
@@ -37,15 +32,28 @@ export interface Section {
 /** Renders a page, and gives each of its headings an id that links can refer to. */
 export function parsePage(name: string, markdown: string): Page {
   const sections: Section[] = [];
+  const countById = new Map<string, number>();
+
+  /** Numbers repeated ids as GitHub does: `get`, `get-1`, `get-2`. */
+  function toUniqueId(id: string): string {
+    const count = countById.get(id) ?? 0;
+    countById.set(id, count + 1);
+    return count === 0 ? id : `${id}-${count}`;
+  }
 
   const html = marked
     .parse(markdown, { async: false })
     .replace(SECTION_PATTERN, (_match, level: string, heading: string, content: string) => {
       const title = toPlainText(heading);
-      const id = toHeadingId(title);
+      const id = toUniqueId(toHeadingId(title));
       const text = toPlainText(content);
 
-      sections.push({ href: `${name}#${id}`, level: Number(level), title, text });
+      const previous = sections.at(-1);
+      if (Number(level) > MAX_SECTION_LEVEL && previous !== undefined) {
+        previous.text += title + text;
+      } else {
+        sections.push({ href: `${name}#${id}`, level: Number(level), title, text });
+      }
       return `<h${level} id="${id}">${heading}</h${level}>${content}`;
     });
 
@@ -53,10 +61,7 @@ export function parsePage(name: string, markdown: string): Page {
 }
 
 function toPlainText(html: string): string {
-  return html
-    .replace(/<[^>]*>/g, "")
-    .replace(/&[\w#]+;/g, (entity) => CHARACTER_BY_ENTITY[entity] ?? entity)
-    .replace(/\s+/g, " ");
+  return unescapeHtml(html.replace(/<[^>]*>/g, "")).replace(/\s+/g, " ");
 }
 
 /** Derives the id as GitHub does, so that the same links also work in the repository. */

@@ -14,6 +14,12 @@ describe("parsePage", () => {
     expect(page.html).to.include('<h2 id="conditional-writes-and-touch">');
   });
 
+  it("numbers repeated ids as GitHub does", () => {
+    const page = parsePage("api.md", "### get()\n\n##### get()\n");
+
+    expect(page.html).to.include('<h3 id="get">').and.to.include('<h5 id="get-1">');
+  });
+
   it("extracts each section as plain text", () => {
     const page = parsePage("guide.md", "# Guide\n\n## Errors\n\nUse **`<code>`**.\n\n## Next\n");
 

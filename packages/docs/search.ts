@@ -4,6 +4,7 @@
 /** One section of a page. The search index, `search.json`, is an array of these. */
 export interface SearchEntry {
   pageTitle: string;
+  /** Relative to the root of the site, where this script is. */
   href: string;
   title: string;
   text: string;
@@ -14,6 +15,13 @@ let cachedIndex: Promise<SearchEntry[]> | undefined;
 function enableSearch(input: HTMLInputElement, list: Element): void {
   const navigationItems = [...list.children];
 
+  const showMessage = (text: string) => {
+    const item = document.createElement("li");
+    item.className = "message";
+    item.textContent = text;
+    list.replaceChildren(item);
+  };
+
   const showResults = async () => {
     cachedIndex ??= fetchIndex();
     const index = await cachedIndex;
@@ -21,15 +29,25 @@ function enableSearch(input: HTMLInputElement, list: Element): void {
     // Read the field only now, because the user may have kept typing while the index loaded.
     const terms = input.value.toLowerCase().split(/\s+/).filter(Boolean);
     const items = terms.length === 0 ? navigationItems : search(index, terms).map(toListItem);
-    list.replaceChildren(...items);
+    if (items.length === 0) {
+      showMessage(`No results for “${input.value.trim()}”`);
+    } else {
+      list.replaceChildren(...items);
+    }
   };
 
   input.hidden = false;
-  input.addEventListener("input", () => void showResults());
+  input.addEventListener("input", () => {
+    showResults().catch(() => {
+      // The next keystroke tries again.
+      cachedIndex = undefined;
+      showMessage("The search index could not be loaded");
+    });
+  });
 }
 
 async function fetchIndex(): Promise<SearchEntry[]> {
-  const response = await fetch("search.json");
+  const response = await fetch(new URL("search.json", import.meta.url));
   return (await response.json()) as SearchEntry[];
 }
 
@@ -45,7 +63,7 @@ function search(index: readonly SearchEntry[], terms: readonly string[]): Search
 
 function toListItem({ pageTitle, href, title }: SearchEntry): HTMLElement {
   const link = document.createElement("a");
-  link.href = href;
+  link.href = new URL(href, import.meta.url).href;
   link.textContent = title === pageTitle ? title : `${pageTitle}: ${title}`;
 
   const item = document.createElement("li");

@@ -1,10 +1,12 @@
 import { expect } from "chai";
 import { readdirSync, readFileSync } from "node:fs";
+import { posix } from "node:path";
 import { readDocs } from "./mod.ts";
 
 const PACKAGE_ROOT = new URL("../", import.meta.url);
 const MARKDOWN_FILES = readdirSync(PACKAGE_ROOT).filter((name) => name.endsWith(".md"));
 const PAGE_NAMES = MARKDOWN_FILES.filter((name) => name !== "README.md");
+const API_PAGE_NAMES = readdirSync(new URL("api", PACKAGE_ROOT)).map((name) => `api/${name}`);
 
 /** The link from every page to the dashboard, which is not part of this site. */
 const DASHBOARD_LINK = "../";
@@ -21,10 +23,16 @@ function readMarkdown(name: string): string {
   return readFileSync(new URL(name, PACKAGE_ROOT), "utf8");
 }
 
+/** Returns the targets of a page's links, relative to the root of the site. */
 function internalLinksOf(pageName: string): string[] {
   const html = readDocs(pageName)?.body ?? "";
   const links = html.match(/(?<=(?:href|src)=")[^"]+/g) ?? [];
-  return links.filter((link) => !link.startsWith("http") && link !== DASHBOARD_LINK);
+  return links
+    .filter((link) => !link.startsWith("http"))
+    .map((link) =>
+      link.startsWith("#") ? pageName + link : posix.join(posix.dirname(pageName), link),
+    )
+    .filter((link) => link !== DASHBOARD_LINK);
 }
 
 function inlineCodeOf(markdown: string): string[] {
@@ -37,11 +45,22 @@ describe("readDocs", () => {
     expect(internalLinksOf("getting_started.md")).to.include.members(PAGE_NAMES);
   });
 
+  it("links to every page of the API reference from its index", () => {
+    expect(internalLinksOf("getting_started.md")).to.include("api/index.md");
+    expect(internalLinksOf("api/index.md")).to.include.members(API_PAGE_NAMES);
+  });
+
+  it("highlights every code block that is not plain text", () => {
+    for (const pageName of [...PAGE_NAMES, ...API_PAGE_NAMES]) {
+      expect(readDocs(pageName)?.body, pageName).not.to.match(/<code class="language-(?!text")/);
+    }
+  });
+
   it("has no broken links", () => {
-    for (const pageName of PAGE_NAMES) {
+    for (const pageName of [...PAGE_NAMES, ...API_PAGE_NAMES]) {
       for (const link of internalLinksOf(pageName)) {
-        const [fileName, headingId] = link.split("#");
-        const target = readDocs(fileName || pageName);
+        const [fileName = "", headingId] = link.split("#");
+        const target = readDocs(fileName);
 
         expect(target, `${link} in ${pageName}`).not.to.equal(undefined);
         if (headingId !== undefined) {
@@ -53,6 +72,7 @@ describe("readDocs", () => {
 
   it("returns undefined for a file that is not part of the site", () => {
     expect(readDocs("package.json")).to.equal(undefined);
+    expect(readDocs("api/../README.md")).to.equal(undefined);
   });
 });
 
