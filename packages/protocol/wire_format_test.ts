@@ -266,10 +266,12 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
       issues: [{ code: "disk-full", message: "m", member: "a" }],
       readsPerSecond: 1.5,
       writesPerSecond: 0.25,
+      diskUsedBytes: 5,
+      diskAvailableBytes: 0,
     },
     hex:
       "0a020180108080808010180322110a096469736b2d66756c6c12016d1a016129000000000000f83f3100" +
-      "0000000000d03f",
+      "0000000000d03f38054000",
   },
   {
     name: "PlacementSnapshot",

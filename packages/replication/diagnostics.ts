@@ -2,6 +2,7 @@
 import { partitionOf, type RpcResponse } from "@dnd/protocol";
 import type { NodeContext } from "./context.ts";
 import { readLocal } from "./coordinator/read.ts";
+import type { DiskSample } from "./disk_sampler.ts";
 import { assessHealth, type ClusterHealth } from "./health.ts";
 import type { Issue } from "./issue.ts";
 import { displayName, type Member } from "./member.ts";
@@ -18,7 +19,7 @@ const RATE_WINDOW_MS = 5_000;
 type StatusResponse = RpcResponse<"GetStatus">;
 
 /** A member's status, as reported by that member. */
-export interface MemberStatus {
+export interface MemberStatus extends DiskSample {
   /** The number of partitions for which it is in sync. */
   inSyncPartitions: number;
   /** The number of partitions that it still has to bootstrap, catch up on, or hand off. */

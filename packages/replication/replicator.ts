@@ -24,6 +24,7 @@ import {
   localIssues,
   type ReplicaReport,
 } from "./diagnostics.ts";
+import { DiskSampler } from "./disk_sampler.ts";
 import { ReplicationError } from "./errors.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import type { Issue } from "./issue.ts";
@@ -74,6 +75,7 @@ export class Replicator {
   readonly #isNewcomer: boolean;
   readonly #maintenance: MaintenanceLoop;
   readonly #startupGate: StartupGate;
+  readonly #diskSampler: DiskSampler;
   readonly #readRate = new EwmaRate();
   readonly #writeRate = new EwmaRate();
   /** The grace period lets RPCs in flight end, so that a request can report its outcome. */
@@ -95,6 +97,7 @@ export class Replicator {
     this.#context = { map, placement, rpc, claims, events, changeFeed: this.changeFeed };
     this.#isNewcomer = placement.states.routed.size === 0;
     this.#maintenance = new MaintenanceLoop(this.#context, options);
+    this.#diskSampler = new DiskSampler(map.replica);
     this.#startupGate = new StartupGate(placement, () => this.hasCaughtUp);
 
     map.on("corruption", (partition) => {
@@ -364,7 +367,9 @@ export class Replicator {
 
   async #localStatus(): Promise<RpcResponse<"GetStatus">> {
     const { map, placement } = this.#context;
+    const disk = await this.#diskSampler.sample();
     return {
+      ...disk,
       inSyncPartitions: placement.states.inSync.toBytes(),
       keyCount: map.size,
       pendingPartitions: this.pendingPartitions,

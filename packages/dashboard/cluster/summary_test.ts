@@ -42,6 +42,8 @@ function clusterState(overrides: Overrides = {}): ClusterState {
     assigned: REPLICATION_FACTOR,
     inSync: REPLICATION_FACTOR,
     keys: 1,
+    diskUsedBytes: 0,
+    diskAvailableBytes: 0,
     readsPerSecond: 0,
     writesPerSecond: 0,
     issues: [],

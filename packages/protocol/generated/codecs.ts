@@ -7623,6 +7623,22 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             GetStatusResponse.prototype.issues = $util.emptyArray;
             GetStatusResponse.prototype.readsPerSecond = 0;
             GetStatusResponse.prototype.writesPerSecond = 0;
+            GetStatusResponse.prototype.diskUsedBytes = null;
+            GetStatusResponse.prototype.diskAvailableBytes = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(GetStatusResponse.prototype, "_diskUsedBytes", {
+                get: $util.oneOfGetter($oneOfFields = ["diskUsedBytes"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(GetStatusResponse.prototype, "_diskAvailableBytes", {
+                get: $util.oneOfGetter($oneOfFields = ["diskAvailableBytes"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
 
             GetStatusResponse.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -7644,6 +7660,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(41).double(message.readsPerSecond);
                 if (message.writesPerSecond != null && $Object.hasOwnProperty.call(message, "writesPerSecond") && !$Object.is(message.writesPerSecond, 0))
                     writer.uint32(49).double(message.writesPerSecond);
+                if (message.diskUsedBytes != null && $Object.hasOwnProperty.call(message, "diskUsedBytes"))
+                    writer.uint32(56).uint64(message.diskUsedBytes);
+                if (message.diskAvailableBytes != null && $Object.hasOwnProperty.call(message, "diskAvailableBytes"))
+                    writer.uint32(64).uint64(message.diskAvailableBytes);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7730,6 +7750,20 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.writesPerSecond;
                             continue;
                         }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            message.diskUsedBytes = reader.uint64();
+                            message._diskUsedBytes = "diskUsedBytes";
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            message.diskAvailableBytes = reader.uint64();
+                            message._diskAvailableBytes = "diskAvailableBytes";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -7792,6 +7826,24 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (object.writesPerSecond != null)
                     if (!$Object.is($Number(object.writesPerSecond), 0))
                         message.writesPerSecond = $Number(object.writesPerSecond);
+                if (object.diskUsedBytes != null)
+                    if ($util.Long)
+                        message.diskUsedBytes = $util.Long.fromValue(object.diskUsedBytes, true);
+                    else if (typeof object.diskUsedBytes === "string")
+                        message.diskUsedBytes = $parseInt(object.diskUsedBytes, 10);
+                    else if (typeof object.diskUsedBytes === "number")
+                        message.diskUsedBytes = object.diskUsedBytes;
+                    else if (typeof object.diskUsedBytes === "object")
+                        message.diskUsedBytes = new $util.LongBits(object.diskUsedBytes.low >>> 0, object.diskUsedBytes.high >>> 0).toNumber(true);
+                if (object.diskAvailableBytes != null)
+                    if ($util.Long)
+                        message.diskAvailableBytes = $util.Long.fromValue(object.diskAvailableBytes, true);
+                    else if (typeof object.diskAvailableBytes === "string")
+                        message.diskAvailableBytes = $parseInt(object.diskAvailableBytes, 10);
+                    else if (typeof object.diskAvailableBytes === "number")
+                        message.diskAvailableBytes = object.diskAvailableBytes;
+                    else if (typeof object.diskAvailableBytes === "object")
+                        message.diskAvailableBytes = new $util.LongBits(object.diskAvailableBytes.low >>> 0, object.diskAvailableBytes.high >>> 0).toNumber(true);
                 return message;
             };
 
@@ -7842,6 +7894,20 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.readsPerSecond = options.json && !$isFinite(message.readsPerSecond) ? $String(message.readsPerSecond) : message.readsPerSecond;
                 if (message.writesPerSecond != null && $Object.hasOwnProperty.call(message, "writesPerSecond"))
                     object.writesPerSecond = options.json && !$isFinite(message.writesPerSecond) ? $String(message.writesPerSecond) : message.writesPerSecond;
+                if (message.diskUsedBytes != null && $Object.hasOwnProperty.call(message, "diskUsedBytes"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.diskUsedBytes = typeof message.diskUsedBytes === "number" ? $BigInt(message.diskUsedBytes) : $util.Long.fromBits(message.diskUsedBytes.low >>> 0, message.diskUsedBytes.high >>> 0, true).toBigInt();
+                    else if (typeof message.diskUsedBytes === "number")
+                        object.diskUsedBytes = options.longs === $String ? $String(message.diskUsedBytes) : message.diskUsedBytes;
+                    else
+                        object.diskUsedBytes = options.longs === $String ? $util.Long.prototype.toString.call(message.diskUsedBytes) : options.longs === $Number ? new $util.LongBits(message.diskUsedBytes.low >>> 0, message.diskUsedBytes.high >>> 0).toNumber(true) : message.diskUsedBytes;
+                if (message.diskAvailableBytes != null && $Object.hasOwnProperty.call(message, "diskAvailableBytes"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.diskAvailableBytes = typeof message.diskAvailableBytes === "number" ? $BigInt(message.diskAvailableBytes) : $util.Long.fromBits(message.diskAvailableBytes.low >>> 0, message.diskAvailableBytes.high >>> 0, true).toBigInt();
+                    else if (typeof message.diskAvailableBytes === "number")
+                        object.diskAvailableBytes = options.longs === $String ? $String(message.diskAvailableBytes) : message.diskAvailableBytes;
+                    else
+                        object.diskAvailableBytes = options.longs === $String ? $util.Long.prototype.toString.call(message.diskAvailableBytes) : options.longs === $Number ? new $util.LongBits(message.diskAvailableBytes.low >>> 0, message.diskAvailableBytes.high >>> 0).toNumber(true) : message.diskAvailableBytes;
                 return object;
             };
 

@@ -2676,6 +2676,15 @@ export declare namespace dnd {
 
             /** The recent rate of client writes that the receiver coordinated. */
             writesPerSecond: number;
+
+            /** The size of the receiver's store on disk. Absent if it could not be measured. */
+            diskUsedBytes: (number|null);
+
+            /**
+             * The free disk space for new values, excluding the headroom for compactions. Absent if it could
+             * not be measured.
+             */
+            diskAvailableBytes: (number|null);
         }
 
         namespace GetStatusResponse {
@@ -2700,6 +2709,15 @@ export declare namespace dnd {
 
                 /** The recent rate of client writes that the receiver coordinated. */
                 writesPerSecond?: number;
+
+                /** The size of the receiver's store on disk. Absent if it could not be measured. */
+                diskUsedBytes?: (number|null);
+
+                /**
+                 * The free disk space for new values, excluding the headroom for compactions. Absent if it could
+                 * not be measured.
+                 */
+                diskAvailableBytes?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -67,6 +67,8 @@ function describeMember(
     assigned,
     inSync: status?.inSyncPartitions ?? null,
     keys: status?.keyCount ?? null,
+    diskUsedBytes: status?.diskUsedBytes ?? null,
+    diskAvailableBytes: status?.diskAvailableBytes ?? null,
     readsPerSecond: status === undefined ? null : roundToTenths(status.readsPerSecond),
     writesPerSecond: status === undefined ? null : roundToTenths(status.writesPerSecond),
     issues: status?.issues ?? [],

@@ -11,6 +11,8 @@ const MEMBER: RingMember = {
   assigned: 1024,
   inSync: 1024,
   keys: 80,
+  diskUsedBytes: 0,
+  diskAvailableBytes: 0,
   readsPerSecond: 2.5,
   writesPerSecond: 0,
   issues: [],

@@ -28,6 +28,14 @@ describe("The ring status of a cluster", function () {
     });
   });
 
+  it("reports the disk use of a peer", async () => {
+    await eventually(async () => {
+      const { diskUsedBytes, diskAvailableBytes } = await memberStatus(b, "a");
+      expect(diskUsedBytes).to.be.above(0);
+      expect(diskAvailableBytes).to.be.above(0);
+    });
+  });
+
   it("names the unreachable member that blocks a bootstrap", async () => {
     // One of two replicas is not a majority, so the new node has to wait for the other one.
     await a.close();

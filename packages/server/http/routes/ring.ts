@@ -17,6 +17,8 @@ const ringMemberSchema = z.strictObject({
   assigned: z.int().describe("Number of partitions assigned to the member"),
   inSync: z.int().nullable().describe("Number of partitions that are in sync on the member"),
   keys: z.int().nullable().describe("Number of keys on the member, excluding tombstones"),
+  diskUsedBytes: z.int().nullable().describe("Size of the member's store on disk"),
+  diskAvailableBytes: z.int().nullable().describe("Free disk space for new values"),
   readsPerSecond: z.number().nullable().describe("Recent rate of client reads"),
   writesPerSecond: z.number().nullable().describe("Recent rate of client writes"),
   issues: z.array(issueSchema).describe("Problems that block replication or rebalancing"),
@@ -74,8 +76,8 @@ export function ringRoutes({ core }: ApiContext): Route[] {
       summary: "Get cluster health, partition placement and load",
       description:
         "Reports the health of the cluster, and each member's partitions, load and rebalancing " +
-        "progress. `inSync`, `keys` and the request rates are null for a member that does not " +
-        "respond.",
+        "progress. `inSync`, `keys`, the disk figures and the request rates are null for a " +
+        "member that does not respond.",
       role: "read",
       responses: { 200: jsonResponse("Placement status", ringSchema) },
       async handle(ctx) {

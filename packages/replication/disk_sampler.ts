@@ -1,0 +1,55 @@
+import type { VersionedMap } from "@dnd/store";
+import { withTimeout } from "./timeout.ts";
+
+/** A measurement inspects every file of the store, so status requests share it for this long. */
+const MAX_SAMPLE_AGE_MS = 2_000;
+
+/** Rebalancing also relies on status requests, so a slow disk must not make them time out. */
+const MAX_WAIT_MS = 200;
+
+type Disk = Pick<VersionedMap["replica"], "diskUsage" | "availableBytes">;
+
+/** Both figures are absent if the store has no directory, or could not be measured. */
+export interface DiskSample {
+  /** The size of the store's files. */
+  diskUsedBytes?: number;
+  /** The free space for new values, excluding the headroom for compactions. */
+  diskAvailableBytes?: number;
+}
+
+/** Measures the disk use of a store for its status, without blocking or failing that status. */
+export class DiskSampler {
+  readonly #disk: Disk;
+  #latest: DiskSample = {};
+  #measuredAt = -Infinity;
+  #isMeasuring = false;
+
+  constructor(disk: Disk) {
+    this.#disk = disk;
+  }
+
+  /** Returns a recent sample, or the previous one while a measurement is in progress. */
+  async sample(): Promise<DiskSample> {
+    if (!this.#isMeasuring && performance.now() - this.#measuredAt > MAX_SAMPLE_AGE_MS) {
+      // After a timeout, the measurement continues, and a later call returns its result.
+      await withTimeout(this.#measure(), { timeoutMs: MAX_WAIT_MS }).catch(() => undefined);
+    }
+    return this.#latest;
+  }
+
+  async #measure(): Promise<void> {
+    this.#isMeasuring = true;
+    try {
+      const diskUsedBytes = await this.#disk.diskUsage();
+      const diskAvailableBytes = Math.floor(await this.#disk.availableBytes());
+      const hasDirectory = Number.isFinite(diskAvailableBytes);
+      this.#latest = hasDirectory ? { diskUsedBytes, diskAvailableBytes } : {};
+    } catch {
+      // The store reports its own failures.
+      this.#latest = {};
+    } finally {
+      this.#measuredAt = performance.now();
+      this.#isMeasuring = false;
+    }
+  }
+}
