@@ -2,13 +2,10 @@ import { once } from "node:events";
 import process from "node:process";
 import { styleText } from "node:util";
 import { ExitCode } from "./exit_code.ts";
+import { layOutTable } from "./table_layout.ts";
 
 /** A table cell. `null` and `undefined` mean "unknown" and are printed as a dash. */
 export type Cell = string | number | null | undefined;
-
-const COLUMN_SEPARATOR = "  ";
-const LINE_WIDTH = 80;
-const CONTINUATION_INDENT = "  ";
 
 /** Cells that state a member's or a check's health are coloured on a terminal. */
 const HEALTH_COLORS = [
@@ -47,56 +44,27 @@ export async function printJson(value: unknown): Promise<void> {
   await print(`${JSON.stringify(value)}\n`);
 }
 
-/** Prints rows as left-aligned columns, under an optional header. */
+/** Prints rows as left-aligned columns, under an optional header, within 80 columns. */
 export async function printTable(
   rows: readonly (readonly Cell[])[],
   { header }: { header?: readonly string[] } = {},
 ): Promise<void> {
   const body = rows.map((row) => row.map((cell) => escapeControls(String(cell ?? "-"))));
-  const table = header === undefined ? body : [header, ...body];
-  const widths = columnWidths(table);
-
-  const lines = table.map((row) => {
-    const cells = row.map((text, column) => {
-      const styled = row === header ? style("bold", text) : colorByHealth(text);
-      // `padEnd` would count the invisible colour codes.
-      const padding = " ".repeat((widths[column] ?? 0) - text.length);
-      return column === row.length - 1 ? styled : styled + padding;
-    });
-    return `${cells.join(COLUMN_SEPARATOR)}\n`;
+  const lines = layOutTable(body, {
+    header,
+    decorate: (text, { isHeader }) => (isHeader ? style("bold", text) : colorByHealth(text)),
   });
-  await print(lines.join(""));
+  await print(lines.map((line) => `${line}\n`).join(""));
 }
 
-/** Prints each label beside its values, one per line. Long values are wrapped at 80 columns. */
+/** Prints each label beside its values, one per line. Long values are wrapped. */
 export async function printFields(
   fields: readonly (readonly [label: string, ...values: string[]])[],
 ): Promise<void> {
-  const labelWidth = Math.max(...fields.map(([label]) => label.length));
-  const valueWidth = LINE_WIDTH - labelWidth - COLUMN_SEPARATOR.length;
-
-  const rows = fields.flatMap(([label, ...values]) => {
-    const lines = values.flatMap((value) => wrap(escapeControls(value), valueWidth));
-    return lines.map((line, index) => [index === 0 ? label : "", line]);
-  });
+  const rows = fields.flatMap(([label, ...values]) =>
+    values.map((value, index) => [index === 0 ? label : "", value]),
+  );
   await printTable(rows);
-}
-
-/** Breaks text at spaces, and indents all lines but the first. A long word is kept whole. */
-export function wrap(text: string, width = LINE_WIDTH): string[] {
-  const [firstWord = "", ...words] = text.split(" ");
-  const lines: string[] = [];
-  let line = firstWord;
-
-  for (const word of words) {
-    if (line.length + 1 + word.length > width) {
-      lines.push(line);
-      line = CONTINUATION_INDENT + word;
-    } else {
-      line += ` ${word}`;
-    }
-  }
-  return [...lines, line];
 }
 
 /** Escapes control characters, so that stored data cannot move the cursor or forge a line. */
@@ -110,16 +78,6 @@ export function escapeControls(text: string): string {
 /** Formats a number with its noun: `1 key`, `2 keys`. */
 export function formatCount(count: number, singular: string, plural = `${singular}s`): string {
   return `${count} ${count === 1 ? singular : plural}`;
-}
-
-function columnWidths(table: readonly (readonly string[])[]): number[] {
-  const widths: number[] = [];
-  for (const row of table) {
-    for (const [column, text] of row.entries()) {
-      widths[column] = Math.max(widths[column] ?? 0, text.length);
-    }
-  }
-  return widths;
 }
 
 function colorByHealth(text: string): string {

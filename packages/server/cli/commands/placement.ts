@@ -2,7 +2,8 @@ import type { ReplicaVersion, Ring } from "@dnd/client";
 import { type Command, InvalidArgumentError } from "commander";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
 import { describeHealth, describeIssues } from "../health.ts";
-import { type Cell, print, printFields, printJson, printTable, wrap } from "../output.ts";
+import { type Cell, print, printFields, printJson, printTable } from "../output.ts";
+import { wrap } from "../table_layout.ts";
 
 type ReplicationFactor = Ring["replicas"];
 
