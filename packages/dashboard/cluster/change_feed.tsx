@@ -1,6 +1,7 @@
 import type { Change, Client, Item } from "@dnd/client";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { type Column, TableHead } from "../shared/components.tsx";
 import { formatBytes, formatDuration, formatTime } from "../shared/format.ts";
 import { delay, useWhileVisible } from "../shared/polling.ts";
 import { hrefOf } from "../shared/route.ts";
@@ -9,6 +10,13 @@ const MAX_ROWS = 8;
 /** Thousands of changes can arrive per second, so the list is rendered on a timer. */
 const RENDER_INTERVAL_MS = 250;
 const RETRY_DELAY_MS = 1000;
+
+const COLUMNS: Column[] = [
+  { title: "Time", class: "time" },
+  { title: "Change", class: "change-type" },
+  { title: "Key" },
+  { title: "Size or TTL", class: "number desktop-only" },
+];
 
 interface FeedRow {
   change: Exclude<Change, { type: "reset" }>;
@@ -23,16 +31,27 @@ export function ChangeFeed({ client }: { client: Client }): JSX.Element {
     <section>
       <h2>Recent changes</h2>
       {rows.length === 0 && <p class="muted">No changes since this page was opened.</p>}
-      <ol class="feed">
-        {rows.map(({ change, receivedAt }) => (
-          <li key={change.id}>
-            <span class="muted">{formatTime(receivedAt)}</span>{" "}
-            <span class="change-type">{change.type}</span>{" "}
-            <a href={hrefOf({ key: change.key, prefix: folderOf(change.key) })}>{change.key}</a>{" "}
-            {change.type === "put" && <span class="muted">{describePut(change)}</span>}
-          </li>
-        ))}
-      </ol>
+      {rows.length > 0 && (
+        <table class="feed">
+          <TableHead columns={COLUMNS} />
+          <tbody>
+            {rows.map(({ change, receivedAt }) => (
+              <tr key={change.id}>
+                <td class="muted">{formatTime(receivedAt)}</td>
+                <td>{change.type}</td>
+                <td>
+                  <a href={hrefOf({ key: change.key, prefix: folderOf(change.key) })}>
+                    {change.key}
+                  </a>
+                </td>
+                <td class="number muted desktop-only">
+                  {change.type === "put" && describePut(change)}
+                </td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      )}
     </section>
   );
 }

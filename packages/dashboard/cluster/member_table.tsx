@@ -1,19 +1,20 @@
 import type { Member, Ring, RingMember } from "@dnd/client";
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { type Column, MemberSwatch, TableHead } from "../shared/components.tsx";
-import { formatCount, formatDuration } from "../shared/format.ts";
-import { colorOf } from "../shared/member_colors.ts";
+import { formatBytes, formatCount, formatDuration } from "../shared/format.ts";
 import { hasClockSkew, isCatchingUp, isResponding } from "./cluster_stats.ts";
 
 const NO_DATA = "–";
 
-const COLUMNS: Column[] = [
-  { title: "Name" },
-  { title: "State" },
-  { title: "Keys", class: "number" },
-  { title: "Requests/s", class: "number" },
-  { title: "Clock skew", class: "number desktop-only" },
-];
+const COLUMNS = {
+  name: { title: "Name and address", class: "name" },
+  zone: { title: "Zone", class: "zone" },
+  state: { title: "State", class: "state" },
+  keys: { title: "Keys", class: "number" },
+  disk: { title: "Disk used", class: "number" },
+  requests: { title: "Requests/s", class: "number" },
+  clockSkew: { title: "Clock skew", class: "number" },
+} satisfies Record<string, Column>;
 
 export interface MemberTableProps {
   members: readonly Member[];
@@ -25,19 +26,18 @@ export interface MemberTableProps {
   onHighlight: (memberId: string | undefined) => void;
 }
 
-/** Lists the members with their state and load. Unhealthy members come first. */
+/** Lists the members with their addresses, state and load. Unhealthy members come first. */
 export function MemberTable(props: MemberTableProps): JSX.Element {
   const { members, ring, unreachableSince, highlightedId, onHighlight } = props;
   const statsById = new Map(ring.members.map((stats) => [stats.id, stats]));
   const rank = (member: Member) => Number(isHealthy(member, statsById.get(member.id)));
   const sortedMembers = members.toSorted((a, b) => rank(a) - rank(b));
-  const maxKeyCount = Math.max(1, ...ring.members.map(({ keys }) => keys ?? 0));
 
   return (
     <section class="members">
       <h2>Members</h2>
       <table onMouseLeave={() => onHighlight(undefined)}>
-        <TableHead columns={COLUMNS} />
+        <TableHead columns={Object.values(COLUMNS)} />
         <tbody>
           {sortedMembers.map((member) => (
             <tr
@@ -52,7 +52,6 @@ export function MemberTable(props: MemberTableProps): JSX.Element {
                 member={member}
                 stats={statsById.get(member.id)}
                 unreachableSince={unreachableSince.get(member.id)}
-                maxKeyCount={maxKeyCount}
               />
             </tr>
           ))}
@@ -67,36 +66,59 @@ interface MemberCellsProps {
   /** Undefined for a member that joined after the ring was fetched. */
   stats: RingMember | undefined;
   unreachableSince: number | undefined;
-  /** The key count that fills the whole bar. */
-  maxKeyCount: number;
 }
 
 function MemberCells(props: MemberCellsProps): JSX.Element {
-  const { member, stats, maxKeyCount } = props;
+  const { member, stats } = props;
   const hasReported = stats !== undefined && isResponding(stats);
-  const keyCount = stats?.keys ?? 0;
   const requestRate = (stats?.readsPerSecond ?? 0) + (stats?.writesPerSecond ?? 0);
-  const barStyle = { width: `${(100 * keyCount) / maxKeyCount}%`, background: colorOf(member.id) };
 
   return (
     <>
-      <td title={member.address}>
+      <td class={COLUMNS.name.class}>
         <MemberSwatch memberId={member.id} />
-        {member.name}
+        {member.name} {member.self && <span class="small muted">this node</span>}
+        <div class="detail">Gossip {member.address}</div>
+        {member.httpAddress !== null && <div class="detail">HTTP {member.httpAddress}</div>}
       </td>
-      <td class="small">
+      <Cell column={COLUMNS.zone}>{stats?.zone ?? NO_DATA}</Cell>
+      <Cell column={COLUMNS.state}>
         <MemberState {...props} />
-      </td>
-      <td class="number">
-        <span class="bar desktop-only">
-          <span style={barStyle} />
-        </span>
-        <span>{hasReported ? formatCount(keyCount) : NO_DATA}</span>
-      </td>
-      <td class="number">{hasReported ? formatCount(requestRate) : NO_DATA}</td>
-      <td class={`number desktop-only ${hasClockSkew(member) ? "warning" : "muted"}`}>
-        {formatClockSkew(member)}
-      </td>
+      </Cell>
+      <Cell column={COLUMNS.keys}>{hasReported ? formatCount(stats.keys ?? 0) : NO_DATA}</Cell>
+      <Cell column={COLUMNS.disk}>
+        <DiskUse stats={stats} />
+      </Cell>
+      <Cell column={COLUMNS.requests}>{hasReported ? formatCount(requestRate) : NO_DATA}</Cell>
+      <Cell column={COLUMNS.clockSkew}>
+        <span class={hasClockSkew(member) ? "warning" : "muted"}>{formatClockSkew(member)}</span>
+      </Cell>
+    </>
+  );
+}
+
+/** On a narrow screen, a row becomes a card, and each cell shows the title of its column. */
+function Cell({ column, children }: { column: Column; children: ComponentChildren }): JSX.Element {
+  return (
+    <td class={column.class} data-label={column.title}>
+      {children}
+    </td>
+  );
+}
+
+function DiskUse({ stats }: { stats: RingMember | undefined }): JSX.Element {
+  const usedBytes = stats?.diskUsedBytes ?? null;
+  const availableBytes = stats?.diskAvailableBytes ?? null;
+  if (usedBytes === null || availableBytes === null) {
+    return <>{NO_DATA}</>;
+  }
+
+  return (
+    <>
+      {formatBytes(usedBytes)}
+      <div class={availableBytes === 0 ? "detail error" : "detail"}>
+        {formatBytes(availableBytes)} free
+      </div>
     </>
   );
 }
@@ -106,9 +128,14 @@ function MemberState({ member, stats, unreachableSince }: MemberCellsProps): JSX
     return <span class="warning">stopped</span>;
   }
   if (member.state !== "alive") {
-    const duration =
-      unreachableSince === undefined ? "" : ` for ${formatDuration(Date.now() - unreachableSince)}`;
-    return <span class="warning">unreachable{duration}</span>;
+    return (
+      <>
+        <span class="warning">unreachable</span>
+        {unreachableSince !== undefined && (
+          <div class="detail">for {formatDuration(Date.now() - unreachableSince)}</div>
+        )}
+      </>
+    );
   }
   if (member.stalled) {
     return <span class="warning">stalled</span>;
@@ -120,8 +147,8 @@ function MemberState({ member, stats, unreachableSince }: MemberCellsProps): JSX
   const isBehind = stats !== undefined && isCatchingUp(stats);
   return (
     <>
-      <span class="ok">alive</span> {isBehind && <span class="muted">catching up</span>}
-      {!isBehind && member.self && <span class="muted desktop-only">this node</span>}
+      <span class="ok">alive</span>
+      {isBehind && <div class="detail">catching up</div>}
     </>
   );
 }

@@ -9,6 +9,15 @@ const DURATION_UNITS = [
   SECOND,
 ];
 
+const KILOBYTE = { bytes: 1e3, symbol: "kB" };
+const SIZE_UNITS = [
+  { bytes: 1e15, symbol: "PB" },
+  { bytes: 1e12, symbol: "TB" },
+  { bytes: 1e9, symbol: "GB" },
+  { bytes: 1e6, symbol: "MB" },
+  KILOBYTE,
+];
+
 /** Rounds a number and adds thousands separators: `20,464`. */
 export function formatCount(value: number): string {
   return Math.round(value).toLocaleString("en");
@@ -30,16 +39,16 @@ export function formatNames(members: readonly { name: string }[]): string {
   return new Intl.ListFormat("en-GB").format(names);
 }
 
-/** Formats a size in decimal units: `24 B`, `1.50 kB`. */
+/** Formats a size in decimal units: `24 B`, `1.50 kB`, `120 GB`. */
 export function formatBytes(size: number): string {
-  if (size < 1e3) {
+  if (size < 1000) {
     return `${size} B`;
   }
-  if (size < 1e6) {
-    return `${(size / 1e3).toPrecision(3)} kB`;
-  }
 
-  return `${(size / 1e6).toPrecision(3)} MB`;
+  // Rounding comes first, so that 999,999 bytes are 1.00 MB.
+  const rounded = Number(size.toPrecision(3));
+  const unit = SIZE_UNITS.find(({ bytes }) => rounded >= bytes) ?? KILOBYTE;
+  return `${(rounded / unit.bytes).toPrecision(3)} ${unit.symbol}`;
 }
 
 /** Formats a duration in the largest unit that fits, and as at least a second: `12 s`, `3 days`. */

@@ -8,6 +8,8 @@ import { temporaryPath, useNodeProcesses } from "../harness/fixtures.ts";
 import { findProgram, skip } from "../harness/prerequisites.ts";
 import { DEADLINE_MS, eventually, TEST_TIMEOUT_MS, waitUntil } from "../harness/wait.ts";
 
+const LONG_ZONE = "z".repeat(60);
+
 describe("The dashboard in a browser", function () {
   this.timeout(TEST_TIMEOUT_MS);
   let browser: Browser;
@@ -52,7 +54,7 @@ describe("The dashboard in a browser", function () {
     const { define } = useNodeProcesses(this);
     const first = define("shop-1");
     const second = define("shop-2");
-    const third = define("shop-3");
+    const third = define("shop-3", { flags: [`--zone=${LONG_ZONE}`] });
 
     before(() => startCluster([first, second, third]));
 
@@ -62,7 +64,7 @@ describe("The dashboard in a browser", function () {
     });
 
     it("shows a write to another node in the change feed and the key counts", async () => {
-      const change = page.getByRole("listitem").filter({ hasText: "put cart/1" });
+      const change = page.getByRole("row", { name: "put cart/1" });
 
       // The feed shows only writes made after it has connected, so the write may be repeated.
       await waitUntil("the feed shows the write", async () => {
@@ -70,7 +72,31 @@ describe("The dashboard in a browser", function () {
         return (await change.count()) > 0;
       });
 
-      await page.getByRole("row", { name: /^shop-3 alive 1 / }).waitFor();
+      await page.getByRole("row", { name: /^shop-3 .* alive 1 / }).waitFor();
+    });
+
+    it("shows the addresses, zone and disk use of a member under labelled columns", async () => {
+      const row = page.getByRole("row", { name: /^shop-3 / });
+
+      await row.getByText(`HTTP ${new URL(third.url).host}`).waitFor();
+      await row.getByRole("cell", { name: LONG_ZONE }).waitFor();
+      await row.getByRole("cell", { name: /B [\d.]+ .?B free$/ }).waitFor();
+      const titles = await page.locator(".members th").allTextContents();
+      expect(titles.filter(Boolean)).to.have.length(await row.getByRole("cell").count());
+    });
+
+    it("fits a screen of 390 pixels", async () => {
+      const folder = `${"long".repeat(40)}/`;
+      await first.client.put(`${folder}key`, 1);
+      await page.setViewportSize({ width: 390, height: 844 });
+      const pageWidth = () => page.evaluate(() => document.documentElement.scrollWidth);
+
+      await page.getByText(LONG_ZONE).waitFor();
+      expect(await pageWidth()).to.equal(390);
+
+      await page.goto(`${first.url}/#keys?prefix=${folder}&key=${folder}key`);
+      await valueField().waitFor();
+      expect(await pageWidth()).to.equal(390);
     });
 
     it("reports the crash of a node, and its recovery", async () => {
