@@ -1,4 +1,4 @@
-// `npx nx run server:demo`: a five-node cluster with sample data and traffic, to watch and to break.
+// `npx nx run server:demo`: a five-node cluster with sample data and traffic.
 import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
