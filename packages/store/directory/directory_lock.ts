@@ -70,6 +70,14 @@ export function lockScope(): string {
  * version is pinned, because loading 1.6.0 crashes Node.js 20.
  */
 function loadFileLocks(): FileLocks | undefined {
+  // The addon calls a libuv function that Deno lacks, which would abort the process.
+  if (process.versions["deno"] !== undefined) {
+    if (process.platform === "linux") {
+      return undefined;
+    }
+    throw new Error("Deno can lock a directory only on Linux. Use Node.js");
+  }
+
   try {
     return createRequire(import.meta.url)("fs-native-extensions") as FileLocks;
   } catch (error) {
