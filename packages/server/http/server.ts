@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import http, { type RequestListener } from "node:http";
 import https from "node:https";
 import net, { type AddressInfo } from "node:net";
+import process from "node:process";
 import type { Duplex } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
@@ -135,7 +136,9 @@ export class HttpServer {
     this.#isClosing = true;
 
     // Bypass `http.Server.close()`, which would drop idle keep-alive connections immediately.
-    const closed = new Promise((resolve) => net.Server.prototype.close.call(this.#server, resolve));
+    // On Bun, only that method releases the port.
+    const base: net.Server = "bun" in process.versions ? this.#server : net.Server.prototype;
+    const closed = new Promise((resolve) => base.close.call(this.#server, resolve));
     if ((await this.#countConnections()) > 0) {
       await sleep(IDLE_GRACE_MS);
     }
