@@ -54,7 +54,11 @@ export class HttpApi {
     }
   }
 
-  /** Starts handling requests for a running node. */
+  /**
+   * Starts handling requests for a running node.
+   *
+   * @internal The context refers to Koa's types, which the published declarations must not need.
+   */
   serve(context: ApiContext): void {
     this.#context = context;
     const callback = createApp(context, () => this.#tokens).callback();
