@@ -1,4 +1,5 @@
 // Turns the options that a user gives into complete, validated settings.
+import process from "node:process";
 import type { DndError } from "@dnd/client";
 import { invalidArgument } from "@dnd/client/internal";
 import type { z } from "zod";
@@ -78,6 +79,7 @@ export function resolveSettings(
 
   checkDistinctPorts(settings);
   checkTlsFiles(settings, displayName);
+  checkRuntimeSupportsEncryption(settings, displayName);
   if (!settings.insecure) {
     checkNetworkExposure(settings, displayName);
   }
@@ -154,6 +156,18 @@ function checkTlsFiles({ tlsCert, tlsKey, tlsCa }: NodeSettings, displayName: Di
   }
   if (tlsCa !== undefined && tlsCert === undefined) {
     throw invalidArgument(`${displayName("tlsCa")} requires ${certAndKey}`);
+  }
+}
+
+/** On Deno and Bun, an encrypted node would join its cluster, and then fail every peer RPC. */
+function checkRuntimeSupportsEncryption({ keyFile }: NodeSettings, displayName: DisplayName): void {
+  const runtime = ["Deno", "Bun"].find((name) => name.toLowerCase() in process.versions);
+
+  if (keyFile !== undefined && runtime !== undefined) {
+    throw invalidArgument(
+      `Cannot use ${displayName("keyFile")} on ${runtime}: encryption between nodes needs TLS ` +
+        `with pre-shared keys, which ${runtime} does not support. Run this node on Node.js`,
+    );
   }
 }
 

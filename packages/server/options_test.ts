@@ -1,4 +1,5 @@
 import { expect } from "chai";
+import process from "node:process";
 import { resolveNodeOptions, resolveSettings } from "./options.ts";
 
 describe("resolveSettings", () => {
@@ -19,6 +20,20 @@ describe("resolveSettings", () => {
   it("allows an unprotected public address if insecure is set", () => {
     expect(() => resolveSettings({ address: "0.0.0.0", insecure: true })).not.to.throw();
   });
+
+  for (const runtime of ["Deno", "Bun"]) {
+    it(`refuses a key file on ${runtime}`, () => {
+      const versionKey = runtime.toLowerCase();
+      process.versions[versionKey] = "1.0.0";
+
+      try {
+        expect(() => resolveSettings({})).not.to.throw();
+        expect(() => resolveSettings({ keyFile: "key" })).to.throw(`keyFile on ${runtime}`);
+      } finally {
+        Reflect.deleteProperty(process.versions, versionKey);
+      }
+    });
+  }
 
   const invalidCases: { title: string; options: object; message: RegExp }[] = [
     {
