@@ -6,6 +6,7 @@ import type { SearchEntry } from "./search.ts";
 /** The pages, in the order of the navigation. */
 const PAGE_NAMES = [
   "getting_started.md",
+  "installation.md",
   "guide.md",
   "operations.md",
   "runbook.md",

@@ -3,7 +3,9 @@ import { readdirSync, readFileSync } from "node:fs";
 import { readDocs } from "./mod.ts";
 
 const PACKAGE_ROOT = new URL("../", import.meta.url);
-const MARKDOWN_FILES = readdirSync(PACKAGE_ROOT).filter((name) => name.endsWith(".md"));
+const MARKDOWN_FILES = readdirSync(PACKAGE_ROOT).filter(
+  (name) => name.endsWith(".md") && name !== "CHANGELOG.md",
+);
 const PAGE_NAMES = MARKDOWN_FILES.filter((name) => name !== "README.md");
 
 /** The link from every page to the dashboard, which is not part of this site. */

@@ -3,24 +3,29 @@
 // - A `sh` block runs as written. A `ts` block is compiled, and runs at its position in the page.
 // - `<!-- run: command -->` performs a step that the reader does by hand, such as killing a node.
 // - A comment of the form `# prints text` or `// prints text` states expected output.
+// - A `bash` block does not run here. It is for steps that rebuild the repository, which
+//   `npm run release-check` follows in a copy.
+// - `~/dnd` is this repository. A page that runs `npm install` starts with nothing installed. The
+//   other pages have the `dnd` command and the workspace's packages.
 import { spawn, spawnSync } from "node:child_process";
 import { randomInt } from "node:crypto";
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { mkdirSync, symlinkSync, unlinkSync, writeFileSync } from "node:fs";
+import { delimiter, join, resolve } from "node:path";
 import process from "node:process";
 import { text } from "node:stream/consumers";
 
-const SERVER_ROOT = resolve(import.meta.dirname, "../..");
-const NODE_MODULES = resolve(SERVER_ROOT, "../../node_modules");
+const REPOSITORY = resolve(import.meta.dirname, "../../../..");
+const NODE_MODULES = join(REPOSITORY, "node_modules");
 
 /** A page takes seconds on an idle machine. This limit also allows for a heavily loaded one. */
 export const PAGE_TIMEOUT_MS = 240_000;
 
 const EXAMPLE_PATTERN = /^(?:```(ts|sh)\n(.*?)^```|<!-- run: (.*?) -->)$/gms;
 const EXPECTED_OUTPUT_PATTERN = /(?<=(?:#|\/\/) prints ).*$/gm;
+const NODE_COMMAND_PATTERN = /^dnd (?:start|join)\b/gm;
 
 /**
- * Defines the commands that the examples use. A command that the reader would leave running in its
+ * Stands in for the reader's terminals. A command that the reader would leave running in its
  * own terminal moves to the background after its first line of output. `stop N` and `crash N` end
  * the Nth background process, counted from 0.
  */
@@ -33,16 +38,9 @@ background() {
   read -r first_line <&$output
   cat <&$output &
 }
-dnd() {
-  case "$1" in
-    start | join) background node --no-opt "$DND" "$@" -q ;;
-    *) node "$DND" "$@" ;;
-  esac
-}
 curl() {
   if [ "$1" = -N ]; then background curl -s "$@"; else command curl -sS "$@"; echo; fi
 }
-npm() { true; }
 stop() { kill "\${pids[$1]}"; tail --pid="\${pids[$1]}" -f /dev/null; }
 crash() { kill -9 "\${pids[$1]}"; }
 trap 'kill "\${pids[@]}" 2>/dev/null || true; wait' EXIT
@@ -88,6 +86,8 @@ export function extractExamples(markdown: string, directory: string): PageScript
     .replaceAll("10.0.0.", `${subnet}.`);
 
   mkdirSync(directory);
+  writeFileSync(join(directory, "package.json"), JSON.stringify({ type: "module" }));
+
   let commands = "";
   let source = "";
   for (const match of page.matchAll(EXAMPLE_PATTERN)) {
@@ -102,6 +102,8 @@ export function extractExamples(markdown: string, directory: string): PageScript
     }
   }
 
+  commands = commands.replace(NODE_COMMAND_PATTERN, "background $& -q");
+
   const expectedOutput = source.match(EXPECTED_OUTPUT_PATTERN) ?? [];
   return { directory, host, commands, source, expectedOutput };
 }
@@ -109,14 +111,35 @@ export function extractExamples(markdown: string, directory: string): PageScript
 /** Type-checks and compiles all TypeScript examples below a directory. Throws if that fails. */
 export function compileExamples(directory: string): void {
   symlinkSync(NODE_MODULES, join(directory, "node_modules"));
-  writeFileSync(join(directory, "package.json"), JSON.stringify({ type: "module" }));
   writeFileSync(join(directory, "tsconfig.json"), JSON.stringify(TSCONFIG));
 
   const args = [join(NODE_MODULES, "typescript/bin/tsc"), "--project", directory];
   const { status, stdout } = spawnSync(process.execPath, args, { encoding: "utf8" });
+  unlinkSync(join(directory, "node_modules"));
   if (status !== 0) {
     throw new Error(`The examples do not compile:\n${stdout}`);
   }
+}
+
+/** Makes the page's directory the reader's home, and returns the variables that select it. */
+function prepareHome({ directory, commands }: PageScript): NodeJS.ProcessEnv {
+  symlinkSync(REPOSITORY, join(directory, "dnd"));
+  if (!/\bnpm (?:install|i)\b/.test(commands)) {
+    symlinkSync(NODE_MODULES, join(directory, "node_modules"));
+  }
+
+  // npm and nx add the workspace's commands to PATH, which would hide a failed installation.
+  const systemPath = (process.env["PATH"] ?? "")
+    .split(delimiter)
+    .filter((entry) => !entry.endsWith("node_modules/.bin"));
+  const path = [join(directory, "global/bin"), join(directory, "node_modules/.bin"), ...systemPath];
+
+  return {
+    HOME: directory,
+    PATH: path.join(delimiter),
+    npm_config_prefix: join(directory, "global"),
+    npm_config_offline: "true",
+  };
 }
 
 /** Runs a page's examples. On timeout, `timeout` also ends the nodes that they have started. */
@@ -126,7 +149,7 @@ export async function runExamples(script: PageScript): Promise<ScriptResult> {
     cwd: script.directory,
     env: {
       ...process.env,
-      DND: join(SERVER_ROOT, "bin/dnd.js"),
+      ...prepareHome(script),
       DND_ADDRESS: script.host,
       DND_URL: `http://${script.host}:6080`,
     },

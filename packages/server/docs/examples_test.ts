@@ -14,7 +14,7 @@ import {
 
 const DOCS_ROOT = new URL("../", import.meta.resolve("@dnd/docs"));
 const PAGE_NAMES = readdirSync(DOCS_ROOT).filter(
-  (name) => name.endsWith(".md") && name !== "reference.md",
+  (name) => name.endsWith(".md") && name !== "reference.md" && name !== "CHANGELOG.md",
 );
 
 /** Leaves a page that has timed out enough time to report its output. */
