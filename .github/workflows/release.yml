@@ -1,0 +1,38 @@
+name: release
+on:
+  workflow_dispatch:
+    inputs:
+      first-release:
+        description: No package has a release tag yet
+        type: boolean
+        default: false
+concurrency: release
+permissions:
+  contents: write
+jobs:
+  release:
+    if: github.ref_name == github.event.repository.default_branch
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # Versions and changelogs come from the tags, and the commits since them.
+          fetch-depth: 0
+      - uses: actions/setup-node@v4
+        with:
+          node-version: "20.20.2"
+          registry-url: https://registry.npmjs.org
+      - run: npm ci
+      - run: npm run ok
+      - run: npm run compat-check
+      - run: npm run release-check
+      - name: Commit and tag the versions and changelogs
+        run: |
+          git config user.name "github-actions[bot]"
+          git config user.email "41898282+github-actions[bot]@users.noreply.github.com"
+          npx nx release --skip-publish ${{ inputs.first-release && '--first-release' || '' }}
+          git push --atomic --follow-tags
+      - name: Publish
+        run: npx nx release publish
+        env:
+          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}

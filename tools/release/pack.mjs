@@ -1,0 +1,27 @@
+// Builds a package, and writes its tarball and those of the @dnd packages that it needs.
+//
+//     npm run pack -- store ../my-app/vendor
+import { mkdirSync } from "node:fs";
+import { resolve } from "node:path";
+import process from "node:process";
+import { buildOrExit } from "./build.mjs";
+import { pack, publicPackages, withDependencies } from "./tarballs.mjs";
+
+const [packageArg = "", directoryArg] = process.argv.slice(2);
+const name = packageArg.startsWith("@dnd/") ? packageArg : `@dnd/${packageArg}`;
+
+if (!publicPackages.has(name) || directoryArg === undefined) {
+  const names = [...publicPackages.keys()].map((key) => key.replace("@dnd/", ""));
+  console.error(`Usage: npm run pack -- <${names.join("|")}> <directory>`);
+  process.exit(2);
+}
+
+buildOrExit(publicPackages.get(name).directory);
+
+// npm runs scripts in the repository's root, and INIT_CWD is where the user ran npm.
+const destination = resolve(process.env.INIT_CWD ?? ".", directoryArg);
+mkdirSync(destination, { recursive: true });
+
+for (const { path } of pack(withDependencies(name), destination).values()) {
+  console.log(path);
+}

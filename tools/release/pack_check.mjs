@@ -1,0 +1,118 @@
+// Checks that each public package works as published. It lints the tarball with publint and
+// arethetypeswrong, and installs it into an empty project. There it type-checks and runs an import
+// of every export, the first example of the README, and the examples in doc comments.
+//
+//     node tools/release/pack_check.mjs [packages/<name>...]
+//
+// Build the packages first. Examples that need a server use a node that this script starts.
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, join, posix, resolve } from "node:path";
+import process from "node:process";
+import { ROOT } from "../workspace.mjs";
+import {
+  createProject,
+  readDocCommentExamples,
+  readReadmeExample,
+  runPrograms,
+  startNode,
+} from "./examples.mjs";
+import { report, run } from "./run.mjs";
+import { pack, publicPackages, withDependencies } from "./tarballs.mjs";
+
+/** Tests, test utilities, benchmarks and build state, none of which may be published. */
+const DEVELOPMENT_FILE = /_test|\.tsbuildinfo$|(^|\/)(e2e\/|testdata\/|bench|fake_)/;
+
+/** Exports that can be imported only inside a mocha run. */
+const MOCHA_ONLY_EXPORTS = new Set(["@dnd/client/contract"]);
+
+/** Lists the published files behind one entry of `exports`, expanding a `*` in its subpath. */
+function expandExport([subpath, target], publishedFiles) {
+  const pattern = posix.normalize(typeof target === "string" ? target : target.default);
+  const [prefix, suffix] = pattern.split("*");
+
+  if (suffix === undefined) {
+    return publishedFiles.includes(pattern) ? [{ subpath, file: pattern }] : [];
+  }
+
+  return publishedFiles
+    .filter((file) => file.startsWith(prefix) && file.endsWith(suffix))
+    .map((file) => {
+      const wildcard = file.slice(prefix.length, file.length - suffix.length);
+      return { subpath: subpath.replace("*", wildcard), file };
+    });
+}
+
+/** Returns a program that imports each exported module and reads each other exported file. */
+function createExportsProgram(manifest, publishedFiles) {
+  const lines = ['import { readFileSync } from "node:fs";'];
+
+  for (const entry of Object.entries(manifest.exports)) {
+    const exported = expandExport(entry, publishedFiles);
+    if (exported.length === 0) {
+      throw new Error(`The export "${entry[0]}" matches no file in the tarball`);
+    }
+
+    for (const { subpath, file } of exported) {
+      const specifier = posix.join(manifest.name, subpath);
+      if (!file.endsWith(".js")) {
+        lines.push(`readFileSync(new URL(import.meta.resolve("${specifier}")));`);
+      } else if (!MOCHA_ONLY_EXPORTS.has(specifier)) {
+        lines.push(`import "${specifier}";`);
+      }
+    }
+  }
+
+  return lines.join("\n");
+}
+
+function lintTarball({ path, files }) {
+  const unwanted = files.find((file) => DEVELOPMENT_FILE.test(file));
+  if (unwanted !== undefined) {
+    throw new Error(`The tarball contains ${unwanted}: exclude it in "files" of package.json`);
+  }
+
+  const bin = join(ROOT, "node_modules/.bin");
+  run(join(bin, "publint"), ["run", path, "--strict"], { cwd: ROOT });
+  run(join(bin, "attw"), [path, "--profile", "esm-only", "--no-definitely-typed"], { cwd: ROOT });
+}
+
+/** Checks one package, and throws at the first problem. */
+function checkPackage({ directory, manifest }, { tarballs, tempDir, nodeUrl }) {
+  const tarball = tarballs.get(manifest.name);
+  lintTarball(tarball);
+
+  const programs = [
+    createExportsProgram(manifest, tarball.files),
+    readReadmeExample(directory),
+    ...readDocCommentExamples(directory),
+  ];
+
+  const projectDir = join(tempDir, basename(directory));
+  const tarballPaths = withDependencies(manifest.name).map((name) => tarballs.get(name).path);
+  const peers = Object.entries(manifest.peerDependencies ?? {}).map(
+    ([name, range]) => `${name}@${range}`,
+  );
+  createProject(projectDir, [...tarballPaths, ...peers]);
+
+  runPrograms(programs, { projectDir, nodeUrl });
+}
+
+const requestedDirs = process.argv.slice(2).map((directory) => resolve(directory));
+const selected = [...publicPackages.values()].filter(
+  ({ directory }) => requestedDirs.length === 0 || requestedDirs.includes(directory),
+);
+
+const node = await startNode();
+const tempDir = mkdtempSync(join(tmpdir(), "dnd-pack-"));
+try {
+  const names = new Set(selected.flatMap(({ manifest }) => withDependencies(manifest.name)));
+  const tarballs = pack([...names], tempDir);
+
+  for (const pkg of selected) {
+    report(pkg.manifest.name, () => checkPackage(pkg, { tarballs, tempDir, nodeUrl: node.url }));
+  }
+} finally {
+  node.stop();
+  rmSync(tempDir, { recursive: true, force: true });
+}
