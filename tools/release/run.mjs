@@ -23,7 +23,7 @@ export function run(program, args, { cwd, env, timeoutMs = DEFAULT_TIMEOUT_MS })
   return result.stdout;
 }
 
-/** Runs one check and prints its result. A failure sets the exit code, and later checks still run. */
+/** Runs one check and prints its result. A failure sets the exit code instead of throwing. */
 export function report(title, check) {
   try {
     check();
