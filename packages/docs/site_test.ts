@@ -4,7 +4,9 @@ import { posix } from "node:path";
 import { readDocs } from "./mod.ts";
 
 const PACKAGE_ROOT = new URL("../", import.meta.url);
-const MARKDOWN_FILES = readdirSync(PACKAGE_ROOT).filter((name) => name.endsWith(".md"));
+const MARKDOWN_FILES = readdirSync(PACKAGE_ROOT).filter(
+  (name) => name.endsWith(".md") && name !== "CHANGELOG.md",
+);
 const PAGE_NAMES = MARKDOWN_FILES.filter((name) => name !== "README.md");
 const API_PAGE_NAMES = readdirSync(new URL("api", PACKAGE_ROOT)).map((name) => `api/${name}`);
 
