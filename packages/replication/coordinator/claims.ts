@@ -10,11 +10,13 @@
 // This is not consensus. A replica that does not respond is skipped, so a crash or a network
 // partition can still give a key two primaries. "Claims" in the protocol's SPEC.md has the rules.
 import { partitionOf } from "@dnd/protocol";
+import type { VersionedMap } from "@dnd/store";
 import { batched } from "@dnd/store/internal";
 import pLimit from "p-limit";
 import { resultWithin, sleep } from "../_async.ts";
-import type { NodeContext } from "../context.ts";
 import type { Member } from "../member.ts";
+import type { Placement } from "../placement/placement.ts";
+import type { RpcClient } from "../rpc/client.ts";
 
 /** Claims are renewed, so that the two primaries of a healed partition notice each other. */
 const VALIDITY_MS = 2_000;
@@ -36,11 +38,15 @@ interface Claim {
   /** `lost` means that another replica has claimed the key since. */
   state: "requested" | "held" | "refused" | "lost";
   requestedAt: number;
-  /** Resolves once the state is no longer `requested`, and the key may be claimed again. */
+  /** Resolves when the request has its answer or, for a lost claim, when the backoff is over. */
   settled: Promise<unknown>;
 }
 
-type Components = Pick<NodeContext, "map" | "placement" | "rpc">;
+interface Components {
+  map: VersionedMap;
+  placement: Placement;
+  rpc: RpcClient;
+}
 
 /** The keys for which this node is, or recently was, the primary replica of quorum operations. */
 export class Claims {
@@ -100,7 +106,8 @@ export class Claims {
       if (claimant !== undefined && rpc.to(claimant).failure === undefined) {
         await this.#handOver(key, [claimant]);
       } else if (placement.states.isReadable(partition)) {
-        // This node would take the key back without telling the claimant.
+        // This node cannot reach the claimant, so its own next claim would skip it, and both would
+        // then modify the key.
         refusedKeys.push(key);
       }
     });
