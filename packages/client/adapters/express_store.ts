@@ -3,7 +3,7 @@
 // CommonJS applications from requiring the module, so the base class is loaded with `require`. For
 // the same reason, its types are declared here instead of being imported.
 import type { EventEmitter } from "node:events";
-import { createRequire } from "node:module";
+import loadExpressSession from "./load_express_session.cts";
 
 /** The part of a session that a store reads. `expires` is a string after a JSON round trip. */
 export interface SessionData {
@@ -25,18 +25,16 @@ type StoreClass = new () => Store;
 export const ExpressStore: StoreClass = loadStoreClass();
 
 function loadStoreClass(): StoreClass {
-  try {
-    const require = createRequire(import.meta.url);
-    return (require("express-session") as { Store: StoreClass }).Store;
-  } catch (cause) {
-    return class MissingStore {
-      constructor() {
-        throw new Error(
-          "Cannot create a DndStore: express-session could not be loaded. Install it, and if " +
-            "the application is bundled, mark @dnd/client and express-session as external",
-          { cause },
-        );
-      }
-    } as StoreClass;
+  const result = loadExpressSession();
+  if ("module" in result) {
+    return (result.module as { Store: StoreClass }).Store;
   }
+
+  const cause = result.error;
+  return class MissingStore {
+    constructor() {
+      const message = "Cannot create a DndStore: express-session could not be loaded. Install it";
+      throw new Error(message, { cause });
+    }
+  } as StoreClass;
 }

@@ -78,7 +78,7 @@ export function nextCache(options: NextCacheOptions): NextCache {
   let activeWrites = 0;
 
   // Within a prerender, Next.js takes any use of `fetch`, `Date.now()` or `Math.random()` as a sign
-  // that the page is dynamic. It loads the handler before it renders, so this context is neutral.
+  // that the page is dynamic. So the handler runs in the context in which it was loaded.
   const outsideRender = AsyncLocalStorage.snapshot();
 
   async function get(key: string, softTags: string[]): Promise<NextCacheEntry | undefined> {

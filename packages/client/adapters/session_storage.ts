@@ -5,7 +5,7 @@ import { storageKey } from "./storage_key.ts";
 const DEFAULT_PREFIX = "session/";
 const DEFAULT_TTL_MS = 86_400_000;
 
-/** A response waits for the renewal of its session, which the next request can make up for. */
+/** Short, because the response waits for the renewal, and the next request renews again. */
 const RENEWAL_TIMEOUT_MS = 2_000;
 
 /** Options for the express-session and koa-session stores. */

@@ -134,7 +134,7 @@ async function importChunk(
     }
     await transport.sleep(delayMs, signal);
 
-    // Blank lines take the place of the others, which preserves line numbers.
+    // Lines that need no retry are sent as blank lines, which preserves the line numbers.
     const retriedLines = new Set(retries.map(({ line }) => line));
     lines = lines.map((text, index) => (retriedLines.has(index + 1) ? text : ""));
   }

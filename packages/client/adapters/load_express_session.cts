@@ -1,0 +1,14 @@
+// This module is CommonJS because bundlers understand a `require` inside `try` as an optional
+// dependency: they include the package if it is installed, and do not fail if it is not.
+
+/** Returns the express-session module, or the error that prevented loading it. */
+function loadExpressSession(): { module: unknown } | { error: unknown } {
+  try {
+    // eslint-disable-next-line @typescript-eslint/no-require-imports
+    return { module: require("express-session") };
+  } catch (error) {
+    return { error };
+  }
+}
+
+export = loadExpressSession;
