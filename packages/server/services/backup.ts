@@ -26,7 +26,7 @@ const MAX_BATCH_CHARACTERS = 4 * 1024 * 1024;
 const LINE_LIMITS: JsonLimits = { maxTokens: 1_000, remedy: "the value must be a string" };
 
 /** A line of an export that holds an entry. */
-export const exportEntrySchema = z.strictObject({
+const exportEntrySchema = z.strictObject({
   key: z.string(),
   encoding: z.enum(["utf8", "base64"]).default("utf8"),
   value: z.string(),

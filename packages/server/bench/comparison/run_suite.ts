@@ -14,7 +14,7 @@ export const SYSTEMS = [dnd, etcd, redis];
 export const LEVELS: readonly Level[] = ["quorum", "one"];
 
 /** For a natively compiled server, the warm-up is only for the client and the connections. */
-export const MAX_NATIVE_WARM_UP_MS = 2000;
+const MAX_NATIVE_WARM_UP_MS = 2000;
 
 const LOAD_BATCH_SIZE = 100;
 const LOAD_CONCURRENCY = 8;

@@ -4,7 +4,7 @@ import type { Connection, Driver, Level } from "./systems/system.ts";
 import { scrambledZipfian } from "./zipfian.ts";
 
 export const SMALL_VALUE_BYTES = 100;
-export const YCSB_VALUE_BYTES = 1000;
+const YCSB_VALUE_BYTES = 1000;
 export const SMALL_RECORD_COUNT = 10_000;
 
 /** Values are slices of random text, so that no store gains from compressing them. */

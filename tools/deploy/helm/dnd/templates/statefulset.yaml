@@ -52,7 +52,7 @@ spec:
           {{- include "dnd.image" . | nindent 10 }}
           args: [start]
           env:
-            # A pod that has lost its volume keeps its name, and so replaces its former self.
+            # A pod that has lost its volume keeps its name, and replaces the member of that name.
             - name: DND_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: DND_ADVERTISE
