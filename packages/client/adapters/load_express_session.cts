@@ -4,7 +4,6 @@
 /** Returns the express-session module, or the error that prevented loading it. */
 function loadExpressSession(): { module: unknown } | { error: unknown } {
   try {
-    // eslint-disable-next-line @typescript-eslint/no-require-imports
     return { module: require("express-session") };
   } catch (error) {
     return { error };
