@@ -28,6 +28,8 @@ export class Load {
   rejectedWithoutRetryAfter = 0;
   /** The number of other error responses, timeouts and connection errors. */
   failed = 0;
+  /** Autocannon ignores `Connection: close`, so each such response can fail one later request. */
+  announcedCloses = 0;
 
   readonly #signal: AbortSignal;
   readonly #workload: Workload;
@@ -57,6 +59,9 @@ export class Load {
         return { ...template, path };
       },
       onResponse: (status, _body, context, headers) => {
+        if (headers?.Connection === "close") {
+          this.announcedCloses++;
+        }
         if (status < 300 && method === "PUT") {
           this.acknowledgedPaths.push((context as { path: string }).path);
         } else if (status === 429 && !Object.keys(headers ?? {}).some(isRetryAfter)) {

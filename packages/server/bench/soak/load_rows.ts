@@ -154,8 +154,11 @@ async function countLostWrites(
   return lost;
 }
 
-function expectCleanRejections({ nodes, expect }: RowContext, load: Load): void {
-  expect(load.failed === 0 && load.accepted > 0, describeResponses(load));
+function expectCleanRejections({ nodes, expect, note }: RowContext, load: Load): void {
+  expect(load.failed <= load.announcedCloses && load.accepted > 0, describeResponses(load));
+  if (load.announcedCloses > 0) {
+    note(`${load.announcedCloses} responses had Connection: close, which autocannon ignores`);
+  }
   expect(
     load.rejectedWithoutRetryAfter === 0,
     `429 responses without Retry-After: ${load.rejectedWithoutRetryAfter}`,

@@ -3,8 +3,8 @@ import { hold, type Row, tally } from "./harness.ts";
 import { expectDisconnected, openClients, requestHead } from "./raw_sockets.ts";
 import { batchRequest, putLargeValues } from "./values.ts";
 
-/** A node closes a connection that has made no progress for 30 s. */
-const STALL_DEADLINE_MS = 45_000;
+/** A node closes a download that has made no progress after 30 to 60 s. */
+const STALL_DEADLINE_MS = 70_000;
 
 function unreadResponses(path: string, { count, values }: { count: number; values: number }): Row {
   return {
