@@ -20,8 +20,8 @@ import {
 import { report, run } from "./run.mjs";
 import { pack, publicPackages, withDependencies } from "./tarballs.mjs";
 
-/** Tests, test utilities, benchmarks and build state, none of which may be published. */
-const DEVELOPMENT_FILE = /_test|\.tsbuildinfo$|(^|\/)(e2e\/|testdata\/|bench|fake_)/;
+/** Tests, test utilities, benchmark code and build state, none of which may be published. */
+const DEVELOPMENT_FILE = /_test|\.tsbuildinfo$|(^|\/)(e2e\/|testdata\/|bench[./]|fake_)/;
 
 /** Exports that can be imported only inside a mocha run. */
 const MOCHA_ONLY_EXPORTS = new Set(["@dnd/client/contract"]);
