@@ -16,6 +16,7 @@ export const RPC_NAMES = [
   "GetDigests",
   "ListVersions",
   "GetStatus",
+  "GetTime",
 ] as const;
 
 /** The name of an RPC of `PeerService`. */

@@ -110,7 +110,7 @@ export class StaticCluster {
       await cluster.add();
     }
 
-    cluster.node(0).placement.setReplicationFactor(replicationFactor);
+    cluster.node(0).placement.setReplicationFactor(replicationFactor, Date.now());
     await cluster.syncRoutingTables();
     for (const { placement } of cluster.nodes) {
       const assigned = ALL_PARTITIONS.filter((partition) => placement.isAssigned(partition));

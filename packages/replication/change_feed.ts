@@ -3,6 +3,7 @@
 // Each node numbers the client writes that it stores, and keeps the latest in a ring buffer. A node
 // with watchers long-polls every peer for its changes and removes the duplicates, since each
 // replica reports the same write. Repairs by anti-entropy are not reported.
+import { randomUUID } from "node:crypto";
 import { EventEmitter, once } from "node:events";
 import {
   type Change,
@@ -13,7 +14,6 @@ import {
   type PollChangesResponse,
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { nextVersion } from "@dnd/store/replica";
 import { gatherResponses, resultWithin, sleep } from "./_async.ts";
 import type { Member } from "./member.ts";
 import type { Placement } from "./placement/placement.ts";
@@ -64,7 +64,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
   #isClosed = false;
 
   // The changes that this node has stored, for its peers to poll.
-  readonly #epoch = nextVersion(Date.now());
+  readonly #epoch = randomUUID();
   readonly #startedAt = performance.now();
   readonly #buffer: Change[] = [];
   readonly #bufferEvents = new EventEmitter<{ append: [] }>().setMaxListeners(0);
@@ -88,8 +88,8 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
 
     // Expirations are not replicated: each replica observes them in its own store. Those from
     // before this process started have already been reported.
-    const startedAt = Date.now();
     map.on("change", (entries) => {
+      const startedAt = map.replica.clock.now() - (performance.now() - this.#startedAt);
       const isNewExpiration = ({ value, expiresAt = 0 }: Entry) =>
         value === undefined && expiresAt > startedAt;
       this.publish(entries.filter(isNewExpiration));

@@ -1,5 +1,6 @@
 // What operators see of replication: the status of each member, and the replicas of a key.
 import { partitionOf, type RpcResponse } from "@dnd/protocol";
+import { applyExpiry } from "@dnd/store/replica";
 import type { NodeContext } from "./context.ts";
 import { readLocal } from "./coordinator/read.ts";
 import type { DiskSample } from "./disk_sampler.ts";
@@ -114,8 +115,8 @@ export async function fetchInSyncPartitions(
 }
 
 /** Reads a key's version from each member that its partition is assigned or routed to. */
-export function inspectKey(context: NodeContext, key: string): Promise<ReplicaReport[]> {
-  const { placement, rpc } = context;
+export async function inspectKey(context: NodeContext, key: string): Promise<ReplicaReport[]> {
+  const { map, placement, rpc } = context;
   const partition = partitionOf(key);
 
   const inspect = async (id: string): Promise<ReplicaReport> => {
@@ -142,7 +143,13 @@ export function inspectKey(context: NodeContext, key: string): Promise<ReplicaRe
 
   const assigned = placement.preferenceList(partition);
   const routed = placement.routingTable.replicasOf(partition);
-  return Promise.all([...new Set([...assigned, ...routed])].map(inspect));
+  const reports = await Promise.all([...new Set([...assigned, ...routed])].map(inspect));
+
+  const now = map.replica.clock.now();
+  return reports.map((report) => ({
+    ...report,
+    entry: report.entry && applyExpiry(report.entry, now),
+  }));
 }
 
 /** Returns undefined if the peer does not respond in time. */

@@ -1,5 +1,5 @@
 /**
- * A problem that a node has with its disk, its peers, or restoring the replication factor:
+ * A problem that a node has with its disk, its clock, its peers or re-replication:
  *
  * - `disk-full`: the disk has no space for new values
  * - `disk-stalled`: a write to the disk has been pending for seconds
@@ -8,6 +8,7 @@
  * - `sync-failed`: anti-entropy failed, locally or with a live member
  * - `awaiting-replication-factor`: no peer has told this new node the replication factor yet
  * - `replacement-blocked`: a member has been down for too long, but replacing it would be unsafe
+ * - `clock-skew`: this node's clock differs from the cluster's time, or its time is unconfirmed
  */
 export type IssueCode =
   | "disk-full"
@@ -16,7 +17,8 @@ export type IssueCode =
   | "peer-unknown"
   | "sync-failed"
   | "awaiting-replication-factor"
-  | "replacement-blocked";
+  | "replacement-blocked"
+  | "clock-skew";
 
 export interface Issue {
   code: IssueCode;

@@ -35,7 +35,7 @@ export class MaintenanceLoop {
   readonly #discovery: Discovery;
   readonly #antiEntropy: AntiEntropyScheduler;
   readonly #rebalancer: Rebalancer;
-  readonly #replacement: ReplacementMonitor | undefined;
+  readonly #replacement: ReplacementMonitor;
   readonly #shutdown = new AbortController();
   readonly #stopPauseDetector: () => void;
   readonly #running: Promise<void>;
@@ -53,11 +53,11 @@ export class MaintenanceLoop {
     this.#discovery = new Discovery(context, { replicationFactor });
     this.#antiEntropy = new AntiEntropyScheduler(context);
     this.#rebalancer = new Rebalancer(context);
-    this.#replacement = replacement && new ReplacementMonitor(context, replacement);
+    this.#replacement = new ReplacementMonitor(context, replacement);
     this.#stopPauseDetector = detectPauses(() => {
       context.placement.transition("markStale", ALL_PARTITIONS);
       this.restartDiscovery();
-      this.#replacement?.restartTimers();
+      this.#replacement.restartTimers();
     });
     this.#running = this.#run();
   }
@@ -101,7 +101,7 @@ export class MaintenanceLoop {
     const peerIds = new Set([...unreachable.map(({ id }) => id), ...blocking]);
 
     const issues = [...peerIds].flatMap((id) => this.#peerIssue(id) ?? []);
-    issues.push(...(this.#replacement?.issues ?? []));
+    issues.push(...this.#replacement.issues);
     if (this.#lastRoundError !== undefined) {
       const message = `Anti-entropy failed: ${this.#lastRoundError.message}`;
       issues.unshift({ code: "sync-failed", message });
@@ -118,7 +118,7 @@ export class MaintenanceLoop {
   /** Starts the next round without delay, because the members or the assignment have changed. */
   wakeUp(): void {
     this.#antiEntropy.membersChanged();
-    this.#replacement?.membersChanged();
+    this.#replacement.membersChanged();
     this.#hasWakeUpRequest = true;
     this.#interruptSleep();
   }
@@ -195,7 +195,8 @@ export class MaintenanceLoop {
     if (map.replica.isUnrecoverable) {
       await rebuildFromReplicas(this.#context, { signal });
     }
-    await this.#replacement?.replaceOverdueMember(signal);
+    await this.#replacement.replaceOverdueMember(signal);
+    await this.#replacement.clearOrphanedRoutes();
 
     if (hasProgressed) {
       return 0;

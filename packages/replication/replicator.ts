@@ -3,6 +3,7 @@ import { type Entry, partitionOf, type RpcName, type RpcResponse } from "@dnd/pr
 import type { VersionedMap } from "@dnd/store";
 import { MAX_QUEUED_ITEMS } from "@dnd/store/internal";
 import { ChangeFeed } from "./change_feed.ts";
+import { ClockSync } from "./clock_sync.ts";
 import type { NodeContext } from "./context.ts";
 import { Claims } from "./coordinator/claims.ts";
 import { list, type ListRequest, type ListResult } from "./coordinator/list.ts";
@@ -74,6 +75,7 @@ export class Replicator {
   /** Whether this node had no partitions when it started. */
   readonly #isNewcomer: boolean;
   readonly #maintenance: MaintenanceLoop;
+  readonly #clockSync: ClockSync;
   readonly #startupGate: StartupGate;
   readonly #diskSampler: DiskSampler;
   readonly #readRate = new EwmaRate();
@@ -96,12 +98,21 @@ export class Replicator {
     const claims = new Claims({ map, placement, rpc });
     this.#context = { map, placement, rpc, claims, events, changeFeed: this.changeFeed };
     this.#isNewcomer = placement.states.routed.size === 0;
+    this.#clockSync = new ClockSync(map.replica.clock, { placement, rpc });
     this.#maintenance = new MaintenanceLoop(this.#context, options);
     this.#diskSampler = new DiskSampler(map.replica);
-    this.#startupGate = new StartupGate(placement, () => this.hasCaughtUp);
+    this.#startupGate = new StartupGate(placement, {
+      isCaughtUp: () => this.hasCaughtUp,
+      isClockSettled: () => this.#clockSync.isSettled,
+    });
 
     map.on("corruption", (partition) => {
       void placement.markOutOfSync(partition === undefined ? ALL_PARTITIONS : [partition]);
+    });
+    map.on("earlyExpiry", (partition) => {
+      if (placement.peers.length > 0) {
+        void placement.markOutOfSync([partition]);
+      }
     });
   }
 
@@ -230,6 +241,7 @@ export class Replicator {
   membersChanged(): void {
     this.#context.placement.membersChanged();
     this.#context.rpc.membersChanged();
+    this.#clockSync.membersChanged();
     this.changeFeed.membersChanged();
     this.#maintenance.wakeUp();
   }
@@ -254,13 +266,13 @@ export class Replicator {
    * @throws {ReplicationError} `not-ready` if this node has not reached its seeds yet
    */
   async setReplicationFactor(replicationFactor: ReplicationFactor): Promise<void> {
-    const { placement } = this.#context;
+    const { map, placement } = this.#context;
     if (placement.awaitsFirstPeer && !placement.isInitialized) {
       const message = "Cannot set the replication factor: this node has not reached its seeds yet";
       throw new ReplicationError("not-ready", message);
     }
 
-    placement.setReplicationFactor(replicationFactor);
+    placement.setReplicationFactor(replicationFactor, map.replica.clock.now());
     await this.#saveAndRebalance();
   }
 
@@ -289,9 +301,10 @@ export class Replicator {
     return this.#context.placement.preferenceList(partition);
   }
 
-  /** This node's problems with its disk, its peers and rebalancing. */
+  /** This node's problems with its disk, its clock, its peers and rebalancing. */
   async issues(): Promise<Issue[]> {
-    return [...this.#maintenance.issues, ...(await localIssues(this.#context))];
+    const storeIssues = await localIssues(this.#context);
+    return [...this.#maintenance.issues, ...storeIssues, ...this.#clockSync.issues];
   }
 
   /** The version of a key on each of its replicas. Values from peers are empty. */
@@ -323,6 +336,7 @@ export class Replicator {
   /** Stops the background work. Later requests fail with `closed`. */
   async close(): Promise<void> {
     this.#startupGate.close();
+    this.#clockSync.close();
     this.changeFeed.close();
     this.#context.rpc.close();
     await this.#maintenance.close();

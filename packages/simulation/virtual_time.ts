@@ -12,6 +12,8 @@ import { seededRandom } from "./prng.ts";
 export const SECOND_MS = 1_000;
 export const MINUTE_MS: number = 60 * SECOND_MS;
 export const HOUR_MS: number = 60 * MINUTE_MS;
+export const DAY_MS: number = 24 * HOUR_MS;
+export const YEAR_MS: number = 365 * DAY_MS;
 
 /** The time at which every run starts. The date is arbitrary, but scenarios rely on a full hour. */
 const START_TIME_MS = Date.UTC(2030, 0);

@@ -72,7 +72,7 @@ class ModelledReplica {
   }
 
   #liveModelEntries(): Entry[] {
-    const now = this.map.replica.now();
+    const now = this.map.replica.clock.now();
     return [...this.#model.values()]
       .filter(({ value, expiresAt = Infinity }) => value !== undefined && expiresAt > now)
       .sort((left, right) => Buffer.compare(Buffer.from(left.key), Buffer.from(right.key)));

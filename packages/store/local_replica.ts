@@ -1,7 +1,7 @@
 import { BUCKETS_PER_PARTITION, type Entry } from "@dnd/protocol";
 import { successorOf } from "./leveldb/level.ts";
+import type { Clock } from "./model/clock.ts";
 import { createEntry, type KeyVersion, type NewEntryOptions } from "./model/entry.ts";
-import { applyExpiry } from "./model/tombstone.ts";
 import type { EntryContent } from "./model/validation.ts";
 import type { RecordOptions } from "./storage/record_reader.ts";
 import { indexRange, indexRow } from "./storage/row_layout.ts";
@@ -38,12 +38,12 @@ export interface LocalReplica {
    */
   readonly isUnrecoverable: boolean;
 
-  /** Reads the map's clock, in milliseconds since the Unix epoch. */
-  now(): number;
+  /** The map's clock, which the replication layer supplies with the times of the peers. */
+  readonly clock: Clock;
 
   /**
    * Reads a key's entry or tombstone without blocking the event loop. An expired value is returned
-   * as a tombstone.
+   * as it is stored, so that one replica's clock does not decide for all: see `applyExpiry`.
    *
    * @throws {StoreError} `too-many-requests` if the read queue is full
    */
@@ -114,12 +114,12 @@ export interface LocalReplica {
 
 /** Implements the replication API on a storage engine. */
 export class EngineReplica implements LocalReplica {
+  readonly clock: Clock;
   readonly #engine: StorageEngine;
-  readonly #now: () => number;
 
-  constructor(engine: StorageEngine, now: () => number) {
+  constructor(engine: StorageEngine, clock: Clock) {
     this.#engine = engine;
-    this.#now = now;
+    this.clock = clock;
   }
 
   get partitionDigests(): BigUint64Array {
@@ -138,20 +138,14 @@ export class EngineReplica implements LocalReplica {
     return this.#engine.database.recovery.isUnrecoverable;
   }
 
-  now(): number {
-    return this.#now();
-  }
-
   async getRecord(key: string, options: RecordOptions = {}): Promise<Entry | undefined> {
     const { reader } = this.#engine;
     const hit = reader.peekRecord(key, options);
-    const record = hit === undefined ? await reader.readRecord(key, options) : hit.entry;
-    return record && applyExpiry(record, this.#now());
+    return hit === undefined ? reader.readRecord(key, options) : hit.entry;
   }
 
   peekRecord(key: string, options: RecordOptions = {}): { entry: Entry | undefined } | undefined {
-    const hit = this.#engine.reader.peekRecord(key, options);
-    return hit?.entry === undefined ? hit : { entry: applyExpiry(hit.entry, this.#now()) };
+    return this.#engine.reader.peekRecord(key, options);
   }
 
   hasRoomFor(valueBytes: number): boolean {
@@ -159,7 +153,7 @@ export class EngineReplica implements LocalReplica {
   }
 
   newEntry(content: EntryContent, options: NewEntryOptions = {}): Entry {
-    const { requestedAt = this.#now() } = options;
+    const { requestedAt = this.clock.now() } = options;
     return createEntry(content, { ...options, requestedAt });
   }
 

@@ -23,14 +23,14 @@ describe("LocalReplica", () => {
     expect(winner?.version).to.equal(entries.at(-1)?.version);
   });
 
-  it("returns an expired value as a tombstone with the same version", async () => {
+  it("returns an expired value as it is stored, until it is collected", async () => {
     const { version } = await map.set("user1", "Jack", { ttlMs: 1000 });
     now += 1000;
+    expect((await map.replica.getRecord("user1"))?.value).not.to.equal(undefined);
 
-    const record = await map.replica.getRecord("user1");
+    await map.collectGarbage();
 
-    expect(record?.version).to.equal(version);
-    expect(record?.value).to.equal(undefined);
+    expect(await map.replica.getRecord("user1")).to.include({ version, value: undefined });
   });
 
   it("returns an empty value when asked to omit it", async () => {

@@ -1,4 +1,5 @@
 // The options and argument types of `VersionedMap`.
+import type { Clock } from "./model/clock.ts";
 
 /** Options for `VersionedMap.open`. */
 export interface MapOptions {
@@ -13,7 +14,13 @@ export interface MapOptions {
    * Default: false.
    */
   isReplicated?: boolean;
-  /** The clock, in milliseconds since the Unix epoch. Default: `Date.now`. */
+  /**
+   * The clock of a replica, which is compared with those of its peers. By default, the map trusts
+   * the system clock when it is opened. If that clock then steps, values that expire because of the
+   * step are hidden at once, but are discarded only an hour later.
+   */
+  clock?: Clock;
+  /** Replaces `clock` with one that is always trusted, in Unix milliseconds. For tests. */
   now?: () => number;
 }
 

@@ -20,8 +20,9 @@
  * @module
  */
 export type { LocalReplica } from "./local_replica.ts";
-export type { KeyVersion, NewEntryOptions } from "./model/entry.ts";
+export { Clock, type ClockEvents, type ClockOptions } from "./model/clock.ts";
+export { type KeyVersion, type NewEntryOptions, supersedes } from "./model/entry.ts";
 export type { RecordOptions } from "./storage/record_reader.ts";
-export { TOMBSTONE_GRACE_MS } from "./model/tombstone.ts";
+export { applyExpiry, TOMBSTONE_GRACE_MS } from "./model/tombstone.ts";
 export { checkKey } from "./model/validation.ts";
 export { baseVersionTime, nextVersion, versionTime } from "./model/version.ts";

@@ -13,6 +13,7 @@ import type {
   SetOptions,
   WriteOptions,
 } from "./map_options.ts";
+import { Clock } from "./model/clock.ts";
 import { type LiveEntry, mergeEntry } from "./model/entry.ts";
 import { applyExpiry } from "./model/tombstone.ts";
 import { checkEntry, checkKey, encodeContent, type EntryContent } from "./model/validation.ts";
@@ -48,13 +49,13 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   /** The API for a replication layer: tombstones, digests and storage health. */
   readonly replica: LocalReplica;
   readonly #engine: StorageEngine;
-  readonly #now: () => number;
+  readonly #clock: Clock;
 
-  private constructor(database: Database, now: () => number) {
+  private constructor(database: Database, clock: Clock) {
     super();
-    this.#now = now;
-    this.#engine = new StorageEngine(database, { now, events: this });
-    this.replica = new EngineReplica(this.#engine, now);
+    this.#clock = clock;
+    this.#engine = new StorageEngine(database, { clock, events: this });
+    this.replica = new EngineReplica(this.#engine, clock);
   }
 
   /**
@@ -71,7 +72,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     const { sync = true, isReplicated = false } = options;
     const database = await openDatabase(location, { sync, isReplicated });
 
-    const map = new VersionedMap(database, options.now ?? Date.now);
+    const map = new VersionedMap(database, clockOf(options));
     await map.#engine.start();
     return map;
   }
@@ -158,7 +159,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
 
     let written: Entry | undefined;
     const decide = (stored: Entry | undefined): Decision => {
-      const current = stored && applyExpiry(stored, this.#now());
+      const current = this.#stateForUpdate(stored);
       const modification = modify(current);
       if (modification === undefined) {
         return { action: "skip" };
@@ -214,7 +215,12 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   }
 
   #isLive(entry: Entry): entry is LiveEntry {
-    return applyExpiry(entry, this.#now()).value !== undefined;
+    return applyExpiry(entry, this.#clock.now()).value !== undefined;
+  }
+
+  /** Overwriting a value as expired cannot be undone, so the slower of two clocks decides. */
+  #stateForUpdate(stored: Entry | undefined): Entry | undefined {
+    return stored && applyExpiry(stored, this.#clock.earliest());
   }
 
   async #write(content: EntryContent, { if: condition, ttlMs }: SetOptions): Promise<Entry> {
@@ -223,7 +229,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     checkKey(key);
 
     const decide = (stored: Entry | undefined): Decision => {
-      const current = stored && applyExpiry(stored, this.#now());
+      const current = this.#stateForUpdate(stored);
       const liveVersion = current?.value === undefined ? undefined : current.version;
       if (condition !== undefined && !condition(liveVersion)) {
         const message = `Cannot write ${JSON.stringify(key)}: the precondition failed`;
@@ -244,9 +250,22 @@ export class VersionedMap extends EventEmitter<MapEvents> {
       key: incoming.key,
       valueBytes: incoming.value?.length,
       decide: (current) => {
-        const entry = mergeEntry(incoming, current);
+        const entry = mergeEntry(incoming, current, this.#clock);
         return entry === undefined ? { action: "skip" } : { action: "put", entry };
       },
     });
   }
+}
+
+function clockOf({ clock, now }: MapOptions): Clock {
+  if (now !== undefined) {
+    return new Clock({ wallClock: now, isTrusted: true });
+  }
+  if (clock !== undefined) {
+    return clock;
+  }
+
+  const standalone = new Clock();
+  standalone.setPeers([]);
+  return standalone;
 }

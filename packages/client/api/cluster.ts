@@ -49,6 +49,7 @@ export interface Member {
  * - `sync-failed`: the last attempt to synchronize with a peer failed.
  * - `awaiting-replication-factor`: the node has not learned the replication factor yet.
  * - `replacement-blocked`: a member has been down for too long, but replacing it would be unsafe.
+ * - `clock-skew`: the node's clock differs from the cluster's time, or its time is unconfirmed.
  */
 export type IssueCode =
   | "catching-up"
@@ -58,7 +59,8 @@ export type IssueCode =
   | "peer-unknown"
   | "sync-failed"
   | "awaiting-replication-factor"
-  | "replacement-blocked";
+  | "replacement-blocked"
+  | "clock-skew";
 
 /** A problem that a node reports about itself. */
 export interface Issue {

@@ -57,6 +57,12 @@ export declare namespace dnd {
              * that had this flag and expired no later.
              */
             shortTombstone: boolean;
+
+            /**
+             * When a replica received this entry, if it replaced an older one there more than an hour after
+             * it was deleted or had expired. The seven days of its tombstone then count from this time.
+             */
+            receivedAt: (number|null);
         }
 
         namespace Entry {
@@ -94,6 +100,12 @@ export declare namespace dnd {
                  * that had this flag and expired no later.
                  */
                 shortTombstone?: boolean;
+
+                /**
+                 * When a replica received this entry, if it replaced an older one there more than an hour after
+                 * it was deleted or had expired. The seven days of its tombstone then count from this time.
+                 */
+                receivedAt?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -827,7 +839,10 @@ export declare namespace dnd {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** At most one route for each member. */
+            /**
+             * At most one route for each member. An empty route clears an older one. A node keeps only the
+             * latest 256 of them, and ignores those of members that it has no route for.
+             */
             routes: dnd.v1.Route[];
 
             /** The number of replicas of each key. 0 means that every member is a replica. */
@@ -845,7 +860,10 @@ export declare namespace dnd {
             /** Properties of a RoutingTable. */
             interface $Properties {
 
-                /** At most one route for each member. */
+                /**
+                 * At most one route for each member. An empty route clears an older one. A node keeps only the
+                 * latest 256 of them, and ignores those of members that it has no route for.
+                 */
                 routes?: dnd.v1.Route.$Properties[];
 
                 /** The number of replicas of each key. 0 means that every member is a replica. */
@@ -2725,6 +2743,78 @@ export declare namespace dnd {
 
             /** Shape of a GetStatusResponse. */
             type $Shape = dnd.v1.GetStatusResponse.$Properties;
+        }
+
+        /**
+         * Properties of a GetTimeRequest.
+         * @deprecated Use dnd.v1.GetTimeRequest.$Properties instead.
+         */
+        interface IGetTimeRequest extends dnd.v1.GetTimeRequest.$Properties {
+        }
+
+        /** The request of PeerService.GetTime. */
+        class GetTimeRequest {
+
+            /**
+             * Constructs a new GetTimeRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.GetTimeRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+        }
+
+        namespace GetTimeRequest {
+
+            /** Properties of a GetTimeRequest. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a GetTimeRequest. */
+            type $Shape = dnd.v1.GetTimeRequest.$Properties;
+        }
+
+        /**
+         * Properties of a GetTimeResponse.
+         * @deprecated Use dnd.v1.GetTimeResponse.$Properties instead.
+         */
+        interface IGetTimeResponse extends dnd.v1.GetTimeResponse.$Properties {
+        }
+
+        /** The response of PeerService.GetTime. */
+        class GetTimeResponse {
+
+            /**
+             * Constructs a new GetTimeResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.GetTimeResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The receiver's own wall clock, without any correction. */
+            timeMs: number;
+        }
+
+        namespace GetTimeResponse {
+
+            /** Properties of a GetTimeResponse. */
+            interface $Properties {
+
+                /** The receiver's own wall clock, without any correction. */
+                timeMs?: number;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a GetTimeResponse. */
+            type $Shape = dnd.v1.GetTimeResponse.$Properties;
         }
 
         /**

@@ -4,12 +4,17 @@
 // of a partition intersect. That also holds during rebalancing, because a quorum is a majority of
 // all members that the routing table lists for the partition, old and new. rebalance/transfer.ts
 // has the other half of the argument.
+//
+// A coordinator waits only while a quorum may still form: for a response, for a transfer, or to
+// learn the state of a member. Once too many replicas are known to have failed, it gives up.
 import { offAbort, onAbort } from "@dnd/store/internal";
 import { sleep } from "../_async.ts";
+import type { NodeContext } from "../context.ts";
 import { ReplicationError } from "../errors.ts";
-import type { Member } from "../member.ts";
+import { displayName, type Member } from "../member.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { ReplicaResponse } from "../rpc/peer_channel.ts";
+import { isOverload, PeerError } from "../rpc/transport.ts";
 
 /**
  * How many replicas must respond to a request (Dynamo's R and W): `one`, a majority (`quorum`),
@@ -26,6 +31,15 @@ export interface QuorumOptions {
 export interface QuorumResult {
   responses: ReplicaResponse[];
   reachedQuorum: boolean;
+  /** Names the replicas that did not count, each with the reason. Empty if there is a quorum. */
+  shortfall: string;
+}
+
+/** What has become of the request on each replica, by member id. */
+interface Tally {
+  responses: Map<string, ReplicaResponse>;
+  /** The error of the latest attempt, if that has failed. */
+  errors: Map<string, Error>;
 }
 
 interface QuorumRequest extends QuorumOptions {
@@ -53,6 +67,8 @@ interface ConsistencyRequest {
 
 const RETRY_DELAY_MS = 200;
 const JOIN_POLL_INTERVAL_MS = 20;
+
+const NOT_CONTACTED = new Error("down");
 
 /**
  * Whether a level needs a quorum. `quorum` does so even with a replication factor of one, because
@@ -100,19 +116,23 @@ export async function requiredResponses(
 }
 
 /**
- * Sends a request to the replicas of a partition, and waits until a quorum has responded or the
- * signal aborts. Replicas that fail or are not in sync yet are retried, and replicas that enter the
- * routing table in the meantime are included.
+ * Sends a request to the replicas of a partition, and waits until a quorum has responded, a quorum
+ * has become impossible, or the signal aborts. Replicas that fail or are not in sync yet are
+ * retried, and replicas that enter the routing table in the meantime are included.
  */
 export async function awaitQuorum(
-  placement: Placement,
+  context: NodeContext,
   request: QuorumRequest,
 ): Promise<QuorumResult> {
+  const { placement } = context;
   const { partition, required, signal, hedging } = request;
   const responses = new Map<string, ReplicaResponse>();
+  const errors = new Map<string, Error>();
+  const tally = { responses, errors };
   /** When each replica may be contacted again. That is never while its request is outstanding. */
   const retryAt = new Map<string, number>();
   let outstanding = 0;
+  let isOverdue = false;
   let isFinished = false;
   let wakeUp = (): void => {};
 
@@ -125,19 +145,24 @@ export async function awaitQuorum(
   const contact = async (id: string) => {
     retryAt.set(id, Infinity);
     outstanding++;
-    const response = await sendTo(id, { placement, request });
+    const outcome = await sendTo(id, { placement, request });
     outstanding--;
     if (isFinished) {
       return;
     }
 
-    if (response !== undefined) {
-      responses.set(id, response);
+    if (outcome instanceof Error) {
+      errors.set(id, outcome);
+    } else {
+      errors.delete(id);
+      responses.set(id, outcome);
     }
-    if (response?.isInSync !== true) {
+
+    const counts = !(outcome instanceof Error) && outcome.isInSync;
+    if (!counts) {
       retryAt.set(id, performance.now() + RETRY_DELAY_MS);
     }
-    if (response?.isInSync !== true || outstanding === 0) {
+    if (!counts || outstanding === 0) {
       firstChoice = undefined;
     }
     wakeUp();
@@ -145,6 +170,7 @@ export async function awaitQuorum(
 
   // The timer also covers retries, and a routing table that changes while nothing is outstanding.
   const recheck = () => {
+    isOverdue = true;
     firstChoice = undefined;
     wakeUp();
   };
@@ -161,11 +187,22 @@ export async function awaitQuorum(
     await new Promise<void>((resolve) => {
       wakeUp = resolve;
     });
+
+    if ((isOverdue || errors.size > 0) && isHopeless(context, request, tally)) {
+      break;
+    }
   }
 
   clearInterval(recheckTimer);
   offAbort(signal, recheck);
-  const result = { responses: [...responses.values()], reachedQuorum: reachedQuorum() };
+  const result = {
+    responses: [...responses.values()],
+    reachedQuorum: reachedQuorum(),
+    shortfall: "",
+  };
+  if (!result.reachedQuorum) {
+    result.shortfall = describeShortfall(context, partition, tally);
+  }
 
   // A request to a slow replica outlives this call, and must not keep the values in memory.
   isFinished = true;
@@ -199,22 +236,19 @@ export function countInSync(responses: readonly ReplicaResponse[]): number {
   return responses.filter(({ isInSync }) => isInSync).length;
 }
 
-/**
- * Returns undefined if the member is unknown, is down, or fails. Such a member still counts in the
- * size of the quorum, and is retried.
- */
+/** A member that fails still counts in the size of the quorum, and is retried. Never rejects. */
 async function sendTo(
   id: string,
   { placement, request }: { placement: Placement; request: QuorumRequest },
-): Promise<ReplicaResponse | undefined> {
+): Promise<ReplicaResponse | Error> {
   try {
     if (id === placement.self.id) {
       return await request.local();
     }
     const peer = placement.findPeer(id);
-    return peer?.isAlive === true ? await request.remote(peer) : undefined;
-  } catch {
-    return undefined;
+    return peer?.isAlive === true ? await request.remote(peer) : NOT_CONTACTED;
+  } catch (error) {
+    return error as Error;
   }
 }
 
@@ -231,6 +265,65 @@ function isQuorum(
   const notInSync = replicaIds.filter((id) => responses.get(id)?.isInSync === false).length;
   const possiblyInSync = replicaIds.length - notInSync;
   return inSync >= required && inSync > possiblyInSync / 2;
+}
+
+/**
+ * Whether there can be no quorum, even if all replicas respond that have not failed. A bootstrap
+ * cannot help if half of the replicas that may be in sync have failed, as it needs a majority too.
+ */
+function isHopeless(
+  context: NodeContext,
+  { partition, required }: QuorumRequest,
+  tally: Tally,
+): boolean {
+  const { placement } = context;
+  const routed = placement.routingTable.replicasOf(partition);
+  const candidates = [...new Set([...routed, ...placement.preferenceList(partition)])];
+  const failed = candidates.filter((id) => hasFailed(context, id, tally));
+  if (failed.length === 0) {
+    return false;
+  }
+
+  const possiblyInSync = routed.filter((id) => tally.responses.get(id)?.isInSync !== false);
+  const lost = possiblyInSync.filter((id) => failed.includes(id));
+  const isMajorityLost = lost.length > 0 && lost.length >= possiblyInSync.length / 2;
+  return isMajorityLost || candidates.length - failed.length < required;
+}
+
+/** Whether it is pointless to wait for a replica. Overload and transfers pass, so they are not. */
+function hasFailed({ placement, rpc }: NodeContext, id: string, tally: Tally): boolean {
+  if (tally.responses.get(id)?.isInSync === true) {
+    return false;
+  }
+
+  const peer = placement.findPeer(id);
+  if (peer !== undefined && rpc.to(peer).isKnownUnreachable) {
+    return true;
+  }
+
+  const error = tally.errors.get(id);
+  if (error instanceof PeerError) {
+    return error.code === "internal";
+  }
+  return id === placement.self.id && error !== undefined && !isOverload(error);
+}
+
+function describeShortfall({ placement }: NodeContext, partition: number, tally: Tally): string {
+  const describe = (id: string) => {
+    const peer = placement.findPeer(id);
+    if (peer === undefined && id !== placement.self.id) {
+      return `member ${id}: not discovered yet`;
+    }
+
+    const name = peer === undefined ? "this node" : displayName(peer);
+    const status = tally.responses.has(id) ? "not in sync" : "no response";
+    return `${name}: ${peer?.isAlive === false ? "down" : (tally.errors.get(id)?.message ?? status)}`;
+  };
+
+  const routed = placement.routingTable.replicasOf(partition);
+  const candidates = new Set([...routed, ...placement.preferenceList(partition)]);
+  const missing = [...candidates].filter((id) => tally.responses.get(id)?.isInSync !== true);
+  return missing.map(describe).join("; ");
 }
 
 async function awaitJoined(placement: Placement, signal: AbortSignal): Promise<void> {

@@ -42,7 +42,7 @@ describe("Quorums", () => {
       delayMs: number,
     ) {
       const contacted: string[] = [];
-      const { reachedQuorum } = await awaitQuorum(cluster.rolesFor("k").outsider.placement, {
+      const { reachedQuorum } = await awaitQuorum(cluster.rolesFor("k").outsider, {
         partition,
         required: 2,
         ...patiently(),
@@ -78,7 +78,7 @@ describe("Quorums", () => {
       respond: (peerId: string) => boolean,
       { signal }: { signal: AbortSignal },
     ): Promise<boolean> {
-      const { reachedQuorum } = await awaitQuorum(cluster.rolesFor("k").outsider.placement, {
+      const { reachedQuorum } = await awaitQuorum(cluster.rolesFor("k").outsider, {
         partition,
         required: 2,
         signal,

@@ -1,7 +1,7 @@
 // The read path (Dynamo, section 4.5). A plain read uses one replica, the local one if possible. A
 // quorum read compares several, and returns the newest version.
 import { type Entry, partitionOf } from "@dnd/protocol";
-import type { RecordOptions } from "@dnd/store/replica";
+import { applyExpiry, type RecordOptions, supersedes } from "@dnd/store/replica";
 import { gatherResponses, resultWithin } from "../_async.ts";
 import type { NodeContext } from "../context.ts";
 import { ReplicationError } from "../errors.ts";
@@ -54,16 +54,17 @@ export async function read(
     if (newest !== undefined && !isUnanimous) {
       await readRepair(context, newest, { signal });
     }
-    return unlessTombstone(newest);
+    return liveEntry(context, newest);
   }
 
   // Any replica's value can be returned, but only an in-sync one can confirm that there is none.
   const { entry, isInSync } = await queryOne(context, key, { signal });
-  if (!isInSync && entry?.value === undefined) {
+  const live = liveEntry(context, entry);
+  if (!isInSync && live === undefined) {
     const reason = `no in-sync replica of partition ${partition} is reachable`;
     throw new ReplicationError("not-ready", `Cannot read ${JSON.stringify(key)}: ${reason}`);
   }
-  return unlessTombstone(entry);
+  return live;
 }
 
 /** The first phase of every quorum operation: finds the newest entry or tombstone in a quorum. */
@@ -75,7 +76,7 @@ export async function queryQuorum(
   // The reads that are still queued for a slow replica are dropped once the quorum is decided.
   let isDecided = false;
   const readOptions = { omitValue, signal, isNeeded: () => !isDecided };
-  const { responses, reachedQuorum } = await awaitQuorum(context.placement, {
+  const result = await awaitQuorum(context, {
     partition: partitionOf(key),
     required,
     signal,
@@ -85,14 +86,16 @@ export async function queryQuorum(
   });
   isDecided = true;
 
+  const { responses, reachedQuorum, shortfall } = result;
   if (!reachedQuorum) {
     const reason = `${countInSync(responses)} of ${required} required replicas responded`;
-    const message = `No quorum for ${JSON.stringify(key)}: ${reason}`;
+    const message = `No quorum for ${JSON.stringify(key)}: ${reason} (${shortfall})`;
     throw new ReplicationError("quorum-unavailable", message);
   }
 
   const newest = newestEntry(responses);
-  const isUnanimous = responses.every(({ entry }) => entry?.version === newest?.version);
+  const isUnanimous =
+    newest === undefined || !responses.some(({ entry }) => supersedes(newest, entry));
   return { newest, isUnanimous };
 }
 
@@ -213,16 +216,21 @@ async function awaitDisk<T>(localRead: Promise<T>, signal: AbortSignal): Promise
   }
 }
 
-function newestEntry(responses: readonly ReplicaResponse[]): Entry | undefined {
+/** Resolves the conflict between the responses of several replicas: the last write wins. */
+export function newestEntry(
+  responses: readonly Pick<ReplicaResponse, "entry">[],
+): Entry | undefined {
   let newest: Entry | undefined;
   for (const { entry } of responses) {
-    if (entry !== undefined && (newest === undefined || entry.version > newest.version)) {
+    if (entry !== undefined && supersedes(entry, newest)) {
       newest = entry;
     }
   }
   return newest;
 }
 
-function unlessTombstone(entry: Entry | undefined): Entry | undefined {
-  return entry?.value === undefined ? undefined : entry;
+/** Returns an entry unless it is a tombstone, or has expired by the coordinator's clock. */
+export function liveEntry({ map }: NodeContext, entry: Entry | undefined): Entry | undefined {
+  const current = entry && applyExpiry(entry, map.replica.clock.now());
+  return current?.value === undefined ? undefined : current;
 }

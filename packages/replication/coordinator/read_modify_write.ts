@@ -114,7 +114,9 @@ async function sendToMember(
   let modifiedAt = 0;
 
   while (!options.signal.aborted) {
-    const supersededAfter = Math.ceil(Math.max(context.map.replica.now(), modifiedAt) + windowMs);
+    const supersededAfter = Math.ceil(
+      Math.max(context.map.replica.clock.now(), modifiedAt) + windowMs,
+    );
     const result = await deliver(context, { ...request, supersededAfter }, options);
     if (result === "unreachable") {
       return result;

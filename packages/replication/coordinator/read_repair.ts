@@ -29,11 +29,13 @@ export async function readRepair(
   });
 
   context.events.emit("readRepair");
-  const { reachedQuorum } = await replicateToQuorum(context, newest, { required, signal });
+  const { reachedQuorum, shortfall } = await replicateToQuorum(context, newest, {
+    required,
+    signal,
+  });
   if (!reachedQuorum) {
-    throw new ReplicationError(
-      "quorum-unavailable",
-      `Cannot read ${JSON.stringify(newest.key)}: read repair did not reach a majority of replicas`,
-    );
+    const reason = `read repair did not reach a majority of replicas (${shortfall})`;
+    const message = `Cannot read ${JSON.stringify(newest.key)}: ${reason}`;
+    throw new ReplicationError("quorum-unavailable", message);
   }
 }

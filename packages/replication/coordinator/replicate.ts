@@ -1,6 +1,7 @@
 // The two ways of sending an entry to the replicas of its partition.
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { applyLocal, mergeReplicated, type NodeContext } from "../context.ts";
+import { drainingError } from "../rpc/transport.ts";
 import { awaitQuorum, type QuorumOptions, type QuorumResult } from "./quorum.ts";
 
 /** Sends an entry to all replicas, and waits until a quorum has stored it. */
@@ -12,14 +13,14 @@ export function replicateToQuorum(
   const { placement, rpc } = context;
   const partition = partitionOf(entry.key);
 
-  return awaitQuorum(placement, {
+  return awaitQuorum(context, {
     partition,
     required,
     signal,
     remote: (peer) => rpc.to(peer).replicate(entry),
     async local() {
       if (placement.states.isDraining(partition)) {
-        throw new Error(`Partition ${partition} is draining on this node`);
+        throw drainingError(partition);
       }
       await applyLocal(context, entry);
       return { entry, isInSync: placement.states.isInSync(partition) };

@@ -19,6 +19,13 @@ interface RequestOptions {
   writesTo?: number;
 }
 
+/** What the gate needs to know of the node's startup. */
+interface Progress {
+  isCaughtUp(): boolean;
+  /** Whether the peers have had the chance to correct this node's clock. */
+  isClockSettled(): boolean;
+}
+
 /**
  * Holds back client requests that a starting node cannot serve yet, and refuses all after shutdown.
  *
@@ -27,7 +34,7 @@ interface RequestOptions {
  */
 export class StartupGate {
   readonly #placement: Placement;
-  readonly #isCaughtUp: () => boolean;
+  readonly #progress: Progress;
   #startedAt = performance.now();
   readonly #pollTimer = setInterval(() => this.#poll(), POLL_INTERVAL_MS);
   /** Waiting requests, which resume in their order of arrival. */
@@ -35,14 +42,14 @@ export class StartupGate {
   #endsAt = this.#startedAt + MAX_STARTUP_MS;
   #state: "starting" | "running" | "closed" = "starting";
 
-  constructor(placement: Placement, isCaughtUp: () => boolean) {
+  constructor(placement: Placement, progress: Progress) {
     this.#placement = placement;
-    this.#isCaughtUp = isCaughtUp;
+    this.#progress = progress;
   }
 
   /**
    * Runs a request. During startup, it is retried until the signal aborts, as long as it fails
-   * with `not-ready` and has had no effect.
+   * for lack of replicas and has had no effect.
    *
    * @throws {ReplicationError} `not-ready` at the deadline, `closed` after {@linkcode close}
    */
@@ -51,11 +58,12 @@ export class StartupGate {
 
     while (this.#state === "starting") {
       try {
-        if (writesTo === undefined || this.#canRouteWrite(writesTo)) {
+        const canRoute = writesTo === undefined || this.#canRouteWrite(writesTo);
+        if (canRoute && this.#progress.isClockSettled()) {
           return await request();
         }
       } catch (error) {
-        if (!isRetryable(error)) {
+        if (!this.#isRetryable(error)) {
           throw error;
         }
         cause = error;
@@ -63,6 +71,9 @@ export class StartupGate {
 
       await this.#nextPoll(signal);
       if (signal.aborted) {
+        if (cause instanceof ReplicationError && cause.code === "quorum-unavailable") {
+          throw cause;
+        }
         const message = "The node is starting and has not reached an in-sync replica: try again";
         throw new ReplicationError("not-ready", message, { cause });
       }
@@ -83,6 +94,15 @@ export class StartupGate {
     this.#state = "closed";
     clearInterval(this.#pollTimer);
     this.#resumeAll();
+  }
+
+  /** Until this node has caught up, the peers that seem to be down may be starting as well. */
+  #isRetryable(error: unknown): boolean {
+    if (!(error instanceof ReplicationError) || error.outcome !== "not-applied") {
+      return false;
+    }
+    const mayGetQuorum = error.code === "quorum-unavailable" && !this.#progress.isCaughtUp();
+    return error.code === "not-ready" || mayGetQuorum;
   }
 
   /** A write routed before the replicas are known would land where the next read does not look. */
@@ -126,7 +146,7 @@ export class StartupGate {
     if (now >= this.#endsAt) {
       this.#state = "running";
       clearInterval(this.#pollTimer);
-    } else if (now + SETTLING_MS < this.#endsAt && this.#isCaughtUp()) {
+    } else if (now + SETTLING_MS < this.#endsAt && this.#progress.isCaughtUp()) {
       this.#endsAt = now + SETTLING_MS;
     }
     this.#resumeAll();
@@ -137,12 +157,4 @@ export class StartupGate {
       resume();
     }
   }
-}
-
-function isRetryable(error: unknown): boolean {
-  return (
-    error instanceof ReplicationError &&
-    error.code === "not-ready" &&
-    error.outcome === "not-applied"
-  );
 }

@@ -14,7 +14,7 @@ import {
   type QuorumOptions,
   requiredResponses,
 } from "./quorum.ts";
-import { queryOne, queryQuorum } from "./read.ts";
+import { liveEntry, queryOne, queryQuorum } from "./read.ts";
 import { type Operation, sendToPrimary } from "./read_modify_write.ts";
 import { replicateAsync, replicateToQuorum } from "./replicate.ts";
 import { sloppyWrite } from "./sloppy_write.ts";
@@ -68,7 +68,7 @@ export async function write(
 
   const { map, placement } = context;
   const { w = "one", ttlMs, signal } = options;
-  const requestedAt = map.replica.now();
+  const requestedAt = map.replica.clock.now();
   const partition = partitionOf(key);
   const required = await requiredResponses(placement, { level: w, partition, signal });
 
@@ -89,7 +89,7 @@ export async function write(
     await sloppyWrite(context, entry, { signal });
   }
 
-  const existed = replaces?.value !== undefined;
+  const existed = liveEntry(context, replaces) !== undefined;
   return { entry, existed, acked, required, replicas: placement.preferenceList(partition).length };
 }
 
@@ -101,7 +101,7 @@ export async function readModifyWrite(
 ): Promise<WriteResult> {
   const { map, placement } = context;
   const { key } = operation;
-  const requestedAt = Math.floor(map.replica.now());
+  const requestedAt = Math.floor(map.replica.clock.now());
   const partition = partitionOf(key);
 
   // Reject invalid input here, where the client gets a precise error.
@@ -139,7 +139,7 @@ async function quorumWrite(
   entry: Entry,
   options: QuorumOptions,
 ): Promise<number> {
-  const { responses, reachedQuorum } = await replicateToQuorum(context, entry, options);
+  const { responses, reachedQuorum, shortfall } = await replicateToQuorum(context, entry, options);
   const acked = countInSync(responses);
   if (reachedQuorum) {
     return acked;
@@ -149,6 +149,6 @@ async function quorumWrite(
   const outcome = acked > 0 ? "partial" : "unknown";
   const message =
     `No quorum for ${JSON.stringify(entry.key)}: ${acked} of ${required} required replicas ` +
-    "acknowledged the write. It is not rolled back";
+    `acknowledged the write (${shortfall}). It is not rolled back`;
   throw new ReplicationError("quorum-unavailable", message, { outcome, acked, required });
 }

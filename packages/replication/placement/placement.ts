@@ -17,7 +17,7 @@ import {
   rankMembers,
   type ReplicationFactor,
 } from "./consistent_hashing.ts";
-import { RoutingTable } from "./routing_table.ts";
+import { replicationFactorIn, RoutingTable } from "./routing_table.ts";
 
 const PARTITIONS_PER_SLICE = 128;
 
@@ -37,11 +37,7 @@ export interface PlacementOptions {
 /** Reads the replication factor from a snapshot. Undefined if the node had not learned it. */
 export function replicationFactorOf(snapshot: Uint8Array): ReplicationFactor | undefined {
   const { table } = decode("PlacementSnapshot", snapshot);
-  const routingTable = new RoutingTable();
-  if (table !== undefined) {
-    routingTable.merge(table);
-  }
-  return routingTable.replicationFactor;
+  return table && replicationFactorIn(table);
 }
 
 /** The preference lists computed so far, and the inputs that they were computed from. */
@@ -54,7 +50,7 @@ interface Assignment {
 export class Placement {
   readonly self: PlacementMember;
   readonly #options: PlacementOptions;
-  readonly #routingTable = new RoutingTable();
+  readonly #routingTable: RoutingTable;
   readonly #states = new PartitionStates();
   #provisionalReplicationFactor: ReplicationFactor | undefined;
   #isLeaving = false;
@@ -64,6 +60,7 @@ export class Placement {
   constructor(options: PlacementOptions) {
     this.#options = options;
     this.self = options.self;
+    this.#routingTable = new RoutingTable(options.self.id);
 
     if (options.snapshot !== undefined) {
       this.#restore(options.snapshot);
@@ -71,7 +68,10 @@ export class Placement {
   }
 
   /** The routing table, for reading. All changes go through the methods of this class. */
-  get routingTable(): Omit<RoutingTable, "setRoute" | "setReplicationFactor" | "merge"> {
+  get routingTable(): Omit<
+    RoutingTable,
+    "setRoute" | "setReplicationFactor" | "merge" | "restore"
+  > {
     return this.#routingTable;
   }
 
@@ -104,8 +104,7 @@ export class Placement {
 
   /** Whether this node has seeds other than itself, but has never met a peer. */
   get awaitsFirstPeer(): boolean {
-    const hasMetPeer =
-      this.peers.length > 0 || this.#routingTable.hasMembersOtherThan(this.self.id);
+    const hasMetPeer = this.peers.length > 0 || this.#routingTable.hasEverHadPeers;
     return this.hasSeeds && !hasMetPeer;
   }
 
@@ -248,8 +247,9 @@ export class Placement {
     this.membersChanged();
   }
 
-  setReplicationFactor(replicationFactor: ReplicationFactor): void {
-    this.#routingTable.setReplicationFactor(replicationFactor);
+  /** @param now the time in Unix milliseconds, which orders concurrent changes */
+  setReplicationFactor(replicationFactor: ReplicationFactor, now: number): void {
+    this.#routingTable.setReplicationFactor(replicationFactor, now);
     this.#updateAssignment();
   }
 
@@ -300,7 +300,7 @@ export class Placement {
   #restore(snapshot: Uint8Array): void {
     const { table, inSyncPartitions } = decode("PlacementSnapshot", snapshot);
     if (table !== undefined) {
-      this.#routingTable.merge(table);
+      this.#routingTable.restore(table);
     }
 
     this.#states.restore({

@@ -25,7 +25,7 @@ describe("Placement", () => {
   });
 
   describe("of a cluster member", () => {
-    beforeEach(() => placement.setReplicationFactor(2));
+    beforeEach(() => placement.setReplicationFactor(2, Date.now()));
 
     it("restores its partitions and the replication factor after a restart", async () => {
       await placement.save();

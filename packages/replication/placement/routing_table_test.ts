@@ -4,18 +4,18 @@ import { RoutingTable } from "./routing_table.ts";
 
 describe("RoutingTable", () => {
   it("converges whatever the order of the merges", () => {
-    const source = new RoutingTable();
+    const source = new RoutingTable("self");
     source.setRoute("a", PartitionSet.of([1]));
     const older = source.toMessage();
     source.setRoute("a", PartitionSet.of([2]));
-    source.setReplicationFactor("all");
+    source.setReplicationFactor("all", Date.now());
     const newer = source.toMessage();
 
     for (const messages of [
       [older, newer],
       [newer, older],
     ]) {
-      const table = new RoutingTable();
+      const table = new RoutingTable("self");
       messages.forEach((message) => table.merge(message));
 
       expect(table.partitionsOf("a").toArray()).to.deep.equal([2]);
@@ -25,8 +25,8 @@ describe("RoutingTable", () => {
   });
 
   it("lets a removal win over a concurrent change by the member itself", () => {
-    const member = new RoutingTable();
-    const peer = new RoutingTable();
+    const member = new RoutingTable("self");
+    const peer = new RoutingTable("self");
     member.setRoute("a", PartitionSet.of([1]));
     peer.merge(member.toMessage());
 
@@ -39,8 +39,26 @@ describe("RoutingTable", () => {
     expect([member.partitionsOf("a").size, peer.partitionsOf("a").size]).to.deep.equal([0, 0]);
   });
 
+  it("does not grow with the number of members that have left", () => {
+    const table = new RoutingTable("self");
+    const peer = new RoutingTable("peer");
+    table.setRoute("self", PartitionSet.of([1]));
+    table.setRoute("self", PartitionSet.of([]));
+
+    for (let index = 0; index < 20_000; index++) {
+      table.setRoute(`member${index}`, PartitionSet.of([1]));
+      table.setRoute(`member${index}`, PartitionSet.of([]));
+    }
+
+    const message = table.toMessage();
+    expect(message.routes).to.have.length(256);
+    expect(message.routes[0]).to.include({ memberId: "self", revision: 2 });
+    expect(peer.merge(message)).to.equal(false);
+    expect(peer.digest).to.equal(table.digest);
+  });
+
   it("changes its digest only when a route changes", () => {
-    const table = new RoutingTable();
+    const table = new RoutingTable("self");
     table.setRoute("a", PartitionSet.of([1]));
     const { digest } = table;
 

@@ -39,7 +39,7 @@ export class Discovery {
    * it. If this node's seeds have not responded, it operates provisionally on its own.
    */
   async findReplicationFactor(signal: AbortSignal): Promise<void> {
-    const { placement } = this.#context;
+    const { map, placement } = this.#context;
     if (this.#wasProvisional && !placement.isProvisional) {
       // The first peer has appeared. The rest of its cluster needs time to become known.
       this.#wasProvisional = false;
@@ -62,7 +62,7 @@ export class Discovery {
     const allResponded =
       responders.size > 0 && placement.livePeers.every(({ id }) => responders.has(id));
     if (isAlone || allResponded) {
-      placement.setReplicationFactor(this.#options.replicationFactor);
+      placement.setReplicationFactor(this.#options.replicationFactor, map.replica.clock.now());
     }
   }
 

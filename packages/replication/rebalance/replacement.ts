@@ -6,8 +6,12 @@
 // A member is removed only if
 //
 // - a majority of the members is reachable, so that at most one side of a network partition acts;
+// - the time is confirmed, like for every other step that cannot be undone;
 // - enough members are reachable to restore the replication factor;
 // - each of its partitions has a reachable in-sync majority, which has every quorum write.
+//
+// A route whose member gossip does not know is cleared under the same rules. It is left over from a
+// departure that is too long ago for the routing table to remember, and would count in quorums.
 import type { NodeContext } from "../context.ts";
 import { fetchStatus } from "../diagnostics.ts";
 import type { Issue } from "../issue.ts";
@@ -16,6 +20,9 @@ import { PartitionSet } from "../placement/partition_set.ts";
 
 /** How often a blocked replacement is checked again. */
 const RECHECK_INTERVAL_MS = 2_000;
+
+/** Gossip reports a new member within seconds, so a route that is unknown this long is orphaned. */
+const ORPHANED_AFTER_MS = 60_000;
 
 /** Options of automatic re-replication. */
 export interface ReplacementOptions {
@@ -33,15 +40,18 @@ type Census = ReadonlyMap<string, PartitionSet>;
 
 export class ReplacementMonitor {
   readonly #context: NodeContext;
-  readonly #options: ReplacementOptions;
+  readonly #options: ReplacementOptions | undefined;
   /** Measured by this process, so a restart delays a replacement and never hastens it. */
   readonly #downSince = new Map<string, number>();
+  /** Since when each route has been without a known member. */
+  #unknownSince = new Map<string, number>();
   /** Why each overdue member has not been replaced. */
   readonly #blockedBy = new Map<string, string>();
   #hadMajority = true;
   #nextCheckAt = 0;
 
-  constructor(context: NodeContext, options: ReplacementOptions) {
+  /** @param options without them, only orphaned routes are cleared */
+  constructor(context: NodeContext, options: ReplacementOptions | undefined) {
     this.#context = context;
     this.#options = options;
   }
@@ -66,6 +76,7 @@ export class ReplacementMonitor {
     const hasMajority = 1 + livePeers.length > countPossiblyRunning(peers) / 2;
     if (hasMajority && !this.#hadMajority) {
       this.#downSince.clear();
+      this.#unknownSince.clear();
     }
     this.#hadMajority = hasMajority;
 
@@ -84,6 +95,7 @@ export class ReplacementMonitor {
   /** After a pause of this process, it is unknown whether members stayed down throughout. */
   restartTimers(): void {
     this.#downSince.clear();
+    this.#unknownSince.clear();
     this.membersChanged();
   }
 
@@ -104,15 +116,50 @@ export class ReplacementMonitor {
       if (reason === undefined) {
         this.#blockedBy.delete(member.id);
         this.#nextCheckAt = 0;
-        await this.#options.removeMember(member);
+        await this.#options?.removeMember(member);
         return;
       }
       this.#blockedBy.set(member.id, reason);
     }
   }
 
+  /** Clears the routes that have been without a known member for too long. */
+  async clearOrphanedRoutes(): Promise<void> {
+    const { placement } = this.#context;
+    if (this.#orphanedIds().length === 0) {
+      return;
+    }
+
+    const census = await this.#takeCensus();
+    const hasMajority = census.size > countPossiblyRunning(placement.peers) / 2;
+    const orphanedIds = this.#orphanedIds();
+
+    // As silent replicas, several orphans could block each other forever. They need not count if
+    // all members have responded, because then no network partition hides them.
+    const ignoredIds = new Set(census.size > placement.peers.length ? orphanedIds : []);
+    const isSafe = (partition: number) => this.#hasInSyncMajority(partition, census, ignoredIds);
+    const clearable = orphanedIds.filter((id) =>
+      placement.routingTable.partitionsOf(id).toArray().every(isSafe),
+    );
+
+    if (hasMajority && clearable.length > 0) {
+      clearable.forEach((id) => placement.removeMember(id));
+      await placement.save();
+    }
+  }
+
+  #orphanedIds(): string[] {
+    const { routingTable, self, peers } = this.#context.placement;
+    const now = performance.now();
+    const knownIds = new Set([self, ...peers].map(({ id }) => id));
+    const unknownIds = routingTable.memberIds.filter((id) => !knownIds.has(id));
+
+    this.#unknownSince = new Map(unknownIds.map((id) => [id, this.#unknownSince.get(id) ?? now]));
+    return unknownIds.filter((id) => now - (this.#unknownSince.get(id) ?? now) > ORPHANED_AFTER_MS);
+  }
+
   #overdueMembers(): Member[] {
-    const cutoff = performance.now() - this.#options.afterMs;
+    const cutoff = performance.now() - (this.#options?.afterMs ?? Infinity);
     return this.#context.placement.peers.filter(
       ({ id, isAlive }) => !isAlive && (this.#downSince.get(id) ?? Infinity) <= cutoff,
     );
@@ -143,6 +190,9 @@ export class ReplacementMonitor {
     if (census.size <= memberCount / 2) {
       return `only ${census.size} of ${memberCount} members are reachable, which is not a majority`;
     }
+    if (!this.#context.map.replica.clock.isConfirmed) {
+      return "no majority has confirmed this node's time";
+    }
 
     const leavingCount = peers.filter(({ id, isLeaving }) => isLeaving && census.has(id)).length;
     const availableCount = census.size - leavingCount;
@@ -162,8 +212,9 @@ export class ReplacementMonitor {
   }
 
   /** As in a quorum, silent replicas count towards the total, and bootstrapping ones do not. */
-  #hasInSyncMajority(partition: number, census: Census): boolean {
-    const replicaIds = this.#context.placement.routingTable.replicasOf(partition);
+  #hasInSyncMajority(partition: number, census: Census, ignoredIds = new Set<string>()): boolean {
+    const routed = this.#context.placement.routingTable.replicasOf(partition);
+    const replicaIds = routed.filter((id) => !ignoredIds.has(id));
     const inSync = replicaIds.filter((id) => census.get(id)?.has(partition) === true).length;
     const silent = replicaIds.filter((id) => !census.has(id)).length;
     return inSync > silent;

@@ -23,6 +23,7 @@ interface RunOptions {
 export class CircuitBreaker {
   readonly #probe: () => Promise<boolean>;
   #failure: Error | undefined;
+  #openedAt = 0;
   #responseCount = 0;
   #fastRequestsInFlight = 0;
   /** When the peer last responded, or when the wait for fast requests began, if that was later. */
@@ -38,6 +39,11 @@ export class CircuitBreaker {
   /** The error that opened the circuit. Undefined while it is closed. */
   get failure(): Error | undefined {
     return this.#failure;
+  }
+
+  /** When the circuit opened, by the monotonic clock. Undefined while it is closed. */
+  get openedAt(): number | undefined {
+    return this.#failure === undefined ? undefined : this.#openedAt;
   }
 
   /** Whether the circuit is closed and the peer is not silent. */
@@ -95,6 +101,7 @@ export class CircuitBreaker {
   }
 
   #open(failure: Error): void {
+    this.#openedAt = this.openedAt ?? performance.now();
     this.#failure = failure;
     if (!this.#isProbing) {
       void this.#probeUntilClosed();

@@ -33,17 +33,17 @@ export class RpcClient {
     return peers.find((peer) => this.to(peer).isResponsive) ?? peers[0];
   }
 
-  /** Closes the channels of members that were removed or have changed their address. */
+  /** Updates the channels, and closes those of members that were removed or have moved. */
   membersChanged(): void {
     const peers = new Map(this.#options.placement.peers.map((peer) => [channelKey(peer), peer]));
     for (const [key, channel] of this.#channels) {
-      const peer = peers.get(key);
-      if (peer === undefined) {
+      if (!peers.has(key)) {
         channel.close();
         this.#channels.delete(key);
-      } else {
-        channel.update(peer);
       }
+    }
+    for (const peer of peers.values()) {
+      this.to(peer).update(peer);
     }
   }
 

@@ -128,6 +128,10 @@ const handlers: Handlers = {
   GetStatus(context) {
     return context.localStatus();
   },
+
+  async GetTime({ map }) {
+    return { timeMs: Math.max(0, Math.floor(map.replica.clock.wallClock())) };
+  },
 };
 
 /**

@@ -47,7 +47,7 @@ describe("RPC handlers", () => {
   });
 
   it("spread a routing table change with any response", async () => {
-    server.placement.setReplicationFactor(1);
+    server.placement.setReplicationFactor(1, Date.now());
     await channel.read("k");
     expect(cluster.node(0).placement.replicationFactor).to.equal(1);
   });

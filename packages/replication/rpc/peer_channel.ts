@@ -17,11 +17,17 @@ import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import { withTimeout } from "../timeout.ts";
 import { CircuitBreaker } from "./circuit_breaker.ts";
-import { NotDeliveredError, type Transport } from "./transport.ts";
+import { drainingError, NotDeliveredError, type Transport } from "./transport.ts";
 
 export const RPC_TIMEOUT_MS = 5_000;
 
 const PROBE_TIMEOUT_MS = 2_000;
+
+/** A slower response would say too little about the peer's time. */
+const GET_TIME_TIMEOUT_MS = 1_000;
+
+/** In a rolling restart, the news that one member is down can overtake that another is back. */
+const OUTAGE_CONFIRMATION_MS = 750;
 
 /** The RPCs that a healthy peer completes within milliseconds. */
 const FAST_RPCS: ReadonlySet<RpcName> = new Set(["Read", "Replicate", "Modify"]);
@@ -99,12 +105,15 @@ export class PeerChannel {
   readonly #pendingWrites = new Map<string, Promise<unknown>>();
   /** Writes complete in order, so this one completes last. Undefined once it has. */
   #lastWrite: Promise<unknown> | undefined;
+  /** When gossip reported the peer as down. */
+  #downAt: number | undefined;
 
   constructor(peer: Member, { placement, transport, events }: ChannelOptions) {
     this.#peer = peer;
     this.#placement = placement;
     this.#transport = transport;
     this.#events = events;
+    this.update(peer);
   }
 
   /** Why the circuit breaker is open. Undefined while it is closed. */
@@ -117,11 +126,18 @@ export class PeerChannel {
     return this.#breaker.isResponsive;
   }
 
+  /** Whether gossip or the circuit breaker has reported an outage for more than a moment. */
+  get isKnownUnreachable(): boolean {
+    const since = Math.min(this.#downAt ?? Infinity, this.#breaker.openedAt ?? Infinity);
+    return performance.now() - since > OUTAGE_CONFIRMATION_MS;
+  }
+
   /** Applies news from gossip. A peer that has come back gets a closed circuit breaker. */
   update(peer: Member): void {
     if (peer.isAlive && !this.#peer.isAlive) {
       this.#breaker.reset();
     }
+    this.#downAt = peer.isAlive ? undefined : (this.#downAt ?? performance.now());
     this.#peer = peer;
   }
 
@@ -132,6 +148,13 @@ export class PeerChannel {
   /** Checks that the peer responds, and compares routing tables with it. */
   async ping(signal?: AbortSignal): Promise<void> {
     await this.call("Read", { keys: [] }, { signal });
+  }
+
+  /** Returns the peer's wall clock. Like a probe, it is sent even while the circuit is open. */
+  async getTime(): Promise<number> {
+    const options = { timeoutMs: GET_TIME_TIMEOUT_MS };
+    const response = await this.#transmit("GetTime", new Uint8Array(), options);
+    return decode("GetTimeResponse", response).timeMs;
   }
 
   /**
@@ -252,7 +275,7 @@ export class PeerChannel {
     return entries.map((entry) => {
       const partition = partitionOf(entry.key);
       if (draining.has(partition)) {
-        return new Error(`Partition ${partition} is draining on ${displayName(this.#peer)}`);
+        return drainingError(partition);
       }
       return { entry, isInSync: inSync.has(partition) };
     });

@@ -63,6 +63,7 @@ const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
     },
   },
   GetStatus: { maxBytes: 64 * KIB },
+  GetTime: { maxBytes: 64 * KIB },
 };
 
 /** The size limit of an RPC's encoded request. The transport enforces it. */

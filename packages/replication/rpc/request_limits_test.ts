@@ -27,11 +27,11 @@ describe("decodeRequest", () => {
 
 describe("RoutingTable.checkLimits", () => {
   it("refuses a table with too many routes", () => {
-    const table = new RoutingTable();
+    const table = new RoutingTable("self");
     const routes = Array.from({ length: 16_385 }, (_, index) => ({
       memberId: `member${index}`,
       revision: 1,
-      partitions: new Uint8Array(),
+      partitions: Uint8Array.of(1),
     }));
 
     assert.throws(() => table.checkLimits({ ...table.toMessage(), routes }), /16384 routes/);

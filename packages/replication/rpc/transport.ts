@@ -56,3 +56,8 @@ export function isOverload(error: unknown): boolean {
     (error instanceof PeerError && error.code === "overloaded")
   );
 }
+
+/** The error for a write that a replica refuses because it is handing the partition off. */
+export function drainingError(partition: number): PeerError {
+  return new PeerError("unavailable", `Partition ${partition} is draining`);
+}

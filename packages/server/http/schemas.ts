@@ -140,6 +140,7 @@ export const issueSchema = z.toZod<Issue>()(
         "peer-unknown",
         "peer-unreachable",
         "replacement-blocked",
+        "clock-skew",
         "sync-failed",
       ])
       .describe("A stable, machine-readable code"),

@@ -143,11 +143,12 @@ export async function importLines(
   return result;
 }
 
-function parseEntryLine({ settings }: Core, text: string): Operation {
+function parseEntryLine({ settings, map }: Core, text: string): Operation {
   const line = validate(exportEntrySchema, parseJson(text, LINE_LIMITS));
   const bytes = decodeBytes(line);
   checkValueSize(bytes, settings);
   const value = encodeValue(bytes, line.contentType);
-  const ttlMs = line.expires === undefined ? undefined : Date.parse(line.expires) - Date.now();
+  const ttlMs =
+    line.expires === undefined ? undefined : Date.parse(line.expires) - map.replica.clock.now();
   return { op: "put", key: line.key, value: () => value, ttlMs };
 }

@@ -50,7 +50,9 @@ async function describeRoutes({ replicator }: SimulatedNode): Promise<string> {
   const response = await replicator.handleRpc("SyncRoutingTable", request);
   const routes = decode("SyncRoutingTableResponse", response).table?.routes ?? [];
 
+  // Each node keeps its own selection of empty routes.
   return routes
+    .filter(({ partitions }) => partitions.some((byte) => byte !== 0))
     .map(({ memberId, partitions }) => `${memberId} ${Buffer.from(partitions).toString("hex")}`)
     .sort()
     .join("\n");

@@ -1,6 +1,7 @@
 import type { RpcName } from "@dnd/protocol";
 import { type Member, PeerError, type ReplicationFactor, Replicator } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
+import { Clock } from "@dnd/store/replica";
 import { randomInt } from "../prng.ts";
 import { sleep } from "../virtual_time.ts";
 import { SimulatedDisk } from "./disk.ts";
@@ -37,6 +38,8 @@ export class SimulatedNode {
   peers: readonly Member[] = [];
   /** Whether the peers are told that this node is being decommissioned. */
   isLeaving = false;
+  /** How far the node's wall clock is ahead of the virtual time. A change is a step. */
+  clockOffsetMs: number;
 
   readonly #options: NodeOptions;
   #disk = new SimulatedDisk();
@@ -46,6 +49,7 @@ export class SimulatedNode {
   constructor(id: string, options: NodeOptions) {
     this.id = id;
     this.zone = options.zone;
+    this.clockOffsetMs = options.clockOffsetMs;
     this.#options = options;
   }
 
@@ -65,8 +69,9 @@ export class SimulatedNode {
 
   /** Starts a new process on the node's disk. */
   async start(): Promise<void> {
-    const { network, replicationFactor, clockOffsetMs, replaceAfterMs, hasSeeds } = this.#options;
-    const map = await VersionedMap.open(this.#disk, { now: () => Date.now() + clockOffsetMs });
+    const { network, replicationFactor, replaceAfterMs, hasSeeds } = this.#options;
+    const clock = new Clock({ wallClock: () => Date.now() + this.clockOffsetMs });
+    const map = await VersionedMap.open(this.#disk, { clock });
 
     // The promises of a crashed process keep running, so they must be kept from having any effect.
     const assertRunning = () => {
@@ -104,6 +109,7 @@ export class SimulatedNode {
       transport: network.createTransport(this.id, assertRunning),
     });
     this.#process = { map, replicator, isRejoining: false };
+    replicator.membersChanged();
   }
 
   /** Closes the node cleanly. `SimulatedCluster.shutDown` also withdraws it first. */
@@ -134,7 +140,7 @@ export class SimulatedNode {
     senderId: string,
     request: { name: RpcName; body: Uint8Array },
   ): Promise<Uint8Array> {
-    if (this.members.isRemoved(senderId)) {
+    if (request.name !== "GetTime" && this.members.isRemoved(senderId)) {
       throw new PeerError("unavailable", `${senderId} must rejoin before it replicates`);
     }
     return this.replicator.handleRpc(request.name, request.body);

@@ -24,7 +24,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   // Storage and versions
   "the last entry to arrive wins instead of the newest": {
     file: "store/dist/model/entry.js",
-    original: "incoming.version <= current.version",
+    original: "!supersedes(applyExpiry(incoming, clock.now()), current)",
     replacement: "false",
     caughtBy: "seed 1",
   },
@@ -42,12 +42,74 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a replica stays in sync after it detects corruption": {
     file: "replication/dist/replicator.js",
-    original: "void placement.markOutOfSync(",
-    replacement: "void (",
+    original: 'map.on("corruption"',
+    replacement: 'map.on("never"',
     caughtBy: "corrupted-read",
   },
 
+  // Clocks
+  "a node goes by its own clock instead of the median": {
+    file: "store/dist/model/clock.js",
+    original: "unlessNegligible(agreedOffsetMs - ownOffsetMs)",
+    replacement: "0",
+    caughtBy: "clock-steps",
+  },
+  "values are discarded by unconfirmed time": {
+    file: "store/dist/storage/garbage_collector.js",
+    original: "cannotWait ? clock.earliest() : confirmedTime",
+    replacement: "clock.earliest()",
+    caughtBy: "unconfirmed-expiry",
+  },
+  "an update goes by the faster of two clocks": {
+    file: "store/dist/versioned_map.js",
+    original: "this.#clock.earliest()",
+    replacement: "this.#clock.now()",
+    caughtBy: "two-clocks-disagree",
+  },
+  "the grace period of a backdated delete is not restarted": {
+    file: "store/dist/model/entry.js",
+    original: "restartGraceIfLate(entry, clock.now())",
+    replacement: "entry",
+    caughtBy: "backdated-delete",
+  },
+  "a scrub does not start after a jump in time": {
+    file: "store/dist/recovery/scrubber.js",
+    original: "clock.settledAt !== this.#clockSettledAt",
+    replacement: "false",
+    caughtBy: "early-expiry",
+  },
+  "a replica stays in sync after it has expired a value too early": {
+    file: "replication/dist/replicator.js",
+    original: 'map.on("earlyExpiry"',
+    replacement: 'map.on("never"',
+    caughtBy: "early-expiry",
+  },
+  "the first requests do not wait for the peers' times": {
+    file: "replication/dist/coordinator/startup_gate.js",
+    original: " && this.#progress.isClockSettled()",
+    replacement: "",
+    caughtBy: "restart-with-wrong-clock",
+  },
+  "a member is replaced although the time is unconfirmed": {
+    file: "replication/dist/rebalance/replacement.js",
+    original: "!this.#context.map.replica.clock.isConfirmed",
+    replacement: "false",
+    caughtBy: "replacement-with-unconfirmed-time",
+  },
+
   // Quorums
+  "a coordinator waits for a quorum that is impossible": {
+    file: "replication/dist/coordinator/quorum.js",
+    original: "isOverdue || errors.size > 0",
+    replacement: "false",
+    caughtBy: "impossible-quorum",
+  },
+  "a starting node takes its peers as down": {
+    file: "replication/dist/coordinator/startup_gate.js",
+    original: " || mayGetQuorum",
+    replacement: "",
+    caughtBy: "quorum-during-restart",
+  },
   "a coordinator ignores routing table changes in responses": {
     file: "replication/dist/rpc/peer_channel.js",
     original: "status.routingDigest !== this.#placement.routingTable.digest",
@@ -82,12 +144,18 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a key is reported as absent without an in-sync replica": {
     file: "replication/dist/coordinator/read.js",
-    original: "!isInSync && entry?.value === undefined",
+    original: "!isInSync && live === undefined",
     replacement: "false",
     caughtBy: "unreachable-replica",
   },
 
   // Read-modify-write
+  "a coordinator assumes that the first replica acts as the primary": {
+    file: "replication/dist/coordinator/newest_known.js",
+    original: "placement.liveReplicas(partitionOf(key))",
+    replacement: "placement.liveReplicas(partitionOf(key)).slice(1)",
+    caughtBy: "update-past-stale-primary",
+  },
   "a read-modify-write is versioned like a plain write": {
     file: "store/dist/model/version.js",
     original: "firstStamp(base) + stampAfter",
@@ -230,7 +298,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   // Automatic re-replication
   "a member is replaced without a delay": {
     file: "replication/dist/rebalance/replacement.js",
-    original: "performance.now() - this.#options.afterMs",
+    original: "performance.now() - (this.#options?.afterMs ?? Infinity)",
     replacement: "Infinity",
     caughtBy: "flapping-node",
   },
@@ -280,7 +348,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/dist/replicator.js",
     original: "this.memberRemoved(this.#context.placement.self.id)",
     replacement: "Promise.resolve()",
-    caughtBy: "long-partition",
+    caughtBy: "return-with-newer-route",
+  },
+  "an orphaned route is never cleared": {
+    file: "replication/dist/maintenance.js",
+    original: "await this.#replacement.clearOrphanedRoutes();",
+    replacement: "",
+    caughtBy: "orphaned-routes",
   },
 
   // Withdrawal

@@ -1,4 +1,5 @@
 import { type Entry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
+import { TOMBSTONE_GRACE_MS, versionTime } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
@@ -124,10 +125,13 @@ export class Checker {
       const stored = await map.replica.getRecord(key);
       const isSame = stored?.version === version && toText(stored.value) === toText(value);
       const isNewer = stored !== undefined && stored.version > version;
+      // A slow clock can date a delete back so far that it is kept only where it removes something.
+      const isPurged =
+        value === undefined && versionTime(version) < Date.now() - TOMBSTONE_GRACE_MS;
 
       const operation = value === undefined ? "delete" : "write";
       invariant(
-        isSame || isNewer,
+        isSame || isNewer || (isPurged && stored === undefined),
         `${id} lost the acknowledged ${operation} of "${key}" with version ${version}: ` +
           `it has ${stored?.version ?? "no entry"}`,
       );

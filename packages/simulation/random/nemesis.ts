@@ -8,7 +8,16 @@ import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { Rpc } from "../cluster/network.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { chance, pick, randomInt } from "../prng.ts";
-import { abortAfter, MINUTE_MS, SECOND_MS, sleep, waitUntil } from "../virtual_time.ts";
+import {
+  abortAfter,
+  DAY_MS,
+  HOUR_MS,
+  MINUTE_MS,
+  SECOND_MS,
+  sleep,
+  waitUntil,
+  YEAR_MS,
+} from "../virtual_time.ts";
 
 const MAX_FAULT_INTERVAL_MS = 5 * SECOND_MS;
 const MAX_STALL_MS = 20 * SECOND_MS;
@@ -26,14 +35,18 @@ const JOIN_THRESHOLD = 6;
 
 const REPLICATION_FACTORS: readonly ReplicationFactor[] = ["all", 1, 2, 3, 4];
 
-/** Returns a clock skew of up to five minutes in either direction. */
+const CLOCK_STEPS_MS = [5 * SECOND_MS, 5 * MINUTE_MS, 3 * HOUR_MS, 8 * DAY_MS, 20 * YEAR_MS];
+
+/** Returns the drift of a clock that counts as right: up to 20 s in either direction. */
 export function randomClockOffsetMs(): number {
-  return (randomInt(10) - 5) * MINUTE_MS;
+  return (randomInt(41) - 20) * SECOND_MS;
 }
 
 export class Nemesis {
   readonly #cluster: SimulatedCluster;
   readonly #onDiskLoss: () => void;
+  /** The one node whose clock may be wrong in this run. */
+  #clockVictim: SimulatedNode | undefined;
 
   constructor(cluster: SimulatedCluster, { onDiskLoss }: { onDiskLoss: () => void }) {
     this.#cluster = cluster;
@@ -56,6 +69,9 @@ export class Nemesis {
     const { network } = this.#cluster;
     network.executionDelayMs = () => undefined;
     network.heal();
+    if (this.#clockVictim !== undefined) {
+      this.#clockVictim.clockOffsetMs = 0;
+    }
 
     await sleep(Math.max(MAX_STALL_MS, MAX_EXECUTION_DELAY_MS));
     await this.#cluster.startAll();
@@ -66,7 +82,7 @@ export class Nemesis {
     const node = pick(nodes);
 
     const faults: (() => void | Promise<void>)[] = [
-      // Listed twice, to make it twice as likely as the other faults.
+      // A fault that is listed twice is twice as likely as the others.
       () => this.#crashOrRestart(node),
       () => this.#crashOrRestart(node),
       () => this.#cutPower(),
@@ -75,6 +91,8 @@ export class Nemesis {
       () => network.stall(node, randomInt(MAX_STALL_MS)),
       () => this.#changeLossRate(),
       () => this.#dropRpcs(node),
+      () => this.#stepClock(node),
+      () => this.#stepClock(node),
       () => this.#shutDown(node),
       () => this.#addNodes(),
       () => this.#addShortLivedNode(),
@@ -100,6 +118,17 @@ export class Nemesis {
       node.crash();
     }
     for (const node of nodes.filter(() => chance(3 / 4))) {
+      await node.start();
+    }
+  }
+
+  /** Steps one clock forwards or backwards. Half of the time, its node restarts as well. */
+  async #stepClock(candidate: SimulatedNode): Promise<void> {
+    const node = (this.#clockVictim ??= candidate);
+    node.clockOffsetMs = pick([-1, 1]) * pick(CLOCK_STEPS_MS);
+
+    if (node.isUp && chance(1 / 2)) {
+      node.crash();
       await node.start();
     }
   }

@@ -4,18 +4,21 @@
 //     permanent/*  like plain keys, but never deleted: no read reports them as absent
 //     quorum/*     read and written at the level `quorum`: operations are linearizable
 //     session/*    touched and saved concurrently: a read-modify-write never undoes a later write
+//     expiring/*   counters whose TTL outlasts the run: no clock makes them start over
 import type { Replicator } from "@dnd/replication";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant, InvariantViolation } from "../invariant_violation.ts";
 import { chance, pick, randomInt } from "../prng.ts";
-import { MINUTE_MS, sleep } from "../virtual_time.ts";
+import { HOUR_MS, MINUTE_MS, sleep } from "../virtual_time.ts";
 import type { Checker } from "./checker.ts";
 
 // There are few keys, so that clients often conflict.
 const PLAIN_KEYS = numberedKeys("plain", 20);
 const PERMANENT_KEYS = numberedKeys("permanent", 5);
 const QUORUM_KEYS = numberedKeys("quorum", 5);
+const EXPIRING_KEYS = numberedKeys("expiring", 5);
+const INITIAL_COUNT = 1_000;
 
 const MAX_THINK_TIME_MS = 100;
 const HOT_KEY_INTERVAL_MS = 10;
@@ -35,6 +38,10 @@ export class Workload {
   async createPermanentKeys(): Promise<void> {
     for (const key of PERMANENT_KEYS) {
       await this.#randomCoordinator().write({ key, value: randomValue() }, { w: "all" });
+    }
+    for (const key of EXPIRING_KEYS) {
+      const options = { w: "all", ttlMs: HOUR_MS } as const;
+      await this.#randomCoordinator().increment({ key, by: INITIAL_COUNT }, options);
     }
     this.#hasCreatedPermanentKeys = true;
   }
@@ -88,6 +95,8 @@ export class Workload {
       await (chance(1 / 2) ? this.#quorumWrite(node) : this.#quorumRead(node));
     } else if (chance(1 / 8)) {
       await this.#raceSession();
+    } else if (this.#hasCreatedPermanentKeys && chance(1 / 8)) {
+      await this.#increment(node);
     } else {
       const key = pick(chance(1 / 2) ? PERMANENT_KEYS : PLAIN_KEYS);
       await (chance(1 / 2) ? this.#plainWrite(node, key) : this.#plainRead(node, key));
@@ -135,6 +144,15 @@ export class Workload {
     if (entry !== undefined) {
       this.#checker.recordQuorumRead(entry);
     }
+  }
+
+  async #increment({ replicator }: SimulatedNode): Promise<void> {
+    const key = pick(EXPIRING_KEYS);
+    const { entry } = await replicator.increment({ key, by: 1 }, { w: "quorum" });
+
+    const count = Number(Buffer.from(entry.value ?? []).toString());
+    invariant(count > INITIAL_COUNT, `"${key}" expired early: an increment returned ${count}`);
+    this.#checker.recordQuorumWrite(entry);
   }
 
   /** Races touches and a conditional write against a save or a logout, which must prevail. */

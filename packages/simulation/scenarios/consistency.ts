@@ -1,7 +1,9 @@
 // What a client reads after a write, and what stays available during a network partition.
+import { ReplicationError } from "@dnd/replication";
+import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertNotReportedAbsent, assertQuorumReads, assertReads } from "./assertions.ts";
-import { KEY, keyWithPrimary, put, rebalanceTo, textEntry } from "./fixtures.ts";
+import { KEY, keyWithPrimary, put, rankNodes, rebalanceTo, textEntry } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
@@ -19,6 +21,54 @@ export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
 
       first.crash();
       await assertQuorumReads(second, partialWrite);
+    },
+  },
+  {
+    id: "impossible-quorum",
+    title: "refuses a quorum request at once while most replicas are known to be down",
+    size: 5,
+    replicationFactor: 3,
+    async run(cluster) {
+      const [survivor, first, second, outsider] = rankNodes(cluster, KEY);
+      first.crash();
+      second.crash();
+      await sleep(6 * SECOND_MS);
+
+      for (const { replicator } of [survivor, outsider]) {
+        const startedAt = Date.now();
+        const results = await Promise.allSettled([
+          replicator.read(KEY, { r: "quorum" }),
+          replicator.write(textEntry(KEY), { w: "quorum" }),
+          replicator.increment({ key: KEY, by: 1 }, { w: "all" }),
+        ]);
+
+        invariant(Date.now() - startedAt < SECOND_MS / 2, "A request waited for dead replicas");
+        for (const result of results) {
+          const error: unknown = result.status === "rejected" && result.reason;
+          const isExplained =
+            error instanceof ReplicationError &&
+            error.outcome === "not-applied" &&
+            [first, second].every(({ id }) => error.message.includes(`${id}: down`));
+          invariant(isExplained, `The error does not name the replicas: ${String(error)}`);
+        }
+      }
+    },
+  },
+  {
+    // A peer's state is unknown until the node has caught up or its discovery period has ended.
+    id: "quorum-during-restart",
+    title: "answers a quorum request that arrives while all nodes are restarting",
+    size: 3,
+    async run(cluster, [first]) {
+      const entry = await put(first, { key: KEY, w: "quorum" });
+      for (const node of cluster.nodes) {
+        await cluster.shutDown(node);
+      }
+      first.peers = first.peers.map((peer) => ({ ...peer, isAlive: false }));
+
+      await first.start();
+      const startOthers = sleep(2 * SECOND_MS).then(() => cluster.startAll());
+      await Promise.all([assertQuorumReads(first, entry), startOthers]);
     },
   },
   {

@@ -1,4 +1,5 @@
 import { ANTI_ENTROPY_SCENARIOS } from "./anti_entropy.ts";
+import { CLOCK_SCENARIOS } from "./clocks.ts";
 import { CONSISTENCY_SCENARIOS } from "./consistency.ts";
 import { NODE_REMOVAL_SCENARIOS } from "./node_removal.ts";
 import { READ_MODIFY_WRITE_SCENARIOS } from "./read_modify_write.ts";
@@ -20,4 +21,5 @@ export const SCENARIOS: readonly Scenario[] = [
   ...WITHDRAWAL_SCENARIOS,
   ...ANTI_ENTROPY_SCENARIOS,
   ...STORAGE_SCENARIOS,
+  ...CLOCK_SCENARIOS,
 ];

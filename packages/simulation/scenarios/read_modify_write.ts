@@ -21,6 +21,27 @@ export const READ_MODIFY_WRITE_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    // The coordinator cannot know that the first replica will pass the operation on.
+    id: "update-past-stale-primary",
+    title: "applies an increment to a write that only a stale first replica has received",
+    size: 4,
+    replicationFactor: 3,
+    async run(cluster) {
+      const [stale, , , coordinator] = rankNodes(cluster, KEY);
+      await coordinator.replicator.write({ key: KEY, value: Buffer.from("1") }, { w: "all" });
+
+      cluster.network.shouldDrop = ({ name }) => name === "GetDigests";
+      await stale.stop();
+      await stale.start();
+      await sleep(SECOND_MS);
+      await stale.map.set(KEY, 100);
+
+      const { entry } = await coordinator.replicator.increment({ key: KEY, by: 1 });
+      const count = Buffer.from(entry.value ?? []).toString();
+      invariant(count === "101", `An increment of 100 returned ${count}`);
+    },
+  },
+  {
     id: "touch-after-missed-delete",
     title: "keeps a delete that the primary missed before it applied a touch",
     size: 3,

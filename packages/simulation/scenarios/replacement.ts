@@ -1,11 +1,13 @@
 // Automatic re-replication. These scenarios test the guards in rebalance/replacement.ts of
 // @dnd/replication, and what happens when a replaced member returns.
+import { encode } from "@dnd/protocol";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
-import { assertHealth } from "./assertions.ts";
+import { assertHealth, assertReads } from "./assertions.ts";
 import { Dataset } from "./dataset.ts";
+import { keyWithPrimary, put } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 const REPLACE_AFTER_MS = 5 * SECOND_MS;
@@ -187,6 +189,46 @@ export const REPLACEMENT_SCENARIOS: readonly Scenario[] = [
       cluster.network.heal();
       await dataset.assertRecovers(cluster.nodes);
       assertReplaced(cluster, [isolated]);
+    },
+  },
+  {
+    // Its route then has a higher revision than its removal, so only the node itself can clear it.
+    id: "return-with-newer-route",
+    title: "does not take a replaced node as in sync, whatever it did to its route while absent",
+    size: 5,
+    ...SELF_HEALING,
+    async run(cluster, [isolated, ...majority]) {
+      cluster.network.isolate([isolated]);
+      await new Dataset().assertRecovers(majority);
+      const key = keyWithPrimary(cluster, isolated);
+      const entry = await put(majority[0], { key, w: "all" });
+
+      for (const replicationFactor of [4, 5, 3]) {
+        await isolated.replicator.setReplicationFactor(replicationFactor);
+        await sleep(2 * SECOND_MS);
+      }
+
+      cluster.network.heal();
+      cluster.network.shouldDrop = ({ name }) => name === "GetDigests";
+      await sleep(10 * SECOND_MS);
+      await assertReads(isolated, entry);
+    },
+  },
+  {
+    // A node that was away for long brings back routes whose tombstones are gone.
+    id: "orphaned-routes",
+    title: "clears the routes of members that no node knows",
+    size: 3,
+    replicationFactor: 3,
+    async run(_cluster, [coordinator, crashed]) {
+      const partitions = new Uint8Array(128).fill(0xff);
+      const routes = ["a", "b", "c"].map((memberId) => ({ memberId, revision: 1, partitions }));
+      const request = encode("SyncRoutingTableRequest", { table: { routes } });
+      await coordinator.replicator.handleRpc("SyncRoutingTable", request);
+      await sleep(70 * SECOND_MS);
+
+      crashed.crash();
+      await new Dataset().assertUpdates(coordinator);
     },
   },
 ];

@@ -1,4 +1,4 @@
-// Corruption, clock skew and the garbage collection of tombstones.
+// Corruption, and the garbage collection of tombstones.
 import type { Entry } from "@dnd/protocol";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
@@ -6,9 +6,6 @@ import { HOUR_MS, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertReads, assertStored } from "./assertions.ts";
 import { KEY, put, textEntry, VALUE } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
-
-const YEAR_MS = 365 * 24 * HOUR_MS;
-const EXTREME_CLOCK_OFFSETS_MS = [10 * YEAR_MS, 0, -HOUR_MS];
 
 export const STORAGE_SCENARIOS: readonly Scenario[] = [
   {
@@ -34,31 +31,6 @@ export const STORAGE_SCENARIOS: readonly Scenario[] = [
       const { entries } = await coordinator.replicator.list(request);
       invariant(entries[0]?.version === version, `${coordinator.id} did not list "${KEY}"`);
       await assertRepaired(coordinator);
-    },
-  },
-  {
-    id: "writes-with-clock-skew",
-    title: "applies successive writes in order although the clocks are years apart",
-    size: 3,
-    clockOffsetsMs: EXTREME_CLOCK_OFFSETS_MS,
-    async run({ nodes }) {
-      for (const coordinator of nodes) {
-        await coordinator.replicator.write(textEntry(KEY, coordinator.id), { w: "all" });
-        assertStored(nodes, { key: KEY, value: coordinator.id });
-      }
-    },
-  },
-  {
-    id: "deletes-with-clock-skew",
-    title: "applies a delete from any node although the clocks are years apart",
-    size: 3,
-    clockOffsetsMs: EXTREME_CLOCK_OFFSETS_MS,
-    async run({ nodes }) {
-      for (const coordinator of nodes) {
-        await put(coordinator, { key: KEY, w: "all" });
-        await coordinator.replicator.write({ key: KEY }, { w: "all" });
-        assertStored(nodes, { key: KEY, value: undefined });
-      }
     },
   },
   {

@@ -1,6 +1,12 @@
 // How entries are created, and how a conflict between two entries of one key is resolved.
 import type { Entry } from "@dnd/protocol";
-import { allowsShortTombstone } from "./tombstone.ts";
+import type { Clock } from "./clock.ts";
+import {
+  allowsShortTombstone,
+  applyExpiry,
+  hasExpiredEarly,
+  restartGraceIfLate,
+} from "./tombstone.ts";
 import { checkContent, checkTtl, type EntryContent } from "./validation.ts";
 import { derivedVersion, nextVersion } from "./version.ts";
 
@@ -67,15 +73,37 @@ export function createEntry(
  *
  * @returns the entry to store, or undefined if `current` is at least as new
  */
-export function mergeEntry(incoming: Entry, current: Entry | undefined): Entry | undefined {
-  if (current !== undefined && incoming.version <= current.version) {
+export function mergeEntry(
+  incoming: Entry,
+  current: Entry | undefined,
+  clock: Clock,
+): Entry | undefined {
+  // Storing this tombstone would keep the value, which has the same version, from being fetched.
+  if (hasExpiredEarly(incoming, clock)) {
+    return undefined;
+  }
+  if (current === undefined) {
+    return incoming;
+  }
+  if (!supersedes(applyExpiry(incoming, clock.now()), current)) {
     return undefined;
   }
 
   // The writer may not have seen `current`. If it outlives the incoming entry, only a full grace
   // period stops it from coming back from another replica.
-  if (incoming.shortTombstone === true && !allowsShortTombstone(incoming.expiresAt, current)) {
-    return { ...incoming, shortTombstone: false };
+  const needsFullGrace =
+    incoming.shortTombstone === true && !allowsShortTombstone(incoming.expiresAt, current);
+  const entry = needsFullGrace ? { ...incoming, shortTombstone: false } : incoming;
+  return restartGraceIfLate(entry, clock.now());
+}
+
+/**
+ * Whether an entry replaces another of the same key. The greater version wins. A value also wins
+ * over its own tombstone, because one of the two replicas may have expired it too early.
+ */
+export function supersedes(entry: Entry, other: Entry | undefined): boolean {
+  if (entry.version === other?.version) {
+    return entry.value !== undefined && other.value === undefined;
   }
-  return incoming;
+  return other === undefined || entry.version > other.version;
 }

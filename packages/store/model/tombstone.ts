@@ -9,6 +9,7 @@
 // live data. An entry that does not have to suppress any older value is therefore marked
 // `shortTombstone`, and is purged an hour after it expires.
 import type { Entry } from "@dnd/protocol";
+import { AGREEMENT_MS, type Clock } from "./clock.ts";
 import { versionTime } from "./version.ts";
 
 export const HOUR_MS = 3_600_000;
@@ -20,11 +21,28 @@ const SHORT_TOMBSTONE_GRACE_MS = HOUR_MS;
 
 /** Returns the entry unchanged, or its tombstone if it has expired by `now`. */
 export function applyExpiry(entry: Entry, now: number): Entry {
-  const { key, version, expiresAt, shortTombstone } = entry;
+  const { key, version, expiresAt, shortTombstone, receivedAt } = entry;
   if (expiresAt === undefined || expiresAt > now) {
     return entry;
   }
-  return { key, version, expiresAt, shortTombstone };
+  return { key, version, expiresAt, shortTombstone, receivedAt };
+}
+
+/** Whether a value was discarded before its time, by a replica whose confirmed time was wrong. */
+export function hasExpiredEarly({ value, expiresAt = 0 }: Entry, clock: Clock): boolean {
+  return value === undefined && expiresAt > clock.now() + AGREEMENT_MS && clock.isConfirmed;
+}
+
+/**
+ * Restarts the grace period of a delete that arrives late, or that a slow clock has dated back. It
+ * has found an older entry on this replica, so other replicas may still have one as well.
+ */
+export function restartGraceIfLate(entry: Entry, now: number): Entry {
+  const isNeverPurged = entry.value !== undefined && entry.expiresAt === undefined;
+  const isLate = !isNeverPurged && now - graceStartOf(entry) > HOUR_MS;
+  return isLate && entry.shortTombstone !== true
+    ? { ...entry, receivedAt: Math.floor(now) }
+    : entry;
 }
 
 /**
@@ -36,10 +54,13 @@ export function nextGcAt(entry: Entry): number | undefined {
     return entry.expiresAt;
   }
 
-  const deletedAt = entry.expiresAt ?? versionTime(entry.version);
   const graceMs = entry.shortTombstone === true ? SHORT_TOMBSTONE_GRACE_MS : TOMBSTONE_GRACE_MS;
   // Rounding up to the hour makes all replicas purge together, which keeps their digests equal.
-  return Math.ceil((deletedAt + graceMs) / HOUR_MS) * HOUR_MS;
+  return Math.ceil((graceStartOf(entry) + graceMs) / HOUR_MS) * HOUR_MS;
+}
+
+function graceStartOf({ version, expiresAt, receivedAt }: Entry): number {
+  return receivedAt ?? expiresAt ?? versionTime(version);
 }
 
 /** Whether an entry is a value that has expired, or a tombstone that has outlived its grace. */

@@ -66,10 +66,10 @@ export function checkContent({ key, value, contentType = "" }: EntryContent): vo
   }
 }
 
-/** Checks an untrusted entry: its content, its version and its expiry time. */
+/** Checks an untrusted entry: its content, its version and its times. */
 export function checkEntry(entry: Entry): void {
   checkContent(entry);
-  const { key, version, expiresAt } = entry;
+  const { key, version, expiresAt, receivedAt } = entry;
 
   if (typeof version !== "string" || !isVersion(version)) {
     throw new StoreError(
@@ -77,11 +77,13 @@ export function checkEntry(entry: Entry): void {
       `Cannot store "${key}": version "${version}" is malformed or too far in the future`,
     );
   }
-  if (expiresAt !== undefined && !isValidExpiry(expiresAt)) {
-    throw new StoreError(
-      "invalid-entry",
-      `Cannot store "${key}": expiry time ${expiresAt} is not an integer in 0..${MAX_EXPIRES_AT}`,
-    );
+  for (const time of [expiresAt, receivedAt]) {
+    if (time !== undefined && !isValidTime(time)) {
+      throw new StoreError(
+        "invalid-entry",
+        `Cannot store "${key}": the time ${time} is not an integer in 0..${MAX_EXPIRES_AT}`,
+      );
+    }
   }
 }
 
@@ -101,8 +103,8 @@ export function encodeContent(
   }
 }
 
-function isValidExpiry(expiresAt: number): boolean {
-  return Number.isInteger(expiresAt) && expiresAt >= 0 && expiresAt <= MAX_EXPIRES_AT;
+function isValidTime(time: number): boolean {
+  return Number.isInteger(time) && time >= 0 && time <= MAX_EXPIRES_AT;
 }
 
 function invalidValueError(key: string, reason: string): StoreError {

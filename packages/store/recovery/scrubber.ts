@@ -1,9 +1,14 @@
 // Searches for corruption in keys that are never read. Anti-entropy cannot find it, because the
 // digests in memory still match those of the other replicas. A scrub compares the value row and the
 // index row of every key. One starts when the store is opened, and then once a day.
+//
+// A value that a wrong clock has expired too early is hidden from anti-entropy in the same way, as
+// its tombstone has the same version. A scrub therefore also starts when the time has jumped.
+import type { Entry } from "@dnd/protocol";
 import type { Database } from "../leveldb/database.ts";
 import { sortsBefore, successorOf } from "../leveldb/level.ts";
-import { HOUR_MS } from "../model/tombstone.ts";
+import type { Clock } from "../model/clock.ts";
+import { hasExpiredEarly, HOUR_MS } from "../model/tombstone.ts";
 import type { GroupCommit } from "../storage/group_commit.ts";
 import {
   decodeEntryOf,
@@ -13,6 +18,7 @@ import {
   VALUE_AND_INDEX_RANGE,
   valueRow,
 } from "../storage/row_layout.ts";
+import type { Decision } from "../storage/write_group.ts";
 import { repairKey } from "./key_repair.ts";
 
 const SCRUB_INTERVAL_MS = 24 * HOUR_MS;
@@ -25,7 +31,9 @@ type ScrubPass = AsyncGenerator<void>;
 
 export interface ScrubberOptions {
   writer: GroupCommit;
-  now: () => number;
+  clock: Clock;
+  /** Called during the commit that removes a key whose value was expired too early. */
+  onEarlyExpiry: (key: string) => void;
 }
 
 /** Verifies every key, either at once or in short slices. */
@@ -34,6 +42,7 @@ export class Scrubber {
   readonly #options: ScrubberOptions;
   #pausedPass: ScrubPass | undefined;
   #nextScrubAt = 0;
+  #clockSettledAt: number | undefined;
 
   constructor(database: Database, options: ScrubberOptions) {
     this.#database = database;
@@ -51,8 +60,13 @@ export class Scrubber {
 
   /** Advances the periodic scrub by one time slice. Calls must not overlap. */
   async runSliceIfDue(): Promise<void> {
-    const { now } = this.#options;
-    if (now() < this.#nextScrubAt || this.#database.recovery.isUnrecoverable) {
+    const { clock } = this.#options;
+    if (clock.settledAt !== this.#clockSettledAt) {
+      this.#clockSettledAt = clock.settledAt;
+      this.#pausedPass = undefined;
+      this.#nextScrubAt = 0;
+    }
+    if (clock.now() < this.#nextScrubAt || this.#database.recovery.isUnrecoverable) {
       return;
     }
 
@@ -64,7 +78,7 @@ export class Scrubber {
     while (performance.now() < deadline) {
       const step = await pass.next();
       if (step.done) {
-        this.#nextScrubAt = now() + SCRUB_INTERVAL_MS;
+        this.#nextScrubAt = clock.now() + SCRUB_INTERVAL_MS;
         return;
       }
     }
@@ -113,6 +127,26 @@ export class Scrubber {
     if (!wasPurgedMeanwhile && !rowsAgree(indexed, stored)) {
       // Not awaited, so that many repairs can share a commit.
       void repairKey(key, { database, writer: this.#options.writer });
+    } else if (indexed !== undefined && hasExpiredEarly(indexed, this.#options.clock)) {
+      void this.#purgeEarlyTombstone(indexed);
+    }
+  }
+
+  async #purgeEarlyTombstone({ key, version }: Entry): Promise<void> {
+    const { writer, onEarlyExpiry } = this.#options;
+
+    function decide(current: Entry | undefined): Decision {
+      if (current?.version !== version || current.value !== undefined) {
+        return { action: "skip" };
+      }
+      onEarlyExpiry(key);
+      return { action: "purge" };
+    }
+
+    try {
+      await writer.apply({ key, decide });
+    } catch {
+      // The store is closed or cannot write. The next scrub tries again.
     }
   }
 }

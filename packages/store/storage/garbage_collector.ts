@@ -1,6 +1,9 @@
 // Turns expired values into tombstones, and purges tombstones whose grace period has ended (see
 // `model/tombstone.ts`). The GC rows are sorted by time, so a run reads only the keys that are due.
+//
+// Both steps are irreversible, so they go by the confirmed time (see `model/clock.ts`).
 import type { Entry } from "@dnd/protocol";
+import type { Clock } from "../model/clock.ts";
 import { applyExpiry, HOUR_MS, isDueForGc } from "../model/tombstone.ts";
 import type { GroupCommit } from "./group_commit.ts";
 import type { RecordReader } from "./record_reader.ts";
@@ -8,64 +11,70 @@ import { gcRange } from "./row_layout.ts";
 import type { Decision } from "./write_group.ts";
 
 /**
- * No tombstone is purged this soon after opening. If the grace period ended while the node was
- * down, anti-entropy still gets a chance to deliver the tombstone to the other replicas.
+ * No tombstone is purged this soon after a start or a jump in time. If its grace period has ended
+ * in the gap, anti-entropy still gets a chance to deliver it to the other replicas.
  */
-const STARTUP_PURGE_DELAY_MS = HOUR_MS;
+const PURGE_DELAY_MS = HOUR_MS;
 
 export interface GarbageCollectorOptions {
   reader: RecordReader;
   writer: GroupCommit;
-  now: () => number;
+  clock: Clock;
+  isDiskFull: () => Promise<boolean>;
 }
 
 /** Removes expired values and old tombstones. Runs must not overlap. */
 export class GarbageCollector {
   readonly #options: GarbageCollectorOptions;
-  readonly #openedAt: number;
   /** The time up to which the last successful run read the GC rows. */
   #collectedUpTo = 0;
 
   constructor(options: GarbageCollectorOptions) {
     this.#options = options;
-    this.#openedAt = options.now();
   }
 
   /** Handles every key that is due by now. */
   async run(): Promise<void> {
-    const { reader, writer } = this.#options;
-    const now = this.#options.now();
+    const { reader, writer, clock, isDiskFull } = this.#options;
+
+    // Expired keys are hidden, so no client could delete them to make room on a full disk.
+    const cannotWait = !clock.isConfirmed && (await isDiskFull());
+    const confirmedTime = clock.confirmed();
+    const upTo = cannotWait ? clock.earliest() : confirmedTime;
 
     // A write that is still in flight may already have expired. Without the flush, the scan would
     // miss its GC row and the next run would start after it.
     await writer.flush();
 
-    const decide = (current: Entry | undefined) => this.#decide(current, now);
-    for await (const keys of reader.scanKeys(gcRange(this.#scanStart(now), now))) {
+    const decide = (current: Entry | undefined) => this.#decide(current, upTo, confirmedTime);
+    for await (const keys of reader.scanKeys(gcRange(this.#scanStart(upTo), upTo))) {
       await Promise.all(keys.map((key) => writer.apply({ key, decide })));
     }
-    this.#collectedUpTo = now;
+    this.#collectedUpTo = upTo;
   }
 
   /**
    * A run normally resumes where the previous one ended. The first run of each hour starts from the
-   * beginning, to pick up the tombstones that were skipped after startup.
+   * beginning, to pick up the tombstones that were skipped, and so does one after a step back.
    */
-  #scanStart(now: number): number {
-    const startOfHour = now - (now % HOUR_MS);
-    return startOfHour > this.#collectedUpTo ? 0 : this.#collectedUpTo;
+  #scanStart(upTo: number): number {
+    const startOfHour = upTo - (upTo % HOUR_MS);
+    const canResume = startOfHour <= this.#collectedUpTo && this.#collectedUpTo <= upTo;
+    return canResume ? this.#collectedUpTo : 0;
   }
 
-  #decide(current: Entry | undefined, now: number): Decision {
+  #decide(current: Entry | undefined, upTo: number, confirmedTime: number): Decision {
     // The key may have been overwritten since its GC row was read.
-    if (current === undefined || !isDueForGc(current, now)) {
+    if (current === undefined || !isDueForGc(current, upTo)) {
       return { action: "skip" };
     }
     if (current.value !== undefined) {
-      return { action: "put", entry: applyExpiry(current, now) };
+      return { action: "put", entry: applyExpiry(current, upTo) };
     }
 
-    const mayPurge = now - this.#openedAt >= STARTUP_PURGE_DELAY_MS;
-    return mayPurge ? { action: "purge" } : { action: "skip" };
+    const { settledAt = Infinity } = this.#options.clock;
+    const mayPurge =
+      isDueForGc(current, confirmedTime) && confirmedTime - settledAt >= PURGE_DELAY_MS;
+    return { action: mayPurge ? "purge" : "skip" };
   }
 }

@@ -58,18 +58,36 @@ describe("Garbage collection", () => {
     expect(await restarted.replica.getRecord("user1")).to.equal(undefined);
   });
 
-  it("applies a tombstone that arrives after its grace period, without storing it", async () => {
+  it("keeps a tombstone that arrives after its grace period only where it removes a value", async () => {
     await using map = await openMap();
     await using lagging = await openMap();
+    await using empty = await openMap();
     await lagging.merge([await map.set("user1", "Jack")]);
     const tombstone = await map.delete("user1");
     now += 8 * DAY_MS;
 
-    expect(await lagging.merge([tombstone])).to.have.length(1);
+    await Promise.all([lagging.merge([tombstone]), empty.merge([tombstone])]);
+    await advanceClock(6 * DAY_MS, [lagging]);
 
     expect(lagging.get("user1")).to.equal(undefined);
+    expect([await indexedKeys(lagging), await indexedKeys(empty)]).to.deep.equal([["user1"], []]);
+
+    await advanceClock(2 * DAY_MS, [lagging]);
     expect(await indexedKeys(lagging)).to.deep.equal([]);
-    expect(lagging.size).to.equal(0);
+  });
+
+  it("takes back a value that it has expired too early, and does not spread the loss", async () => {
+    await using map = await openMap();
+    await using other = await openMap();
+    const entry = await map.set("user1", "Jack", { ttlMs: HOUR_MS });
+    await advanceClock(HOUR_MS, [map]);
+    now -= HOUR_MS;
+
+    await synchronize(map, other);
+    expect(await indexedKeys(other)).to.deep.equal([]);
+
+    await map.merge([entry]);
+    expect(map.get("user1")).to.equal("Jack");
   });
 
   it("frees a value that expires while it is being written", async () => {

@@ -13,6 +13,7 @@
 import type { Entry } from "@dnd/protocol";
 import { batched, type BatchResult, DEFERRED } from "../batched.ts";
 import type { Database } from "../leveldb/database.ts";
+import type { Clock } from "../model/clock.ts";
 import { closedError, StoreError } from "../store_error.ts";
 import type { CompactionScheduler } from "./compaction_scheduler.ts";
 import type { DigestTracker } from "./digest_tracker.ts";
@@ -51,7 +52,7 @@ export interface GroupCommitOptions {
   keyCounter: KeyCounter;
   digestTracker: DigestTracker;
   compactionScheduler: CompactionScheduler;
-  now: () => number;
+  clock: Clock;
   /** Receives the entries that a group accepted, once they are durable. */
   onChange: (entries: Entry[]) => void;
   /** Called when a group that changed something is durable. */
@@ -144,7 +145,7 @@ export class GroupCommit {
 
   /** Commits one group, and returns the result of each mutation. */
   async #commit(mutations: Mutation[]): Promise<CommitResults> {
-    const { compactionScheduler, now, onChange, onCommit, repairKey } = this.#options;
+    const { compactionScheduler, clock, onChange, onCommit, repairKey } = this.#options;
     const startedAt = performance.now();
     this.#corruptedKeys.clear();
 
@@ -161,7 +162,10 @@ export class GroupCommit {
     const groupSize = countWithinReadLimit(mutations, indexed);
     const unreadableKeys = await this.#readValuesInto(committed, mutations.slice(0, groupSize));
 
-    const group = new WriteGroup(committed, { isDiskFull: availableBytes === 0, now });
+    const group = new WriteGroup(committed, {
+      isDiskFull: availableBytes === 0,
+      confirmedTime: clock.confirmed(),
+    });
     const results = mutations.map((mutation, position) => {
       if (position >= groupSize) {
         return DEFERRED;

@@ -22,6 +22,11 @@ export interface MapEvents {
    * the affected partition, or undefined if any partition may be affected.
    */
   corruption: [partition: number | undefined];
+  /**
+   * A wrong clock has made this map discard a value before its time. The key was removed from the
+   * digests, and should be fetched again from another replica of the partition.
+   */
+  earlyExpiry: [partition: number];
   /** A background task failed. It is retried, so a lasting fault recurs up to once a second. */
   backgroundError: [failure: { task: BackgroundTask; error: Error }];
 }

@@ -130,10 +130,10 @@ function createLru(maxSize: number): LRUCache<string, CachedRow | typeof ABSENT>
 }
 
 function toCachedRow(entry: Entry): CachedRow {
-  const { key, version, value, contentType, expiresAt, shortTombstone } = entry;
+  const { key, version, value, contentType, expiresAt, shortTombstone, receivedAt } = entry;
   const text =
     value && Buffer.from(value.buffer, value.byteOffset, value.length).toString("latin1");
-  return { key, version, value: text, contentType, expiresAt, shortTombstone };
+  return { key, version, value: text, contentType, expiresAt, shortTombstone, receivedAt };
 }
 
 function toEntry(row: CachedRow): Entry {

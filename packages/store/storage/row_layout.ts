@@ -178,8 +178,16 @@ function gcPrefix(timeMs: number): string {
 }
 
 /** Returns the entry of the index row, in which the length of the value replaces the value. */
-export function toIndexEntry({ key, version, value, expiresAt, shortTombstone }: Entry): Entry {
-  return { key, version, value: value && encodeLength(value), expiresAt, shortTombstone };
+export function toIndexEntry(entry: Entry): Entry {
+  const { key, version, value, expiresAt, shortTombstone, receivedAt } = entry;
+  return {
+    key,
+    version,
+    value: value && encodeLength(value),
+    expiresAt,
+    shortTombstone,
+    receivedAt,
+  };
 }
 
 function encodeLength(value: Uint8Array): Buffer {

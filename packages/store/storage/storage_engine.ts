@@ -11,6 +11,7 @@
 import type { EventEmitter } from "node:events";
 import { partitionOf } from "@dnd/protocol";
 import type { Database } from "../leveldb/database.ts";
+import type { Clock } from "../model/clock.ts";
 import { repairKey } from "../recovery/key_repair.ts";
 import { Scrubber } from "../recovery/scrubber.ts";
 import { CompactionScheduler } from "./compaction_scheduler.ts";
@@ -26,7 +27,7 @@ import { BUCKET_COUNT, indexRange } from "./row_layout.ts";
 const MAINTENANCE_INTERVAL_MS = 1000;
 
 export interface StorageEngineOptions {
-  now: () => number;
+  clock: Clock;
   events: EventEmitter<MapEvents>;
 }
 
@@ -46,7 +47,7 @@ export class StorageEngine {
   #lastMaintenance = Promise.resolve();
   #closed: Promise<void> | undefined;
 
-  constructor(database: Database, { now, events }: StorageEngineOptions) {
+  constructor(database: Database, { clock, events }: StorageEngineOptions) {
     const repair = (key: string) => repairKey(key, { database, writer: this.writer });
     const cache = this.#cache;
 
@@ -73,7 +74,7 @@ export class StorageEngine {
       keyCounter: this.keyCounter,
       digestTracker: this.digestTracker,
       compactionScheduler: this.#compactionScheduler,
-      now,
+      clock,
       onChange: (entries) => events.emit("change", entries),
       onCommit: (commit) => events.emit("commit", commit),
       onCorruption: (key) => {
@@ -86,9 +87,14 @@ export class StorageEngine {
     this.#garbageCollector = new GarbageCollector({
       reader: this.reader,
       writer: this.writer,
-      now,
+      clock,
+      isDiskFull: async () => (await database.availableBytes()) === 0,
     });
-    this.#scrubber = new Scrubber(database, { writer: this.writer, now });
+    this.#scrubber = new Scrubber(database, {
+      writer: this.writer,
+      clock,
+      onEarlyExpiry: (key) => events.emit("earlyExpiry", partitionOf(key)),
+    });
   }
 
   /** Loads the size, restores the digests or starts rebuilding them, and schedules maintenance. */

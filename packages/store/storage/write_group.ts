@@ -27,7 +27,8 @@ export interface Mutation {
 export interface WriteGroupOptions {
   /** Whether values must be rejected. Deletes are still accepted, because they free space. */
   isDiskFull: boolean;
-  now: () => number;
+  /** The time up to which expired values and old tombstones may be discarded. */
+  confirmedTime: number;
 }
 
 /** Accumulates the effects of the mutations that are committed together. */
@@ -77,17 +78,18 @@ export class WriteGroup {
 
   #put(proposed: Entry, current: Entry | undefined): Entry | undefined {
     const { key } = proposed;
-    if (proposed.value !== undefined && this.#options.isDiskFull) {
+    const { isDiskFull, confirmedTime } = this.#options;
+
+    const entry = applyExpiry(proposed, confirmedTime);
+    if (entry.value !== undefined && isDiskFull) {
       throw new StoreError("storage-full", `Cannot store "${key}": the disk is full`);
     }
 
-    const now = this.#options.now();
-    const entry = applyExpiry(proposed, now);
-
-    // A tombstone that arrives after its grace period still removes the older value, but is not
-    // stored: replicas that have purged it would otherwise receive it again and again. A local
-    // value that expires keeps its version, and its tombstone is left to the garbage collector.
-    const isObsoleteTombstone = entry.version !== current?.version && isDueForGc(entry, now);
+    // A tombstone whose grace period has ended is not stored: replicas that have purged it would
+    // otherwise receive it again and again. A local value that expires keeps its version, and its
+    // tombstone is left to the garbage collector.
+    const isObsoleteTombstone =
+      entry.version !== current?.version && isDueForGc(entry, confirmedTime);
     if (isObsoleteTombstone && current === undefined) {
       return undefined;
     }

@@ -68,12 +68,21 @@ export class NodeProcess {
   /** Starts the process and waits until it listens. The node may not have caught up yet. */
   async start(seeds: readonly NodeProcess[] = []): Promise<void> {
     const child = spawn(process.execPath, this.#commandLine(seeds), {
-      stdio: ["ignore", "pipe", "inherit"],
+      stdio: ["ignore", "pipe", "inherit", "ipc"],
     });
     this.#child = child;
 
-    this.#endpoints = await this.#readEndpoints(child.stdout);
+    this.#endpoints = await this.#readEndpoints(child.stdout as Readable);
     this.#gossipPort = parseHostPort(this.#endpoints.gossipAddress).port;
+  }
+
+  /** Sets how far the clock of the running process is ahead of real time. */
+  async stepClock(offsetMs: number): Promise<void> {
+    this.clockOffsetMs = offsetMs;
+    if (this.#child !== undefined) {
+      this.#child.send(offsetMs);
+      await once(this.#child, "message");
+    }
   }
 
   /** Freezes the process, as a long garbage collection or a suspended virtual machine would. */
@@ -107,12 +116,20 @@ export class NodeProcess {
 
   #commandLine(seeds: readonly NodeProcess[]): string[] {
     const seedAddresses = seeds.map((seed) => seed.#requireEndpoints().gossipAddress);
-    const shiftClock = `const { now } = Date; Date.now = () => now() + ${this.clockOffsetMs};`;
+    const shiftClock = `
+      import { isMainThread } from "node:worker_threads";
+      let offsetMs = ${this.clockOffsetMs};
+      const { now } = Date;
+      Date.now = () => now() + offsetMs;
+      if (isMainThread) {
+        process.on("message", (message) => process.send((offsetMs = message)));
+        process.channel.unref();
+      }`;
 
     return [
       // In a process that lives for seconds, the optimizing compiler costs more than it saves.
       "--no-opt",
-      `--import=data:text/javascript,${shiftClock}`,
+      `--import=data:text/javascript,${encodeURIComponent(shiftClock)}`,
       DND_BIN,
       ...(seeds.length > 0 ? ["join", ...seedAddresses] : ["start"]),
       `--name=${this.name}`,

@@ -7,6 +7,7 @@ import {
   memberStates,
 } from "@dnd/gossip";
 import { type Member as Peer, PeerError, type Replicator } from "@dnd/replication";
+import type { VersionedMap } from "@dnd/store";
 import type { Logger } from "../../options.ts";
 import { readMetadata } from "./metadata.ts";
 
@@ -95,15 +96,20 @@ export function hasPeers(snapshot: MembershipSnapshot | undefined): boolean {
 
 /**
  * Returns gossip's `mayForget` callback. Gossip forgets a dead member after six days, or when this
- * node has taken its name. Both cases need the same last-replica check as `dnd forget`.
+ * node has taken its name. Both cases need the same last-replica check as `dnd forget`, and
+ * wait until the time is confirmed.
  */
 export function createLastReplicaGuard(
-  replicator: Replicator,
+  { map, replicator }: { map: VersionedMap; replicator: Replicator },
   logger: Logger,
 ): (member: Member) => Promise<boolean> {
   const warnedIds = new Set<string>();
 
   return async ({ id, name, ephemeral }) => {
+    if (!map.replica.clock.isConfirmed) {
+      return false;
+    }
+
     const atRisk = ephemeral ? [] : await replicator.partitionsAtRisk(id);
     if (atRisk.length > 0 && !warnedIds.has(id)) {
       warnedIds.add(id);

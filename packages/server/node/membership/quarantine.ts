@@ -4,7 +4,10 @@
 // While the other replicas still have the tombstones, anti-entropy tells the two apart, so the data
 // is merged. After the tombstone grace period (Cassandra's `gc_grace_seconds`) a deleted value
 // looks like a write that the others missed, so the data is moved to a quarantine directory.
+//
+// A wrong clock would decide wrongly either way, so the absence is measured in confirmed time only.
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { BUCKETS_PER_PARTITION, type KeyVersion, PARTITION_COUNT } from "@dnd/protocol";
 import { type Member, PeerError, readBatch } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
@@ -15,14 +18,15 @@ import type { Logger } from "../../options.ts";
 const MERGE_MARGIN_MS = 3_600_000;
 /** A longer gap between two observations of the peers means that the process was suspended. */
 const MAX_OBSERVATION_GAP_MS = 600_000;
+const CLOCK_POLL_INTERVAL_MS = 100;
+/** Gossip calls `prepareToRejoin` again after a failure, which also logs the reason. */
+const CLOCK_TIMEOUT_MS = 5_000;
 const BATCH_SIZE = 500;
 const BUCKET_COUNT = PARTITION_COUNT * BUCKETS_PER_PARTITION;
 
 export interface QuarantineOptions {
   /** Undefined for an ephemeral node. */
   dataDir: string | undefined;
-  /** When this node started. Writes that it accepted during its absence are not quarantined. */
-  startedAt: number;
   /** The persisted {@linkcode Quarantine.lastInMajorityAt}. Undefined for a new node. */
   lastInMajorityAt: number | undefined;
   logger: Logger;
@@ -32,22 +36,28 @@ export interface QuarantineOptions {
 export class Quarantine {
   readonly #map: VersionedMap;
   readonly #options: QuarantineOptions;
-  #lastInMajorityAt: number;
+  /** By the monotonic clock. Writes that this node has accepted since are not quarantined. */
+  readonly #startedAt = performance.now();
+  #lastInMajorityAt: number | undefined;
   #lastObservedAt: number;
   #isInProgress = false;
 
   constructor(map: VersionedMap, options: QuarantineOptions) {
     this.#map = map;
     this.#options = options;
-    this.#lastInMajorityAt = options.lastInMajorityAt ?? options.startedAt;
-    this.#lastObservedAt = options.startedAt;
+    this.#lastInMajorityAt = options.lastInMajorityAt;
+    this.#lastObservedAt = map.replica.clock.now();
   }
 
   /**
    * When this node was last part of a live majority of its cluster, in milliseconds since the Unix
-   * epoch. Its absence is measured from this time.
+   * epoch. Its absence is measured from this time. For a new node that is its start, and undefined
+   * until its time has been confirmed.
    */
-  get lastInMajorityAt(): number {
+  get lastInMajorityAt(): number | undefined {
+    if (this.#map.replica.clock.isConfirmed) {
+      this.#lastInMajorityAt ??= this.#startTime();
+    }
     return this.#lastInMajorityAt;
   }
 
@@ -58,50 +68,76 @@ export class Quarantine {
    * Call this periodically, but not at startup, when the states of the peers come from disk.
    */
   observePeers(peers: readonly Member[]): void {
+    const { clock } = this.#map.replica;
+    const now = clock.now();
     const memberCount = 1 + peers.length;
     const liveCount = 1 + peers.filter(({ isAlive }) => isAlive).length;
 
     // Right after a suspension, the states of the peers are as old as the absence itself.
-    const wasSuspended = Date.now() - this.#lastObservedAt > MAX_OBSERVATION_GAP_MS;
-    this.#lastObservedAt = Date.now();
+    const wasSuspended = now - this.#lastObservedAt > MAX_OBSERVATION_GAP_MS;
+    this.#lastObservedAt = now;
 
-    if (liveCount > memberCount / 2 && !wasSuspended && !this.#isInProgress) {
-      this.#lastInMajorityAt = Date.now();
+    const isInMajority = liveCount > memberCount / 2 && !wasSuspended;
+    if (isInMajority && clock.isConfirmed && !this.#isInProgress) {
+      this.#lastInMajorityAt = now;
     }
   }
 
-  /** Throws during a quarantine, when an RPC could spread outdated values or fetch them again. */
+  /** Throws until a quarantine is decided and done. An RPC could spread outdated values. */
   assertMayReplicate(): void {
     if (this.#isInProgress) {
       throw new PeerError(
         "unavailable",
-        "Cannot replicate until this node has quarantined its outdated data",
+        "Cannot replicate until this node has confirmed its time and checked for outdated data",
       );
     }
   }
 
   /** Makes the local data safe to merge. After a failure, RPCs are blocked until a retry. */
   async prepareToRejoin(): Promise<void> {
-    const { dataDir, startedAt, logger } = this.#options;
-    const absentMs = Date.now() - this.#lastInMajorityAt;
+    const { dataDir, logger } = this.#options;
+    const { clock } = this.#map.replica;
+    this.#isInProgress = true;
+    await this.#awaitConfirmedTime();
 
+    const startedAt = this.#startTime();
+    const lastInMajorityAt = this.#lastInMajorityAt ?? startedAt;
+    const absentMs = clock.now() - lastInMajorityAt;
     if (absentMs < TOMBSTONE_GRACE_MS - MERGE_MARGIN_MS) {
+      this.#isInProgress = false;
       logger.warn({ absentMs }, "this node was removed while it was absent: merging its data");
       return;
     }
 
-    this.#isInProgress = true;
     // A node that was paused or cut off has kept running, so its absence began after its start.
-    const cutoff = Math.max(startedAt, this.#lastInMajorityAt);
+    const cutoff = Math.max(startedAt, lastInMajorityAt);
     const directory = dataDir && join(dataDir, `quarantine-${cutoff}`);
     const count = await this.#moveEntriesBefore(cutoff, directory);
-    this.#lastInMajorityAt = Date.now();
+    this.#lastInMajorityAt = clock.now();
     this.#isInProgress = false;
 
     logger.warn(
       { absentMs, count, directory },
       "this node was absent for longer than the tombstone grace period: its data is quarantined",
     );
+  }
+
+  async #awaitConfirmedTime(): Promise<void> {
+    const deadline = performance.now() + CLOCK_TIMEOUT_MS;
+    while (!this.#map.replica.clock.isConfirmed) {
+      if (performance.now() > deadline) {
+        throw new Error(
+          "Cannot measure this node's absence: no majority of the members has confirmed its " +
+            "time. Check their clocks, and that this node can reach them",
+        );
+      }
+      await setTimeout(CLOCK_POLL_INTERVAL_MS, undefined, { ref: false });
+    }
+  }
+
+  /** When this process started, according to the current time. */
+  #startTime(): number {
+    return Math.floor(this.#map.replica.clock.now() - (performance.now() - this.#startedAt));
   }
 
   /** Moves the entries from before a time into a separate store, and returns their number. */

@@ -1,5 +1,7 @@
+import { setImmediate } from "node:timers/promises";
 import type { Member } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
+import { Clock } from "@dnd/store/replica";
 import { expect } from "chai";
 import { pino } from "pino";
 import { Quarantine } from "./quarantine.ts";
@@ -18,15 +20,18 @@ describe("Quarantine", () => {
   let map: VersionedMap;
   afterEach(() => map.close());
 
+  let now: number;
+  const logger = pino({ level: "silent" });
+
   /** Simulates a node that stored one key and then was down for the given number of days. */
   async function restartAfterDays(days: number): Promise<Quarantine> {
-    const startedAt = Date.now();
-    const lastInMajorityAt = startedAt - days * DAY_MS;
-    map = await VersionedMap.open(undefined, { now: () => lastInMajorityAt });
+    const lastInMajorityAt = Date.now();
+    now = lastInMajorityAt;
+    map = await VersionedMap.open(undefined, { now: () => now });
     await map.set("key", "value");
 
-    const logger = pino({ level: "silent" });
-    return new Quarantine(map, { dataDir: undefined, startedAt, lastInMajorityAt, logger });
+    now += days * DAY_MS;
+    return new Quarantine(map, { dataDir: undefined, lastInMajorityAt, logger });
   }
 
   it("keeps the data within the tombstone grace period of seven days", async () => {
@@ -56,21 +61,39 @@ describe("Quarantine", () => {
   });
 
   it("removes the data of a node that was suspended, and still sees its peers as alive", async () => {
-    const suspendedAt = Date.now() - 7 * DAY_MS;
-    map = await VersionedMap.open(undefined, { now: () => suspendedAt - DAY_MS });
-    await map.set("key", "value");
-    const quarantine = new Quarantine(map, {
-      dataDir: undefined,
-      startedAt: suspendedAt - 2 * DAY_MS,
-      lastInMajorityAt: suspendedAt,
-      logger: pino({ level: "silent" }),
-    });
+    const quarantine = await restartAfterDays(1);
+    now += 7 * DAY_MS;
     quarantine.observePeers(createPeers({ alive: 2, dead: 0 }));
 
     await quarantine.prepareToRejoin();
 
     expect(map.get("key")).to.equal(undefined);
   });
+
+  for (const [absentDays, clockErrorDays, expected] of [
+    [1, 30, "value"],
+    [30, -29, undefined],
+  ] as const) {
+    it(`waits for its peers to correct a clock that is ${clockErrorDays} days off`, async () => {
+      const lastInMajorityAt = Date.now() - absentDays * DAY_MS;
+      const clock = new Clock({ wallClock: () => Date.now() + clockErrorDays * DAY_MS });
+      map = await VersionedMap.open(undefined, { clock });
+      const content = { key: "key", value: Buffer.from('"value"') };
+      await map.merge([map.replica.newEntry(content, { requestedAt: lastInMajorityAt })]);
+      const quarantine = new Quarantine(map, { dataDir: undefined, lastInMajorityAt, logger });
+
+      const prepared = quarantine.prepareToRejoin();
+      await setImmediate();
+      expect(() => quarantine.assertMayReplicate()).to.throw("Cannot replicate");
+
+      clock.setPeers(["b", "c"]);
+      for (const peerId of ["b", "c"]) {
+        clock.addSample(peerId, { timeMs: Date.now(), sentAt: performance.now() });
+      }
+      await prepared;
+      expect(map.get("key")).to.equal(expected);
+    });
+  }
 
   it("blocks replication until the quarantine is complete", async () => {
     const quarantine = await restartAfterDays(7);

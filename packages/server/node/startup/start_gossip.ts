@@ -39,7 +39,7 @@ export async function startGossip(
     established: state.membership !== undefined && map.size > 0,
     logger,
     probe: (member, signal) => peerClient.probe(member, signal),
-    mayForget: createLastReplicaGuard(replicator, logger),
+    mayForget: createLastReplicaGuard(replication, logger),
     async onForgotten() {
       await quarantine.prepareToRejoin();
       await replicator.rebootstrap();

@@ -7,7 +7,8 @@ import {
   Replicator,
 } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
-import type { NodeSettings } from "../../options.ts";
+import { Clock } from "@dnd/store/replica";
+import type { Logger, NodeSettings } from "../../options.ts";
 import type { BackgroundFailures } from "../background_failures.ts";
 import { storePath } from "../data_directory.ts";
 import { hasPeers, Membership } from "../membership/membership.ts";
@@ -29,7 +30,6 @@ export async function startReplication(context: StartupContext): Promise<Replica
   const { settings, logger, lifecycle, directory, keyring, state } = context;
   const { cluster, dataDir, zone, weight } = settings;
   const { id, lastInMajorityAt } = state;
-  const startedAt = Date.now();
   const placement = await directory?.readPlacement();
 
   // No I/O may be awaited between opening the store and creating the replicator, which has to be
@@ -39,7 +39,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
   map.on("corruption", () => corruptionCount++);
 
   const membership = new Membership(state.membership, logger);
-  const quarantine = new Quarantine(map, { dataDir, startedAt, lastInMajorityAt, logger });
+  const quarantine = new Quarantine(map, { dataDir, lastInMajorityAt, logger });
 
   const peerIdentity = { cluster, id, psks: keyring?.psks ?? [] };
   const peerClient = new PeerClient(peerIdentity);
@@ -51,9 +51,11 @@ export async function startReplication(context: StartupContext): Promise<Replica
     hasSeeds: () => membership.hasSeeds(),
     snapshot: placement,
     saveSnapshot: async (snapshot) => directory?.writePlacement(snapshot),
-    async transport(...request) {
-      quarantine.assertMayReplicate();
-      return peerClient.send(...request);
+    async transport(peer, request) {
+      if (request.name !== "GetTime") {
+        quarantine.assertMayReplicate();
+      }
+      return peerClient.send(peer, request);
     },
     replacement: replacementOptions(settings, membership),
   });
@@ -64,8 +66,11 @@ export async function startReplication(context: StartupContext): Promise<Replica
   const peerServer = new PeerServer(
     peerIdentity,
     async (name, body, senderId) => {
-      quarantine.assertMayReplicate();
-      membership.assertNotDeparted(senderId);
+      // A forgotten member needs the time before it can rejoin.
+      if (name !== "GetTime") {
+        quarantine.assertMayReplicate();
+        membership.assertNotDeparted(senderId);
+      }
       return replicator.handleRpc(name, body);
     },
     { onRejection: (reason) => replicator.events.emit("rejection", reason) },
@@ -107,6 +112,14 @@ function replacementOptions(
   return { afterMs, removeMember: (member) => membership.replace(member) };
 }
 
+/** The replicator tells this clock who the peers are. Until then, its time is unconfirmed. */
+function createClock(logger: Logger): Clock {
+  return new Clock().on("step", (stepMs) => {
+    const step = `${Math.round(Math.abs(stepMs) / 1000)} s ${stepMs > 0 ? "forwards" : "backwards"}`;
+    logger.warn({ stepMs }, `the system clock has stepped ${step}`);
+  });
+}
+
 async function openStore(
   { settings, logger, lifecycle, state }: StartupContext,
   placement: Uint8Array | undefined,
@@ -119,6 +132,7 @@ async function openStore(
   const map = await VersionedMap.open(dataDir && storePath(dataDir), {
     sync: durability === "sync",
     isReplicated,
+    clock: createClock(logger),
   });
   lifecycle.onClose(() => map.close());
 

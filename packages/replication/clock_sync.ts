@@ -1,0 +1,122 @@
+// Supplies the store's clock with the times of the peers (see `model/clock.ts` in @dnd/store).
+//
+// Gossip also measures clock offsets, but only of one member per protocol period, and not at all
+// while this node is forgotten, which is when it needs the time to decide on a quarantine.
+import type { Clock } from "@dnd/store/replica";
+import type { Issue } from "./issue.ts";
+import type { Member } from "./member.ts";
+import type { Placement } from "./placement/placement.ts";
+import type { RpcClient } from "./rpc/client.ts";
+
+const SAMPLE_INTERVAL_MS = 1_000;
+
+const REMEDY = "Check the time synchronization (NTP) of all members";
+
+interface Components {
+  placement: Placement;
+  rpc: RpcClient;
+}
+
+/** Asks one peer for its time every second, and all of them while the time is unconfirmed. */
+export class ClockSync {
+  readonly #clock: Clock;
+  readonly #components: Components;
+  readonly #timer = setInterval(() => this.#runRound(), SAMPLE_INTERVAL_MS).unref();
+  readonly #onStep = () => this.#runRound();
+  /** The peers that have been asked, and whether one of those requests has ended. */
+  readonly #contacts = new Map<string, "first-request" | "known">();
+  #round = 0;
+  #isClosed = false;
+
+  constructor(clock: Clock, components: Components) {
+    this.#clock = clock;
+    this.#components = components;
+    clock.on("step", this.#onStep);
+    this.#updateVoters();
+  }
+
+  /** Whether the time is as good as it will get for now, so that requests need not wait for it. */
+  get isSettled(): boolean {
+    const isKnown = ({ id }: Member) => this.#contacts.get(id) === "known";
+    return this.#clock.isConfirmed || this.#components.placement.livePeers.every(isKnown);
+  }
+
+  get issues(): Issue[] {
+    const { skewMs, isInDoubt } = this.#clock;
+    if (skewMs !== 0) {
+      const skew = `${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? "ahead of" : "behind"}`;
+      const message = `This node's clock is ${skew} the cluster's time, which it uses instead`;
+      return [{ code: "clock-skew", message: `${message}. ${REMEDY}` }];
+    }
+    if (isInDoubt) {
+      const message =
+        "This node's clock has stepped, or disagrees with a peer's, and no majority has confirmed " +
+        "its time. Expired values are hidden, but not discarded yet";
+      return [{ code: "clock-skew", message: `${message}. ${REMEDY}` }];
+    }
+    return [];
+  }
+
+  membersChanged(): void {
+    const { placement } = this.#components;
+    this.#updateVoters();
+
+    const liveIds = new Set(placement.livePeers.map(({ id }) => id));
+    for (const id of this.#contacts.keys()) {
+      if (!liveIds.has(id)) {
+        this.#contacts.delete(id);
+      }
+    }
+    for (const peer of placement.livePeers.filter(({ id }) => !this.#contacts.has(id))) {
+      this.#contacts.set(peer.id, "first-request");
+      void this.#sample(peer);
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearInterval(this.#timer);
+    this.#clock.off("step", this.#onStep);
+  }
+
+  #updateVoters(): void {
+    const { peers, hasSeeds } = this.#components.placement;
+    const expectsPeers = peers.length === 0 && hasSeeds;
+    this.#clock.setPeers(expectsPeers ? undefined : peers.map(({ id }) => id));
+  }
+
+  #runRound(): void {
+    const { peers, livePeers } = this.#components.placement;
+    // Whether a seed is this node itself becomes known without a change of the members.
+    this.#updateVoters();
+
+    // A forgotten node gets no gossip, so the peers that it considers down may well be running.
+    const nextPeer = livePeers[this.#round++ % livePeers.length];
+    for (const peer of this.#clock.isConfirmed ? [nextPeer] : peers) {
+      if (peer !== undefined) {
+        void this.#sample(peer);
+      }
+    }
+  }
+
+  async #sample(peer: Member): Promise<void> {
+    if (this.#isClosed) {
+      return;
+    }
+
+    const sentAt = performance.now();
+    try {
+      const timeMs = await this.#components.rpc.to(peer).getTime();
+      // A response that was read after a pause of this process says little about the time.
+      if (performance.now() - sentAt <= SAMPLE_INTERVAL_MS) {
+        this.#clock.addSample(peer.id, { timeMs, sentAt });
+      }
+    } catch {
+      // The peer has no vote until a later round reaches it.
+    }
+
+    if (peer.isAlive) {
+      this.#contacts.set(peer.id, "known");
+    }
+  }
+}

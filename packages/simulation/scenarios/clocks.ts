@@ -1,0 +1,207 @@
+// Wrong clocks. These scenarios test model/clock.ts of @dnd/store, and everything that uses it.
+import type { SimulatedNode } from "../cluster/node.ts";
+import { invariant } from "../invariant_violation.ts";
+import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS, sleep, YEAR_MS } from "../virtual_time.ts";
+import { assertQuorumReads, assertReads, assertStored } from "./assertions.ts";
+import { KEY, keyWithPrimary, put, rankNodes, textEntry, VALUE } from "./fixtures.ts";
+import type { Scenario } from "./scenario.ts";
+
+const TTL_MS = 30 * MINUTE_MS;
+const EXTREME_CLOCK_OFFSETS_MS = [10 * YEAR_MS, 0, -HOUR_MS];
+
+export const CLOCK_SCENARIOS: readonly Scenario[] = [
+  {
+    id: "writes-with-clock-skew",
+    title: "applies successive writes in order although the clocks are years apart",
+    size: 3,
+    clockOffsetsMs: EXTREME_CLOCK_OFFSETS_MS,
+    async run({ nodes }) {
+      for (const coordinator of nodes) {
+        await coordinator.replicator.write(textEntry(KEY, coordinator.id), { w: "all" });
+        assertStored(nodes, { key: KEY, value: coordinator.id });
+      }
+    },
+  },
+  {
+    id: "deletes-with-clock-skew",
+    title: "applies a delete from any node although the clocks are years apart",
+    size: 3,
+    clockOffsetsMs: EXTREME_CLOCK_OFFSETS_MS,
+    async run({ nodes }) {
+      for (const coordinator of nodes) {
+        await put(coordinator, { key: KEY, w: "all" });
+        await coordinator.replicator.write({ key: KEY }, { w: "all" });
+        assertStored(nodes, { key: KEY, value: undefined });
+      }
+    },
+  },
+  {
+    // The median outvotes the wrong clock, from the moment at which it steps.
+    id: "clock-steps",
+    title: "is unaffected by steps of one clock, from seconds to years and in both directions",
+    size: 4,
+    replicationFactor: 3,
+    async run(cluster, [wrong]) {
+      const key = keyWithPrimary(cluster, wrong);
+      const counter = new Counter(key);
+      await counter.assertIncrements([wrong]);
+
+      for (const stepMs of [5 * SECOND_MS, HOUR_MS, -8 * DAY_MS, 10 * YEAR_MS, -30 * YEAR_MS]) {
+        wrong.clockOffsetMs = stepMs;
+        const entry = await put(wrong, { key: `${key}/new`, w: "all", ttlMs: TTL_MS });
+        const errorMs = Math.abs((entry.expiresAt ?? 0) - Date.now() - TTL_MS);
+        invariant(errorMs < SECOND_MS, `A TTL is off by ${errorMs} ms`);
+
+        await counter.assertIncrements(cluster.nodes);
+        await sleep(3 * SECOND_MS);
+        await assertReads(wrong, entry);
+        await assertReportsSkew(wrong);
+      }
+    },
+  },
+  {
+    // The first requests wait for the peers' times.
+    id: "restart-with-wrong-clock",
+    title: "dates the first write of a restarted node by the time of its peers",
+    size: 3,
+    async run(_cluster, [wrong]) {
+      await restartWithOffset(wrong, -DAY_MS);
+
+      const entry = await put(wrong, { key: KEY, w: "quorum", ttlMs: TTL_MS });
+      await assertQuorumReads(wrong, entry);
+      invariant((entry.expiresAt ?? 0) > Date.now(), "The value had expired when it was written");
+    },
+  },
+  {
+    id: "unconfirmed-expiry",
+    title: "discards no value on a node that cannot have its wrong time confirmed",
+    size: 3,
+    async run(cluster, [wrong]) {
+      await put(wrong, { key: KEY, w: "all", ttlMs: TTL_MS });
+
+      cluster.network.isolate([wrong]);
+      await restartWithOffset(wrong, HOUR_MS);
+      await sleep(20 * SECOND_MS);
+      assertStored([wrong], { key: KEY, value: undefined });
+
+      wrong.clockOffsetMs = 0;
+      assertStored([wrong], { key: KEY, value: VALUE });
+    },
+  },
+  {
+    // Neither can outvote the other, so an update goes by the slower clock.
+    id: "two-clocks-disagree",
+    title: "neither resets nor discards a value while the only two members disagree",
+    size: 2,
+    async run(cluster, [wrong]) {
+      const counter = new Counter(keyWithPrimary(cluster, wrong));
+      await counter.assertIncrements(cluster.nodes);
+
+      wrong.clockOffsetMs = HOUR_MS;
+      await counter.assertIncrements(cluster.nodes);
+      await sleep(5 * SECOND_MS);
+      await counter.assertIncrements(cluster.nodes);
+      await Promise.all(cluster.nodes.map(assertReportsSkew));
+    },
+  },
+  {
+    // The replica that receives such a tombstone restarts its grace period.
+    id: "backdated-delete",
+    title: "keeps a delete by a coordinator that is eight days behind while a replica is away",
+    size: 3,
+    async run(cluster, [slow, , away]) {
+      const requestedAt = Date.now() - 7.5 * DAY_MS;
+      const weekOld = slow.map.replica.newEntry(textEntry(KEY), { requestedAt });
+      await Promise.all(cluster.nodes.map(({ map }) => map.merge([weekOld])));
+
+      await away.stop();
+      await restartWithOffset(slow, -8 * DAY_MS);
+      await slow.replicator.write({ key: KEY }, { w: "quorum" });
+
+      // Only the replica with the right clock can pass the delete on.
+      await slow.stop();
+      await away.start();
+      await sleep(20 * SECOND_MS);
+      assertStored([away], { key: KEY, value: undefined });
+    },
+  },
+  {
+    // A wrong majority does confirm its time. The scrub finds what it has discarded.
+    id: "early-expiry",
+    title: "restores a value that two replicas have expired too early from the third",
+    size: 3,
+    async run(cluster) {
+      const [first, second, intact] = rankNodes(cluster, KEY);
+      const entry = await put(first, { key: KEY, w: "all", ttlMs: TTL_MS });
+
+      cluster.network.isolate([intact]);
+      for (const offsetMs of [HOUR_MS, 0]) {
+        first.clockOffsetMs = offsetMs;
+        second.clockOffsetMs = offsetMs;
+        await sleep(10 * SECOND_MS);
+        assertStored([first, second], { key: KEY, value: undefined });
+      }
+      const [read] = await Promise.allSettled([first.replicator.read(KEY, { r: "quorum" })]);
+      invariant(read.status === "rejected", "Replicas that have lost a value formed a quorum");
+
+      cluster.network.heal();
+      await sleep(20 * SECOND_MS);
+      assertStored(cluster.nodes, { key: KEY, value: VALUE });
+      await assertQuorumReads(first, entry);
+    },
+  },
+  {
+    id: "replacement-with-unconfirmed-time",
+    title: "replaces no member while most of the clocks disagree",
+    size: 4,
+    replicationFactor: 3,
+    replaceAfterMs: 5 * SECOND_MS,
+    clockOffsetsMs: [0, DAY_MS, 2 * DAY_MS, 3 * DAY_MS],
+    async run(cluster, [crashed]) {
+      crashed.crash();
+      await sleep(20 * SECOND_MS);
+      invariant(cluster.replacedIds.size === 0, `${crashed.id} was replaced`);
+
+      for (const node of cluster.nodes) {
+        node.clockOffsetMs = 0;
+      }
+      await sleep(10 * SECOND_MS);
+      invariant(cluster.replacedIds.has(crashed.id), `${crashed.id} was not replaced`);
+    },
+  },
+];
+
+/** A counter with a TTL. If a replica takes it as expired, it starts again from zero. */
+class Counter {
+  readonly #key: string;
+  #expected = 0;
+
+  constructor(key: string) {
+    this.#key = key;
+  }
+
+  async assertIncrements(coordinators: readonly SimulatedNode[]): Promise<void> {
+    for (const { id, replicator } of coordinators) {
+      const options = { w: "quorum", ttlMs: TTL_MS } as const;
+      const { entry } = await replicator.increment({ key: this.#key, by: 1 }, options);
+
+      const count = Number(Buffer.from(entry.value ?? []).toString());
+      this.#expected++;
+      invariant(count === this.#expected, `${id} counted ${count} instead of ${this.#expected}`);
+    }
+  }
+}
+
+async function restartWithOffset(node: SimulatedNode, offsetMs: number): Promise<void> {
+  await node.stop();
+  node.clockOffsetMs = offsetMs;
+  await node.start();
+}
+
+async function assertReportsSkew({ id, replicator }: SimulatedNode): Promise<void> {
+  const issues = await replicator.issues();
+  invariant(
+    issues.some(({ code }) => code === "clock-skew"),
+    `${id} does not report its clock`,
+  );
+}

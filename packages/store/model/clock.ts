@@ -1,0 +1,257 @@
+// The time of day, for a node that cannot trust its own clock.
+//
+// Versions, expiry and the purging of tombstones all depend on the wall clock, which an operator,
+// a hypervisor or a faulty time server can set to anything. Two rules contain the damage:
+//
+// - The time is the *median* of the members' clocks. While only a minority of them is wrong, the
+//   median lies between two that are right.
+// - Nothing irreversible happens until the time is *confirmed*, which means that a majority has
+//   agreed with it since this process started, and since its wall clock last stepped.
+//
+// A peer's time is kept as an offset from the monotonic clock. A step of the local wall clock
+// therefore changes only one vote, and is outvoted from the very first reading.
+import { EventEmitter } from "node:events";
+
+/** A smaller difference may be an error of measurement, so it is neither a step nor corrected. */
+const RESOLUTION_MS = 1_000;
+
+/** Clocks agree if they are this close. It is generous, so that mere drift stops nothing. */
+export const AGREEMENT_MS = 60_000;
+
+/** Without a majority, a node confirms its own time after this long, unless a peer disagrees. */
+const SELF_CONFIRMATION_MS = 3_600_000;
+
+/** Options of {@linkcode Clock}. */
+export interface ClockOptions {
+  /** The local clock, in milliseconds since the Unix epoch. Default: `Date.now`. */
+  wallClock?: () => number;
+  /** Takes `wallClock` as right and confirmed, whatever it does. For tests. Default: false. */
+  isTrusted?: boolean;
+}
+
+/** The events of a {@linkcode Clock}. */
+export interface ClockEvents {
+  /** The wall clock has jumped against the monotonic clock. A negative step is backwards. */
+  step: [stepMs: number];
+}
+
+interface Sample {
+  /** The peer's wall clock minus the local monotonic clock. */
+  offsetMs: number;
+  /** The monotonic time at which the peer was asked. */
+  takenAt: number;
+}
+
+/** The outcome of a vote. Corrections are relative to the local wall clock. */
+interface Verdict {
+  decidedAt: number;
+  correctionMs: number;
+  earliestCorrectionMs: number;
+  isConfirmed: boolean;
+  /** Whether a peer has recently reported a different time. */
+  isDisputed: boolean;
+}
+
+/**
+ * Combines the local wall clock with those of the peers. Times are in milliseconds since the Unix
+ * epoch. The clock is unconfirmed until {@linkcode Clock.setPeers} has been called, which a
+ * `Replicator` does for the clock of its map.
+ *
+ * @example A clock that is an hour ahead of both its peers
+ * ```ts
+ * import { Clock } from "@dnd/store/replica";
+ *
+ * const clock = new Clock({ wallClock: () => Date.now() + 3_600_000 });
+ * clock.setPeers(["b", "c"]);
+ * for (const peerId of ["b", "c"]) {
+ *   clock.addSample(peerId, { timeMs: Date.now(), sentAt: performance.now() });
+ * }
+ * console.log(Math.round(clock.skewMs / 60_000)); // 60
+ * ```
+ */
+export class Clock extends EventEmitter<ClockEvents> {
+  /** Reads the uncorrected local clock. Peers are told this, so that votes stay independent. */
+  readonly wallClock: () => number;
+  readonly #isTrusted: boolean;
+  readonly #samples = new Map<string, Sample>();
+  #peerIds: ReadonlySet<string> | undefined;
+  /** The wall clock minus the monotonic clock, at the last reading. */
+  #wallOffsetMs: number;
+  /** The monotonic time of the last step or, if there was none, of the start. */
+  #steppedAt = performance.now();
+  #hasStepped = false;
+  /** The last confirmed time minus the monotonic clock. */
+  #confirmedOffsetMs: number | undefined;
+  #settledAt: number | undefined;
+  #verdict: Verdict;
+
+  constructor({ wallClock = () => Date.now(), isTrusted = false }: ClockOptions = {}) {
+    super();
+    this.wallClock = wallClock;
+    this.#isTrusted = isTrusted;
+    this.#wallOffsetMs = wallClock() - performance.now();
+    this.#settledAt = isTrusted ? wallClock() : undefined;
+    this.#verdict = {
+      decidedAt: performance.now(),
+      correctionMs: 0,
+      earliestCorrectionMs: 0,
+      isConfirmed: isTrusted,
+      isDisputed: false,
+    };
+  }
+
+  get isConfirmed(): boolean {
+    this.#read();
+    return this.#verdict.isConfirmed;
+  }
+
+  /** Whether the time is unconfirmed because of a step or a peer, and not merely after a start. */
+  get isInDoubt(): boolean {
+    return !this.isConfirmed && (this.#hasStepped || this.#verdict.isDisputed);
+  }
+
+  /** How far the local clock is ahead of the members' median, or 0 if it needs no correction. */
+  get skewMs(): number {
+    this.#read();
+    return 0 - this.#verdict.correctionMs;
+  }
+
+  /** When the time was first confirmed or, if the confirmed time has jumped since, last jumped. */
+  get settledAt(): number | undefined {
+    return this.#settledAt;
+  }
+
+  /** The best estimate of the time. It dates versions and TTLs, and hides expired values. */
+  now(): number {
+    return this.#read() + this.#verdict.correctionMs;
+  }
+
+  /** Like `now`, but the earlier time where the members are evenly divided, as two can be. */
+  earliest(): number {
+    return this.#read() + this.#verdict.earliestCorrectionMs;
+  }
+
+  /** A time that is known to have passed, up to which data may be discarded. 0 if there is none. */
+  confirmed(): number {
+    const earliest = this.earliest();
+    if (this.#verdict.isConfirmed) {
+      return earliest;
+    }
+
+    // A time that was confirmed earlier keeps advancing with the monotonic clock.
+    const offsetMs = this.#confirmedOffsetMs;
+    return offsetMs === undefined
+      ? 0
+      : Math.min(earliest, Math.floor(performance.now() + offsetMs));
+  }
+
+  /**
+   * Sets the other members, including those that are down.
+   *
+   * @param peerIds empty for a standalone node; undefined if peers are expected but not known yet
+   */
+  setPeers(peerIds: readonly string[] | undefined): void {
+    this.#read();
+    this.#peerIds = peerIds && new Set(peerIds);
+    this.#vote();
+  }
+
+  /**
+   * Records a peer's wall clock, which is assumed to have been read halfway through the round trip
+   * (Cristian, "Probabilistic Clock Synchronization", 1989).
+   *
+   * @param sample.sentAt the value of `performance.now()` when the peer was asked
+   */
+  addSample(peerId: string, { timeMs, sentAt }: { timeMs: number; sentAt: number }): void {
+    this.#read();
+    const readAt = (sentAt + performance.now()) / 2;
+    this.#samples.set(peerId, { offsetMs: timeMs - readAt, takenAt: sentAt });
+    this.#vote();
+  }
+
+  /** Reads the wall clock, and brings the verdict up to date. */
+  #read(): number {
+    // A pause of the process between the readings of the two clocks must not look like a step.
+    const before = performance.now();
+    const wallTime = this.wallClock();
+    const after = performance.now();
+    if (this.#isTrusted || after - before > RESOLUTION_MS / 2) {
+      return wallTime;
+    }
+
+    const stepMs = wallTime - after - this.#wallOffsetMs;
+    this.#wallOffsetMs += stepMs;
+
+    if (Math.abs(stepMs) > RESOLUTION_MS) {
+      this.#steppedAt = after;
+      this.#hasStepped = true;
+      this.#vote();
+      this.emit("step", Math.round(stepMs));
+    } else if (after - this.#verdict.decidedAt > RESOLUTION_MS) {
+      this.#vote();
+    }
+    return wallTime;
+  }
+
+  #vote(): void {
+    if (this.#isTrusted) {
+      return;
+    }
+
+    const decidedAt = performance.now();
+    const ownOffsetMs = this.#wallOffsetMs;
+    const hasWaitedLongEnough = decidedAt - this.#steppedAt >= SELF_CONFIRMATION_MS;
+
+    // A suspended machine looks like a step, but its monotonic clock has stopped, which makes the
+    // earlier samples wrong. They never confirm a time, and outvote the local clock only so long.
+    const isFromBeforeStep = ({ takenAt }: Sample) => takenAt < this.#steppedAt;
+    for (const [peerId, sample] of this.#samples) {
+      const isObsolete = hasWaitedLongEnough && isFromBeforeStep(sample);
+      if (isObsolete || this.#peerIds?.has(peerId) !== true) {
+        this.#samples.delete(peerId);
+      }
+    }
+
+    // An even number of votes has two medians. The local clock is kept if it lies between them.
+    const samples = [...this.#samples.values()];
+    const { lower, upper } = medians([ownOffsetMs, ...samples.map(({ offsetMs }) => offsetMs)]);
+    const agreedOffsetMs = Math.min(Math.max(ownOffsetMs, lower), upper);
+    const agrees = (offsetMs: number) => Math.abs(offsetMs - agreedOffsetMs) <= AGREEMENT_MS;
+
+    const votes = samples.filter((sample) => !isFromBeforeStep(sample));
+    const supporters = [ownOffsetMs, ...votes.map(({ offsetMs }) => offsetMs)].filter(agrees);
+    const isDisputed = votes.some(
+      ({ offsetMs, takenAt }) => !agrees(offsetMs) && decidedAt - takenAt < SELF_CONFIRMATION_MS,
+    );
+    const isConfirmed = this.#isMajority(supporters.length) || (hasWaitedLongEnough && !isDisputed);
+
+    if (isConfirmed) {
+      if (this.#confirmedOffsetMs === undefined || !agrees(this.#confirmedOffsetMs)) {
+        this.#settledAt = Math.floor(decidedAt + agreedOffsetMs);
+      }
+      this.#confirmedOffsetMs = agreedOffsetMs;
+    }
+
+    const correctionMs = unlessNegligible(agreedOffsetMs - ownOffsetMs);
+    const earliestCorrectionMs = unlessNegligible(lower - ownOffsetMs);
+    this.#verdict = { decidedAt, correctionMs, earliestCorrectionMs, isConfirmed, isDisputed };
+  }
+
+  /** A standalone node is a majority at startup, but cannot vouch for a step of its own clock. */
+  #isMajority(count: number): boolean {
+    if (this.#peerIds === undefined) {
+      return false;
+    }
+    return this.#peerIds.size === 0 ? !this.#hasStepped : count > (this.#peerIds.size + 1) / 2;
+  }
+}
+
+function medians(values: number[]): { lower: number; upper: number } {
+  const sorted = values.sort((a, b) => a - b);
+  const middle = (sorted.length - 1) / 2;
+  return { lower: sorted[Math.floor(middle)] ?? 0, upper: sorted[Math.ceil(middle)] ?? 0 };
+}
+
+function unlessNegligible(correctionMs: number): number {
+  return Math.abs(correctionMs) > RESOLUTION_MS ? Math.round(correctionMs) : 0;
+}
