@@ -61,10 +61,10 @@ export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
     size: 3,
     async run(cluster, [first]) {
       const entry = await put(first, { key: KEY, w: "quorum" });
-      for (const node of cluster.nodes) {
+      for (const node of cluster.nodes.toReversed()) {
         await cluster.shutDown(node);
+        await sleep(SECOND_MS);
       }
-      first.peers = first.peers.map((peer) => ({ ...peer, isAlive: false }));
 
       await first.start();
       const startOthers = sleep(2 * SECOND_MS).then(() => cluster.startAll());

@@ -100,10 +100,15 @@ export const READ_MODIFY_WRITE_SCENARIOS: readonly Scenario[] = [
 
       const counts = new Set<string>();
       let isDone = false;
+      let isPaused = false;
       // With several clients per node, operations are always in flight when the primary changes.
       const clients = [...coordinators, ...coordinators, ...coordinators].map(
         async ({ replicator }) => {
           while (!isDone) {
+            if (isPaused) {
+              await sleep(100);
+              continue;
+            }
             const { entry } = await replicator.increment({ key: KEY, by: 1 }, { w: "quorum" });
             const count = Buffer.from(entry.value ?? []).toString();
             invariant(!counts.has(count), `Two increments returned ${count}`);
@@ -112,13 +117,22 @@ export const READ_MODIFY_WRITE_SCENARIOS: readonly Scenario[] = [
         },
       );
 
+      // The coordinators disagree about the primary only briefly, so one restart may not show it.
       const restart = async () => {
-        await sleep(SECOND_MS / 2);
-        await primary.start();
-        while (!primary.replicator.hasCaughtUp) {
-          await sleep(100);
+        for (let round = 0; round < 5; round++) {
+          await sleep(SECOND_MS / 2);
+          await primary.start();
+          while (!primary.replicator.hasCaughtUp) {
+            await sleep(100);
+          }
+          await sleep(2 * SECOND_MS);
+
+          isPaused = true;
+          await sleep(SECOND_MS);
+          await cluster.shutDown(primary);
+          await sleep(2 * SECOND_MS);
+          isPaused = false;
         }
-        await sleep(2 * SECOND_MS);
         isDone = true;
       };
       await Promise.all([restart(), ...clients]);
