@@ -39,7 +39,7 @@ type ClientErrorCode = "unreachable" | "invalid-response";
  * code of the system error, such as `EADDRINUSE`.
  */
 type NodeErrorCode =
-  "data-folder-in-use" | "in-use" | "corrupted" | "unsupported-format" | `E${string}`;
+  "data-directory-in-use" | "in-use" | "corrupted" | "unsupported-format" | `E${string}`;
 
 /** Every `code` that a {@linkcode DndError} can have. */
 export type DndErrorCode = HttpErrorCode | ClientErrorCode | NodeErrorCode;

@@ -148,14 +148,14 @@ function checkDistinctPorts({ port, serverPort, webPort }: NodeSettings): void {
   }
 }
 
-function checkTlsFiles({ tlsCert, tlsKey, tlsCa }: NodeSettings, displayName: DisplayName): void {
+function checkTlsFiles({ tlsCert, tlsKey, tlsClientCa }: NodeSettings, displayName: DisplayName): void {
   const certAndKey = `${displayName("tlsCert")} and ${displayName("tlsKey")}`;
 
   if ((tlsCert === undefined) !== (tlsKey === undefined)) {
     throw invalidArgument(`${certAndKey} must be set together`);
   }
-  if (tlsCa !== undefined && tlsCert === undefined) {
-    throw invalidArgument(`${displayName("tlsCa")} requires ${certAndKey}`);
+  if (tlsClientCa !== undefined && tlsCert === undefined) {
+    throw invalidArgument(`${displayName("tlsClientCa")} requires ${certAndKey}`);
   }
 }
 
@@ -173,7 +173,7 @@ function checkRuntimeSupportsEncryption({ keyFile }: NodeSettings, displayName: 
 
 /** Requires encryption or authentication on every port that other machines can reach. */
 function checkNetworkExposure(settings: NodeSettings, displayName: DisplayName): void {
-  const { address, serverAddress, keyFile, tokenFile, tlsCa } = settings;
+  const { address, serverAddress, keyFile, tokenFile, tlsClientCa } = settings;
   const override = `or accept the risk with ${displayName("insecure")}`;
 
   if (!isLoopback(address) && keyFile === undefined) {
@@ -186,13 +186,13 @@ function checkNetworkExposure(settings: NodeSettings, displayName: DisplayName):
   }
 
   const servesHttp = settings.serverPort !== "off" || settings.webPort !== "off";
-  const authenticatesClients = tokenFile !== undefined || tlsCa !== undefined;
+  const authenticatesClients = tokenFile !== undefined || tlsClientCa !== undefined;
   if (servesHttp && !isLoopback(serverAddress) && !authenticatesClients) {
     throw invalidOption(displayName("serverAddress"), {
       value: serverAddress,
       reason:
         "anyone on the network could read and write data. " +
-        `Set ${displayName("tokenFile")} or ${displayName("tlsCa")}, ${override}`,
+        `Set ${displayName("tokenFile")} or ${displayName("tlsClientCa")}, ${override}`,
     });
   }
 }

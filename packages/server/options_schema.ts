@@ -136,7 +136,7 @@ export const optionsSchema = z.strictObject({
     description: "Private key (PEM) of the TLS certificate",
     placeholder: "file",
   }),
-  tlsCa: path.optional().meta({
+  tlsClientCa: path.optional().meta({
     description: "Require client certificates signed by this CA (PEM), except for health checks",
     placeholder: "file",
   }),

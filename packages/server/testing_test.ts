@@ -11,7 +11,7 @@ describe("createTestCluster", () => {
 
     expect(result).to.include({ acked: 3, replicas: 3 });
     expect(await second.get("user1")).to.deep.equal({ name: "Jack" });
-    const { holders } = await third.explain("user1");
-    expect(holders).to.have.members([first.id, second.id, third.id]);
+    const { replicas } = await third.explain("user1");
+    expect(replicas).to.have.members([first.id, second.id, third.id]);
   });
 });

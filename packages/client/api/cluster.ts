@@ -140,7 +140,7 @@ export interface KeyDiagnostics {
   /** The ids of the members that the key's partition is assigned to, in order of preference. */
   preferenceList: string[];
   /** The ids of the members on which the partition is in sync. */
-  holders: string[];
+  replicas: string[];
   versions: ReplicaVersion[];
   /** The winning version, as an entity tag. Absent if no replica has the key. */
   etag?: string;

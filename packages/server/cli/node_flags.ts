@@ -30,6 +30,7 @@ export function addNodeFlags(command: Command): Command {
 
   // These set the log level while the command line is parsed, so the last such flag wins.
   return command
+    .addOption(new Option("--tls-ca <file>").env("DND_TLS_CA").hideHelp())
     .option("-v, --verbose", "log at debug level, or with -vv at trace level")
     .option("-q, --quiet", "log errors only")
     .on("option:verbose", () => {
@@ -61,6 +62,20 @@ export function resolveNodeSettings(command: Command, seeds: readonly string[]):
     if (value !== undefined) {
       options[name] = typeof value === "string" ? coerce(value, info) : value;
     }
+  }
+
+  // The client commands' option is easily mistaken for this one, and ignoring it would leave the
+  // API open to clients without a certificate.
+  if (command.getOptionValue("tlsCa") !== undefined && options["tlsClientCa"] === undefined) {
+    const isVariable = command.getOptionValueSource("tlsCa") === "env";
+    const [given, expected] = isVariable
+      ? ["DND_TLS_CA", "DND_TLS_CLIENT_CA"]
+      : ["--tls-ca", "--tls-client-ca"];
+    command.error(
+      `${given} applies only to client commands. To require client certificates, set ` +
+        `${expected}; otherwise remove ${given}`,
+      { exitCode: ExitCode.usage },
+    );
   }
 
   try {

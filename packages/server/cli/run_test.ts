@@ -63,6 +63,17 @@ const USAGE_ERRORS: UsageError[] = [
     commandLine: "start -a 0.0.0.0",
     message: /--address "0\.0\.0\.0".*--key-file.*--insecure/,
   },
+  {
+    problem: "a client's CA flag on a node",
+    commandLine: "start --tls-cert a --tls-key b --tls-ca c",
+    message: /--tls-ca applies only to client commands.*--tls-client-ca/,
+  },
+  {
+    problem: "a client's CA variable on a node",
+    commandLine: "join 127.0.0.1:5000 --tls-cert a --tls-key b",
+    env: { DND_TLS_CA: "c" },
+    message: /DND_TLS_CA applies only to client commands.*DND_TLS_CLIENT_CA/,
+  },
 ];
 
 describe("dnd", () => {

@@ -195,7 +195,7 @@ export function rejectConnection(socket: Duplex, response: string): void {
 export async function loadTlsOptions(
   settings: NodeSettings,
 ): Promise<SecureContextOptions | undefined> {
-  const { tlsCert, tlsKey, tlsCa } = settings;
+  const { tlsCert, tlsKey, tlsClientCa } = settings;
   if (tlsCert === undefined) {
     return undefined;
   }
@@ -204,13 +204,13 @@ export async function loadTlsOptions(
     const tls = {
       cert: await readFile(tlsCert),
       key: tlsKey && (await readFile(tlsKey)),
-      ca: tlsCa && (await readFile(tlsCa)),
+      ca: tlsClientCa && (await readFile(tlsClientCa)),
     };
     // Throws if the files are malformed or do not belong together.
     createSecureContext(tls);
     return tls;
   } catch (error) {
-    const paths = [tlsCert, tlsKey, tlsCa].filter((path) => path !== undefined).join(", ");
+    const paths = [tlsCert, tlsKey, tlsClientCa].filter((path) => path !== undefined).join(", ");
     throw invalidArgument(
       `Cannot load the TLS files ${paths}: ${(error as Error).message}. ` +
         "All files must be in PEM format, and the key must match the certificate",

@@ -81,7 +81,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
 
     core.gossip.on("conflict", (message) => {
       const remedy = "Alternatively, delete node.json in it to keep the data";
-      this.#closing ??= this.#close(new DndError("data-folder-in-use", `${message}. ${remedy}`));
+      this.#closing ??= this.#close(new DndError("data-directory-in-use", `${message}. ${remedy}`));
     });
   }
 

@@ -27,7 +27,7 @@ export async function explainKey(
     key,
     partition,
     preferenceList: [...replicator.preferenceList(partition)],
-    holders: reports.filter(({ isInSync }) => isInSync).map(({ id }) => id),
+    replicas: reports.filter(({ isInSync }) => isInSync).map(({ id }) => id),
     versions: reports.map((report) => describeReplica(report, nameById.get(report.id))),
     reason: summarize(winner, reports),
   };

@@ -94,9 +94,9 @@ function positionalCandidates(command: Command): string[] {
   return [...subcommands, ...choices];
 }
 
-/** Returns the options of the command and of its subcommands, without duplicates. */
+/** Returns the visible options of the command and of its subcommands, without duplicates. */
 function allOptions(command: Command): Option[] {
   const options = [command, ...command.commands].flatMap(({ options }) => options);
   const optionsByFlag = new Map(options.map((option) => [option.long, option]));
-  return [...optionsByFlag.values()];
+  return [...optionsByFlag.values()].filter(({ hidden }) => !hidden);
 }

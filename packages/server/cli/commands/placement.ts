@@ -94,7 +94,7 @@ async function explain(key: string, flags: ClientFlags): Promise<void> {
     return;
   }
 
-  const { preferenceList, holders: inSyncReplicas, versions, reason } = diagnostics;
+  const { preferenceList, replicas: inSyncReplicas, versions, reason } = diagnostics;
   const rows = versions.map((replica) => [
     replica.name,
     yesOrNo(preferenceList.includes(replica.node)),

@@ -100,7 +100,7 @@ describe("dnd explain", () => {
       key: "cart",
       partition: 412,
       preferenceList: ["a", "b", "c"],
-      holders: ["a", "b"],
+      replicas: ["a", "b"],
       versions: [
         { node: "a", name: "db1", etag: '"v1"' },
         { node: "b", name: "db2", etag: '"v2"', deleted: true },

@@ -85,8 +85,8 @@ describe("Listing keys while one of four nodes is paused", function () {
         await second.client.setRing({ replicas: 2 });
 
         await eventually(async () => {
-          const { preferenceList, holders } = await paused.client.explain("key700");
-          expect(holders).to.have.members(preferenceList).and.have.length(2);
+          const { preferenceList, replicas } = await paused.client.explain("key700");
+          expect(replicas).to.have.members(preferenceList).and.have.length(2);
         });
       });
     });

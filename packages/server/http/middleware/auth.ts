@@ -15,9 +15,9 @@ export type GetTokens = () => Tokens | undefined;
  * A client certificate is required if the node has a CA, and a bearer token (RFC 6750) if it has a
  * token file. Without a token file, every client is an admin.
  */
-export function authenticate({ tlsCa }: NodeSettings, getTokens: GetTokens): Middleware {
+export function authenticate({ tlsClientCa }: NodeSettings, getTokens: GetTokens): Middleware {
   return (ctx, next) => {
-    if (tlsCa !== undefined && !hasTrustedCertificate(ctx)) {
+    if (tlsClientCa !== undefined && !hasTrustedCertificate(ctx)) {
       throw challenge(ctx, "A client certificate signed by this node's trusted CA is required");
     }
 

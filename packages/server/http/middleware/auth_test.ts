@@ -115,11 +115,11 @@ describe("token authentication", () => {
 describe("client certificate authentication", () => {
   const tlsCert = testdataPath("cert.pem");
   const tlsKey = testdataPath("key.pem");
-  const tlsCa = testdataPath("ca.pem");
-  const api = useNode({ tlsCert, tlsKey, tlsCa });
+  const tlsClientCa = testdataPath("ca.pem");
+  const api = useNode({ tlsCert, tlsKey, tlsClientCa });
 
   async function getStatus(path: string, options: https.RequestOptions = {}) {
-    const ca = await readFile(tlsCa);
+    const ca = await readFile(tlsClientCa);
     const request = https.get(`https://${api.address}${path}`, { ca, agent: false, ...options });
     const [response] = (await once(request, "response")) as [IncomingMessage];
     response.resume();

@@ -61,7 +61,7 @@ const keyDiagnosticsSchema = z.toZod<KeyDiagnostics>()(
     key: z.string(),
     partition: z.int().describe("The partition that the key hashes to"),
     preferenceList: z.array(z.string()).describe("Ids of the members assigned to the partition"),
-    holders: z.array(z.string()).describe("Ids of the members that are in sync for the partition"),
+    replicas: z.array(z.string()).describe("Ids of the members that are in sync for the partition"),
     versions: z.array(replicaVersionSchema),
     etag: z.string().optional().describe("The winning version; absent if no member has the key"),
     reason: z.string().describe("A human-readable explanation of the result"),

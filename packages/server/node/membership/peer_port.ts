@@ -76,7 +76,7 @@ export async function readKeyFile(path: string | undefined): Promise<Keyring | u
  * Detects a cloned data directory by probing the address at which this node last ran. Two nodes
  * with the same id would keep overwriting each other's gossip record.
  *
- * @throws {DndError} `data-folder-in-use` if a node with the same id responds there
+ * @throws {DndError} `data-directory-in-use` if a node with the same id responds there
  */
 export async function assertUniqueNodeId(
   client: PeerClient,
@@ -90,7 +90,7 @@ export async function assertUniqueNodeId(
   const hasDuplicate = await client.probe({ id, address }, signal);
   if (hasDuplicate) {
     throw new DndError(
-      "data-folder-in-use",
+      "data-directory-in-use",
       `Cannot start: the node at ${address} is running with the same id. If the data directory ` +
         "was copied from that node, delete node.json in the copy",
     );
