@@ -27,12 +27,14 @@ const MAX_SOCKETS_PER_PEER = 8;
 /** Sends peer RPCs over a pool of keep-alive connections. */
 export class PeerClient {
   readonly #identity: PeerIdentity;
-  #agent: http.Agent;
+  /** A connection pool for each key that has been active, by the key's identity. */
+  readonly #agents = new Map<string | undefined, http.Agent>();
+  #activeKey: Psk | undefined;
   #isClosed = false;
 
   constructor(identity: PeerIdentity) {
     this.#identity = identity;
-    this.#agent = createAgent(identity.psks);
+    this.#activeKey = identity.psks[0];
   }
 
   /**
@@ -60,16 +62,28 @@ export class PeerClient {
     }
   }
 
-  /** Switches to new keys, and closes the connections that use the old ones. */
+  /** Switches to new keys. Only the requests whose key is not among them fail. */
   setKeys(psks: readonly Psk[]): void {
-    this.#agent.destroy();
-    this.#agent = createAgent(psks);
+    this.#activeKey = psks[0];
+    for (const [keyId, agent] of this.#agents) {
+      if (!psks.some(({ identity }) => identity === keyId)) {
+        destroyAgent(agent);
+        this.#agents.delete(keyId);
+      }
+    }
   }
 
   /** Closes all connections. Requests in flight and later requests fail. */
   close(): void {
     this.#isClosed = true;
-    this.#agent.destroy();
+    this.#agents.forEach(destroyAgent);
+  }
+
+  #activeAgent(): http.Agent {
+    const keyId = this.#activeKey?.identity;
+    const agent = this.#agents.get(keyId) ?? createAgent(this.#activeKey);
+    this.#agents.set(keyId, agent);
+    return agent;
   }
 
   async #post(peer: Member, request: TransportRequest): Promise<IncomingMessage> {
@@ -79,14 +93,15 @@ export class PeerClient {
 
     const { name, body, signal } = request;
     const { hostname, port } = new URL(`http://${peer.address}`);
-    const protocol = this.#agent instanceof https.Agent ? https : http;
+    const agent = this.#activeAgent();
+    const protocol = agent instanceof https.Agent ? https : http;
     const outgoing = protocol.request({
       // URLs put IPv6 addresses in brackets, but sockets do not.
       host: hostname.replace(/^\[|\]$/g, ""),
       port,
       method: "POST",
       path: rpcPath(name),
-      agent: this.#agent,
+      agent,
       signal,
       headers: {
         "Content-Type": RPC_CONTENT_TYPE,
@@ -117,19 +132,30 @@ export class PeerClient {
   }
 }
 
-function createAgent([activeKey]: readonly Psk[]): http.Agent {
+function createAgent(key: Psk | undefined): http.Agent {
   const options = { keepAlive: true, maxSockets: MAX_SOCKETS_PER_PEER, timeout: IDLE_TIMEOUT_MS };
-  if (activeKey === undefined) {
+  if (key === undefined) {
     return new http.Agent(options);
   }
 
   return new https.Agent({
     ...options,
     ...TLS_OPTIONS,
-    pskCallback: () => activeKey,
-    // There is no certificate. The pre-shared key authenticates the server.
-    checkServerIdentity: () => undefined,
+    pskCallback: () => key,
+    // A server without the key can ignore it and present a certificate instead, so no certificate
+    // is trusted, whatever the environment says. A handshake with the key involves none.
+    ca: [],
+    rejectUnauthorized: true,
+    maxCachedSessions: 0,
   });
+}
+
+function destroyAgent(agent: http.Agent): void {
+  // `destroy()` alone would open new connections for the requests that are waiting for one.
+  for (const request of Object.values(agent.requests).flat()) {
+    request?.destroy(new NotDeliveredError("Cannot send an RPC: its connection pool was closed"));
+  }
+  agent.destroy();
 }
 
 function decodeError(

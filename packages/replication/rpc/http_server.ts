@@ -1,4 +1,4 @@
-import { randomBytes } from "node:crypto";
+import { constants } from "node:crypto";
 import { once } from "node:events";
 import http, { type IncomingMessage, type ServerResponse } from "node:http";
 import https from "node:https";
@@ -32,7 +32,6 @@ import { PeerError } from "./transport.ts";
 const EXPENSIVE_RPCS: readonly RpcName[] = ["Read", "FetchPartitions", "List", "ListVersions"];
 const MAX_CONCURRENT_PER_RPC = 8;
 
-const TLS_TICKET_KEY_BYTES = 48;
 const RPC_BY_PATH = new Map(RPC_NAMES.map((name) => [rpcPath(name), name]));
 
 /**
@@ -63,6 +62,8 @@ export class PeerServer {
     EXPENSIVE_RPCS.map((name) => [name, pLimit(MAX_CONCURRENT_PER_RPC)]),
   );
   readonly #onRejection: (reason: RejectionReason) => void;
+  /** The identity of the key that each encrypted connection was opened with. */
+  readonly #keyIdBySocket = new Map<Socket, string>();
   #psks: readonly Psk[];
 
   constructor(identity: PeerIdentity, handler: RpcHandler, options: PeerServerOptions = {}) {
@@ -73,11 +74,14 @@ export class PeerServer {
     this.#handler = handler;
     this.#psks = identity.psks;
 
-    const pskCallback = (_socket: unknown, keyId: string) =>
-      this.#psks.find((key) => key.identity === keyId)?.psk ?? null;
     const isEncrypted = identity.psks.length > 0;
     this.#server = isEncrypted
-      ? https.createServer({ ...TLS_OPTIONS, pskCallback })
+      ? https.createServer({
+          ...TLS_OPTIONS,
+          pskCallback: (socket, keyId) => this.#selectKey(socket, keyId),
+          // A session ticket would let a client in without a key, even after its key was removed.
+          secureOptions: constants.SSL_OP_NO_TICKET,
+        })
       : http.createServer();
     this.#server.keepAliveTimeout = limits.idleMs;
     this.#server.on("connection", (socket: Socket) => this.#connections.add(socket));
@@ -98,19 +102,31 @@ export class PeerServer {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Switches to new keys. Connections that use the old ones are closed and cannot be resumed. */
+  /** Switches to new keys. Closes the connections whose key is not among them. */
   setKeys(psks: readonly Psk[]): void {
     this.#psks = psks;
-    if (this.#server instanceof https.Server) {
-      this.#server.setTicketKeys(randomBytes(TLS_TICKET_KEY_BYTES));
+    for (const [socket, keyId] of this.#keyIdBySocket) {
+      if (!psks.some(({ identity }) => identity === keyId)) {
+        socket.destroy();
+      }
     }
-    this.#connections.closeAll();
   }
 
   async close(): Promise<void> {
     const closed = new Promise((resolve) => this.#server.close(resolve));
     this.#connections.closeAll();
     await closed;
+  }
+
+  #selectKey(socket: Socket, keyId: string): Psk["psk"] | null {
+    const key = this.#psks.find(({ identity }) => identity === keyId);
+    if (key === undefined) {
+      return null;
+    }
+
+    this.#keyIdBySocket.set(socket, keyId);
+    socket.once("close", () => this.#keyIdBySocket.delete(socket));
+    return key.psk;
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {

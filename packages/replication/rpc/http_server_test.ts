@@ -17,9 +17,15 @@ const HOST = "127.0.0.1";
 describe("PeerServer", () => {
   let server: PeerServer;
   let port: number;
+  /** Runs during each RPC. */
+  let handle: () => void;
 
   async function listen(psks: readonly Psk[]): Promise<void> {
-    server = new PeerServer({ ...IDENTITY, psks }, async () => new Uint8Array());
+    handle = () => {};
+    server = new PeerServer({ ...IDENTITY, psks }, async () => {
+      handle();
+      return new Uint8Array();
+    });
     port = await server.listen(0, HOST);
   }
   afterEach(() => server.close());
@@ -95,22 +101,41 @@ describe("PeerServer", () => {
     });
 
     it("does not resume a TLS session after its key was removed", async () => {
-      const options = { ...TLS_OPTIONS, host: HOST, port, checkServerIdentity: () => undefined };
+      const options = { ...TLS_OPTIONS, host: HOST, port };
       const firstSocket = connect({ ...options, pskCallback: () => oldKey });
       const [session] = (await once(firstSocket, "session")) as [Buffer];
       firstSocket.destroy();
 
-      const resume = async () => {
-        const socket = connect({ ...options, session, rejectUnauthorized: false });
-        await once(socket, "secureConnect");
-        const isResumed = socket.isSessionReused();
-        socket.destroy();
-        return isResumed;
-      };
-      expect(await resume()).to.equal(true);
-
       server.setKeys([newKey]);
-      await assert.rejects(resume());
+
+      const socket = connect({ ...options, session, rejectUnauthorized: false });
+      await assert.rejects(once(socket, "secureConnect"));
     });
+
+    for (const side of ["server", "client"] as const) {
+      it(`fails RPCs in flight only if the ${side} removes their key`, async () => {
+        const client = new PeerClient({ ...IDENTITY, psks: [oldKey] });
+        const peer = { id: "a", address: `${HOST}:${port}`, isAlive: true };
+
+        // There are more RPCs than connections, so some are still queued in the client.
+        async function outcomesAfterSwitchTo(psks: Psk[]): Promise<string[]> {
+          client.setKeys([oldKey]);
+          handle = () => {
+            handle = () => {};
+            ({ server, client })[side].setKeys(psks);
+          };
+
+          const request = { name: "Modify", body: Buffer.of(), ...patiently() } as const;
+          const results = await Promise.allSettled(
+            Array.from({ length: 10 }, () => client.send(peer, request)),
+          );
+          return [...new Set(results.map(({ status }) => status))];
+        }
+
+        expect(await outcomesAfterSwitchTo([newKey, oldKey])).to.deep.equal(["fulfilled"]);
+        expect(await outcomesAfterSwitchTo([newKey])).to.deep.equal(["rejected"]);
+        client.close();
+      });
+    }
   });
 });
