@@ -2,6 +2,7 @@ import type { Core } from "../node/core.ts";
 import type { ChangeLog } from "../services/change_log.ts";
 import type { Metrics } from "../metrics/metrics.ts";
 import type { ResourceLimits } from "./limits/resource_limits.ts";
+import type { AccessControl } from "./middleware/auth.ts";
 
 /** The parts of a running node that the HTTP API depends on. */
 export interface ApiContext {
@@ -9,6 +10,7 @@ export interface ApiContext {
   changes: ChangeLog;
   metrics: Metrics;
   limits: ResourceLimits;
+  access: AccessControl;
   /** Decommissions the node. Resolves once its partitions are handed off; the node then closes. */
   leave: () => Promise<void>;
 }

@@ -12,7 +12,6 @@ import Koa from "koa";
 import compose from "koa-compose";
 import { apiError } from "../services/errors.ts";
 import type { ApiContext } from "./api_context.ts";
-import { authenticate, authorize, type GetTokens } from "./middleware/auth.ts";
 import { cors } from "./middleware/cors.ts";
 import { handleErrors } from "./middleware/errors.ts";
 import { checkHost, checkRequestTarget } from "./middleware/host.ts";
@@ -33,13 +32,12 @@ import { watchRoute } from "./routes/watch.ts";
 
 interface RouterOptions {
   api: ApiContext;
-  getTokens: GetTokens;
   /** Middleware to run first on each route. */
   before?: Middleware[];
 }
 
 /** Creates a Koa app that serves the API and nothing else. */
-export function createApp(api: ApiContext, getTokens: GetTokens): Koa<RequestState> {
+export function createApp(api: ApiContext): Koa<RequestState> {
   const { logger } = api.core;
   const { keyRoutes, otherRoutes } = createRoutes(api, { standalone: true });
   const app = new Koa<RequestState>();
@@ -50,8 +48,8 @@ export function createApp(api: ApiContext, getTokens: GetTokens): Koa<RequestSta
 
   // A router tests every one of its routes against each request. Most requests address a single
   // key, so those routes get a small router of their own.
-  app.use(createRouter(keyRoutes, { api, getTokens }).routes());
-  app.use(createRouter(otherRoutes, { api, getTokens }).routes());
+  app.use(createRouter(keyRoutes, { api }).routes());
+  app.use(createRouter(otherRoutes, { api }).routes());
   app.use(rejectUnmatched);
 
   // Errors from routes never get here. What remains is socket errors, such as a client hanging up.
@@ -61,11 +59,10 @@ export function createApp(api: ApiContext, getTokens: GetTokens): Koa<RequestSta
 }
 
 /** Creates the API as router middleware, which another Koa app or router can mount. */
-export function createMountableApi(api: ApiContext, getTokens: GetTokens): Middleware {
+export function createMountableApi(api: ApiContext): Middleware {
   const { keyRoutes, otherRoutes } = createRoutes(api, { standalone: false });
   const router = createRouter([...keyRoutes, ...otherRoutes], {
     api,
-    getTokens,
     before: commonMiddleware(api, { standalone: false }),
   });
   return router.routes();
@@ -103,7 +100,7 @@ function createRoutes(
 }
 
 function createRouter(routes: readonly Route[], options: RouterOptions): Router<RequestState> {
-  const { api, getTokens, before = [] } = options;
+  const { api, before = [] } = options;
   const { settings } = api.core;
   const browserChecks = [checkHost(settings), cors(settings)];
 
@@ -112,9 +109,7 @@ function createRouter(routes: readonly Route[], options: RouterOptions): Router<
 
   for (const route of routes) {
     const accessControl =
-      route.role === "public"
-        ? []
-        : [...browserChecks, authenticate(settings, getTokens), authorize(route.role)];
+      route.role === "public" ? [] : [...browserChecks, api.access.authorize(route.role)];
 
     // Compose the middleware once here. Otherwise the router would do it for every request.
     const middleware = compose([...before, ...accessControl, toMiddleware(route, api.limits)]);

@@ -1,11 +1,13 @@
 import type { RequestListener } from "node:http";
+import type { SecureContextOptions } from "node:tls";
 import type { NodeSettings } from "../options.ts";
 import { apiError } from "../services/errors.ts";
 import type { ApiContext } from "./api_context.ts";
 import { createApp, createMountableApi } from "./app.ts";
+import { AccessControl } from "./middleware/auth.ts";
 import { rawProblemResponse } from "./problem.ts";
-import { HttpServer, loadTlsOptions, rejectConnection } from "./server.ts";
-import { loadTokens, type Tokens } from "./tokens.ts";
+import { HttpServer, loadTlsFiles, rejectConnection } from "./server.ts";
+import { loadTokens } from "./tokens.ts";
 
 /** Middleware for Koa's `app.use()`, declared here so that users do not need `@types/koa`. */
 export type KoaMiddleware = (ctx: object, next: () => Promise<unknown>) => Promise<unknown>;
@@ -24,7 +26,8 @@ export class HttpApi {
 
   readonly #settings: NodeSettings;
   readonly #servers: HttpServer[] = [];
-  #tokens: Tokens | undefined;
+  readonly #access = new AccessControl();
+  #tls: SecureContextOptions | undefined;
   #context: ApiContext | undefined;
   #listener: RequestListener = rejectWhileStarting;
 
@@ -42,8 +45,8 @@ export class HttpApi {
    * `EADDRINUSE`, if a port cannot be bound
    */
   async open(): Promise<void> {
-    const { tokenFile, serverPort, webPort } = this.#settings;
-    this.#tokens = await loadTokens(tokenFile);
+    const { serverPort, webPort } = this.#settings;
+    await this.reload();
 
     try {
       this.address = await this.#listen(serverPort);
@@ -59,9 +62,10 @@ export class HttpApi {
    *
    * @internal The context refers to Koa's types, which the published declarations must not need.
    */
-  serve(context: ApiContext): void {
+  serve(components: Omit<ApiContext, "access">): void {
+    const context = { ...components, access: this.#access };
     this.#context = context;
-    const callback = createApp(context, () => this.#tokens).callback();
+    const callback = createApp(context).callback();
     // Koa handles its own errors, so the promise never rejects.
     this.#listener = context.limits.holdPipelined((req, res) => void callback(req, res));
   }
@@ -71,19 +75,21 @@ export class HttpApi {
     if (this.#context === undefined) {
       throw new Error("Cannot create the routes before serve() has been called");
     }
-    return createMountableApi(this.#context, () => this.#tokens) as KoaMiddleware;
+    return createMountableApi(this.#context) as KoaMiddleware;
   }
 
   /**
-   * Reloads the token and TLS files. If any of them is unusable, nothing changes.
+   * Reloads the token and TLS files, and ends the requests and connections whose credentials are
+   * no longer valid. If any of the files is unusable, nothing changes.
    *
    * @throws {DndError} `invalid-argument` for an unusable file
    */
   async reload(): Promise<void> {
     const tokens = await loadTokens(this.#settings.tokenFile);
-    const tls = await loadTlsOptions(this.#settings);
+    const { tls, clientCa } = await loadTlsFiles(this.#settings);
 
-    this.#tokens = tokens;
+    this.#access.setPolicy({ tokens, clientCa });
+    this.#tls = tls;
     if (tls !== undefined) {
       for (const server of this.#servers) {
         server.setTls(tls);
@@ -102,7 +108,7 @@ export class HttpApi {
     }
 
     const server = new HttpServer(this.handler, {
-      tls: await loadTlsOptions(this.#settings),
+      tls: this.#tls,
       getNodeId: () => this.#context?.core.id,
       onConnection: () => this.#context?.limits.connectionAccepted(),
     });

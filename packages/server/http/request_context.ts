@@ -11,6 +11,10 @@ export interface RequestState {
   responseHeaders: Record<string, string>;
   /** The role of the authenticated client. Public routes must not read it. */
   role: Role;
+  /** The role that the client must keep for the request to continue. */
+  requiredRole: Role;
+  /** Aborts if the client loses that role. A handler that works in several steps must then stop. */
+  revocation: AbortController;
   /** The path template of the route that handles the request, such as `/kv/{key}`. */
   routePath?: string;
   /** The request's share of the node's byte budget. */

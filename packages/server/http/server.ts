@@ -1,3 +1,4 @@
+import { constants } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import http, { type RequestListener } from "node:http";
 import https from "node:https";
@@ -11,6 +12,7 @@ import { invalidArgument } from "@dnd/client/internal";
 import { formatHostPort } from "@dnd/gossip";
 import type { NodeSettings } from "../options.ts";
 import { apiError } from "../services/errors.ts";
+import { ClientCa } from "./client_ca.ts";
 import { STALL_TIMEOUT_MS } from "./limits/resource_limits.ts";
 import { rawProblemResponse } from "./problem.ts";
 
@@ -34,6 +36,12 @@ const IDLE_GRACE_MS = 100;
 /** How long `close()` then waits for in-flight requests. */
 const DRAIN_TIMEOUT_MS = 3_000;
 const DRAIN_POLL_INTERVAL_MS = 10;
+
+/**
+ * A resumed session lacks the client's intermediate certificates, which `ClientCa` needs, and a
+ * renegotiation could replace the certificate that it has checked.
+ */
+const ONE_FULL_HANDSHAKE = constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION;
 
 const SERVER_OPTIONS: http.ServerOptions = {
   keepAliveTimeout: KEEP_ALIVE_TIMEOUT_MS,
@@ -155,6 +163,8 @@ export class HttpServer {
 
     await closed;
     clearInterval(drainTimer);
+    // Only this method stops the timer that checks for request timeouts, which retains the server.
+    this.#server.close();
   }
 
   #isPipelineMoving(socket: Duplex): boolean {
@@ -188,27 +198,29 @@ export function rejectConnection(socket: Duplex, response: string): void {
 }
 
 /**
- * Loads and validates the TLS files. Returns `undefined` if TLS is not configured.
+ * Loads and validates the TLS files, if any are configured.
  *
  * @throws {DndError} `invalid-argument` if a file is unreadable or invalid
  */
-export async function loadTlsOptions(
+export async function loadTlsFiles(
   settings: NodeSettings,
-): Promise<SecureContextOptions | undefined> {
+): Promise<{ tls?: SecureContextOptions; clientCa?: ClientCa }> {
   const { tlsCert, tlsKey, tlsClientCa } = settings;
   if (tlsCert === undefined) {
-    return undefined;
+    return {};
   }
 
   try {
+    const ca = tlsClientCa === undefined ? undefined : await readFile(tlsClientCa, "utf8");
     const tls = {
       cert: await readFile(tlsCert),
       key: tlsKey && (await readFile(tlsKey)),
-      ca: tlsClientCa && (await readFile(tlsClientCa)),
+      ca,
+      secureOptions: ca === undefined ? undefined : ONE_FULL_HANDSHAKE,
     };
     // Throws if the files are malformed or do not belong together.
     createSecureContext(tls);
-    return tls;
+    return { tls, clientCa: ca === undefined ? undefined : new ClientCa(ca) };
   } catch (error) {
     const paths = [tlsCert, tlsKey, tlsClientCa].filter((path) => path !== undefined).join(", ");
     throw invalidArgument(

@@ -46,7 +46,7 @@ export class Tokens {
     }
 
     if (this.#roleByHash.size === 0) {
-      throw new SyntaxError("the file contains no tokens");
+      throw new SyntaxError("the file contains no tokens; to revoke the last one, replace it");
     }
   }
 

@@ -2,6 +2,7 @@ import type { RequestListener } from "node:http";
 import type * as client from "@dnd/client";
 import { DndError } from "@dnd/client";
 import { checkIncrementOptions, encodePatch, encodeValue, runUpdate } from "@dnd/client/internal";
+import pLimit from "p-limit";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
 import { incrementKey, patchKey } from "../services/atomic.ts";
 import { importLines, toExportLine } from "../services/backup.ts";
@@ -61,6 +62,8 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   readonly #changes: ChangeLog;
   readonly #metrics: Metrics;
   readonly #http: HttpApi;
+  /** A slow reload must not restore the credentials that a later one has revoked. */
+  readonly #reloadQueue = pLimit(1);
   #closing: Promise<void> | undefined;
   #resolveClosed: ((reason?: DndError) => void) | undefined;
 
@@ -297,10 +300,15 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     await this.close();
   }
 
-  /** Reloads the key file, the token file and the TLS certificates. */
-  async reload(): Promise<void> {
-    await this.#http.reload();
-    await this.#core.reloadKeys();
+  /**
+   * Reloads the key file, the token file and the TLS certificates. Requests and connections whose
+   * credentials are no longer valid end immediately, and all others continue.
+   */
+  reload(): Promise<void> {
+    return this.#reloadQueue(async () => {
+      await this.#http.reload();
+      await this.#core.reloadKeys();
+    });
   }
 
   /**

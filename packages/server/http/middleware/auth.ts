@@ -1,65 +1,149 @@
 // Authentication by client certificate and bearer token, and role-based authorization.
-import { TLSSocket } from "node:tls";
-import type { DndError } from "@dnd/client";
-import type { NodeSettings } from "../../options.ts";
+//
+// Access lasts only as long as the credentials that granted it. One rule decides whether a request
+// may start, and is applied again to every request in progress whenever its answer may have
+// changed: after a reload, and as certificates expire.
+import type { Socket } from "node:net";
+import { DndError } from "@dnd/client";
 import { apiError } from "../../services/errors.ts";
+import type { ClientCa } from "../client_ca.ts";
 import type { Middleware, RequestContext } from "../request_context.ts";
 import { hasRole, type Role, type Tokens } from "../tokens.ts";
 
-/** Returns the current tokens, which a reload replaces, or `undefined` without a token file. */
-export type GetTokens = () => Tokens | undefined;
+const EXPIRY_CHECK_INTERVAL_MS = 1_000;
 
-/**
- * Authenticates the client and sets `ctx.state.role`.
- *
- * A client certificate is required if the node has a CA, and a bearer token (RFC 6750) if it has a
- * token file. Without a token file, every client is an admin.
- */
-export function authenticate({ tlsClientCa }: NodeSettings, getTokens: GetTokens): Middleware {
-  return (ctx, next) => {
-    if (tlsClientCa !== undefined && !hasTrustedCertificate(ctx)) {
-      throw challenge(ctx, "A client certificate signed by this node's trusted CA is required");
-    }
-
-    const tokens = getTokens();
-    const role = tokens === undefined ? "admin" : roleFromBearerToken(ctx, tokens);
-    if (role === undefined) {
-      throw challenge(ctx, 'Missing or invalid token: send "Authorization: Bearer <token>"');
-    }
-
-    ctx.state.role = role;
-    return next();
-  };
+/** The credentials that a node accepts. */
+export interface AccessPolicy {
+  /** Requires a client certificate. */
+  clientCa?: ClientCa;
+  /** Requires a bearer token (RFC 6750). Without tokens, every client is an admin. */
+  tokens?: Tokens;
 }
 
-/** Rejects clients that lack the required role. Must run after {@linkcode authenticate}. */
-export function authorize(required: Role): Middleware {
-  return (ctx, next) => {
-    requireRole(ctx, required);
-    return next();
-  };
-}
+/** Decides which requests may run, and ends those whose credentials are revoked. */
+export class AccessControl {
+  #policy: AccessPolicy = {};
+  /** The requests whose handler is running, or whose response has not been flushed. */
+  readonly #requests = new Set<RequestContext>();
+  /** The connections that a certificate has authorized. A token authorizes only its request. */
+  readonly #connections = new Set<Socket>();
+  #expiryTimer: NodeJS.Timeout | undefined;
 
-/** @throws {DndError} `forbidden` if the authenticated client lacks the required role */
-export function requireRole(ctx: RequestContext, required: Role): void {
-  const granted = ctx.state.role;
-  if (!hasRole(granted, required)) {
-    const message = `This request requires the ${required} role, but the token grants ${granted}`;
-    throw apiError("forbidden", message);
+  /** Replaces the policy, and ends whatever the new one does not allow. */
+  setPolicy(policy: AccessPolicy): void {
+    this.#policy = policy;
+    this.#enforcePolicy();
   }
-}
 
-function hasTrustedCertificate({ socket }: RequestContext): boolean {
-  return socket instanceof TLSSocket && socket.authorized;
+  /** Returns middleware that requires a role for the whole duration of a request. */
+  authorize(required: Role): Middleware {
+    return async (ctx, next) => {
+      const { res, socket } = ctx;
+      this.requireRole(ctx, required);
+
+      ctx.state.revocation = new AbortController();
+      this.#requests.add(ctx);
+      this.#trackConnection(socket);
+      try {
+        await next();
+      } finally {
+        if (res.writableFinished || socket.destroyed) {
+          this.#requests.delete(ctx);
+        } else {
+          res.on("close", () => this.#requests.delete(ctx));
+        }
+      }
+    };
+  }
+
+  /**
+   * Sets the role that a request needs from now on, and sets `ctx.state.role` to the client's.
+   *
+   * @throws {DndError} `unauthorized` or `forbidden`
+   */
+  requireRole(ctx: RequestContext, required: Role): void {
+    ctx.state.requiredRole = required;
+    const decision = this.#decide(ctx);
+    if (!(decision instanceof DndError)) {
+      ctx.state.role = decision;
+      return;
+    }
+
+    if (decision.code === "unauthorized") {
+      ctx.set("WWW-Authenticate", "Bearer");
+    }
+    if (!this.#acceptsConnection(ctx.socket)) {
+      // The client can present another certificate only on a new connection.
+      ctx.res.shouldKeepAlive = false;
+    }
+    throw decision;
+  }
+
+  /** Returns the role of the client, or the reason to refuse its request. */
+  #decide(ctx: RequestContext): Role | DndError {
+    if (!this.#acceptsConnection(ctx.socket)) {
+      const message = "An unexpired client certificate signed by this node's client CA is required";
+      return apiError("unauthorized", message);
+    }
+
+    const { tokens } = this.#policy;
+    const granted = tokens === undefined ? "admin" : roleFromBearerToken(ctx, tokens);
+    if (granted === undefined) {
+      const message = 'Missing or invalid token: send "Authorization: Bearer <token>"';
+      return apiError("unauthorized", message);
+    }
+
+    const required = ctx.state.requiredRole;
+    if (!hasRole(granted, required)) {
+      const message = `This request requires the ${required} role, but the token grants ${granted}`;
+      return apiError("forbidden", message);
+    }
+    return granted;
+  }
+
+  #acceptsConnection(socket: Socket): boolean {
+    return this.#policy.clientCa?.trusts(socket) ?? true;
+  }
+
+  #enforcePolicy(): void {
+    for (const ctx of this.#requests) {
+      const decision = this.#decide(ctx);
+      if (decision instanceof DndError) {
+        // The response may have begun. Closing also keeps it from being mistaken for a whole one.
+        ctx.socket.destroy();
+        ctx.state.revocation.abort(decision);
+      }
+    }
+
+    for (const socket of this.#connections) {
+      if (!this.#acceptsConnection(socket)) {
+        socket.destroy();
+      }
+    }
+  }
+
+  #trackConnection(socket: Socket): void {
+    if (this.#policy.clientCa === undefined) {
+      return;
+    }
+
+    this.#expiryTimer ??= setInterval(() => this.#checkExpiry(), EXPIRY_CHECK_INTERVAL_MS).unref();
+    if (!this.#connections.has(socket) && !socket.destroyed) {
+      this.#connections.add(socket);
+      socket.on("close", () => this.#connections.delete(socket));
+    }
+  }
+
+  #checkExpiry(): void {
+    this.#enforcePolicy();
+    if (this.#requests.size === 0 && this.#connections.size === 0) {
+      clearInterval(this.#expiryTimer);
+      this.#expiryTimer = undefined;
+    }
+  }
 }
 
 function roleFromBearerToken(ctx: RequestContext, tokens: Tokens): Role | undefined {
   const token = /^bearer +(\S+)$/i.exec(ctx.get("authorization"))?.[1];
   return token === undefined ? undefined : tokens.roleOf(token);
-}
-
-/** Sets the header that a 401 response must have, and returns the error to throw. */
-function challenge(ctx: RequestContext, message: string): DndError {
-  ctx.set("WWW-Authenticate", "Bearer");
-  return apiError("unauthorized", message);
 }

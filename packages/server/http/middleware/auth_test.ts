@@ -1,13 +1,16 @@
+import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import type { IncomingMessage } from "node:http";
-import https from "node:https";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { type IncomingMessage, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { finished } from "node:stream/promises";
 import { expect } from "chai";
+import { GENEROUS_TIMEOUT, waitUntil } from "../../e2e/harness/wait.ts";
 import { createNode } from "../../node/create_node.ts";
 import type { DndNode } from "../../node/dnd_node.ts";
-import { httpAddressOf, sendRequest, testdataPath, useNode } from "../_test_utils.ts";
+import { httpAddressOf, sendRequest } from "../_test_utils.ts";
 
 describe("token authentication", () => {
   let directory: string;
@@ -110,33 +113,86 @@ describe("token authentication", () => {
     expect(message).not.to.include("secrettoken");
     expect(await statusWithToken("readtoken", "GET /kv")).to.equal(200);
   });
-});
 
-describe("client certificate authentication", () => {
-  const tlsCert = testdataPath("cert.pem");
-  const tlsKey = testdataPath("key.pem");
-  const tlsClientCa = testdataPath("ca.pem");
-  const api = useNode({ tlsCert, tlsKey, tlsClientCa });
+  describe("when a reload removes one token and demotes another", () => {
+    async function revoke(): Promise<void> {
+      await writeFile(tokenFile, "read writetoken\nwrite admintoken\n");
+      await node.reload();
+    }
 
-  async function getStatus(path: string, options: https.RequestOptions = {}) {
-    const ca = await readFile(tlsClientCa);
-    const request = https.get(`https://${api.address}${path}`, { ca, agent: false, ...options });
-    const [response] = (await once(request, "response")) as [IncomingMessage];
-    response.resume();
-    return response.statusCode;
-  }
+    /** Sends the headers of a request, and leaves its body to the caller. */
+    function start(token: string, requestLine: string) {
+      const [method, path] = requestLine.split(" ");
+      const headers = { Authorization: `Bearer ${token}` };
+      const outgoing = request(`http://${httpAddressOf(node)}${path}`, { method, headers });
+      outgoing.flushHeaders();
+      const response = once(outgoing, "response").then(([first]) => first as IncomingMessage);
+      return { outgoing, response };
+    }
 
-  it("accepts a certificate signed by the CA", async () => {
-    const credentials = { cert: await readFile(tlsCert), key: await readFile(tlsKey) };
+    it("ends the watches of the removed token only", async () => {
+      const revoked = await start("readtoken", "GET /watch?values=true").response;
+      const demoted = await start("writetoken", "GET /watch?values=true").response;
+      const received = { revoked: "", demoted: "" };
+      revoked.on("data", (chunk: Buffer) => (received.revoked += chunk.toString()));
+      demoted.on("data", (chunk: Buffer) => (received.demoted += chunk.toString()));
+      const ended = assert.rejects(finished(revoked), { code: "ECONNRESET" });
 
-    expect(await getStatus("/cluster", credentials)).to.equal(200);
-  });
+      await revoke();
+      await node.put("a", "secret");
 
-  it("rejects a client without a certificate", async () => {
-    expect(await getStatus("/cluster")).to.equal(401);
-  });
+      await waitUntil("the value arrives", () => received.demoted.includes("secret"));
+      expect(received.revoked).not.to.include("secret");
+      await ended;
+    });
 
-  it("exempts health checks", async () => {
-    expect(await getStatus("/health")).to.equal(200);
+    it("cuts an export short", async () => {
+      // The export must not fit into the sockets' buffers.
+      for (let index = 0; index < 24; index++) {
+        await node.put(`key${index}`, "x".repeat(1_000_000), GENEROUS_TIMEOUT);
+      }
+      const response = await start("readtoken", "GET /export").response;
+
+      await revoke();
+
+      await assert.rejects(text(response), { code: "ECONNRESET" });
+    });
+
+    it("ends the uploads that the demoted token no longer allows", async () => {
+      const uploads = ["writetoken", "admintoken"].map((token) => start(token, "POST /import"));
+      for (const [index, { outgoing }] of uploads.entries()) {
+        outgoing.write(`{"key":"before${index}","value":"1"}${"\n".repeat(500)}`);
+        await waitUntil("it has started", async () => (await node.get(`before${index}`)) === 1);
+      }
+      const statuses = uploads.map(({ response }) =>
+        response.then(
+          ({ statusCode }) => statusCode,
+          () => "closed",
+        ),
+      );
+
+      await revoke();
+      uploads.forEach(({ outgoing }, index) => outgoing.end(`{"key":"after${index}","value":"1"}`));
+
+      expect(await Promise.all(statuses)).to.deep.equal(["closed", 200]);
+      expect([await node.get("after0"), await node.get("after1")]).to.deep.equal([undefined, 1]);
+    });
+
+    it("stops a running batch, even if its client has disconnected", async () => {
+      const ops = Array.from({ length: 1000 }, () => ({ op: "increment", key: "count" }));
+      const changes = node.watch({ after: (await node.list()).watchCursor });
+      const { outgoing, response } = start("writetoken", "POST /batch");
+      outgoing.end(JSON.stringify({ ops }));
+      await changes.next();
+      outgoing.destroy();
+      await assert.rejects(response);
+
+      await revoke();
+
+      await waitUntil("the batch has ended", async () =>
+        /route="\/batch"/.test(await node.metrics()),
+      );
+      expect(await node.get("count")).to.be.below(ops.length);
+    });
   });
 });

@@ -87,7 +87,7 @@ function importRoute(core: Core): Route {
     },
     responses: { 200: jsonResponse("Import result", importResultSchema) },
     async handle(ctx) {
-      ctx.body = await importLines(core, readLines(ctx));
+      ctx.body = await importLines(core, readLines(ctx), { signal: ctx.state.revocation.signal });
     },
   });
 }

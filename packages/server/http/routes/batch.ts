@@ -23,7 +23,6 @@ import { decodeBytes, toItem, toWireItem, toWireValue } from "../../services/ite
 import { checkValueSize } from "../../services/kv.ts";
 import type { ApiContext } from "../api_context.ts";
 import { initialWindowBytes } from "../limits/read_window.ts";
-import { requireRole } from "../middleware/auth.ts";
 import { charge } from "../request_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
@@ -120,7 +119,7 @@ const resultSchema = z.toZod<WireResult>()(
   }),
 );
 
-export function batchRoute({ core, limits }: ApiContext): Route {
+export function batchRoute({ core, limits, access }: ApiContext): Route {
   const windowLimits = (ops: WireOperation[]) => ({
     maxReads: maxConcurrentReads(core, ops),
     maxValueBytes: core.settings.maxValueBytes,
@@ -157,7 +156,7 @@ export function batchRoute({ core, limits }: ApiContext): Route {
     },
     async handle(ctx, { query, body: { ops } }) {
       if (ops.some(({ op }) => op !== "get")) {
-        requireRole(ctx, "write");
+        access.requireRole(ctx, "write");
       }
 
       const sourceTexts = findInexactValues(ctx.state.bodyText ?? "");
@@ -185,7 +184,7 @@ export function batchRoute({ core, limits }: ApiContext): Route {
       const options = { w: query.w, r: query.r, limitReads, takeEntry, reserveDocument };
       const results = await withDeadline(
         (signal) => runBatch(core, operations, { ...options, signal }),
-        { timeoutMs: query.timeout },
+        { timeoutMs: query.timeout, signal: ctx.state.revocation.signal },
       ).finally(() => window.close());
 
       ctx.type = "json";

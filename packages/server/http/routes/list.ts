@@ -110,7 +110,7 @@ function deletePrefixRoute({ core }: ApiContext): Route {
     query: deleteQuerySchema,
     responses: { 200: jsonResponse("The keys were deleted", deleteResultSchema) },
     async handle(ctx, { query }) {
-      const options = { w: query.w, timeoutMs: query.timeout };
+      const options = { w: query.w, timeoutMs: query.timeout, signal: ctx.state.revocation.signal };
       const deleted = await deletePrefix(core, query.prefix, options);
       ctx.body = { deleted } satisfies z.output<typeof deleteResultSchema>;
     },
