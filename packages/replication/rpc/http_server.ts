@@ -48,6 +48,8 @@ export type RpcHandler = (
 export interface PeerServerOptions {
   /** Called whenever a limit refuses a request or closes a connection. */
   onRejection?: (reason: RejectionReason) => void;
+  /** Called if a handler fails unexpectedly, or a connection cannot be accepted. */
+  onError?: (error: unknown) => void;
   /** Overrides the limits that the protocol's SPEC.md lists. */
   limits?: Partial<ConnectionLimits>;
 }
@@ -62,6 +64,7 @@ export class PeerServer {
     EXPENSIVE_RPCS.map((name) => [name, pLimit(MAX_CONCURRENT_PER_RPC)]),
   );
   readonly #onRejection: (reason: RejectionReason) => void;
+  readonly #onError: (error: unknown) => void;
   /** The identity of the key that each encrypted connection was opened with. */
   readonly #keyIdBySocket = new Map<Socket, string>();
   #psks: readonly Psk[];
@@ -69,6 +72,7 @@ export class PeerServer {
   constructor(identity: PeerIdentity, handler: RpcHandler, options: PeerServerOptions = {}) {
     const limits = { ...DEFAULT_LIMITS, ...options.limits };
     this.#onRejection = options.onRejection ?? (() => {});
+    this.#onError = options.onError ?? (() => {});
     this.#connections = new ConnectionTable(limits, this.#onRejection);
     this.#identity = identity;
     this.#handler = handler;
@@ -85,6 +89,12 @@ export class PeerServer {
       : http.createServer();
     this.#server.keepAliveTimeout = limits.idleMs;
     this.#server.on("connection", (socket: Socket) => this.#connections.add(socket));
+    this.#server.on("error", (error) => {
+      // Before that, `listen()` rejects with the error.
+      if (this.#server.listening) {
+        this.#onError(error);
+      }
+    });
     this.#server.on("request", (request: IncomingMessage, response: ServerResponse) => {
       void this.#serve(request, response);
     });
@@ -155,6 +165,9 @@ export class PeerServer {
       const code = error instanceof PeerError ? error.code : "internal";
       const body = encode("RpcError", { code, message: (error as Error).message, cluster, nodeId });
 
+      if (code === "internal") {
+        this.#onError(error);
+      }
       const isRejection = code === "overloaded" || code === "invalid-request";
       if (isRejection && !request.socket.destroyed) {
         this.#onRejection(code);

@@ -17,15 +17,19 @@ const HOST = "127.0.0.1";
 describe("PeerServer", () => {
   let server: PeerServer;
   let port: number;
+  let errors: unknown[];
   /** Runs during each RPC. */
   let handle: () => void;
 
   async function listen(psks: readonly Psk[]): Promise<void> {
     handle = () => {};
-    server = new PeerServer({ ...IDENTITY, psks }, async () => {
+    errors = [];
+    const handler = async () => {
       handle();
       return new Uint8Array();
-    });
+    };
+    const onError = (error: unknown) => errors.push(error);
+    server = new PeerServer({ ...IDENTITY, psks }, handler, { onError });
     port = await server.listen(0, HOST);
   }
   afterEach(() => server.close());
@@ -47,6 +51,16 @@ describe("PeerServer", () => {
 
     it("accepts a request with the documented headers", async () => {
       expect((await post({})).resume().statusCode).to.equal(200);
+    });
+
+    it("reports the failure of a handler", async () => {
+      const error = new Error("EIO");
+      handle = () => {
+        throw error;
+      };
+
+      expect((await post({})).resume().statusCode).to.equal(500);
+      expect(errors).to.deep.equal([error]);
     });
 
     const refusals = [

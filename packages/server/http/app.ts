@@ -74,7 +74,7 @@ function commonMiddleware(api: ApiContext, { standalone }: { standalone: boolean
     ...(standalone ? [api.limits.shedEarly] : []),
     api.limits.middleware,
     recordRequest(api),
-    handleErrors(api.core.logger),
+    handleErrors(api.core),
     checkRequestTarget,
   ];
 }

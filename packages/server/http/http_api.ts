@@ -111,6 +111,7 @@ export class HttpApi {
       tls: this.#tls,
       getNodeId: () => this.#context?.core.id,
       onConnection: () => this.#context?.limits.connectionAccepted(),
+      onError: (error) => this.#context?.core.failures.report("accepting a connection", error),
     });
     const address = await server.listen(port, this.#settings.serverAddress);
     this.#servers.push(server);

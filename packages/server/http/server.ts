@@ -21,6 +21,11 @@ const HEADERS_TIMEOUT_MS = 10_000;
 const MAX_HEADER_BYTES = 16 * 1024;
 const MAX_CONNECTIONS = 16_384;
 
+const TOO_MANY_CONNECTIONS = apiError(
+  "too-many-requests",
+  `The port has reached its limit of ${MAX_CONNECTIONS} connections`,
+);
+
 /** How many connections the kernel queues. Node's default of 511 overflows in ordinary bursts. */
 const ACCEPT_BACKLOG = 4_096;
 
@@ -60,6 +65,8 @@ export interface HttpServerOptions {
   /** Supplies the `Dnd-Node` header for malformed requests, once the node has started. */
   getNodeId: () => string | undefined;
   onConnection: () => void;
+  /** Called if a connection cannot be accepted. */
+  onError: (error: Error) => void;
 }
 
 /** An HTTP or HTTPS server on one port, with graceful shutdown. */
@@ -71,14 +78,19 @@ export class HttpServer {
   readonly #pipelineAdvancedAt = new WeakMap<Duplex, number>();
   #isClosing = false;
 
-  constructor(listener: RequestListener, { tls, getNodeId, onConnection }: HttpServerOptions) {
+  constructor(listener: RequestListener, options: HttpServerOptions) {
+    const { tls, getNodeId, onConnection, onError } = options;
     this.#server = createServer(listener, tls);
 
     this.#server.timeout = STALL_TIMEOUT_MS;
     this.#server.maxConnections = MAX_CONNECTIONS;
     this.#server.on("connection", onConnection);
-    // Idle keep-alive connections must not lock new clients out.
-    this.#server.on("drop", () => this.#server.closeIdleConnections());
+    this.#server.once("listening", () => this.#server.on("error", onError));
+    this.#server.on("drop", () => {
+      onError(TOO_MANY_CONNECTIONS);
+      // Idle keep-alive connections must not lock new clients out.
+      this.#server.closeIdleConnections();
+    });
     this.#server.on(tls === undefined ? "connection" : "secureConnection", (socket: Duplex) => {
       socket.on("close", () => this.#pendingResponses.delete(socket));
     });
@@ -118,9 +130,7 @@ export class HttpServer {
    */
   async listen(port: number, host: string): Promise<string> {
     await new Promise<void>((resolve, reject) => {
-      // This listener stays registered. Later errors, such as EMFILE from accept(), affect only one
-      // connection and must not crash the process.
-      this.#server.on("error", (error: NodeJS.ErrnoException) => {
+      this.#server.once("error", (error: NodeJS.ErrnoException) => {
         const reason = error.code === "EADDRINUSE" ? "it is already in use" : error.message;
         const message = `Cannot bind port ${port} on ${host}: ${reason}`;
         reject(new DndError(error.code as DndErrorCode, message, { cause: error }));

@@ -3,7 +3,7 @@ import type { GossipNode } from "@dnd/gossip";
 import type { Replicator } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
 import type { Logger, NodeSettings } from "../options.ts";
-import type { BackgroundFailures } from "./background_failures.ts";
+import type { FailureLog } from "./failure_log.ts";
 
 /** A running node without its client APIs: storage, replication and membership. */
 export interface Core {
@@ -19,7 +19,7 @@ export interface Core {
   readonly replicator: Replicator;
   /** Tracks the members of the cluster and detects their failures. */
   readonly gossip: GossipNode;
-  readonly failures: BackgroundFailures;
+  readonly failures: FailureLog;
   /** How often the store has found corrupted data, including while it was being opened. */
   corruptionCount(): number;
   /** Reports whether this node has caught up and its storage works, and lists its issues. */

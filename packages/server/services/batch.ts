@@ -3,6 +3,7 @@ import { DndError } from "@dnd/client";
 import type { EncodedValue } from "@dnd/client/internal";
 import type { Entry } from "@dnd/protocol";
 import type { ReadOptions, WriteOptions, WriteResult } from "@dnd/replication";
+import { TimeoutError } from "@dnd/replication/timeout";
 import { checkKey } from "@dnd/store/replica";
 import pLimit from "p-limit";
 import type { Core } from "../node/core.ts";
@@ -130,8 +131,13 @@ export async function runBatch(
       }
       options.takeEntry(result.entry, operation);
       return { status: result.status };
-    } catch (error) {
-      return toFailedResult(operation, toDndError(error));
+    } catch (thrown) {
+      const error = toDndError(thrown);
+      // If the caller has cancelled the batch, the remaining operations are not failures.
+      if (error.status >= 500 && !isCancelled(options.signal)) {
+        core.failures.report("batch operation", error, { op: operation.op });
+      }
+      return toFailedResult(operation, error);
     }
   };
 
@@ -154,6 +160,10 @@ export async function runBatch(
     }
   }
   return Promise.all(results);
+}
+
+function isCancelled(signal: AbortSignal | undefined): boolean {
+  return signal?.aborted === true && !(signal.reason instanceof TimeoutError);
 }
 
 /** Returns the most values that a batch may read at a time. */

@@ -53,6 +53,8 @@ export interface DatabaseOptions {
 /** A LevelDB database that survives a full disk and corrupted files. See `openDatabase`. */
 export class Database {
   readonly recovery: DatabaseRecovery;
+  /** Called with every I/O error, before it is thrown. */
+  onError: ((error: StoreError) => void) | undefined;
   readonly #level: Level;
   readonly #location: DatabaseLocation;
   readonly #sync: boolean;
@@ -299,6 +301,8 @@ export class Database {
     if (isCorruptionError(cause)) {
       this.recovery.recordCorruption();
     }
-    throw new StoreError("storage-failed", "Cannot access the store: I/O error", { cause });
+    const error = new StoreError("storage-failed", "Cannot access the store: I/O error", { cause });
+    this.onError?.(error);
+    throw error;
   }
 }

@@ -22,6 +22,8 @@ export interface MapEvents {
    * the affected partition, or undefined if any partition may be affected.
    */
   corruption: [partition: number | undefined];
+  /** An I/O error occurred. The operation that it has failed rejects with the same error. */
+  storageError: [error: Error];
   /** A background task failed. It is retried, so a lasting fault recurs up to once a second. */
   backgroundError: [failure: { task: BackgroundTask; error: Error }];
 }

@@ -52,6 +52,7 @@ export class StorageEngine {
 
     this.#events = events;
     this.database = database;
+    database.onError = (error) => events.emit("storageError", error);
     this.reader = new RecordReader(database, { cache, repairKey: repair });
     this.keyCounter = new KeyCounter(database);
     this.#compactionScheduler = new CompactionScheduler(database);

@@ -1,4 +1,4 @@
-import type { Logger } from "../../options.ts";
+import type { Core } from "../../node/core.ts";
 import { toDndError } from "../../services/errors.ts";
 import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";
 import type { Middleware } from "../request_context.ts";
@@ -6,17 +6,16 @@ import type { Middleware } from "../request_context.ts";
 const SAFE_METHODS = new Set(["GET", "HEAD", "OPTIONS"]);
 
 /** Logs any error from downstream middleware, and responds with a problem document. */
-export function handleErrors(logger: Logger): Middleware {
+export function handleErrors({ logger, failures }: Core): Middleware {
   return async (ctx, next) => {
     try {
       await next();
     } catch (thrown) {
       const error = toDndError(thrown);
-      const { requestId } = ctx.state;
-      if (error.status === 500) {
-        logger.error({ err: thrown, requestId }, "request failed");
-      } else {
-        logger.debug({ code: error.code, detail: error.message, requestId }, "request rejected");
+      const { requestId, routePath } = ctx.state;
+      logger.debug({ code: error.code, detail: error.message, requestId }, "request rejected");
+      if (error.status >= 500) {
+        failures.report("request", error, { requestId, method: ctx.method, route: routePath });
       }
 
       if (ctx.headerSent) {

@@ -1,5 +1,5 @@
 import type { Logger } from "../../options.ts";
-import type { BackgroundFailures, TaskName } from "../background_failures.ts";
+import type { FailureLog, TaskName } from "../failure_log.ts";
 
 /**
  * Owns the resources and periodic tasks of a node, and shuts them down in reverse order.
@@ -9,11 +9,11 @@ import type { BackgroundFailures, TaskName } from "../background_failures.ts";
  */
 export class Lifecycle {
   readonly #logger: Logger;
-  readonly #failures: BackgroundFailures;
+  readonly #failures: FailureLog;
   readonly #cleanups: (() => unknown)[] = [];
   #closing: Promise<void> | undefined;
 
-  constructor(logger: Logger, failures: BackgroundFailures) {
+  constructor(logger: Logger, failures: FailureLog) {
     this.#logger = logger;
     this.#failures = failures;
   }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
 import { pino } from "pino";
-import { BackgroundFailures } from "../background_failures.ts";
+import { FailureLog } from "../failure_log.ts";
 import { Lifecycle } from "./lifecycle.ts";
 
 describe("Lifecycle", () => {
@@ -10,7 +10,7 @@ describe("Lifecycle", () => {
 
   beforeEach(() => {
     const logger = pino({ level: "silent" });
-    lifecycle = new Lifecycle(logger, new BackgroundFailures(logger));
+    lifecycle = new Lifecycle(logger, new FailureLog(logger));
     closed = [];
   });
 

@@ -3,10 +3,12 @@
 // Replication needs the member list from gossip, and gossip calls back into replication. To break
 // that cycle, the replicator reads its peers from a `Membership`, which is created first and is
 // connected to gossip last.
+import { open } from "node:fs/promises";
+import { devNull } from "node:os";
 import { parseHostPort } from "@dnd/gossip";
 import type { Logger, NodeSettings } from "../../options.ts";
 import { defaultNodeName } from "../addresses.ts";
-import { BackgroundFailures } from "../background_failures.ts";
+import { FailureLog } from "../failure_log.ts";
 import type { Core } from "../core.ts";
 import { DataDirectory } from "../data_directory.ts";
 import { Lifecycle } from "./lifecycle.ts";
@@ -18,6 +20,8 @@ import { type GossipComponents, startGossip } from "./start_gossip.ts";
 import { type ReplicationComponents, startReplication } from "./start_replication.ts";
 import type { StartupContext } from "./startup_context.ts";
 
+const FILE_DESCRIPTOR_CHECK_INTERVAL_MS = 1_000;
+
 /**
  * Opens the store, binds the peer port and starts to contact the cluster, without waiting for a
  * response. If the start fails, nothing stays open, and a newly created data directory is removed.
@@ -28,7 +32,7 @@ export async function startCore(settings: NodeSettings, logger: Logger): Promise
   const { cluster, dataDir, rejoin } = settings;
   const directory =
     dataDir === undefined ? undefined : await DataDirectory.open(dataDir, { rejoin });
-  const failures = new BackgroundFailures(logger);
+  const failures = new FailureLog(logger);
   const lifecycle = new Lifecycle(logger, failures);
 
   try {
@@ -42,6 +46,10 @@ export async function startCore(settings: NodeSettings, logger: Logger): Promise
 
     const core = createCore(context, { ...replicationComponents, ...gossipComponents });
     logReadiness(core, lifecycle);
+    lifecycle.repeat(() => checkFileDescriptors(failures), {
+      name: "check-file-descriptors",
+      intervalMs: FILE_DESCRIPTOR_CHECK_INTERVAL_MS,
+    });
     return core;
   } catch (error) {
     try {
@@ -51,6 +59,22 @@ export async function startCore(settings: NodeSettings, logger: Logger): Promise
       directory?.unlock();
     }
     throw error;
+  }
+}
+
+/** A process without a free file descriptor drops new connections, and Node.js emits no error. */
+async function checkFileDescriptors(failures: FailureLog): Promise<void> {
+  try {
+    await (await open(devNull)).close();
+  } catch (cause) {
+    // Other errors, such as those of a sandbox, say nothing about the limit.
+    const { code } = cause as NodeJS.ErrnoException;
+    if (code === "EMFILE" || code === "ENFILE") {
+      const message = "No file descriptor is free; raise the limit (ulimit -n)";
+      const error = new Error(message, { cause });
+      failures.report("accepting a connection", error);
+      throw error;
+    }
   }
 }
 

@@ -80,7 +80,7 @@ export async function startGossip(
 
 /** Writes node.json. A failure is only logged, so that a full disk does not stop the node. */
 async function saveNodeState(
-  { directory, logger, state }: StartupContext,
+  { directory, failures, state }: StartupContext,
   {
     gossip,
     quarantine,
@@ -97,7 +97,7 @@ async function saveNodeState(
       isDecommissioned,
     });
   } catch (error) {
-    logger.warn({ err: error }, "cannot save the member list to node.json");
+    failures.report("saving node.json", error);
   }
 }
 

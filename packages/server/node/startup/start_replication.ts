@@ -8,7 +8,7 @@ import {
 } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
 import type { NodeSettings } from "../../options.ts";
-import type { BackgroundFailures } from "../background_failures.ts";
+import type { FailureLog } from "../failure_log.ts";
 import { storePath } from "../data_directory.ts";
 import { hasPeers, Membership } from "../membership/membership.ts";
 import { Quarantine } from "../membership/quarantine.ts";
@@ -68,7 +68,10 @@ export async function startReplication(context: StartupContext): Promise<Replica
       membership.assertNotDeparted(senderId);
       return replicator.handleRpc(name, body);
     },
-    { onRejection: (reason) => replicator.events.emit("rejection", reason) },
+    {
+      onRejection: (reason) => replicator.events.emit("rejection", reason),
+      onError: (error) => context.failures.report("serving a peer", error),
+    },
   );
   lifecycle.onClose(() => peerServer.close());
 
@@ -86,8 +89,9 @@ export async function startReplication(context: StartupContext): Promise<Replica
 
 function reportFailures(
   { map, replicator }: Pick<ReplicationComponents, "map" | "replicator">,
-  failures: BackgroundFailures,
+  failures: FailureLog,
 ): void {
+  map.on("storageError", (error) => failures.report("storage", error));
   map.on("backgroundError", ({ task, error }) => failures.recordFailure(task, error));
 
   replicator.events.on("sync", ({ peer }) => failures.recordSuccess("anti-entropy", { peer }));

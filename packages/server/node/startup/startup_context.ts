@@ -1,6 +1,6 @@
 import type { Keyring } from "@dnd/protocol";
 import type { Logger, NodeSettings } from "../../options.ts";
-import type { BackgroundFailures } from "../background_failures.ts";
+import type { FailureLog } from "../failure_log.ts";
 import type { DataDirectory } from "../data_directory.ts";
 import type { Lifecycle } from "./lifecycle.ts";
 import type { NodeState } from "../node_state.ts";
@@ -9,7 +9,7 @@ import type { NodeState } from "../node_state.ts";
 export interface StartupContext {
   settings: NodeSettings;
   logger: Logger;
-  failures: BackgroundFailures;
+  failures: FailureLog;
   /** Each step registers the cleanup of its components here. */
   lifecycle: Lifecycle;
   /** Undefined for an ephemeral node. */

@@ -1,11 +1,11 @@
 import { expect } from "chai";
 import { pino } from "pino";
-import { BackgroundFailures } from "./background_failures.ts";
+import { FailureLog } from "./failure_log.ts";
 
 const ERROR = new Error("Cannot read the store", { cause: new Error("EIO") });
 
-describe("BackgroundFailures", () => {
-  let failures: BackgroundFailures;
+describe("FailureLog", () => {
+  let failures: FailureLog;
   let warnings: string[];
   let nowMs: number;
 
@@ -13,7 +13,7 @@ describe("BackgroundFailures", () => {
     warnings = [];
     nowMs = 0;
     const write = (line: string) => warnings.push((JSON.parse(line) as { msg: string }).msg);
-    failures = new BackgroundFailures(pino({ level: "warn" }, { write }), () => nowMs);
+    failures = new FailureLog(pino({ level: "warn" }, { write }), () => nowMs);
   });
 
   function repeat(step: () => void, { times, everyMs }: { times: number; everyMs: number }): void {
@@ -24,6 +24,25 @@ describe("BackgroundFailures", () => {
   }
 
   const failScrub = () => failures.recordFailure("scrub", ERROR);
+
+  it("logs each cause of failed requests at once, and then once a minute", () => {
+    const otherError = new Error(ERROR.message, { cause: new Error("EMFILE") });
+
+    repeat(() => failures.report("request", ERROR), { times: 90, everyMs: 1_000 });
+    failures.report("request", otherError);
+
+    const causes = warnings.map((line) =>
+      line.replace("request failed: Cannot read the store: ", ""),
+    );
+    expect(causes).to.deep.equal(["EIO", "EIO", "EMFILE"]);
+  });
+
+  it("limits failures whose messages all differ, without hiding those of another kind", () => {
+    repeat(() => failures.report("request", new Error(`key ${nowMs}`)), { times: 99, everyMs: 1 });
+    failures.report("request", Object.assign(new Error("Full"), { code: "storage-full" }));
+
+    expect(warnings).to.have.length(4).and.include("request failed: Full");
+  });
 
   it("warns once a minute, with the cause, about a task that keeps failing", () => {
     repeat(failScrub, { times: 120, everyMs: 1_000 });

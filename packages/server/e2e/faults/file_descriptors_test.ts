@@ -1,0 +1,38 @@
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { connect, type Socket } from "node:net";
+import { expect } from "chai";
+import { type DndProcess, spawnDnd } from "../../cli/_test_utils.ts";
+import { requirePrograms } from "../harness/prerequisites.ts";
+import { waitUntil } from "../harness/wait.ts";
+
+describe("a node that runs out of file descriptors", () => {
+  const sockets: Socket[] = [];
+  let node: DndProcess | undefined;
+
+  after(async () => {
+    sockets.forEach((socket) => socket.destroy());
+    node?.child.kill("SIGTERM");
+    await node?.result;
+  });
+
+  it("logs the cause, and survives connections to both ports", async function () {
+    requirePrograms(this, ["prlimit"]);
+    node = spawnDnd("start", "--ephemeral", "--port=0", "--server-port=0");
+    const { child } = node;
+    let log = "";
+    child.stderr.on("data", (chunk: string) => (log += chunk));
+    const [readyLine] = (await once(child.stdout, "data")) as [string];
+    execFileSync("prlimit", [`--pid=${child.pid}`, "--nofile=128"]);
+
+    for (const [, port] of readyLine.matchAll(/(?:gossip|http)=\S+:(\d+)/g)) {
+      for (let count = 0; count < 200; count++) {
+        // The node resets the connections that it cannot accept.
+        sockets.push(connect(Number(port), "127.0.0.1").on("error", () => {}));
+      }
+    }
+
+    await waitUntil("the cause is logged", () => /ulimit -n.*EMFILE/.test(log));
+    expect(child.exitCode).to.equal(null);
+  });
+});
