@@ -17,6 +17,8 @@ export class ApplicationHooks {
   readonly #engine: EngineThread;
   readonly #logger: GossipLogger;
   readonly #pendingRemovals = new Set<string>();
+  #rejoinTimer: NodeJS.Timeout | undefined;
+  #isClosed = false;
 
   constructor(hooks: Hooks, { engine, logger }: { engine: EngineThread; logger: GossipLogger }) {
     this.#hooks = hooks;
@@ -64,8 +66,16 @@ export class ApplicationHooks {
       await this.#hooks.onForgotten?.();
       await this.#engine.call("rejoin");
     } catch (error) {
-      this.#logger.error({ error }, "cannot rejoin the cluster yet; will retry");
-      setTimeout(() => void this.rejoin(), REJOIN_RETRY_MS).unref();
+      if (!this.#isClosed) {
+        this.#logger.error({ error }, "cannot rejoin the cluster yet; will retry");
+        this.#rejoinTimer = setTimeout(() => void this.rejoin(), REJOIN_RETRY_MS).unref();
+      }
     }
+  }
+
+  /** Stops trying to rejoin. */
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#rejoinTimer);
   }
 }

@@ -196,6 +196,7 @@ export class GossipNode extends EventEmitter<GossipEvents> {
   }
 
   async #shutDown(state: ShutdownState): Promise<void> {
+    this.#hooks.close();
     try {
       await this.#starting;
       await this.#engine.call("shutDown", state);

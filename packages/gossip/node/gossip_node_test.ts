@@ -1,4 +1,5 @@
 import { rejects } from "node:assert/strict";
+import { setImmediate } from "node:timers/promises";
 import { expect } from "chai";
 import {
   recordChanges,
@@ -131,6 +132,27 @@ describe("GossipNode", () => {
     await waitUntil(() => stateOf(a, "b") === "alive");
 
     expect(callCount).to.equal(1);
+  });
+
+  it("does not keep trying to rejoin after it has stopped", async () => {
+    const [, b] = await startPair();
+    await b.leave();
+    const { logger, lines } = recordingLogger();
+    let finishCallback: (() => void) | undefined;
+    const onForgotten = () => new Promise<void>((resolve) => (finishCallback = resolve));
+    const restarted = await cluster.start({
+      id: b.id,
+      snapshot: b.snapshot(),
+      onForgotten,
+      logger,
+    });
+    await waitUntil(() => finishCallback !== undefined);
+
+    await restarted.stop();
+    finishCallback?.();
+    await setImmediate();
+
+    expect(lines.map(({ message }) => message).join()).not.to.include("will retry");
   });
 
   it("keeps a member that has been down for a week while mayForget refuses", async () => {
