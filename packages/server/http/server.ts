@@ -72,6 +72,8 @@ export interface HttpServerOptions {
 /** An HTTP or HTTPS server on one port, with graceful shutdown. */
 export class HttpServer {
   readonly #server: http.Server | https.Server;
+  /** Every TCP connection. Node's own list lacks those that are still in their TLS handshake. */
+  readonly #sockets = new Set<Duplex>();
   /** The response to the latest request of each connection, until it has been flushed. */
   readonly #pendingResponses = new Map<Duplex, http.ServerResponse>();
   /** When each connection last flushed a response that had others waiting behind it. */
@@ -84,7 +86,11 @@ export class HttpServer {
 
     this.#server.timeout = STALL_TIMEOUT_MS;
     this.#server.maxConnections = MAX_CONNECTIONS;
-    this.#server.on("connection", onConnection);
+    this.#server.on("connection", (socket: Duplex) => {
+      this.#sockets.add(socket);
+      socket.on("close", () => this.#sockets.delete(socket));
+      onConnection();
+    });
     this.#server.once("listening", () => this.#server.on("error", onError));
     this.#server.on("drop", () => {
       onError(TOO_MANY_CONNECTIONS);
@@ -157,7 +163,7 @@ export class HttpServer {
     // On Bun, only that method releases the port.
     const base: net.Server = "bun" in process.versions ? this.#server : net.Server.prototype;
     const closed = new Promise((resolve) => base.close.call(this.#server, resolve));
-    if ((await this.#countConnections()) > 0) {
+    if (this.#sockets.size > 0) {
       await sleep(IDLE_GRACE_MS);
     }
 
@@ -168,6 +174,7 @@ export class HttpServer {
       } else {
         // This includes connections that never sent a request, which Node.js does not deem idle.
         this.#server.closeAllConnections();
+        this.#sockets.forEach((socket) => socket.destroy());
       }
     }, DRAIN_POLL_INTERVAL_MS);
 
@@ -191,13 +198,6 @@ export class HttpServer {
 
     const isItsOwnError = !pending.req.complete && pending.socket !== null && !pending.headersSent;
     return socket.writable && isItsOwnError;
-  }
-
-  #countConnections(): Promise<number> {
-    return new Promise((resolve) => {
-      // This can fail only in a server that passes its sockets to child processes.
-      this.#server.getConnections((_error, count) => resolve(count));
-    });
   }
 }
 

@@ -35,4 +35,6 @@ export interface Core {
    * after client requests have drained. May be called more than once.
    */
   close(): Promise<void>;
+  /** Whether the node has begun to close. */
+  isClosed(): boolean;
 }

@@ -51,11 +51,13 @@ export async function createNode(options: NodeOptions = {}): Promise<DndNode> {
   const http = new HttpApi(settings);
   await http.open();
 
+  let core: Core | undefined;
   try {
-    const core = await startCore(settings, options.logger ?? SILENT_LOGGER);
+    core = await startCore(settings, options.logger ?? SILENT_LOGGER);
     return await serve(core, http);
   } catch (error) {
     await http.close();
+    await core?.close();
     throw error;
   }
 }

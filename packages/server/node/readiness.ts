@@ -47,13 +47,14 @@ export async function checkReadiness(sources: ReadinessSources): Promise<Readine
  * Resolves once the node is ready and, if it has seeds, has joined their cluster. An application
  * that went ahead without that would read from an empty store, and write where no one else reads.
  *
- * @throws {DndError} `not-ready`, listing the remaining issues, if the signal aborts first
+ * @throws {DndError} `not-ready`, listing the remaining issues, if the signal aborts first;
+ *   `closed` if the node closes first
  */
 export async function waitUntilReady(core: Core, signal: AbortSignal): Promise<void> {
   const { replicator } = core;
   const hadToJoin = !replicator.hasJoined;
 
-  while (true) {
+  while (!core.isClosed()) {
     const { ready, issues = [] } = await core.readiness();
     // A node that joins late has already been ready on its own, and must still catch up.
     const pendingPartitions = hadToJoin ? replicator.partitionsBehind : 0;
@@ -69,6 +70,7 @@ export async function waitUntilReady(core: Core, signal: AbortSignal): Promise<v
     }
     await setTimeout(POLL_INTERVAL_MS);
   }
+  throw apiError("closed", "The node is closed");
 }
 
 /** Logs the issues periodically while the node is not ready, and logs once when it recovers. */

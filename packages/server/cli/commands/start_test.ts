@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { type Client, createClient } from "@dnd/client";
 import { expect } from "chai";
 import { eventually } from "../../e2e/harness/wait.ts";
+import { openSocket, testdataPath } from "../../http/_test_utils.ts";
 import { type DndProcess, runDnd, spawnDnd, useTemporaryDirectory } from "../_test_utils.ts";
 
 const FREE_PORTS = ["--port", "0", "--server-port", "0"];
@@ -115,6 +116,16 @@ describe("dnd start and dnd join", () => {
     const restarted = await startNode("--data-dir", dataDir);
     expect(restarted.id).to.equal(original.id);
     expect(await restarted.client.get("a")).to.equal(1);
+  });
+
+  it("exits with 0 on SIGTERM although a client never starts its TLS handshake", async () => {
+    const tls = ["--tls-cert", testdataPath("cert.pem"), "--tls-key", testdataPath("key.pem")];
+    const node = await startNode("--ephemeral", ...tls);
+    // The node resets the connection.
+    const silentClient = openSocket(node.httpAddress).on("error", () => {});
+    await once(silentClient.resume(), "connect");
+
+    expect(await stopNode(node)).to.equal(0);
   });
 
   it("exits with 2 if another node uses the data directory", async () => {

@@ -123,6 +123,7 @@ function createCore(
       closing ??= withdraw(components, logger).then(closeComponents);
       return closing;
     },
+    isClosed: () => closing !== undefined,
   };
 }
 
