@@ -8,7 +8,6 @@ module.exports = {
   reporter: require.resolve("./tools/mocha_reporter.cjs"),
   "node-option": ["enable-source-maps"],
   timeout: 120_000,
-  exit: true,
   "fail-zero": true,
   "forbid-only": true,
   // Applies only with --parallel, which the server's tests use. They mostly wait for timers and
