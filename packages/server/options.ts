@@ -148,7 +148,10 @@ function checkDistinctPorts({ port, serverPort, webPort }: NodeSettings): void {
   }
 }
 
-function checkTlsFiles({ tlsCert, tlsKey, tlsClientCa }: NodeSettings, displayName: DisplayName): void {
+function checkTlsFiles(
+  { tlsCert, tlsKey, tlsClientCa }: NodeSettings,
+  displayName: DisplayName,
+): void {
   const certAndKey = `${displayName("tlsCert")} and ${displayName("tlsKey")}`;
 
   if ((tlsCert === undefined) !== (tlsKey === undefined)) {
