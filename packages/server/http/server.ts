@@ -1,3 +1,4 @@
+import { constants } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import http, { type RequestListener } from "node:http";
 import https from "node:https";
@@ -11,6 +12,7 @@ import { invalidArgument } from "@dnd/client/internal";
 import { formatHostPort } from "@dnd/gossip";
 import type { NodeSettings } from "../options.ts";
 import { apiError } from "../services/errors.ts";
+import { ClientCa } from "./client_ca.ts";
 import { STALL_TIMEOUT_MS } from "./limits/resource_limits.ts";
 import { rawProblemResponse } from "./problem.ts";
 
@@ -18,6 +20,11 @@ const KEEP_ALIVE_TIMEOUT_MS = 75_000;
 const HEADERS_TIMEOUT_MS = 10_000;
 const MAX_HEADER_BYTES = 16 * 1024;
 const MAX_CONNECTIONS = 16_384;
+
+const TOO_MANY_CONNECTIONS = apiError(
+  "too-many-requests",
+  `The port has reached its limit of ${MAX_CONNECTIONS} connections`,
+);
 
 /** How many connections the kernel queues. Node's default of 511 overflows in ordinary bursts. */
 const ACCEPT_BACKLOG = 4_096;
@@ -34,6 +41,12 @@ const IDLE_GRACE_MS = 100;
 /** How long `close()` then waits for in-flight requests. */
 const DRAIN_TIMEOUT_MS = 3_000;
 const DRAIN_POLL_INTERVAL_MS = 10;
+
+/**
+ * A resumed session lacks the client's intermediate certificates, which `ClientCa` needs, and a
+ * renegotiation could replace the certificate that it has checked.
+ */
+const ONE_FULL_HANDSHAKE = constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION;
 
 const SERVER_OPTIONS: http.ServerOptions = {
   keepAliveTimeout: KEEP_ALIVE_TIMEOUT_MS,
@@ -52,25 +65,38 @@ export interface HttpServerOptions {
   /** Supplies the `Dnd-Node` header for malformed requests, once the node has started. */
   getNodeId: () => string | undefined;
   onConnection: () => void;
+  /** Called if a connection cannot be accepted. */
+  onError: (error: Error) => void;
 }
 
 /** An HTTP or HTTPS server on one port, with graceful shutdown. */
 export class HttpServer {
   readonly #server: http.Server | https.Server;
+  /** Every TCP connection. Node's own list lacks those that are still in their TLS handshake. */
+  readonly #sockets = new Set<Duplex>();
   /** The response to the latest request of each connection, until it has been flushed. */
   readonly #pendingResponses = new Map<Duplex, http.ServerResponse>();
   /** When each connection last flushed a response that had others waiting behind it. */
   readonly #pipelineAdvancedAt = new WeakMap<Duplex, number>();
   #isClosing = false;
 
-  constructor(listener: RequestListener, { tls, getNodeId, onConnection }: HttpServerOptions) {
+  constructor(listener: RequestListener, options: HttpServerOptions) {
+    const { tls, getNodeId, onConnection, onError } = options;
     this.#server = createServer(listener, tls);
 
     this.#server.timeout = STALL_TIMEOUT_MS;
     this.#server.maxConnections = MAX_CONNECTIONS;
-    this.#server.on("connection", onConnection);
-    // Idle keep-alive connections must not lock new clients out.
-    this.#server.on("drop", () => this.#server.closeIdleConnections());
+    this.#server.on("connection", (socket: Duplex) => {
+      this.#sockets.add(socket);
+      socket.on("close", () => this.#sockets.delete(socket));
+      onConnection();
+    });
+    this.#server.once("listening", () => this.#server.on("error", onError));
+    this.#server.on("drop", () => {
+      onError(TOO_MANY_CONNECTIONS);
+      // Idle keep-alive connections must not lock new clients out.
+      this.#server.closeIdleConnections();
+    });
     this.#server.on(tls === undefined ? "connection" : "secureConnection", (socket: Duplex) => {
       socket.on("close", () => this.#pendingResponses.delete(socket));
     });
@@ -110,9 +136,7 @@ export class HttpServer {
    */
   async listen(port: number, host: string): Promise<string> {
     await new Promise<void>((resolve, reject) => {
-      // This listener stays registered. Later errors, such as EMFILE from accept(), affect only one
-      // connection and must not crash the process.
-      this.#server.on("error", (error: NodeJS.ErrnoException) => {
+      this.#server.once("error", (error: NodeJS.ErrnoException) => {
         const reason = error.code === "EADDRINUSE" ? "it is already in use" : error.message;
         const message = `Cannot bind port ${port} on ${host}: ${reason}`;
         reject(new DndError(error.code as DndErrorCode, message, { cause: error }));
@@ -139,7 +163,7 @@ export class HttpServer {
     // On Bun, only that method releases the port.
     const base: net.Server = "bun" in process.versions ? this.#server : net.Server.prototype;
     const closed = new Promise((resolve) => base.close.call(this.#server, resolve));
-    if ((await this.#countConnections()) > 0) {
+    if (this.#sockets.size > 0) {
       await sleep(IDLE_GRACE_MS);
     }
 
@@ -150,11 +174,14 @@ export class HttpServer {
       } else {
         // This includes connections that never sent a request, which Node.js does not deem idle.
         this.#server.closeAllConnections();
+        this.#sockets.forEach((socket) => socket.destroy());
       }
     }, DRAIN_POLL_INTERVAL_MS);
 
     await closed;
     clearInterval(drainTimer);
+    // Only this method stops the timer that checks for request timeouts, which retains the server.
+    this.#server.close();
   }
 
   #isPipelineMoving(socket: Duplex): boolean {
@@ -172,13 +199,6 @@ export class HttpServer {
     const isItsOwnError = !pending.req.complete && pending.socket !== null && !pending.headersSent;
     return socket.writable && isItsOwnError;
   }
-
-  #countConnections(): Promise<number> {
-    return new Promise((resolve) => {
-      // This can fail only in a server that passes its sockets to child processes.
-      this.#server.getConnections((_error, count) => resolve(count));
-    });
-  }
 }
 
 /** Sends a serialized response and closes the connection, even if the client does not. */
@@ -188,29 +208,31 @@ export function rejectConnection(socket: Duplex, response: string): void {
 }
 
 /**
- * Loads and validates the TLS files. Returns `undefined` if TLS is not configured.
+ * Loads and validates the TLS files, if any are configured.
  *
  * @throws {DndError} `invalid-argument` if a file is unreadable or invalid
  */
-export async function loadTlsOptions(
+export async function loadTlsFiles(
   settings: NodeSettings,
-): Promise<SecureContextOptions | undefined> {
-  const { tlsCert, tlsKey, tlsCa } = settings;
+): Promise<{ tls?: SecureContextOptions; clientCa?: ClientCa }> {
+  const { tlsCert, tlsKey, tlsClientCa } = settings;
   if (tlsCert === undefined) {
-    return undefined;
+    return {};
   }
 
   try {
+    const ca = tlsClientCa === undefined ? undefined : await readFile(tlsClientCa, "utf8");
     const tls = {
       cert: await readFile(tlsCert),
       key: tlsKey && (await readFile(tlsKey)),
-      ca: tlsCa && (await readFile(tlsCa)),
+      ca,
+      secureOptions: ca === undefined ? undefined : ONE_FULL_HANDSHAKE,
     };
     // Throws if the files are malformed or do not belong together.
     createSecureContext(tls);
-    return tls;
+    return { tls, clientCa: ca === undefined ? undefined : new ClientCa(ca) };
   } catch (error) {
-    const paths = [tlsCert, tlsKey, tlsCa].filter((path) => path !== undefined).join(", ");
+    const paths = [tlsCert, tlsKey, tlsClientCa].filter((path) => path !== undefined).join(", ");
     throw invalidArgument(
       `Cannot load the TLS files ${paths}: ${(error as Error).message}. ` +
         "All files must be in PEM format, and the key must match the certificate",

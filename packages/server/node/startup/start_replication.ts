@@ -9,7 +9,7 @@ import {
 import { VersionedMap } from "@dnd/store";
 import { Clock } from "@dnd/store/replica";
 import type { Logger, NodeSettings } from "../../options.ts";
-import type { BackgroundFailures } from "../background_failures.ts";
+import type { FailureLog } from "../failure_log.ts";
 import { storePath } from "../data_directory.ts";
 import { hasPeers, Membership } from "../membership/membership.ts";
 import { Quarantine } from "../membership/quarantine.ts";
@@ -73,7 +73,10 @@ export async function startReplication(context: StartupContext): Promise<Replica
       }
       return replicator.handleRpc(name, body);
     },
-    { onRejection: (reason) => replicator.events.emit("rejection", reason) },
+    {
+      onRejection: (reason) => replicator.events.emit("rejection", reason),
+      onError: (error) => context.failures.report("serving a peer", error),
+    },
   );
   lifecycle.onClose(() => peerServer.close());
 
@@ -91,8 +94,9 @@ export async function startReplication(context: StartupContext): Promise<Replica
 
 function reportFailures(
   { map, replicator }: Pick<ReplicationComponents, "map" | "replicator">,
-  failures: BackgroundFailures,
+  failures: FailureLog,
 ): void {
+  map.on("storageError", (error) => failures.report("storage", error));
   map.on("backgroundError", ({ task, error }) => failures.recordFailure(task, error));
 
   replicator.events.on("sync", ({ peer }) => failures.recordSuccess("anti-entropy", { peer }));
