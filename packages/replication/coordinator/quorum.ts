@@ -276,7 +276,11 @@ function isHopeless(
   { partition, required }: QuorumRequest,
   tally: Tally,
 ): boolean {
-  const { placement } = context;
+  const { placement, rpc } = context;
+  if (rpc.isClosed) {
+    return true;
+  }
+
   const routed = placement.routingTable.replicasOf(partition);
   const candidates = [...new Set([...routed, ...placement.preferenceList(partition)])];
   const failed = candidates.filter((id) => hasFailed(context, id, tally));

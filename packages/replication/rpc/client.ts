@@ -11,6 +11,10 @@ export class RpcClient {
     this.#options = options;
   }
 
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
   to(peer: Member): PeerChannel {
     let channel = this.#channels.get(channelKey(peer));
     if (channel === undefined) {
