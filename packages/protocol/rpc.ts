@@ -34,6 +34,8 @@ export const RPC_CONTENT_TYPE = "application/protobuf";
 export const RPC_HEADERS = {
   /** Required: the name of the cluster, encoded with `encodeURIComponent`. */
   cluster: "Dnd-Cluster",
+  /** Optional: the id of the caller's cluster. Nodes send it, and tools need not. */
+  clusterId: "Dnd-Cluster-Id",
   /** Optional: the member id of the caller. */
   from: "Dnd-From",
   /** Required: the member id of the receiver. It guards against an address that has been reused. */
@@ -48,7 +50,7 @@ export const RPC_ERROR_STATUS = {
   "unsupported-version": 400,
   /** The request has an `Origin` header. */
   "browser-request": 403,
-  /** `Dnd-Cluster` is missing or names another cluster. */
+  /** `Dnd-Cluster` is missing, or it or `Dnd-Cluster-Id` names another cluster. */
   "wrong-cluster": 421,
   /** `Dnd-To` is missing or names another node. */
   "wrong-node": 421,

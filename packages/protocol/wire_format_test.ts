@@ -65,12 +65,13 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
       ],
       recipient: "b",
       join: true,
-      invitation: 0,
+      clusterId: "i",
+      formerClusterId: "f",
     },
     hex:
       "0a03646e6412016118808081b184e9910325efbeadde280130013a020801420c08021080d0eab6b7331a" +
       "01624a0a08031203683a3118f403520208045a060a040102030462210a01631001180220032802320368" +
-      "3a323a016e42027b7d480150015a01615a01626a016270017d00000000",
+      "3a323a016e42027b7d480150015a01615a01626a01627001820101698a010166",
   },
   {
     name: "RpcError",

@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { EventEmitter } from "node:events";
 import { MemberState } from "@dnd/protocol";
 import { parseHostPort } from "../net/host_port.ts";
+import type { ForeignNode } from "../swim/discovery/foreign_nodes.ts";
 import type { ShutdownState } from "../swim/membership/graceful_leave.ts";
 import type { MembershipSnapshot } from "../swim/snapshot.ts";
 import { ApplicationHooks } from "./application_hooks.ts";
@@ -20,8 +21,11 @@ export interface GossipEvents {
   /** An older process has this node's id. This node is no longer a member and should be stopped. */
   conflict: [message: string];
 
-  /** A seed was added or has answered for the first time, so `snapshot()` should be saved again. */
-  seeds: [];
+  /** The seeds or the cluster id have changed, so `snapshot()` should be saved again. */
+  snapshot: [];
+
+  /** A node has been added to {@linkcode GossipNode.foreignNodes}. */
+  foreign: [node: ForeignNode];
 }
 
 /**
@@ -52,7 +56,7 @@ export class GossipNode extends EventEmitter<GossipEvents> {
   readonly #logger: GossipLogger;
   readonly #cache: MemberCache;
   readonly #hooks: ApplicationHooks;
-  readonly #seeds = new Map<string, Seed>();
+  #seeds = new Map<string, Seed>();
   readonly #engine = new EngineThread((event) => this.#handleEvent(event));
 
   /** The value of `monotonicMs()` that corresponds to an uptime of zero. */
@@ -60,13 +64,14 @@ export class GossipNode extends EventEmitter<GossipEvents> {
   #starting: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
   #address = "";
+  #foreignNodes: readonly ForeignNode[] = [];
 
   constructor(options: GossipOptions = {}) {
     super();
     this.id = options.id ?? randomBytes(16).toString("hex");
     this.#options = options;
     this.#logger = safeLogger(options.logger);
-    this.#cache = new MemberCache(this.id);
+    this.#cache = new MemberCache(this.id, options.snapshot?.clusterId ?? options.clusterId);
     this.#hooks = new ApplicationHooks(options, { engine: this.#engine, logger: this.#logger });
     this.#uptimeOriginMs = monotonicMs() - (options.snapshot?.uptimeMs ?? 0);
   }
@@ -74,6 +79,14 @@ export class GossipNode extends EventEmitter<GossipEvents> {
   /** The advertised `host:port`. Empty until the node has started. */
   get address(): string {
     return this.#address;
+  }
+
+  /**
+   * The random id of this node's cluster. Nodes with different ids refuse each other. It is
+   * undefined until the node has met a peer, and may still change while the cluster is forming.
+   */
+  get clusterId(): string | undefined {
+    return this.#cache.clusterId;
   }
 
   /**
@@ -92,6 +105,16 @@ export class GossipNode extends EventEmitter<GossipEvents> {
     return this.#cache.members();
   }
 
+  /** Whether a persistent member has left or was forgotten. The latest 4,096 are remembered. */
+  hasDeparted(id: string): boolean {
+    return this.#cache.hasDeparted(id);
+  }
+
+  /** Returns the nodes of other clusters with which a join, in either direction, keeps failing. */
+  foreignNodes(): ForeignNode[] {
+    return [...this.#foreignNodes];
+  }
+
   /** Returns the seeds and the outcome of the latest attempt to contact each. */
   seeds(): Seed[] {
     return [...this.#seeds.values()];
@@ -103,13 +126,23 @@ export class GossipNode extends EventEmitter<GossipEvents> {
   }
 
   /**
-   * Adds seeds (`host:port`) and starts contacting them, without waiting for them to answer.
+   * Adds seeds (`host:port`), and waits up to three seconds for their response. The node keeps
+   * contacting those that are silent.
    *
    * @throws {TypeError} if an address is invalid
+   * @throws {Error} with the `code` `foreign-cluster` if a seed is in a cluster that this node
+   * cannot join. That seed is not kept.
    */
   async join(seeds: readonly string[]): Promise<void> {
-    this.#addSeeds(seeds);
-    await this.#engine.call("join", seeds);
+    for (const address of seeds) {
+      parseHostPort(address);
+    }
+
+    const foreignSeeds = await this.#engine.call("join", seeds);
+    if (foreignSeeds.length > 0) {
+      const message = `Cannot join through ${foreignSeeds.join(" or ")}: it is in another cluster`;
+      throw Object.assign(new Error(message), { code: "foreign-cluster" });
+    }
   }
 
   /**
@@ -185,7 +218,7 @@ export class GossipNode extends EventEmitter<GossipEvents> {
       throw new Error("Cannot start a node that was stopped: create a new GossipNode");
     }
 
-    this.#addSeeds(settings.seeds);
+    this.#setSeeds(settings.seeds);
     this.#engine.spawn({ ...settings, id: this.id, uptimeOriginMs: this.#uptimeOriginMs });
     try {
       this.#address = await this.#engine.call("start");
@@ -218,6 +251,9 @@ export class GossipNode extends EventEmitter<GossipEvents> {
       case "member-measured":
         this.#cache.applyMeasurement(event.member);
         return;
+      case "member-evicted":
+        this.#cache.applyEviction(event.memberId);
+        return;
       case "member-suspected": {
         const member = this.#findMember(event.memberId);
         if (member !== undefined) {
@@ -233,12 +269,22 @@ export class GossipNode extends EventEmitter<GossipEvents> {
         return;
       }
       case "seed":
-        this.#seeds.set(event.seed.address, event.seed);
+        // A late response may come from a seed that has been removed.
+        if (this.#seeds.has(event.seed.address)) {
+          this.#seeds.set(event.seed.address, event.seed);
+        }
         return;
       case "addresses-changed":
         this.#cache.setAddresses(event);
-        this.#addSeeds(event.seeds.map(({ address }) => address));
-        this.#emitSafely("seeds");
+        this.#setSeeds(event.seeds);
+        this.#emitSafely("snapshot");
+        return;
+      case "cluster-changed":
+        this.#cache.setIdentity(event);
+        this.#emitSafely("snapshot");
+        return;
+      case "foreign-nodes":
+        this.#setForeignNodes(event.nodes);
         return;
       case "forgotten":
         void this.#hooks.rejoin();
@@ -272,12 +318,17 @@ export class GossipNode extends EventEmitter<GossipEvents> {
     return this.members().find((member) => member.id === id);
   }
 
-  #addSeeds(addresses: readonly string[]): void {
-    for (const address of addresses) {
-      parseHostPort(address);
-      if (!this.#seeds.has(address)) {
-        this.#seeds.set(address, { address, state: "silent" });
-      }
+  #setSeeds(addresses: readonly string[]): void {
+    const seedAt = (address: string): Seed =>
+      this.#seeds.get(address) ?? { address, state: "silent" };
+    this.#seeds = new Map(addresses.map((address) => [address, seedAt(address)]));
+  }
+
+  #setForeignNodes(nodes: readonly ForeignNode[]): void {
+    const knownAddresses = new Set(this.#foreignNodes.map(({ address }) => address));
+    this.#foreignNodes = nodes;
+    for (const node of nodes.filter(({ address }) => !knownAddresses.has(address))) {
+      this.#emitSafely("foreign", node);
     }
   }
 }

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import type { SavedIdentity } from "../swim/discovery/cluster_identity.ts";
 import type { MemberRecord } from "../swim/membership/member_record.ts";
 import type { MembershipSnapshot, SnapshotMember } from "../swim/snapshot.ts";
 import { type DepartedMember, isCurrentMember, type Member, toMember } from "./member.ts";
@@ -12,10 +13,27 @@ type SnapshotAddresses = Pick<MembershipSnapshot, "seeds" | "ownAddresses">;
 export class MemberCache {
   readonly #selfId: string;
   readonly #records = new Map<string, MemberRecord>();
+
+  /** The departed members, except those that can never return. */
+  readonly #tombstones = new Map<string, MemberRecord>();
+  #identity: SavedIdentity = {};
+  #isInCluster: boolean;
   #addresses: SnapshotAddresses = { seeds: [], ownAddresses: [] };
 
-  constructor(selfId: string) {
+  /** @param clusterId the cluster that the node is in when it starts, if any */
+  constructor(selfId: string, clusterId: string | undefined) {
     this.#selfId = selfId;
+    this.#isInCluster = clusterId !== undefined;
+  }
+
+  /** Undefined until the node has met a peer. The id that it has until then binds it to nothing. */
+  get clusterId(): string | undefined {
+    return this.#isInCluster ? this.#identity.clusterId : undefined;
+  }
+
+  /** Whether there is a tombstone for this persistent member. */
+  hasDeparted(id: string): boolean {
+    return this.#tombstones.has(id);
   }
 
   /** Returns the current members, including this node. */
@@ -33,13 +51,17 @@ export class MemberCache {
    */
   applyChange(record: MemberRecord): Member | DepartedMember | undefined {
     const member = toMember(record, this.#selfId);
-    const previous = this.#records.get(member.id);
+    const previous = this.#records.get(member.id) ?? this.#tombstones.get(member.id);
+    this.#isInCluster ||= !member.self;
 
-    // Snapshots keep the tombstones of departed members, except of those that can never return.
-    if (isCurrentMember(member) || !member.ephemeral) {
+    this.#tombstones.delete(member.id);
+    if (isCurrentMember(member) || member.self) {
       this.#records.set(member.id, { ...record });
     } else {
       this.#records.delete(member.id);
+      if (!member.ephemeral) {
+        this.#tombstones.set(member.id, { ...record });
+      }
     }
 
     const isUnchanged =
@@ -54,17 +76,28 @@ export class MemberCache {
     }
   }
 
+  applyEviction(id: string): void {
+    this.#tombstones.delete(id);
+  }
+
+  setIdentity({ clusterId, formerClusterIds }: SavedIdentity): void {
+    this.#identity = { clusterId, formerClusterIds };
+  }
+
   setAddresses({ seeds, ownAddresses }: SnapshotAddresses): void {
     this.#addresses = { seeds, ownAddresses };
   }
 
   snapshot(uptimeMs: number): MembershipSnapshot {
     const others = [...this.#records.values()].filter(({ update }) => update.id !== this.#selfId);
+    const self = this.#records.get(this.#selfId)?.update;
 
     return {
       uptimeMs,
-      generation: this.#records.get(this.#selfId)?.update.generation ?? 0,
-      members: others.map(toSnapshotMember),
+      generation: self?.generation ?? 0,
+      incarnation: self?.incarnation ?? 0,
+      ...(this.#isInCluster ? this.#identity : {}),
+      members: [...others, ...this.#tombstones.values()].map(toSnapshotMember),
       seeds: this.#addresses.seeds,
       ownAddresses: this.#addresses.ownAddresses,
     };

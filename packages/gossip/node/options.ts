@@ -1,6 +1,7 @@
 import { BlockList, isIP } from "node:net";
 import { KEY_BYTES } from "@dnd/protocol";
 import { MAX_PORT, parseHostPort } from "../net/host_port.ts";
+import { CLUSTER_ID_PATTERN } from "../swim/discovery/cluster_identity.ts";
 import {
   MAX_METADATA_BYTES,
   MAX_NAME_BYTES,
@@ -27,6 +28,12 @@ export interface GossipOptions {
 
   /** The cluster name, 1 to 64 bytes. Packets of other clusters are dropped. Default: `dnd`. */
   readonly cluster?: string;
+
+  /**
+   * The id of the only cluster that this node may join, 16 lowercase hexadecimal digits. It is
+   * ignored if `snapshot` has one. Default: the first cluster that the node meets.
+   */
+  readonly clusterId?: string;
 
   /**
    * A human-readable label of at most 64 bytes. A new node replaces a dead or stopped member that
@@ -94,6 +101,7 @@ export interface GossipSettings {
   readonly advertise: string | undefined;
   readonly seeds: readonly string[];
   readonly cluster: string;
+  readonly clusterId: string | undefined;
   readonly name: string | undefined;
   readonly keys: readonly Uint8Array[];
   readonly profile: Profile;
@@ -119,6 +127,7 @@ export function resolveOptions(options: GossipOptions): GossipSettings {
     advertise: options.advertise,
     seeds: options.seeds ?? [],
     cluster: options.cluster ?? "dnd",
+    clusterId: options.clusterId,
     name: options.name,
     keys: options.keys ?? [],
     profile: options.profile ?? "lan",
@@ -136,7 +145,7 @@ export function resolveOptions(options: GossipOptions): GossipSettings {
   if (!Object.hasOwn(TIMINGS, profile)) {
     throw invalidOption("profile", { value: profile, expected: "local, lan or wan" });
   }
-  if (snapshot !== undefined && !Array.isArray(snapshot.members)) {
+  if (snapshot !== undefined && !isSnapshot(snapshot)) {
     throw new TypeError("Invalid snapshot: expected the result of GossipNode.snapshot()");
   }
   if (!isLoopback(address) && keys.length === 0 && !options.insecure) {
@@ -195,11 +204,17 @@ function checkAddresses({ port, address, seeds, advertise }: GossipSettings): vo
   }
 }
 
-function checkIdentity({ cluster, name }: GossipSettings, id: string | undefined): void {
+function checkIdentity({ cluster, clusterId, name }: GossipSettings, id: string | undefined): void {
   if (cluster === "" || Buffer.byteLength(cluster) > MAX_CLUSTER_NAME_BYTES) {
     throw invalidOption("cluster", {
       value: cluster,
       expected: `1 to ${MAX_CLUSTER_NAME_BYTES} bytes`,
+    });
+  }
+  if (clusterId !== undefined && !CLUSTER_ID_PATTERN.test(clusterId)) {
+    throw invalidOption("clusterId", {
+      value: clusterId,
+      expected: "16 lowercase hexadecimal digits",
     });
   }
   if (name !== undefined && Buffer.byteLength(name) > MAX_NAME_BYTES) {
@@ -208,6 +223,13 @@ function checkIdentity({ cluster, name }: GossipSettings, id: string | undefined
   if (id !== undefined && !MEMBER_ID_PATTERN.test(id)) {
     throw invalidOption("id", { value: id, expected: "32 lowercase hexadecimal digits" });
   }
+}
+
+function isSnapshot({ members, incarnation, clusterId }: MembershipSnapshot): boolean {
+  if (!Array.isArray(members) || !Number.isSafeInteger(incarnation)) {
+    return false;
+  }
+  return clusterId === undefined ? members.length === 0 : CLUSTER_ID_PATTERN.test(clusterId);
 }
 
 function isLoopback(ip: string): boolean {

@@ -3,6 +3,7 @@ import { MemberState, type Packet } from "@dnd/protocol";
 import type { DepartedMember, Member, Metadata } from "../node/member.ts";
 import { MemberCache } from "../node/member_cache.ts";
 import { type GossipOptions, serializeMetadata } from "../node/options.ts";
+import type { ForeignNode } from "../swim/discovery/foreign_nodes.ts";
 import type { Environment, OutgoingPacket, SwimEvent } from "../swim/environment.ts";
 import type { Random } from "../swim/random.ts";
 import type { MembershipSnapshot } from "../swim/snapshot.ts";
@@ -12,7 +13,15 @@ import type { VirtualClock } from "./virtual_clock.ts";
 /** The options of a `GossipNode` that apply to a {@linkcode SimulatedNode}. */
 export type SimulatedNodeOptions = Pick<
   GossipOptions,
-  "cluster" | "ephemeral" | "id" | "metadata" | "name" | "profile" | "seeds" | "snapshot"
+  | "cluster"
+  | "clusterId"
+  | "ephemeral"
+  | "id"
+  | "metadata"
+  | "name"
+  | "profile"
+  | "seeds"
+  | "snapshot"
 >;
 
 /** The events of a {@linkcode SimulatedNode}. */
@@ -54,6 +63,9 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
   /** The node's wall clock minus the simulation's. It may be changed at any time. */
   clockOffsetMs = 0;
 
+  /** See `GossipNode.foreignNodes`. */
+  foreignNodes: readonly ForeignNode[] = [];
+
   readonly #options: SimulatedNodeOptions;
   readonly #host: SimulatedHost;
   #cache: MemberCache;
@@ -76,7 +88,7 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
     this.address = host.address;
     this.#options = options;
     this.#host = host;
-    this.#cache = new MemberCache(this.id);
+    this.#cache = new MemberCache(this.id, undefined);
     this.#savedSnapshot = options.snapshot;
   }
 
@@ -92,13 +104,15 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
     }
 
     const options = this.#options;
-    this.#cache = new MemberCache(this.id);
+    this.#cache = new MemberCache(this.id, this.#savedSnapshot?.clusterId ?? options.clusterId);
+    this.foreignNodes = [];
     this.#uptimeOriginMs = this.#host.clock.nowMs - (this.#savedSnapshot?.uptimeMs ?? 0);
     this.#swim = new Swim(
       {
         id: this.id,
         address: this.address,
         cluster: options.cluster ?? "dnd",
+        clusterId: options.clusterId,
         profile: options.profile ?? "lan",
         name: options.name ?? this.address,
         metadata: serializeMetadata(options.metadata ?? {}),
@@ -120,7 +134,7 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
     return this.#cache.snapshot(this.#uptimeMs());
   }
 
-  /** See `GossipNode.join`. */
+  /** Adds seeds and contacts them. */
   join(seeds: readonly string[]): void {
     this.#swim?.join(seeds);
   }
@@ -230,6 +244,15 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
       }
       case "member-measured":
         this.#cache.applyMeasurement(event.member);
+        return;
+      case "member-evicted":
+        this.#cache.applyEviction(event.memberId);
+        return;
+      case "cluster-changed":
+        this.#cache.setIdentity(event);
+        return;
+      case "foreign-nodes":
+        this.foreignNodes = event.nodes;
         return;
       case "member-forgettable":
         this.forget(event.memberId);

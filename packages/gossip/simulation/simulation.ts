@@ -43,6 +43,8 @@ export class Simulation {
   readonly #maxDelayMs: number;
   readonly #nodesByAddress = new Map<string, SimulatedNode>();
 
+  readonly #addressesByName = new Map<string, readonly string[]>();
+
   /** The side of each isolated node. All nodes without an entry form one more side. */
   readonly #sides = new Map<SimulatedNode, symbol>();
 
@@ -58,8 +60,8 @@ export class Simulation {
     return this.#clock.nowMs;
   }
 
-  /** Adds a node at a new address, and starts it. */
-  add(options: SimulatedNodeOptions = {}): SimulatedNode {
+  /** Adds a node at a new address, and starts it unless `start` is false. */
+  add(options: SimulatedNodeOptions & { start?: boolean } = {}): SimulatedNode {
     const index = this.nodes.length;
     const address = `10.0.${Math.floor(index / 256)}.${index % 256}:5000`;
     const node: SimulatedNode = new SimulatedNode(options, {
@@ -71,7 +73,9 @@ export class Simulation {
 
     this.nodes.push(node);
     this.#nodesByAddress.set(address, node);
-    node.start();
+    if (options.start !== false) {
+      node.start();
+    }
     return node;
   }
 
@@ -83,6 +87,14 @@ export class Simulation {
 
     node.address = address;
     this.#nodesByAddress.set(address, node);
+  }
+
+  /** Makes a `host:port` resolve to one of these nodes, chosen at random for each packet. */
+  setName(name: string, nodes: readonly SimulatedNode[]): void {
+    this.#addressesByName.set(
+      name,
+      nodes.map(({ address }) => address),
+    );
   }
 
   /** Creates a network partition: these nodes can reach each other, but no other node. */
@@ -131,9 +143,10 @@ export class Simulation {
     }
 
     const from = sender.address;
+    const [address = to] = this.#random.sample(this.#addressesByName.get(to) ?? [], 1);
     const delayMs = this.#minDelayMs + this.#random.below(this.#maxDelayMs - this.#minDelayMs);
     this.#clock.schedule(delayMs, () => {
-      const receiver = this.#nodesByAddress.get(to);
+      const receiver = this.#nodesByAddress.get(address);
       if (receiver !== undefined && this.#sides.get(sender) === this.#sides.get(receiver)) {
         receiver.receive(decode("Packet", bytes), from);
       }

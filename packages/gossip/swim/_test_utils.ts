@@ -1,5 +1,6 @@
 import { MemberState, type MemberUpdate } from "@dnd/protocol";
 import { createSimulation, type SimulatedNode, type Simulation } from "../simulation/mod.ts";
+import type { MembershipSnapshot } from "./snapshot.ts";
 
 /** Returns a valid update about an alive member, with the given fields replaced. */
 export function memberUpdate(fields: Partial<MemberUpdate> = {}): MemberUpdate {
@@ -16,6 +17,19 @@ export function memberUpdate(fields: Partial<MemberUpdate> = {}): MemberUpdate {
     stalled: false,
     suspectedBy: [],
     ...fields,
+  };
+}
+
+/** Returns the snapshot of a node that knows these members. */
+export function snapshotOf(updates: readonly MemberUpdate[]): MembershipSnapshot {
+  return {
+    uptimeMs: 0,
+    generation: 0,
+    incarnation: 0,
+    clusterId: "c".repeat(16),
+    members: updates.map((update) => ({ update, stateChangedAtMs: 0 })),
+    seeds: [],
+    ownAddresses: [],
   };
 }
 

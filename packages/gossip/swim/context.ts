@@ -1,4 +1,5 @@
 import type { MemberUpdate } from "@dnd/protocol";
+import { ClusterIdentity, type SavedIdentity } from "./discovery/cluster_identity.ts";
 import { Disseminator } from "./dissemination/disseminator.ts";
 import type { Environment } from "./environment.ts";
 import { LocalHealth } from "./failure_detector/local_health.ts";
@@ -12,6 +13,7 @@ export interface SwimContext {
   readonly environment: Environment;
   readonly timing: Timing;
   readonly localHealth: LocalHealth;
+  readonly identity: ClusterIdentity;
 
   /** The member list. Components read it here and change it through `membership`. */
   readonly table: MemberTable;
@@ -24,16 +26,24 @@ export interface SwimContext {
   readonly pinger: Pinger;
 }
 
+interface ContextOptions {
+  readonly cluster: string;
+  readonly savedIdentity: SavedIdentity | undefined;
+  readonly environment: Environment;
+  readonly timing: Timing;
+}
+
 /** Creates the context of a node whose initial state is `self`. */
 export function createContext(
   self: MemberUpdate,
-  { cluster, environment, timing }: { cluster: string; environment: Environment; timing: Timing },
+  { cluster, savedIdentity, environment, timing }: ContextOptions,
 ): SwimContext {
   const localHealth = new LocalHealth();
   const table = new MemberTable(self, environment);
-  const disseminator = new Disseminator(cluster, { environment, timing, table });
+  const identity = new ClusterIdentity(savedIdentity, { environment, table });
+  const disseminator = new Disseminator(cluster, { environment, timing, table, identity });
   const membership = new Membership({ environment, timing, table, localHealth, disseminator });
   const pinger = new Pinger({ environment, timing, table, disseminator });
 
-  return { environment, timing, localHealth, table, membership, disseminator, pinger };
+  return { environment, timing, localHealth, identity, table, membership, disseminator, pinger };
 }

@@ -1,7 +1,7 @@
 import type { MessageInput } from "@dnd/protocol";
+import type { ForeignNode } from "./discovery/foreign_nodes.ts";
 import type { MemberRecord } from "./membership/member_record.ts";
 import type { Random } from "./random.ts";
-import type { SeedRecord } from "./snapshot.ts";
 
 /**
  * The protocol's only access to the outside world. The code in `swim/` opens no socket, sets no
@@ -47,26 +47,35 @@ type TimerTask =
   | { readonly name: "reconnect" }
   | { readonly name: "retry-leave" };
 
+/** Whether a seed is a member, has not responded, is this node, or is in another cluster. */
+export type SeedState = "answered" | "silent" | "self" | "foreign";
+
 /** An event that the protocol reports to the application. */
 export type SwimEvent =
   /** A member, possibly this node, is new or has changed. */
   | { readonly type: "member-changed"; readonly member: MemberRecord }
+  /** The tombstone of a departed member has been dropped to make room for a newer one. */
+  | { readonly type: "member-evicted"; readonly memberId: string }
   /** A member's round-trip time, and possibly its clock offset, has been measured. */
   | { readonly type: "member-measured"; readonly member: MemberRecord }
   /** A member failed this node's probe. The application may overrule it with `clearSuspicion`. */
   | { readonly type: "member-suspected"; readonly memberId: string }
   /** A member has been down for too long, or has this node's name. Repeated until forgotten. */
   | { readonly type: "member-forgettable"; readonly memberId: string }
-  /** A ping to a seed was answered by another node, timed out, or was answered by this node. */
+  /** A ping to a seed was answered, was refused or timed out. */
+  | { readonly type: "seed-status"; readonly address: string; readonly state: SeedState }
+  /** This node has started, or has changed its cluster id. */
   | {
-      readonly type: "seed-status";
-      readonly address: string;
-      readonly state: "answered" | "silent" | "self";
+      readonly type: "cluster-changed";
+      readonly clusterId: string;
+      readonly formerClusterIds: readonly string[];
     }
+  /** The list of the nodes with which a join keeps failing has changed. */
+  | { readonly type: "foreign-nodes"; readonly nodes: readonly ForeignNode[] }
   /** The addresses that belong in a `MembershipSnapshot` have changed. */
   | {
       readonly type: "addresses-changed";
-      readonly seeds: readonly SeedRecord[];
+      readonly seeds: readonly string[];
       readonly ownAddresses: readonly string[];
     }
   /** A packet meant for a previous user of this node's address was ignored. */

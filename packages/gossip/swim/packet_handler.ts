@@ -1,34 +1,49 @@
 import { MemberState, type Packet, type Ping } from "@dnd/protocol";
 import type { SwimContext } from "./context.ts";
+import { CLUSTER_ID_PATTERN } from "./discovery/cluster_identity.ts";
+import type { ForeignNodes } from "./discovery/foreign_nodes.ts";
 import type { Seeds } from "./discovery/seeds.ts";
 import type { Message } from "./dissemination/disseminator.ts";
 import { PushPullSync } from "./dissemination/push_pull_sync.ts";
 import { relayIndirectProbe } from "./failure_detector/indirect_probe.ts";
 import type { MemberRecord } from "./membership/member_record.ts";
-import { isUp } from "./membership/member_update.ts";
+import { isUp, MEMBER_ID_PATTERN } from "./membership/member_update.ts";
+
+interface PacketHandlerOptions {
+  readonly cluster: string;
+  readonly seeds: Seeds;
+  readonly foreignNodes: ForeignNodes;
+}
 
 /** Checks each incoming packet, applies its updates, replies, and dispatches its requests. */
 export class PacketHandler {
   readonly #context: SwimContext;
   readonly #cluster: string;
   readonly #seeds: Seeds;
+  readonly #foreignNodes: ForeignNodes;
   readonly #pushPullSync: PushPullSync;
 
-  constructor(context: SwimContext, { cluster, seeds }: { cluster: string; seeds: Seeds }) {
+  constructor(context: SwimContext, { cluster, seeds, foreignNodes }: PacketHandlerOptions) {
     this.#context = context;
     this.#cluster = cluster;
     this.#seeds = seeds;
+    this.#foreignNodes = foreignNodes;
     this.#pushPullSync = new PushPullSync(context);
   }
 
   /** @param from the `host:port` that the packet came from */
   handle(packet: Packet, from: string): void {
-    const { table, membership, disseminator, pinger } = this.#context;
-    if (packet.cluster !== this.#cluster || disseminator.isMuted) {
+    const { identity, table, membership, disseminator, pinger } = this.#context;
+    const hasValidId = packet.clusterId === "" || CLUSTER_ID_PATTERN.test(packet.clusterId);
+    if (packet.cluster !== this.#cluster || !hasValidId || disseminator.isMuted) {
       return;
     }
+
+    if (this.#isInvitation(packet)) {
+      identity.adopt(packet.clusterId);
+    }
     if (!this.#isAdmitted(packet)) {
-      this.#reject(packet, from);
+      this.#refuse(packet, from);
       return;
     }
 
@@ -38,6 +53,10 @@ export class PacketHandler {
     }
 
     const sender = table.get(packet.sender);
+    if (sender !== undefined) {
+      identity.observeMemberAt(from);
+    }
+
     this.#reply(packet, { sender, from });
     if (packet.ack !== undefined) {
       pinger.handleAck(packet.ack, packet.sender);
@@ -53,38 +72,53 @@ export class PacketHandler {
   }
 
   /**
-   * A packet sent to a reused address may come from another cluster with the same name. A single
-   * update taken from it, or sent in reply, would merge the two clusters.
+   * Whether this node joins the sender's cluster: because it is a blank seed, or because it is a
+   * member there and has restarted without its snapshot.
    */
-  #isAdmitted({ sender, recipient, join, invitation }: Packet): boolean {
-    const { table } = this.#context;
-    const selfId = table.self.update.id;
-    const isKnownSender = sender === selfId || table.get(sender) !== undefined;
-    if (isKnownSender || recipient === selfId || join) {
-      return true;
+  #isInvitation({ clusterId, recipient, join }: Packet): boolean {
+    const { identity, table } = this.#context;
+    if (clusterId === "" || clusterId === identity.id || !identity.isUnattached) {
+      return false;
     }
 
-    return invitation !== undefined && this.#seeds.admits(invitation);
+    return recipient === table.self.update.id || (join && this.#seeds.isBlank);
+  }
+
+  /** A single update taken from another cluster, or sent to it in reply, would merge the two. */
+  #isAdmitted({ clusterId, sender, recipient, join }: Packet): boolean {
+    const { identity, table } = this.#context;
+    if (clusterId !== "") {
+      return clusterId === identity.id;
+    }
+
+    // Tools and minimal implementations need not know the cluster id.
+    return table.get(sender) !== undefined || recipient === table.self.update.id || join;
   }
 
   /**
-   * A ping is still acknowledged, for diagnostic tools and for members that this node has not heard
-   * of yet. The ack names no recipient, so only a node that already knows this one admits it.
+   * Handles a packet from outside the cluster. A ping is still acknowledged, which serves
+   * diagnostic tools and tells a joining node the cluster id.
    */
-  #reject({ ping, recipient, invitation }: Packet, from: string): void {
-    const { environment, table } = this.#context;
-    if (recipient !== "" || invitation !== undefined) {
-      environment.notify({ type: "packet-misdirected", from });
+  #refuse(packet: Packet, from: string): void {
+    const { environment, identity, table, disseminator, pinger } = this.#context;
+    const { sender, recipient, clusterId, ping, ack } = packet;
+
+    if (clusterId !== "") {
+      identity.followRedirect(packet);
+      if (ack !== undefined && MEMBER_ID_PATTERN.test(sender)) {
+        pinger.handleRefusal(ack.sequence, { packet, from });
+      }
     }
 
-    // This bypasses the disseminator, which would piggyback updates on the ack.
-    if (ping !== undefined) {
-      environment.send(from, {
-        cluster: this.#cluster,
-        sender: table.self.update.id,
-        incarnation: table.self.update.incarnation,
-        ack: this.#ackFor(ping),
-      });
+    const formerClusterId = identity.isFormer(clusterId) ? clusterId : undefined;
+    if (ping !== undefined || formerClusterId !== undefined) {
+      disseminator.sendBare(from, { ack: ping && this.#ackFor(ping), formerClusterId });
+    }
+
+    if (packet.join && formerClusterId === undefined && MEMBER_ID_PATTERN.test(sender)) {
+      this.#foreignNodes.recordRefusal({ id: sender, address: from, clusterId, isSeed: false });
+    } else if (recipient !== "" && recipient !== table.self.update.id) {
+      environment.notify({ type: "packet-misdirected", from });
     }
   }
 
@@ -117,7 +151,8 @@ export class PacketHandler {
   }
 
   #ackFor({ sequence }: Ping): Message["ack"] {
-    return { sequence, timeMs: this.#context.environment.wallClockMs() };
+    // The field is unsigned, and zero means that it is absent.
+    return { sequence, timeMs: Math.max(1, this.#context.environment.wallClockMs()) };
   }
 
   /** Handles the parts of a packet that are honoured only if the sender is a member that is up. */
@@ -134,7 +169,7 @@ export class PacketHandler {
       this.#pushPullSync.handleRequest(packet.syncRequest, { peer, from });
     }
 
-    // If the peer is a seed that started late, complete the join before its address can be reused.
+    // If the peer is a seed that started late, it no longer counts as silent.
     if (isNewPeer) {
       this.#seeds.contactIfSeed(peer.update.address);
     }

@@ -11,11 +11,20 @@ export interface MembershipSnapshot {
   /** The number of times that the node has rejoined after it left or was forgotten. */
   readonly generation: number;
 
+  /** The node's latest incarnation, which its next process exceeds whatever its clock says. */
+  readonly incarnation: number;
+
+  /** The id of the node's cluster. Absent if the node has never met a peer, and may join any. */
+  readonly clusterId?: string;
+
+  /** The ids that the node's group had while the cluster was forming. */
+  readonly formerClusterIds?: readonly string[];
+
   /** The other members, including those that have left or were forgotten. */
   readonly members: readonly SnapshotMember[];
 
   /** The seeds to use if the node restarts without any. */
-  readonly seeds: readonly SeedRecord[];
+  readonly seeds: readonly string[];
 
   /** The `host:port` addresses that the node itself has had recently, newest first. */
   readonly ownAddresses: readonly string[];
@@ -30,10 +39,4 @@ export interface SnapshotMember {
 
   /** The smoothed round-trip time. Absent if the member has never answered a probe directly. */
   readonly rttMs?: number;
-}
-
-/** A seed address, and whether this node has already joined through it. */
-export interface SeedRecord {
-  readonly address: string;
-  readonly hasAnswered: boolean;
 }

@@ -8,7 +8,8 @@
  *   member refute a suspicion.
  * - `dissemination/` piggybacks updates on outgoing packets. Push-pull sync repairs what gossip has
  *   missed.
- * - `discovery/` joins through seeds and reconnects to members that are down.
+ * - `discovery/` joins through seeds, keeps clusters apart by their ids, and reconnects to members
+ *   that are down.
  *
  * A member is identified by its id and never by its address, because addresses change and get
  * reused.
@@ -22,12 +23,14 @@
  */
 import { MemberState, type MemberUpdate, type Packet } from "@dnd/protocol";
 import { createContext, type SwimContext } from "./context.ts";
+import { ForeignNodes } from "./discovery/foreign_nodes.ts";
 import { Reconnector } from "./discovery/reconnector.ts";
 import { Seeds } from "./discovery/seeds.ts";
 import type { Environment, Timer } from "./environment.ts";
 import { FailureDetector } from "./failure_detector/failure_detector.ts";
 import { Suspicions } from "./failure_detector/suspicion.ts";
 import { GracefulLeave, type ShutdownState } from "./membership/graceful_leave.ts";
+import { firstIncarnation } from "./membership/incarnation.ts";
 import type { MemberRecord } from "./membership/member_record.ts";
 import { isDown } from "./membership/member_update.ts";
 import { reapMembers } from "./membership/reaper.ts";
@@ -42,6 +45,7 @@ export interface SwimOptions {
   readonly id: string;
   readonly name: string;
   readonly ephemeral: boolean;
+  readonly clusterId?: string;
   readonly snapshot?: MembershipSnapshot;
 
   /** The advertised `host:port`. */
@@ -63,15 +67,17 @@ export class Swim {
   readonly #snapshot: MembershipSnapshot | undefined;
   readonly #suspicions: Suspicions;
   readonly #failureDetector: FailureDetector;
+  readonly #foreignNodes: ForeignNodes;
   readonly #seeds: Seeds;
   readonly #reconnector: Reconnector;
   readonly #gracefulLeave: GracefulLeave;
   readonly #packetHandler: PacketHandler;
 
   constructor(options: SwimOptions, environment: Environment) {
-    const { cluster, profile, snapshot } = options;
+    const { cluster, clusterId, profile, snapshot } = options;
     const context = createContext(initialUpdate(options, environment), {
       cluster,
+      savedIdentity: { ...snapshot, clusterId: snapshot?.clusterId ?? clusterId },
       environment: withDueTimes(environment),
       timing: TIMINGS[profile],
     });
@@ -80,10 +86,15 @@ export class Swim {
     this.#snapshot = snapshot;
     this.#suspicions = new Suspicions(context);
     this.#failureDetector = new FailureDetector(context, this.#suspicions);
-    this.#seeds = new Seeds(context);
+    this.#foreignNodes = new ForeignNodes(context);
+    this.#seeds = new Seeds(context, this.#foreignNodes);
     this.#reconnector = new Reconnector(context, this.#seeds);
     this.#gracefulLeave = new GracefulLeave(context);
-    this.#packetHandler = new PacketHandler(context, { cluster, seeds: this.#seeds });
+    this.#packetHandler = new PacketHandler(context, {
+      cluster,
+      seeds: this.#seeds,
+      foreignNodes: this.#foreignNodes,
+    });
   }
 
   /** The other members, whether up or down, without those that have departed. */
@@ -94,7 +105,8 @@ export class Swim {
 
   /** Restores the snapshot, starts the periodic tasks, and contacts the cluster. */
   start(seeds: readonly string[]): void {
-    const { environment, table, membership } = this.#context;
+    const { environment, identity, table, membership } = this.#context;
+    identity.notify();
     environment.notify({ type: "member-changed", member: table.self });
 
     for (const member of this.#snapshot?.members ?? []) {
@@ -110,6 +122,11 @@ export class Swim {
   /** Adds seeds and contacts them. */
   join(seeds: readonly string[]): void {
     this.#seeds.join(seeds);
+  }
+
+  /** Removes those of the seeds that are in another cluster, and returns their addresses. */
+  removeForeignSeeds(seeds: readonly string[]): string[] {
+    return this.#seeds.removeForeign(seeds);
   }
 
   /** Marks this node as a cluster of its own, even while it has no members. */
@@ -187,6 +204,7 @@ export class Swim {
 
   #reconnectAndReap(): void {
     this.#reconnector.runRound();
+    this.#foreignNodes.report();
     reapMembers(this.#context);
   }
 
@@ -198,10 +216,8 @@ export class Swim {
   }
 }
 
-/** The first incarnation is the start time, so that it supersedes those before a restart. */
 function initialUpdate(options: SwimOptions, environment: Environment): MemberUpdate {
-  // The random microseconds distinguish two processes that start in the same millisecond.
-  const startedAtUs = environment.wallClockMs() * 1_000 + environment.random.integerBelow(1_000);
+  const startedAtUs = firstIncarnation(environment, options.snapshot?.incarnation ?? 0);
 
   return {
     id: options.id,

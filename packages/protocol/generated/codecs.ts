@@ -399,7 +399,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             Packet.prototype.updates = $util.emptyArray;
             Packet.prototype.recipient = "";
             Packet.prototype.join = false;
-            Packet.prototype.invitation = null;
+            Packet.prototype.clusterId = "";
+            Packet.prototype.formerClusterId = "";
 
             let $oneOfFields;
 
@@ -430,12 +431,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(Packet.prototype, "_syncRequest", {
                 get: $util.oneOfGetter($oneOfFields = ["syncRequest"]),
-                set: $util.oneOfSetter($oneOfFields)
-            });
-
-            // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(Packet.prototype, "_invitation", {
-                get: $util.oneOfGetter($oneOfFields = ["invitation"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -475,8 +470,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(106).string(message.recipient);
                 if (message.join != null && $Object.hasOwnProperty.call(message, "join") && message.join !== false)
                     writer.uint32(112).bool(message.join);
-                if (message.invitation != null && $Object.hasOwnProperty.call(message, "invitation"))
-                    writer.uint32(125).fixed32(message.invitation);
+                if (message.clusterId != null && $Object.hasOwnProperty.call(message, "clusterId") && message.clusterId !== "")
+                    writer.uint32(130).string(message.clusterId);
+                if (message.formerClusterId != null && $Object.hasOwnProperty.call(message, "formerClusterId") && message.formerClusterId !== "")
+                    writer.uint32(138).string(message.formerClusterId);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -625,11 +622,22 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.join;
                             continue;
                         }
-                    case 15: {
-                            if (wireType !== 5)
+                    case 16: {
+                            if (wireType !== 2)
                                 break;
-                            message.invitation = reader.fixed32();
-                            message._invitation = "invitation";
+                            if ((value = reader.stringVerify()).length)
+                                message.clusterId = value;
+                            else
+                                delete message.clusterId;
+                            continue;
+                        }
+                    case 17: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.formerClusterId = value;
+                            else
+                                delete message.formerClusterId;
                             continue;
                         }
                     }
@@ -725,8 +733,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (object.join != null)
                     if (object.join)
                         message.join = $Boolean(object.join);
-                if (object.invitation != null)
-                    message.invitation = object.invitation >>> 0;
+                if (object.clusterId != null)
+                    if (typeof object.clusterId !== "string" || object.clusterId.length)
+                        message.clusterId = $String(object.clusterId);
+                if (object.formerClusterId != null)
+                    if (typeof object.formerClusterId !== "string" || object.formerClusterId.length)
+                        message.formerClusterId = $String(object.formerClusterId);
                 return message;
             };
 
@@ -753,6 +765,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.hasMore = false;
                     object.recipient = "";
                     object.join = false;
+                    object.clusterId = "";
+                    object.formerClusterId = "";
                 }
                 if (message.cluster != null && $Object.hasOwnProperty.call(message, "cluster"))
                     object.cluster = message.cluster;
@@ -790,8 +804,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.recipient = message.recipient;
                 if (message.join != null && $Object.hasOwnProperty.call(message, "join"))
                     object.join = message.join;
-                if (message.invitation != null && $Object.hasOwnProperty.call(message, "invitation"))
-                    object.invitation = message.invitation;
+                if (message.clusterId != null && $Object.hasOwnProperty.call(message, "clusterId"))
+                    object.clusterId = message.clusterId;
+                if (message.formerClusterId != null && $Object.hasOwnProperty.call(message, "formerClusterId"))
+                    object.formerClusterId = message.formerClusterId;
                 return object;
             };
 

@@ -155,9 +155,10 @@ export declare namespace dnd {
         /**
          * The payload of one datagram. It may combine several of the messages below.
          *
-         * A packet from an unknown sender is accepted only if `recipient`, `join` or `invitation` admits
-         * it. Otherwise the receiver answers its Ping with an Ack that has no updates and no recipient, and
-         * ignores the rest. This keeps two clusters with the same name apart when an address is reused.
+         * A packet is accepted if it has the receiver's `cluster_id`. One without a `cluster_id` is accepted
+         * if its sender is a member, if `recipient` is the receiver, or if `join` is set. Otherwise the
+         * receiver answers its Ping with an Ack that has no updates and no recipient, and ignores the rest.
+         * See "Cluster ids" in SPEC.md.
          */
         class Packet {
 
@@ -218,15 +219,17 @@ export declare namespace dnd {
             /** The member id of the intended receiver, or empty if the sender does not know it. */
             recipient: string;
 
-            /** The sender asks to join the node at the destination address, whichever node that is. */
+            /** The destination address is one of the sender's seeds. */
             join: boolean;
 
             /**
-             * Sent to a seed that has answered before: the CRC-32 of the sender's seed addresses, sorted and
-             * joined with commas. A node accepts it if it has the same seeds, or if it has neither other
-             * members nor other seeds.
+             * The id of the sender's cluster: 16 lowercase hexadecimal digits. A tool, or a member that does
+             * not forward updates, may leave it empty.
              */
-            invitation: (number|null);
+            clusterId: string;
+
+            /** A redirect: the nodes that have this cluster id must change it to `cluster_id`. */
+            formerClusterId: string;
         }
 
         namespace Packet {
@@ -282,15 +285,17 @@ export declare namespace dnd {
                 /** The member id of the intended receiver, or empty if the sender does not know it. */
                 recipient?: string;
 
-                /** The sender asks to join the node at the destination address, whichever node that is. */
+                /** The destination address is one of the sender's seeds. */
                 join?: boolean;
 
                 /**
-                 * Sent to a seed that has answered before: the CRC-32 of the sender's seed addresses, sorted and
-                 * joined with commas. A node accepts it if it has the same seeds, or if it has neither other
-                 * members nor other seeds.
+                 * The id of the sender's cluster: 16 lowercase hexadecimal digits. A tool, or a member that does
+                 * not forward updates, may leave it empty.
                  */
-                invitation?: (number|null);
+                clusterId?: string;
+
+                /** A redirect: the nodes that have this cluster id must change it to `cluster_id`. */
+                formerClusterId?: string;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -574,8 +579,8 @@ export declare namespace dnd {
          * 3. the one with the greater incarnation, then
          * 4. the one with the greater state.
          *
-         * Only the member itself increases its generation or incarnation, which is how it refutes an
-         * update.
+         * Only the member itself increases its generation or, until it is removed, its incarnation. That
+         * is how it refutes an update.
          */
         class MemberUpdate {
 
@@ -596,13 +601,15 @@ export declare namespace dnd {
 
             /**
              * Starts at `started_at_us`, and increases whenever the member changes or defends its record. It
-             * must be less than 2^53 - 1.
+             * must be less than 2^53 - 1. When a member becomes LEFT or FORGOTTEN, it is raised above that of
+             * every known tombstone, because the tombstone with the lowest one is evicted first.
              */
             incarnation: number;
 
             /**
-             * When the member's process started, in microseconds since the Unix epoch. It distinguishes two
-             * processes that use the same id.
+             * When the member's process started, in microseconds since the Unix epoch, but later than the
+             * incarnations of its previous process whatever the clock says. It distinguishes two processes
+             * that use the same id.
              */
             startedAtUs: number;
 
@@ -647,13 +654,15 @@ export declare namespace dnd {
 
                 /**
                  * Starts at `started_at_us`, and increases whenever the member changes or defends its record. It
-                 * must be less than 2^53 - 1.
+                 * must be less than 2^53 - 1. When a member becomes LEFT or FORGOTTEN, it is raised above that of
+                 * every known tombstone, because the tombstone with the lowest one is evicted first.
                  */
                 incarnation?: number;
 
                 /**
-                 * When the member's process started, in microseconds since the Unix epoch. It distinguishes two
-                 * processes that use the same id.
+                 * When the member's process started, in microseconds since the Unix epoch, but later than the
+                 * incarnations of its previous process whatever the clock says. It distinguishes two processes
+                 * that use the same id.
                  */
                 startedAtUs?: number;
 
@@ -2748,7 +2757,7 @@ export declare namespace dnd {
 
             /**
              * A stable identifier: "disk-full", "disk-stalled", "peer-unreachable", "peer-unknown",
-             * "sync-failed" or "awaiting-replication-factor". Later releases may add codes.
+             * "sync-failed", "foreign-cluster" or "awaiting-replication-factor". Later releases may add codes.
              */
             code: string;
 
@@ -2766,7 +2775,7 @@ export declare namespace dnd {
 
                 /**
                  * A stable identifier: "disk-full", "disk-stalled", "peer-unreachable", "peer-unknown",
-                 * "sync-failed" or "awaiting-replication-factor". Later releases may add codes.
+                 * "sync-failed", "foreign-cluster" or "awaiting-replication-factor". Later releases may add codes.
                  */
                 code?: string;
 

@@ -1,4 +1,4 @@
-import { setImmediate } from "node:timers/promises";
+import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import {
   DatagramError,
   type DatagramErrorCode,
@@ -47,6 +47,10 @@ type WarningCode = DatagramErrorCode | "wrong-cluster" | "misdirected" | "flood"
 /** Any host can trigger a warning by sending a packet, so each code is logged once per interval. */
 const WARNING_INTERVAL_MS = 60_000;
 
+/** A refusal is final only after this long, because the two clusters may still be forming. */
+const JOIN_TIMEOUT_MS = 3_000;
+const JOIN_POLL_INTERVAL_MS = 10;
+
 /** Reads a clock that never jumps and, unlike `performance.now()`, is the same on all threads. */
 export function monotonicMs(): number {
   return Number(process.hrtime.bigint()) / 1e6;
@@ -61,6 +65,9 @@ export class Engine {
   readonly #emit: (event: EngineEvent) => void;
   readonly #lastWarningAtMs = new Map<WarningCode, number>();
   readonly #floodGuard = new FloodGuard();
+
+  /** The seeds that were passed to `join`, until they have accepted this node or timed out. */
+  readonly #pendingSeeds = new Set<string>();
   #cipher: PacketCipher | undefined;
   #socket: UdpSocket | undefined;
   #swim: Swim | undefined;
@@ -98,8 +105,22 @@ export class Engine {
     return address;
   }
 
-  join(seeds: readonly string[]): void {
+  /** Contacts the seeds, and returns those that are in another cluster, which it does not keep. */
+  async join(seeds: readonly string[]): Promise<string[]> {
+    for (const address of seeds) {
+      this.#pendingSeeds.add(address);
+    }
     this.#swim?.join(seeds);
+
+    const deadlineMs = monotonicMs() + JOIN_TIMEOUT_MS;
+    while (seeds.some((address) => this.#pendingSeeds.has(address)) && monotonicMs() < deadlineMs) {
+      await sleep(JOIN_POLL_INTERVAL_MS);
+    }
+
+    for (const address of seeds) {
+      this.#pendingSeeds.delete(address);
+    }
+    return this.#swim?.removeForeignSeeds(seeds) ?? [];
   }
 
   markEstablished(): void {
@@ -189,6 +210,9 @@ export class Engine {
         });
         return;
       case "seed-status":
+        if (event.state !== "foreign") {
+          this.#pendingSeeds.delete(event.address);
+        }
         this.#reportSeed({ address: event.address, state: event.state }, resolver);
         return;
       default:

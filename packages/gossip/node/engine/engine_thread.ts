@@ -70,6 +70,10 @@ export class EngineThread {
     this.#heartbeat?.stop();
     await this.#worker?.terminate();
     this.#worker = undefined;
+
+    for (const call of this.#pendingCalls.values()) {
+      call.reject(new Error("The gossip node has stopped"));
+    }
   }
 
   #handleMessage(message: WorkerMessage): void {

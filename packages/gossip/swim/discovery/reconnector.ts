@@ -3,7 +3,7 @@ import type { Seeds } from "./seeds.ts";
 
 const RECONNECT_INTERVAL_MS = 1_000;
 
-/** A node that has live peers contacts its seeds only in every tenth round. */
+/** A node that has settled in a cluster contacts its seeds only in every tenth round. */
 const ROUNDS_PER_SEED_CONTACT = 10;
 
 /**
@@ -28,7 +28,8 @@ export class Reconnector {
     const { environment, table } = this.#context;
     environment.schedule(RECONNECT_INTERVAL_MS, { name: "reconnect" });
 
-    if (table.up.length === 0 || this.#round % ROUNDS_PER_SEED_CONTACT === 0) {
+    const isSearching = table.up.length === 0 || this.#seeds.areUnsettled;
+    if (isSearching || this.#round % ROUNDS_PER_SEED_CONTACT === 0) {
       this.#seeds.contactAll();
     }
     this.#round++;

@@ -1,42 +1,40 @@
 /**
  * Seeds: the addresses through which a node joins a cluster (SWIM section 3.2).
  *
- * Addresses get reused, so the node at a seed's address may later belong to an unrelated cluster
- * with the same name. Joining it again would merge the two clusters. A node therefore contacts a
- * seed in one of two ways:
+ * A seed with another cluster id refuses the handshake, but states its id. The node adopts that id
+ * if `ClusterIdentity` allows it, and only then becomes known to the seed's cluster.
  *
- * - Until the seed has answered once, the node sets `Packet.join`, which every receiver accepts.
- * - After that, it sends a digest of its seed list in `Packet.invitation`. A receiver that does not
- *   know the sender accepts the packet in only two cases:
- *   1. Its own seed list has the same digest. This merges groups that formed separately behind one
- *      DNS name.
- *   2. It is blank: it has no members and no other seeds. This readmits a cluster's first node
- *      after that node has lost its disk.
+ * The reverse happens if the seed is *blank*: it has no members, no other seeds and no data. It
+ * then adopts the sender's id, which readmits a cluster's first node after it has lost its disk.
  */
-import { crc32 } from "node:zlib";
+import type { Packet } from "@dnd/protocol";
 import type { SwimContext } from "../context.ts";
+import type { SeedState } from "../environment.ts";
 import type { MembershipSnapshot } from "../snapshot.ts";
+import type { ForeignNodes } from "./foreign_nodes.ts";
 
 /** More than one, because a node may restart several times before it reconnects. */
 const MAX_PREVIOUS_ADDRESSES = 3;
 
 interface Seed {
   readonly address: string;
-  hasAnswered: boolean;
 
-  /** Whether the last answer from this address came from this node itself. */
-  isSelf: boolean;
+  /** Whether this node had the seed before it met its first peer. */
+  readonly isInitial: boolean;
+  state: SeedState;
 }
 
 /** Looks for the cluster at the seeds and at the addresses that this node had before a restart. */
 export class Seeds {
   readonly #context: SwimContext;
+  readonly #foreignNodes: ForeignNodes;
   readonly #seeds = new Map<string, Seed>();
   #previousAddresses: readonly string[] = [];
   #isEstablished = false;
 
-  constructor(context: SwimContext) {
+  constructor(context: SwimContext, foreignNodes: ForeignNodes) {
     this.#context = context;
+    this.#foreignNodes = foreignNodes;
   }
 
   /** The `host:port` of every seed. */
@@ -44,13 +42,26 @@ export class Seeds {
     return [...this.#seeds.keys()];
   }
 
+  /** Whether this node joins any cluster that has it as a seed. */
+  get isBlank(): boolean {
+    return (
+      this.#context.identity.isUnattached &&
+      !this.#isEstablished &&
+      this.#previousAddresses.length === 0 &&
+      [...this.#seeds.values()].every(({ state }) => state === "self")
+    );
+  }
+
+  /** Whether a seed is in another cluster, or may yet turn out to be in one that this node joins. */
+  get areUnsettled(): boolean {
+    const seeds = [...this.#seeds.values()];
+    return this.#context.identity.isFounder || seeds.some(({ state }) => state === "foreign");
+  }
+
   /** Configured seeds replace those in the snapshot, so that an operator can correct a mistake. */
   restore(configured: readonly string[], snapshot: MembershipSnapshot | undefined): void {
-    const persisted = snapshot?.seeds ?? [];
-    const addresses = configured.length > 0 ? configured : persisted.map(({ address }) => address);
-    for (const address of addresses) {
-      const hasAnswered = persisted.some((seed) => seed.address === address && seed.hasAnswered);
-      this.#seeds.set(address, { address, hasAnswered, isSelf: false });
+    for (const address of configured.length > 0 ? configured : (snapshot?.seeds ?? [])) {
+      this.#add(address);
     }
 
     const currentAddress = this.#context.table.self.update.address;
@@ -60,30 +71,29 @@ export class Seeds {
     this.#notifyAddressesChanged();
   }
 
-  /** Joins the nodes at these addresses, even if other nodes have answered there before. */
+  /** Adds seeds and contacts them. */
   join(addresses: readonly string[]): void {
     for (const address of addresses) {
-      this.#seeds.set(address, { address, hasAnswered: false, isSelf: false });
-      this.contactIfSeed(address);
+      this.#contact(this.#add(address), address);
     }
 
     this.#notifyAddressesChanged();
   }
 
+  /** Removes those of the seeds that are in another cluster, and returns their addresses. */
+  removeForeign(addresses: readonly string[]): string[] {
+    const foreign = addresses.filter((address) => this.#seeds.get(address)?.state === "foreign");
+    for (const address of foreign) {
+      this.#seeds.delete(address);
+    }
+
+    this.#notifyAddressesChanged();
+    return foreign;
+  }
+
   /** Stops this node from counting as blank, even while it has no members. */
   markEstablished(): void {
     this.#isEstablished = true;
-  }
-
-  /** Whether this node accepts a packet from an unknown sender whose seed list has this digest. */
-  admits(seedListDigest: number): boolean {
-    const isBlank =
-      !this.#isEstablished &&
-      this.#context.table.all().length === 0 &&
-      this.#previousAddresses.length === 0 &&
-      [...this.#seeds.values()].every(({ isSelf }) => isSelf);
-
-    return isBlank || seedListDigest === this.#seedListDigest();
   }
 
   /** Contacts the seeds, and this node's previous addresses, which members may have taken over. */
@@ -101,55 +111,71 @@ export class Seeds {
 
   /** Sends a handshake to the address, provided that it is a seed. */
   contactIfSeed(address: string): void {
-    const { environment, pinger } = this.#context;
     const seed = this.#seeds.get(address);
     if (seed === undefined) {
       return;
     }
 
     // The failure detector already watches this seed. Pings from every node would overload it.
-    if (seed.hasAnswered && this.#hasUpMemberAt(address)) {
-      environment.notify({ type: "seed-status", address, state: "answered" });
-      return;
+    if (this.#hasUpMemberAt(address)) {
+      this.#setState(seed, "answered");
+    } else {
+      this.#contact(seed, address);
     }
+  }
 
+  #add(address: string): Seed {
+    const isInitial = this.#context.table.isEmpty;
+    const seed = this.#seeds.get(address) ?? { address, isInitial, state: "silent" };
+    this.#seeds.set(address, seed);
+    return seed;
+  }
+
+  #contact(seed: Seed, address: string): void {
+    const { table, pinger } = this.#context;
     pinger.handshake(address, {
-      admission: seed.hasAnswered ? { invitation: this.#seedListDigest() } : { join: true },
-      onAck: (responderId) => this.#recordAnswer(seed, responderId),
-      onTimeout: () => environment.notify({ type: "seed-status", address, state: "silent" }),
+      join: true,
+      onAck: (id) => this.#setState(seed, id === table.self.update.id ? "self" : "answered"),
+      onRefusal: (packet, from) => this.#handleRefusal(seed, { packet, from }),
+      onTimeout: () => this.#setState(seed, "silent"),
     });
   }
 
-  #recordAnswer(seed: Seed, responderId: string): void {
-    const { environment, table } = this.#context;
-    const { address } = seed;
-    seed.isSelf = responderId === table.self.update.id;
-    environment.notify({ type: "seed-status", address, state: seed.isSelf ? "self" : "answered" });
+  #handleRefusal(seed: Seed, { packet, from }: { packet: Packet; from: string }): void {
+    const { identity, table, disseminator } = this.#context;
+    const { sender: id, clusterId } = packet;
 
-    // A DNS name that resolved to this node may resolve to a peer next time, so keep joining it.
-    const isConclusive = !seed.isSelf || address === table.self.update.address;
-    if (isConclusive && !seed.hasAnswered) {
-      seed.hasAnswered = true;
-      this.#notifyAddressesChanged();
+    // After a redirect, one of the two nodes follows the other.
+    const isRedirect = clusterId === identity.id || identity.isFormer(clusterId);
+    if (!isRedirect && seed.isInitial && identity.mayJoinSeedAt(from)) {
+      const formerClusterId = identity.id;
+      identity.adopt(clusterId);
+      for (const { update } of table.up) {
+        disseminator.sendBare(update.address, { formerClusterId });
+      }
     }
+
+    if (clusterId === identity.id) {
+      // The seed may be a DNS name, which would resolve to another node next time.
+      this.#contact(seed, from);
+    } else if (!isRedirect) {
+      this.#foreignNodes.recordRefusal({ id, address: seed.address, clusterId, isSeed: true });
+      this.#setState(seed, "foreign");
+    }
+  }
+
+  #setState(seed: Seed, state: SeedState): void {
+    seed.state = state;
+    this.#context.environment.notify({ type: "seed-status", address: seed.address, state });
   }
 
   #hasUpMemberAt(address: string): boolean {
     return this.#context.table.up.some(({ update }) => update.address === address);
   }
 
-  #seedListDigest(): number {
-    return crc32(this.addresses.sort().join(","));
-  }
-
   #notifyAddressesChanged(): void {
     const { environment, table } = this.#context;
-    const seeds = [...this.#seeds.values()].map(({ address, hasAnswered }) => ({
-      address,
-      hasAnswered,
-    }));
     const ownAddresses = [table.self.update.address, ...this.#previousAddresses];
-
-    environment.notify({ type: "addresses-changed", seeds, ownAddresses });
+    environment.notify({ type: "addresses-changed", seeds: this.addresses, ownAddresses });
   }
 }

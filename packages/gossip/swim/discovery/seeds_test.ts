@@ -125,38 +125,4 @@ describe("Seeds", () => {
       30_000,
     );
   });
-
-  it("merges clusters on an explicit join, even at the address of a former seed", () => {
-    const simulation = createSimulation();
-    const [seed, member] = addCluster(simulation, 2);
-    const theirs = addCluster(simulation);
-    seed.kill();
-    simulation.move(theirs[1], seed.address);
-    restart([theirs[1]]);
-
-    member.join([seed.address]);
-
-    simulation.runUntil(() => areConnected([member, ...theirs]), 30_000);
-  });
-
-  it("merges groups that formed separately from the same seed list", () => {
-    const simulation = createSimulation();
-    const seeds = ["nodes:5000"];
-
-    // Each group forms in isolation, around the node that the shared name points to at the time.
-    const startGroup = () => {
-      const target = simulation.add({ seeds });
-      simulation.move(target, "nodes:5000");
-      restart([target]);
-      const member = simulation.add({ seeds });
-      simulation.isolate([target, member]);
-      simulation.run(10_000);
-      return member;
-    };
-    const members = [startGroup(), startGroup()];
-
-    simulation.heal();
-
-    simulation.runUntil(() => areConnected(members), 60_000);
-  });
 });

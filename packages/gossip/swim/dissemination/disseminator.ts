@@ -8,6 +8,7 @@
  * them faster than probes alone would. An idle cluster sends none.
  */
 import type { MemberUpdate } from "@dnd/protocol";
+import type { ClusterIdentity } from "../discovery/cluster_identity.ts";
 import type { Environment, OutgoingPacket } from "../environment.ts";
 import type { MemberRecord } from "../membership/member_record.ts";
 import type { MemberTable } from "../membership/member_table.ts";
@@ -16,7 +17,7 @@ import { BroadcastQueue, encodedSize } from "./broadcast_queue.ts";
 import { buddyUpdates } from "./buddy_system.ts";
 
 /** The part of `MAX_DATAGRAM_BYTES` left for updates after framing, encryption and other fields. */
-export const UPDATE_BUDGET_BYTES = 960;
+export const UPDATE_BUDGET_BYTES = 940;
 
 /** The number of members that receive each gossip round: `GossipNodes` in memberlist. */
 const GOSSIP_FANOUT = 3;
@@ -38,6 +39,7 @@ interface DisseminatorDependencies {
   readonly environment: Environment;
   readonly timing: Timing;
   readonly table: MemberTable;
+  readonly identity: ClusterIdentity;
 }
 
 /** Sends this node's packets and piggybacks pending updates on them. */
@@ -75,10 +77,8 @@ export class Disseminator {
 
     const { environment, table } = this.#deps;
     const header = {
-      cluster: this.#cluster,
-      sender: table.self.update.id,
+      ...this.#senderFields(),
       recipient: message.recipient ?? recipient?.update.id,
-      incarnation: table.self.update.incarnation,
       membershipDigest: table.digest,
     };
 
@@ -103,6 +103,11 @@ export class Disseminator {
     environment.send(address, { ...header, ...message, updates: [...updates, ...piggybacked] });
   }
 
+  /** Sends a message without any updates, to a node that is not in this cluster. */
+  sendBare(address: string, message: Pick<Message, "ack" | "formerClusterId">): void {
+    this.#deps.environment.send(address, { ...this.#senderFields(), ...message });
+  }
+
   /** Runs one gossip round: sends the pending updates to a few random members. */
   gossip(): void {
     const { environment, table } = this.#deps;
@@ -116,6 +121,12 @@ export class Disseminator {
     }
 
     this.#scheduleGossip();
+  }
+
+  #senderFields(): OutgoingPacket {
+    const { table, identity } = this.#deps;
+    const { id: sender, incarnation } = table.self.update;
+    return { cluster: this.#cluster, clusterId: identity.id, sender, incarnation };
   }
 
   #scheduleGossip(): void {

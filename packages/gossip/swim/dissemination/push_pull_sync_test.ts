@@ -1,17 +1,16 @@
 import { MemberState } from "@dnd/protocol";
 import { createSimulation } from "../../simulation/mod.ts";
-import { memberUpdate } from "../_test_utils.ts";
+import { memberUpdate, snapshotOf } from "../_test_utils.ts";
 
 describe("PushPullSync", () => {
   it("transfers a member list that is too large for one response to a new node", () => {
     // Members restored from a snapshot are not gossiped, so only a sync can deliver them.
     const members = Array.from({ length: 2_000 }, (_, index) => {
       const id = index.toString(16).padStart(8, "0").repeat(4);
-      return { update: memberUpdate({ id, state: MemberState.stopped }), stateChangedAtMs: 0 };
+      return memberUpdate({ id, state: MemberState.stopped });
     });
-    const snapshot = { uptimeMs: 0, generation: 0, members, seeds: [], ownAddresses: [] };
     const simulation = createSimulation();
-    const seed = simulation.add({ snapshot });
+    const seed = simulation.add({ snapshot: snapshotOf(members) });
 
     const newcomer = simulation.add({ seeds: [seed.address] });
 

@@ -1,16 +1,19 @@
-import type { Ack } from "@dnd/protocol";
-import type { Disseminator, Message } from "../dissemination/disseminator.ts";
+import type { Ack, Packet } from "@dnd/protocol";
+import type { Disseminator } from "../dissemination/disseminator.ts";
 import type { Environment } from "../environment.ts";
 import type { MemberRecord } from "../membership/member_record.ts";
 import type { MemberTable } from "../membership/member_table.ts";
 import type { Timing } from "../timing.ts";
 
-/** Receives the outcome of a ping. Either `onAck` or `onTimeout` is called, at most once. */
+/** Receives the outcome of a ping. Of `onAck`, `onRefusal` and `onTimeout`, one is called once. */
 export interface AckHandler {
   /** If set, an ack from any other node is ignored: that node has merely taken over the address. */
   readonly expectedId?: string;
   onAck(ack: Ack, senderId: string): void;
   onNack?(): void;
+
+  /** Receives an ack from another cluster. If this is absent, such an ack is ignored. */
+  readonly onRefusal?: (packet: Packet, from: string) => void;
   onTimeout(sequence: number): void;
 }
 
@@ -18,10 +21,11 @@ export interface HandshakeOptions {
   /** The member that is expected at the address. */
   readonly recipient?: MemberRecord;
 
-  /** Asks a node that does not know this one to accept the packet. See `Seeds`. */
-  readonly admission?: Pick<Message, "join" | "invitation">;
+  /** Whether the address is a seed. See `Seeds`. */
+  readonly join?: boolean;
 
   readonly onAck?: (responderId: string) => void;
+  readonly onRefusal?: AckHandler["onRefusal"];
   readonly onTimeout?: () => void;
 }
 
@@ -76,6 +80,7 @@ export class Pinger {
     const { timing, table, disseminator } = this.#deps;
     const handler: AckHandler = {
       onAck: (_ack, senderId) => options.onAck?.(senderId),
+      onRefusal: options.onRefusal,
       onTimeout: () => options.onTimeout?.(),
     };
     const sequence = this.expectAck(handler, 2 * timing.maxProbeTimeoutMs);
@@ -87,7 +92,7 @@ export class Pinger {
       ping: { sequence },
       updates: [table.self.update],
       requestState: true,
-      ...options.admission,
+      join: options.join,
     };
     disseminator.send(address, { message, recipient: options.recipient });
   }
@@ -111,6 +116,15 @@ export class Pinger {
 
     this.#handlers.delete(ack.sequence);
     handler.onAck(ack, senderId);
+  }
+
+  /** Handles a packet from another cluster that acknowledges this sequence number. */
+  handleRefusal(sequence: number, { packet, from }: { packet: Packet; from: string }): void {
+    const onRefusal = this.#handlers.get(sequence)?.onRefusal;
+    if (onRefusal !== undefined) {
+      this.#handlers.delete(sequence);
+      onRefusal(packet, from);
+    }
   }
 
   handleNack(sequence: number): void {

@@ -12,7 +12,29 @@
  * The order is total, so all nodes converge regardless of the order in which updates arrive.
  */
 import { MemberState, type MemberUpdate } from "@dnd/protocol";
+import type { Environment } from "../environment.ts";
 import { hasDeparted, MAX_SUSPECTERS } from "./member_update.ts";
+
+/** More than the increments that one process is likely to make unnoticed by its successor. */
+export const PROCESS_GAP = 1_000_000;
+
+/** The year 2112 in microseconds. These limits leave room to count on, below 2^53. */
+const MAX_CLOCK_US = 2 ** 52;
+const MAX_PREVIOUS_INCARNATION = 1.5 * MAX_CLOCK_US;
+
+/**
+ * Returns an incarnation that supersedes those before a restart. The wall clock provides one for a
+ * node without a snapshot. If that clock is behind, the node has to refute its old record instead.
+ *
+ * @param previous the incarnation in the snapshot, or 0
+ */
+export function firstIncarnation({ wallClockMs, random }: Environment, previous: number): number {
+  const clockUs = Math.min(wallClockMs() * 1_000, MAX_CLOCK_US);
+  const afterPrevious = Math.min(previous, MAX_PREVIOUS_INCARNATION) + PROCESS_GAP;
+
+  // The random part distinguishes two processes that start from the same clock or snapshot.
+  return Math.max(clockUs, afterPrevious) + random.integerBelow(1_000);
+}
 
 /** Whether `update` takes precedence over `other`, an update about the same member. */
 export function supersedes(update: MemberUpdate, other: MemberUpdate): boolean {

@@ -8,7 +8,10 @@ import { checksumOf, hasDeparted, isDown, isUp } from "./member_update.ts";
 const MAX_MEMBERS = 16_384;
 
 /** Tombstones are kept so that a departed member that returns can be told of its removal. */
-const MAX_TOMBSTONES = 4_096;
+export const MAX_TOMBSTONES = 4_096;
+
+/** The tombstone of an ephemeral member only has to outlast the rumours that it is alive. */
+const MAX_EPHEMERAL_TOMBSTONES = 256;
 
 /**
  * SWIM's membership list. `self` is this node's own record; all other accessors cover only the
@@ -18,10 +21,17 @@ export class MemberTable {
   readonly self: MemberRecord;
 
   readonly #members = new Map<string, MemberRecord>();
+
+  /** Every record is in one of these three. Routine work reads only the first. */
+  readonly #current = new Set<MemberRecord>();
+  readonly #ephemeralTombstones = new Set<MemberRecord>();
+
+  /** In the order of eviction. */
+  readonly #tombstones: MemberRecord[] = [];
+
   readonly #probeOrder: RoundRobin;
   #checksumTotal = 0;
   #upCount = 0;
-  readonly #tombstones = new Set<MemberRecord>();
   #cachedUp: MemberRecord[] | undefined;
   #cachedDown: MemberRecord[] | undefined;
 
@@ -39,6 +49,11 @@ export class MemberTable {
     return this.#upCount + 1;
   }
 
+  /** Whether this node knows of no other member, current or departed. */
+  get isEmpty(): boolean {
+    return this.#members.size === 0;
+  }
+
   /** The sum of all checksums modulo 2^32. Nodes with equal member lists have equal digests. */
   get digest(): number {
     return (this.#checksumTotal + this.self.checksum) >>> 0;
@@ -46,14 +61,19 @@ export class MemberTable {
 
   /** The members that are alive or suspect. */
   get up(): readonly MemberRecord[] {
-    this.#cachedUp ??= this.all().filter(({ update }) => isUp(update));
+    this.#cachedUp ??= this.current().filter(({ update }) => isUp(update));
     return this.#cachedUp;
   }
 
   /** The members that are dead or stopped. */
   get down(): readonly MemberRecord[] {
-    this.#cachedDown ??= this.all().filter(({ update }) => isDown(update));
+    this.#cachedDown ??= this.current().filter(({ update }) => isDown(update));
     return this.#cachedDown;
+  }
+
+  /** Returns the members that are up or down. */
+  current(): MemberRecord[] {
+    return [...this.#current];
   }
 
   /** Returns the records of all other members, including tombstones. */
@@ -90,6 +110,9 @@ export class MemberTable {
     const wasUp = existing !== undefined && isUp(existing.update);
     const member = existing ?? { update, checksum: 0, stateChangedAtMs: nowMs };
     this.#members.set(update.id, member);
+    if (existing !== undefined && hasDeparted(existing.update)) {
+      this.#removeTombstone(existing);
+    }
 
     if (member.update.state !== update.state) {
       member.stateChangedAtMs = nowMs;
@@ -108,12 +131,46 @@ export class MemberTable {
     }
 
     if (hasDeparted(update)) {
-      this.#tombstones.add(member);
-      this.#evictExcessTombstone();
+      this.#addTombstone(member);
     } else {
-      this.#tombstones.delete(member);
+      this.#current.add(member);
     }
     return member;
+  }
+
+  /**
+   * Returns the incarnation for the tombstone of a departing member. As in a Lamport clock, it
+   * exceeds those of the known tombstones, which orders departures without any wall clock.
+   */
+  incarnationForTombstone({ incarnation }: MemberUpdate): number {
+    const newest = this.#tombstones.at(-1)?.update.incarnation ?? 0;
+    return Math.min(Math.max(incarnation, newest) + 1, Number.MAX_SAFE_INTEGER - 1);
+  }
+
+  /** Whether this tombstone of a persistent member is too old to be kept. */
+  wouldEvict(update: MemberUpdate): boolean {
+    const [oldest] = this.#tombstones;
+    const isFull = this.#tombstones.length >= MAX_TOMBSTONES;
+    return isFull && oldest !== undefined && isEvictedBefore(update, oldest.update);
+  }
+
+  /** Removes the oldest tombstones that exceed the limits, and returns them. */
+  evictTombstones(): MemberRecord[] {
+    const evicted = this.#tombstones.slice(0, -MAX_TOMBSTONES);
+    const [oldestEphemeral] = this.#ephemeralTombstones;
+    if (
+      oldestEphemeral !== undefined &&
+      this.#ephemeralTombstones.size > MAX_EPHEMERAL_TOMBSTONES
+    ) {
+      evicted.push(oldestEphemeral);
+    }
+
+    for (const member of evicted) {
+      this.#removeTombstone(member);
+      this.#setChecksum(member, 0);
+      this.#members.delete(member.update.id);
+    }
+    return evicted;
   }
 
   #setChecksum(member: MemberRecord, checksum: number): void {
@@ -121,24 +178,27 @@ export class MemberTable {
     member.checksum = checksum;
   }
 
-  #evictExcessTombstone(): void {
-    if (this.#tombstones.size <= MAX_TOMBSTONES) {
+  #addTombstone(member: MemberRecord): void {
+    this.#current.delete(member);
+    if (member.update.ephemeral) {
+      this.#ephemeralTombstones.add(member);
       return;
     }
 
-    const evicted = [...this.#tombstones].reduce((first, other) =>
-      compareForEviction(other.update, first.update) < 0 ? other : first,
+    const previousIndex = this.#tombstones.findLastIndex(({ update }) =>
+      isEvictedBefore(update, member.update),
     );
-    this.#setChecksum(evicted, 0);
-    this.#members.delete(evicted.update.id);
-    this.#tombstones.delete(evicted);
+    this.#tombstones.splice(previousIndex + 1, 0, member);
+  }
+
+  #removeTombstone(member: MemberRecord): void {
+    if (!this.#ephemeralTombstones.delete(member)) {
+      this.#tombstones.splice(this.#tombstones.indexOf(member), 1);
+    }
   }
 }
 
-/**
- * Ephemeral members come first, because they never return, and then the lowest incarnation. The
- * order uses only gossiped fields, so that all nodes evict the same tombstone.
- */
-function compareForEviction(a: MemberUpdate, b: MemberUpdate): number {
-  return Number(b.ephemeral) - Number(a.ephemeral) || a.incarnation - b.incarnation;
+/** The order uses only gossiped fields, so that all nodes evict the same tombstone. */
+function isEvictedBefore(a: MemberUpdate, b: MemberUpdate): boolean {
+  return a.incarnation === b.incarnation ? a.id < b.id : a.incarnation < b.incarnation;
 }

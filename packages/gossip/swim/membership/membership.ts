@@ -9,7 +9,7 @@ import {
 } from "../failure_detector/suspicion_timeout.ts";
 import type { SnapshotMember } from "../snapshot.ts";
 import type { Timing } from "../timing.ts";
-import { mergeUpdates, supersedes } from "./incarnation.ts";
+import { mergeUpdates, PROCESS_GAP, supersedes } from "./incarnation.ts";
 import type { MemberRecord } from "./member_record.ts";
 import type { MemberTable } from "./member_table.ts";
 import { hasDeparted, isUp, isValidUpdate } from "./member_update.ts";
@@ -49,6 +49,7 @@ export class Membership {
 
     member.rttMs = rttMs;
     environment.notify({ type: "member-changed", member });
+    this.#evictTombstones();
   }
 
   /** Applies an update about any member. Invalid and outdated updates are ignored. */
@@ -64,8 +65,9 @@ export class Membership {
 
     const member = table.get(update.id);
     if (member === undefined) {
-      // An ephemeral member never returns, so it needs no tombstone.
-      if (!(hasDeparted(update) && update.ephemeral)) {
+      // An ephemeral member never returns, and an evicted tombstone would circulate forever.
+      const isObsolete = hasDeparted(update) && (update.ephemeral || table.wouldEvict(update));
+      if (!isObsolete) {
         this.#store(update);
       }
       return;
@@ -82,14 +84,19 @@ export class Membership {
 
   /** Removes a member from the cluster, leaving a tombstone. */
   forget({ update }: MemberRecord): void {
-    this.apply({ ...update, state: MemberState.forgotten, metadata: "", suspectedBy: [] });
+    const incarnation = this.#deps.table.incarnationForTombstone(update);
+    const state = MemberState.forgotten;
+    this.apply({ ...update, state, incarnation, metadata: "", suspectedBy: [] });
   }
 
   /** Changes this node's own state, and gossips it with the next incarnation. */
   announce(changes: Partial<MemberUpdate>): void {
     const { environment, table, disseminator } = this.#deps;
     const changed = { ...table.self.update, ...changes };
-    table.setSelf({ ...changed, incarnation: changed.incarnation + 1 });
+    const incarnation = hasDeparted(changed)
+      ? table.incarnationForTombstone(changed)
+      : changed.incarnation + 1;
+    table.setSelf({ ...changed, incarnation });
 
     environment.notify({ type: "member-changed", member: table.self });
     disseminator.broadcast(table.self.update);
@@ -106,10 +113,14 @@ export class Membership {
     switch (this.#refutationPolicy.reactTo(update, own)) {
       case "ignore":
         return;
-      case "refute":
+      case "refute": {
+        // Other members may hold later updates of a previous process than this one.
+        const gap = update.startedAtUs === own.startedAtUs ? 0 : PROCESS_GAP;
+        const incarnation = Math.max(own.incarnation, update.incarnation) + gap;
         localHealth.degrade();
-        this.announce({ generation, incarnation: Math.max(own.incarnation, update.incarnation) });
+        this.announce({ generation, incarnation });
         return;
+      }
       case "accept-removal":
         disseminator.isMuted = true;
         table.setSelf({ ...own, generation });
@@ -175,6 +186,14 @@ export class Membership {
     if (update.state === MemberState.suspect && previous?.state !== MemberState.suspect) {
       const jitterMs = environment.random.below(timing.minProbeTimeoutMs);
       environment.schedule(jitterMs, { name: "confirm-suspicion", memberId: update.id });
+    }
+    this.#evictTombstones();
+  }
+
+  #evictTombstones(): void {
+    const { environment, table } = this.#deps;
+    for (const { update } of table.evictTombstones()) {
+      environment.notify({ type: "member-evicted", memberId: update.id });
     }
   }
 }

@@ -13,8 +13,8 @@ import { supersedes } from "./incarnation.ts";
 import { hasDeparted } from "./member_update.ts";
 
 /**
- * Updates from before a restart need refuting about once. An older process whose updates win this
- * many times is refuting in turn, so it must still be running.
+ * One refutation supersedes all the updates of a previous process. An older process whose updates
+ * win this many times is refuting in turn, so it must still be running.
  */
 const ID_CONFLICT_THRESHOLD = 4;
 
@@ -22,7 +22,7 @@ export type Reaction = "ignore" | "refute" | "accept-removal" | "yield-id";
 
 /** Decides how this node reacts to an update about itself. */
 export class RefutationPolicy {
-  #lossesToOlderProcess = 0;
+  #rival: { startedAtUs: number; wins: number } | undefined;
 
   /** @param own this node's current state */
   reactTo(update: MemberUpdate, own: MemberUpdate): Reaction {
@@ -37,9 +37,11 @@ export class RefutationPolicy {
       return "ignore";
     }
 
-    if (update.startedAtUs < own.startedAtUs) {
-      this.#lossesToOlderProcess++;
-      if (this.#lossesToOlderProcess === ID_CONFLICT_THRESHOLD) {
+    const { startedAtUs } = update;
+    if (startedAtUs < own.startedAtUs) {
+      const wins = this.#rival?.startedAtUs === startedAtUs ? this.#rival.wins + 1 : 1;
+      this.#rival = { startedAtUs, wins };
+      if (wins === ID_CONFLICT_THRESHOLD) {
         return "yield-id";
       }
     }
