@@ -10,6 +10,7 @@ export type HttpErrorCode =
   | "not-found"
   | "no-such-route"
   | "method-not-allowed"
+  | "foreign-cluster"
   | "last-replica"
   | "wrong-type"
   | "overflow"

@@ -31,6 +31,9 @@ const SUBSCRIBE_TIMEOUT_MS = 500;
 /** Polling stops this long after the last call of `subscribe`. */
 const SUBSCRIPTION_LEASE_MS = 60_000;
 
+/** A member that was removed may return, so the cursors of this many are kept. */
+const MAX_ABSENT_CURSORS = 64;
+
 /** Values up to this size travel with their change. Watchers fetch larger ones on demand. */
 const MAX_INLINE_BYTES = 1024;
 
@@ -234,6 +237,14 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
       onPolled();
     }
     this.#pollers.delete(id);
+    this.#dropOldestAbsentCursors();
+  }
+
+  #dropOldestAbsentCursors(): void {
+    const absentIds = [...this.#cursors.keys()].filter((id) => !this.#pollers.has(id));
+    for (const id of absentIds.slice(0, -MAX_ABSENT_CURSORS)) {
+      this.#cursors.delete(id);
+    }
   }
 
   /** Emits the changes that supersede the last one emitted for their key. */

@@ -3,6 +3,7 @@
  *
  * - `disk-full`: the disk has no space for new values
  * - `disk-stalled`: a write to the disk has been pending for seconds
+ * - `foreign-cluster`: a seed, or a node that has this one as a seed, is in another cluster
  * - `peer-unreachable`: a member is down, or is alive but RPCs to it fail
  * - `peer-unknown`: the routing table names a member that gossip has not reported yet
  * - `sync-failed`: anti-entropy failed, locally or with a live member
@@ -12,6 +13,7 @@
 export type IssueCode =
   | "disk-full"
   | "disk-stalled"
+  | "foreign-cluster"
   | "peer-unreachable"
   | "peer-unknown"
   | "sync-failed"

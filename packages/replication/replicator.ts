@@ -49,6 +49,8 @@ export interface ReplicatorOptions extends PlacementOptions, MaintenanceOptions 
   map: VersionedMap;
   /** Delivers RPCs to peers. The peers pass them to their own `handleRpc`. */
   transport: Transport;
+  /** Returns the issues of the membership layer, which are reported with those of replication. */
+  membershipIssues?: () => Issue[];
 }
 
 interface RequestOptions {
@@ -76,6 +78,7 @@ export class Replicator {
   readonly #maintenance: MaintenanceLoop;
   readonly #startupGate: StartupGate;
   readonly #diskSampler: DiskSampler;
+  readonly #membershipIssues: () => Issue[];
   readonly #readRate = new EwmaRate();
   readonly #writeRate = new EwmaRate();
   /** The grace period lets RPCs in flight end, so that a request can report its outcome. */
@@ -98,6 +101,7 @@ export class Replicator {
     this.#isNewcomer = placement.states.routed.size === 0;
     this.#maintenance = new MaintenanceLoop(this.#context, options);
     this.#diskSampler = new DiskSampler(map.replica);
+    this.#membershipIssues = options.membershipIssues ?? (() => []);
     this.#startupGate = new StartupGate(placement, () => this.hasCaughtUp);
 
     map.on("corruption", (partition) => {
@@ -291,7 +295,11 @@ export class Replicator {
 
   /** This node's problems with its disk, its peers and rebalancing. */
   async issues(): Promise<Issue[]> {
-    return [...this.#maintenance.issues, ...(await localIssues(this.#context))];
+    return [
+      ...this.#membershipIssues(),
+      ...this.#maintenance.issues,
+      ...(await localIssues(this.#context)),
+    ];
   }
 
   /** The version of a key on each of its replicas. Values from peers are empty. */

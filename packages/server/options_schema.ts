@@ -164,6 +164,13 @@ export const optionsSchema = z.strictObject({
   rejoin: flag.default(false).meta({
     description: "Let a decommissioned data directory join its cluster again",
   }),
+  moveTo: stringMatching(/^[0-9a-f]{16}$/, "a cluster id of 16 hexadecimal digits")
+    .optional()
+    .meta({
+      description:
+        "Move the node to the cluster with this id, and merge its data into that cluster",
+      placeholder: "id",
+    }),
   zone: label.optional().meta({
     description: "Failure domain of the node, such as a rack; replicas are spread across zones",
     placeholder: "name",

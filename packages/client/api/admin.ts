@@ -39,7 +39,11 @@ export interface AdminApi {
     options?: CallOptions,
   ): Promise<ImportResult>;
 
-  /** Makes the node join a cluster through these seeds, each a gossip address as `host:port`. */
+  /**
+   * Makes the node join a cluster through these seeds, each a gossip address as `host:port`.
+   *
+   * @throws {DndError} `foreign-cluster` if the node and a seed are already in different clusters
+   */
   join(peers: readonly string[], options?: CallOptions): Promise<void>;
 
   /**

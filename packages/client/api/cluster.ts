@@ -2,6 +2,8 @@
 export interface ClusterInfo {
   /** The name of the cluster. */
   cluster: string;
+  /** The random id of the cluster, or null if the node has never met a peer. */
+  clusterId: string | null;
   /** The id of the responding node. */
   node: string;
   /** The name of the responding node. */
@@ -13,6 +15,8 @@ export interface ClusterInfo {
   /** The number of keys that the node stores, excluding tombstones. */
   keys: number;
   ready: boolean;
+  /** The problems that the responding node reports. */
+  issues: Issue[];
   /** The caller's role. `write` includes `read`, and `admin` includes both. */
   role: "read" | "write" | "admin";
   members: Member[];
@@ -44,6 +48,7 @@ export interface Member {
  * - `catching-up`: the node has not caught up on its partitions since it started.
  * - `disk-full`: the node has no free disk space for writes.
  * - `disk-stalled`: a write to the node's disk has not completed.
+ * - `foreign-cluster`: a seed, or a node that has this one as a seed, is in another cluster.
  * - `peer-unreachable`: a member is down, or is alive but RPCs to it fail.
  * - `peer-unknown`: the node is waiting for a member that it has not discovered yet.
  * - `sync-failed`: the last attempt to synchronize with a peer failed.
@@ -54,6 +59,7 @@ export type IssueCode =
   | "catching-up"
   | "disk-full"
   | "disk-stalled"
+  | "foreign-cluster"
   | "peer-unreachable"
   | "peer-unknown"
   | "sync-failed"

@@ -59,6 +59,8 @@ function clusterState(overrides: Overrides = {}): ClusterState {
       node: "a",
       name: "a",
       version: "1.0.0",
+      clusterId: null,
+      issues: [],
       digest: "",
       keys: 1,
       ready: true,

@@ -9,6 +9,8 @@ const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
 export interface PeerIdentity {
   /** The cluster name. Requests from other clusters are refused. */
   cluster: string;
+  /** Returns the cluster id, if there is one yet. Requests that state another are refused. */
+  clusterId?: () => string | undefined;
   /** The node id. Requests for another id, such as a previous user of the address, are refused. */
   id: string;
   /** The first key encrypts outgoing requests, and all are accepted. Empty for plain HTTP. */

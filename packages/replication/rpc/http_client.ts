@@ -80,6 +80,7 @@ export class PeerClient {
     const { name, body, signal } = request;
     const { hostname, port } = new URL(`http://${peer.address}`);
     const protocol = this.#agent instanceof https.Agent ? https : http;
+    const clusterId = this.#identity.clusterId?.();
     const outgoing = protocol.request({
       // URLs put IPv6 addresses in brackets, but sockets do not.
       host: hostname.replace(/^\[|\]$/g, ""),
@@ -92,6 +93,7 @@ export class PeerClient {
         "Content-Type": RPC_CONTENT_TYPE,
         "Content-Length": body.length,
         [RPC_HEADERS.cluster]: encodeURIComponent(this.#identity.cluster),
+        ...(clusterId === undefined ? {} : { [RPC_HEADERS.clusterId]: clusterId }),
         [RPC_HEADERS.from]: this.#identity.id,
         [RPC_HEADERS.to]: peer.id,
       },

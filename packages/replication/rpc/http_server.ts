@@ -206,6 +206,12 @@ export class PeerServer {
       const message = `This node belongs to the cluster ${JSON.stringify(cluster)}`;
       throw new PeerError("wrong-cluster", `${message}: check the ${RPC_HEADERS.cluster} header`);
     }
+
+    const ownClusterId = this.#identity.clusterId?.();
+    const callerClusterId = headerOf(request, RPC_HEADERS.clusterId) ?? ownClusterId;
+    if (ownClusterId !== undefined && callerClusterId !== ownClusterId) {
+      throw new PeerError("wrong-cluster", `This node is in another cluster (id ${ownClusterId})`);
+    }
     if (headerOf(request, RPC_HEADERS.to) !== id) {
       throw new PeerError("wrong-node", `This is node ${id}: check the ${RPC_HEADERS.to} header`);
     }

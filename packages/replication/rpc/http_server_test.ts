@@ -10,7 +10,7 @@ import { readResponseBody, TLS_OPTIONS } from "./http.ts";
 import { PeerClient } from "./http_client.ts";
 import { PeerServer } from "./http_server.ts";
 
-const IDENTITY = { cluster: "dnd", id: "a", psks: [] };
+const IDENTITY = { cluster: "dnd", clusterId: () => "ours", id: "a", psks: [] };
 const HEADERS = { "Dnd-Cluster": "dnd", "Dnd-To": "a" };
 const HOST = "127.0.0.1";
 
@@ -46,6 +46,7 @@ describe("PeerServer", () => {
     const refusals = [
       { code: "browser-request", status: 403, headers: { Origin: "http://evil.example" } },
       { code: "wrong-cluster", status: 421, headers: { "Dnd-Cluster": "other" } },
+      { code: "wrong-cluster", status: 421, headers: { "Dnd-Cluster-Id": "theirs" } },
       { code: "wrong-node", status: 421, headers: { "Dnd-To": "b" } },
       { code: "unsupported-version", status: 400, path: "/dnd.v2.PeerService/Read" },
       { code: "unknown-rpc", status: 404, path: "/kv/user1" },

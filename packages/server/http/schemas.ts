@@ -137,6 +137,7 @@ export const issueSchema = z.toZod<Issue>()(
         "catching-up",
         "disk-full",
         "disk-stalled",
+        "foreign-cluster",
         "peer-unknown",
         "peer-unreachable",
         "replacement-blocked",

@@ -99,9 +99,14 @@ function registerAntiEntropyMetrics(registry: Registry, { replicator, gossip }: 
   replicator.events.on("entriesRepaired", ({ direction, count }) => {
     repairedEntries.inc({ direction }, count);
   });
-  gossip.on("change", ({ id, state }) => {
-    if (state !== "alive" && state !== "suspect") {
-      backlogByPeerId.delete(id);
+  gossip.on("change", () => {
+    // All peers are checked, because a session may end after its peer has left.
+    const live = gossip.members().filter(({ state }) => state === "alive" || state === "suspect");
+    const liveIds = new Set(live.map(({ id }) => id));
+    for (const id of backlogByPeerId.keys()) {
+      if (!liveIds.has(id)) {
+        backlogByPeerId.delete(id);
+      }
     }
   });
 

@@ -24,16 +24,18 @@ export async function describeCluster(
 ): Promise<ClusterInfo> {
   const { id, name, map, gossip, settings } = core;
   await waitBrieflyForDigests(map);
-  const { ready } = await core.readiness();
+  const { ready, issues = [] } = await core.readiness();
 
   return {
     cluster: settings.cluster,
+    clusterId: gossip.clusterId ?? null,
     node: id,
     name,
     version: VERSION,
     digest: createHash("sha256").update(map.replica.partitionDigests).digest("hex").slice(0, 32),
     keys: map.size,
     ready,
+    issues,
     role,
     members: gossip.members().map(describeMember),
   };
@@ -66,17 +68,26 @@ function describeMember(member: Member): MemberInfo {
 }
 
 /**
- * Adds seeds (`host:port`) to a running node. Does not wait for them to respond.
+ * Adds seeds (`host:port`) to a running node. Waits only briefly for them to respond.
  *
  * @throws {DndError} `invalid-argument` if a seed is malformed or cannot be reached from the
- *   address that the node binds
+ *   address that the node binds; `foreign-cluster` if a seed is in another cluster
  */
 export async function joinCluster(
   { gossip, settings }: Core,
   seeds: readonly string[],
 ): Promise<void> {
   await checkSeeds(seeds, settings.address);
-  await gossip.join(seeds).catch(rethrowAsInvalidArgument);
+  await gossip.join(seeds).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== "foreign-cluster") {
+      rethrowAsInvalidArgument(error);
+    }
+
+    const remedy =
+      "To merge a node's data into another cluster, restart it with a seed of that cluster and " +
+      "--move-to <id>, where the id is the one that `dnd status` shows there";
+    throw apiError("foreign-cluster", `${error.message}. ${remedy}`, { cause: error });
+  });
 }
 
 /**

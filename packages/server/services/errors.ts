@@ -14,6 +14,7 @@ export const HTTP_STATUS_BY_CODE: Readonly<Record<HttpErrorCode, number>> = {
   "not-found": 404,
   "no-such-route": 404,
   "method-not-allowed": 405,
+  "foreign-cluster": 409,
   "last-replica": 409,
   "wrong-type": 409,
   overflow: 409,

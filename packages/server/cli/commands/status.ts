@@ -59,6 +59,7 @@ async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
       `${info.cluster} (${aliveCount} of ${members.length} members alive)`,
       ...notAlive.map(({ name, state }) => `${name} is ${state}`),
     ],
+    ["Cluster id", info.clusterId ?? "none until this node meets a peer"],
     ["Health", describeHealth(ring)],
     ["Clock skew", ...orElse(describeClockSkew(members), `within ${MAX_CLOCK_SKEW_MS / 1000} s`)],
     ["Issues", ...orElse(describeIssues(reporters), "none")],

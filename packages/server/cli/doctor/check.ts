@@ -8,7 +8,7 @@ export const UNSUPPORTED_VERSION = `The node does not support protocol version $
 
 /** The result of one check. `dnd doctor --json` prints an array of these. */
 export interface CheckResult {
-  check: "name" | "TCP" | "UDP" | "clock";
+  check: "name" | "TCP" | "UDP" | "clock" | "cluster";
   isOk: boolean;
   /** What was observed and, after a failure, how to fix it. */
   detail: string;

@@ -1,12 +1,14 @@
 import { lookup } from "node:dns/promises";
 import { formatHostPort, type HostPort } from "@dnd/gossip";
 import { type CheckOptions, type CheckResult, failed } from "./check.ts";
+import { checkClusterId } from "./cluster_check.ts";
 import { checkGossip } from "./gossip_check.ts";
 import { checkRpc } from "./rpc_check.ts";
 
 /**
  * Checks everything that a joining node needs from the node at `target`: DNS, peer RPCs over TCP,
- * gossip over UDP, and a synchronised clock. It does not join the cluster.
+ * gossip over UDP, and a synchronised clock. It also reports the joins that the node has seen fail
+ * because of the cluster id. It does not join the cluster.
  *
  * The checks stop at the first failure, because each depends on the ones before it. For example, a
  * node with a different key ignores gossip, which would look like a blocked UDP port.
@@ -20,11 +22,12 @@ export async function diagnose(target: HostPort, options: CheckOptions): Promise
     return [failed("name", `Cannot resolve the host ${target.host} (${code})`)];
   }
 
-  const rpcResult = await checkRpc(formatHostPort(ipAddress, target.port), options);
+  const address = formatHostPort(ipAddress, target.port);
+  const rpcResult = await checkRpc(address, options);
   if (!rpcResult.isOk) {
     return [rpcResult];
   }
 
   const gossipResults = await checkGossip({ host: ipAddress, port: target.port }, options);
-  return [rpcResult, ...gossipResults];
+  return [rpcResult, ...gossipResults, ...(await checkClusterId(address, options))];
 }

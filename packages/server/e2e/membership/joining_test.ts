@@ -3,6 +3,7 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { parseHostPort } from "@dnd/gossip";
 import { expect } from "chai";
+import { diagnose } from "../../cli/doctor/diagnose.ts";
 import type { DndNode } from "../../node/dnd_node.ts";
 import type { NodeOptions } from "../../options.ts";
 import { generateKeys, waitUntilSettled } from "../harness/cluster.ts";
@@ -138,6 +139,81 @@ describe("Reusing the address or the name of a member", function () {
 
     await seed.forget(original.id, { force: true });
     await waitUntilSettled([seed, replacement]);
+  });
+});
+
+describe("Two clusters with the same name", function () {
+  const { start } = useEmbeddedNodes(this);
+  const keys = generateKeys(40);
+
+  /** Starts two nodes that store their cluster's label under the shared keys and under itself. */
+  async function startCluster(label: string) {
+    const seed = await start(`${label}-seed`);
+    const member = await start(`${label}-member`, { seeds: [seed.gossipAddress] });
+    await waitUntilSettled([seed, member]);
+
+    const options = { w: "all", ...GENEROUS_TIMEOUT } as const;
+    await Promise.all([...keys, label].map((key) => seed.put(key, label, options)));
+    return { seed, member };
+  }
+
+  async function foreignClusterMessage(node: DndNode): Promise<string | undefined> {
+    const { issues } = await node.cluster();
+    return issues.find(({ code }) => code === "foreign-cluster")?.message;
+  }
+
+  it("stay apart and report it, until a node is moved with the option that the report gives", async () => {
+    const [ours, theirs] = await Promise.all([startCluster("ours"), startCluster("theirs")]);
+    const seeds = [theirs.seed.gossipAddress];
+    await rejects(ours.member.join(seeds), { status: 409, code: "foreign-cluster" });
+    await ours.member.close();
+
+    const { logger, hasWarning } = recordWarnings();
+    const stray = await start("ours-member", { ...addressOf(ours.member), seeds, logger });
+    await waitUntil("both sides report the refusal", async () => {
+      const messages = await Promise.all([stray, theirs.seed].map(foreignClusterMessage));
+      return !messages.includes(undefined);
+    });
+
+    const { clusterId } = await theirs.seed.cluster();
+    const message = await foreignClusterMessage(stray);
+    expect(hasWarning({ clusterId })).to.equal(true);
+    expect(await diagnose(parseHostPort(stray.gossipAddress), { cluster: "dnd" })).to.deep.include({
+      check: "cluster",
+      isOk: false,
+      detail: message,
+    });
+    expect(await theirs.seed.readiness()).to.include({ ready: true });
+    await waitUntilSettled([ours.seed, stray]);
+    for (const [label, { seed }] of Object.entries({ ours, theirs })) {
+      const values = await Promise.all(keys.map((key) => seed.get(key, GENEROUS_TIMEOUT)));
+      expect(new Set(values)).to.deep.equal(new Set([label]));
+    }
+    expect(await theirs.seed.get("ours")).to.equal(undefined);
+
+    await stray.close();
+    const moveTo = /--move-to (\w+)/.exec(message ?? "")?.[1];
+    const moved = await start("ours-member", { ...addressOf(stray), moveTo });
+    await ours.seed.forget(moved.id);
+
+    await waitUntilSettled([theirs.seed, theirs.member, moved]);
+    await eventually(async () => {
+      expect(await theirs.seed.get("ours", { r: "all" })).to.equal("ours");
+      expect(await moved.get("theirs", { r: "all" })).to.equal("theirs");
+      expect((await moved.ring()).members.flatMap(({ issues }) => issues)).to.deep.equal([]);
+    });
+    expect(await memberIds(ours.seed)).to.deep.equal([ours.seed.id]);
+    expect(await ours.seed.get("theirs")).to.equal(undefined);
+  });
+
+  it("lets a standalone node with data join either of them at runtime", async () => {
+    const [{ seed, member }, standalone] = await Promise.all([startCluster("ours"), start("solo")]);
+    await standalone.put("solo", 1, GENEROUS_TIMEOUT);
+
+    await standalone.join([member.gossipAddress]);
+
+    await waitUntilSettled([seed, member, standalone]);
+    await eventually(async () => expect(await seed.get("solo")).to.equal(1));
   });
 });
 

@@ -6,7 +6,7 @@ import { describeCluster, forgetMember, joinCluster } from "../../services/clust
 import { withDeadline } from "../../services/deadline.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
-import { memberIdSchema, okSchema } from "../schemas.ts";
+import { issueSchema, memberIdSchema, okSchema } from "../schemas.ts";
 import { ROLES } from "../tokens.ts";
 
 const memberSchema = z.strictObject({
@@ -27,12 +27,17 @@ const memberSchema = z.strictObject({
 const clusterInfoSchema = z.toZod<ClusterInfo>()(
   z.strictObject({
     cluster: z.string().describe("Name of the cluster"),
+    clusterId: z
+      .string()
+      .nullable()
+      .describe("Id of the cluster; null until this node meets a peer"),
     node: z.string().describe("Id of this node"),
     name: z.string().describe("Name of this node"),
     version: z.string().describe("Version of dnd that this node runs"),
     digest: z.string().describe("Digest of this node's data; equal on nodes with the same data"),
     keys: z.int().describe("Number of keys on this node, excluding tombstones"),
     ready: z.boolean().describe("Whether this node is ready; see `GET /health/ready`"),
+    issues: z.array(issueSchema).describe("Problems that this node reports"),
     role: z.enum(ROLES).describe("Role of the client that made this request"),
     members: z.array(memberSchema),
   }),
@@ -69,8 +74,9 @@ export function clusterRoutes({ core, leave }: ApiContext): Route[] {
       path: "/cluster/join",
       summary: "Join a cluster",
       description:
-        "Makes this node contact additional seed nodes. Check `GET /cluster` to see whether it " +
-        "has reached them.",
+        "Makes this node contact additional seed nodes. The request fails with 409 " +
+        "`foreign-cluster` if this node and a seed are already in different clusters. A seed that " +
+        "does not respond is retried; check `GET /cluster` to see whether it has been reached.",
       role: "admin",
       body: joinSchema,
       responses: { 200: jsonResponse("The seeds were added", okSchema) },

@@ -5,7 +5,7 @@ const CLOCK_SKEW_WARNING_MS = 1_000;
 
 /** Logs when a peer changes its state, stalls or has a skewed clock. Ignores metadata changes. */
 export function logMemberChanges(gossip: GossipNode, logger: Logger): void {
-  const lastStatusById = new Map<string, string>();
+  const lastStatusById = new Map(gossip.members().map(({ id }) => [id, ""]));
 
   gossip.on("change", ({ id, name, address, state, stalled, self, clockOffsetMs = 0 }) => {
     const hasClockSkew = Math.abs(clockOffsetMs) > CLOCK_SKEW_WARNING_MS;
@@ -13,7 +13,13 @@ export function logMemberChanges(gossip: GossipNode, logger: Logger): void {
     if (self || lastStatusById.get(id) === status) {
       return;
     }
-    lastStatusById.set(id, status);
+
+    // A new node receives the tombstones of all earlier members, which are not news.
+    if (state !== "left" && state !== "forgotten") {
+      lastStatusById.set(id, status);
+    } else if (!lastStatusById.delete(id)) {
+      return;
+    }
 
     const fields = { id, name, address };
     if (state === "suspect" || state === "dead") {

@@ -6,8 +6,9 @@ import {
   type MembershipSnapshot,
   memberStates,
 } from "@dnd/gossip";
-import { type Member as Peer, PeerError, type Replicator } from "@dnd/replication";
+import { type Issue, type Member as Peer, PeerError, type Replicator } from "@dnd/replication";
 import type { Logger } from "../../options.ts";
+import { foreignClusterIssue } from "./cluster_id.ts";
 import { readMetadata } from "./metadata.ts";
 
 /**
@@ -18,12 +19,27 @@ export class Membership {
   readonly #logger: Logger;
   #gossip: GossipNode | undefined;
   #peers: Peer[] = [];
-  #departedIds: Set<string>;
+
+  /** What the previous run knew. It applies until gossip is connected. */
+  #saved: { clusterId: string | undefined; departedIds: Set<string> } | undefined;
 
   /** @param snapshot the membership that the previous run of this node saved, if any */
   constructor(snapshot: MembershipSnapshot | undefined, logger: Logger) {
     this.#logger = logger;
-    this.#departedIds = snapshot === undefined ? new Set() : departedIdsOf(snapshot);
+    this.#saved = snapshot && {
+      clusterId: snapshot.clusterId,
+      departedIds: departedIdsOf(snapshot),
+    };
+  }
+
+  /** Undefined until this node has met a peer. */
+  get clusterId(): string | undefined {
+    return this.#gossip?.clusterId ?? this.#saved?.clusterId;
+  }
+
+  /** The joins that keep failing because the other node is in another cluster. */
+  get issues(): Issue[] {
+    return this.#gossip?.foreignNodes().map(foreignClusterIssue) ?? [];
   }
 
   /** The other members that are assigned partitions, whether they are alive or not. */
@@ -45,7 +61,9 @@ export class Membership {
    * is safe to merge.
    */
   assertNotDeparted(senderId: string | undefined): void {
-    if (senderId !== undefined && this.#departedIds.has(senderId)) {
+    const isDeparted = (id: string) =>
+      this.#gossip?.hasDeparted(id) ?? this.#saved?.departedIds.has(id);
+    if (senderId !== undefined && isDeparted(senderId) === true) {
       throw new PeerError(
         "unavailable",
         `Member ${senderId} was removed and must rejoin before it replicates`,
@@ -66,11 +84,11 @@ export class Membership {
   connect(gossip: GossipNode, replicator: Replicator): void {
     const refresh = () => {
       this.#peers = gossip.members().filter(isPeer).map(toPeer);
-      this.#departedIds = departedIdsOf(gossip.snapshot());
       replicator.membersChanged();
     };
 
     this.#gossip = gossip;
+    this.#saved = undefined;
     replicator.discoveryStarted();
     refresh();
 
@@ -99,14 +117,15 @@ export function hasPeers(snapshot: MembershipSnapshot | undefined): boolean {
  */
 export function createLastReplicaGuard(
   replicator: Replicator,
-  logger: Logger,
+  { membership, logger }: { membership: Membership; logger: Logger },
 ): (member: Member) => Promise<boolean> {
-  const warnedIds = new Set<string>();
+  let warnedIds: string[] = [];
 
   return async ({ id, name, ephemeral }) => {
     const atRisk = ephemeral ? [] : await replicator.partitionsAtRisk(id);
-    if (atRisk.length > 0 && !warnedIds.has(id)) {
-      warnedIds.add(id);
+    if (atRisk.length > 0 && !warnedIds.includes(id)) {
+      const peerIds = membership.peers.map((peer) => peer.id);
+      warnedIds = [id, ...warnedIds.filter((warnedId) => peerIds.includes(warnedId))];
       logger.warn(
         { member: id, partitions: atRisk.length },
         `not forgetting ${name}, which is down, while it may be a last replica: ` +

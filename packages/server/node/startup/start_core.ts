@@ -10,6 +10,7 @@ import { BackgroundFailures } from "../background_failures.ts";
 import type { Core } from "../core.ts";
 import { DataDirectory } from "../data_directory.ts";
 import { Lifecycle } from "./lifecycle.ts";
+import { moveToCluster } from "../membership/cluster_id.ts";
 import { decommission } from "../membership/decommission.ts";
 import { assertUniqueNodeId, readKeyFile } from "../membership/peer_port.ts";
 import { newNodeState } from "../node_state.ts";
@@ -33,7 +34,8 @@ export async function startCore(settings: NodeSettings, logger: Logger): Promise
 
   try {
     const keyring = await readKeyFile(settings.keyFile);
-    const state = (await directory?.readNodeState(cluster)) ?? newNodeState(cluster);
+    const savedState = (await directory?.readNodeState(cluster)) ?? newNodeState(cluster);
+    const state = await moveToCluster(savedState, { settings, directory, logger });
     const context = { settings, logger, failures, lifecycle, directory, keyring, state };
 
     const replicationComponents = await startReplication(context);

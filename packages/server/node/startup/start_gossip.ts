@@ -1,5 +1,7 @@
 import type { GossipNode } from "@dnd/gossip";
 import type { VersionedMap } from "@dnd/store";
+import { batched } from "@dnd/store/internal";
+import { foreignClusterIssue } from "../membership/cluster_id.ts";
 import { logMemberChanges } from "../membership/member_log.ts";
 import { createLastReplicaGuard } from "../membership/membership.ts";
 import { MetadataPublisher } from "../membership/metadata.ts";
@@ -33,13 +35,14 @@ export async function startGossip(
   const gossip = await bindPeerPort(peerServer, {
     ...settings,
     id: state.id,
+    clusterId: settings.moveTo,
     keys: keyring?.keys ?? [],
     metadata: initialMetadata,
     snapshot: state.membership,
     established: state.membership !== undefined && map.size > 0,
     logger,
     probe: (member, signal) => peerClient.probe(member, signal),
-    mayForget: createLastReplicaGuard(replicator, logger),
+    mayForget: createLastReplicaGuard(replicator, { membership, logger }),
     async onForgotten() {
       await quarantine.prepareToRejoin();
       await replicator.rebootstrap();
@@ -47,7 +50,11 @@ export async function startGossip(
   });
 
   let isDecommissioned = false;
-  const saveState = () => saveNodeState(context, { gossip, quarantine, isDecommissioned });
+  // A burst of changes, such as the member list that a new node receives, shares one snapshot.
+  const saveState = batched<void, void>(async (requests) => {
+    await saveNodeState(context, { gossip, quarantine, isDecommissioned });
+    return requests;
+  });
   const markDecommissioned = () => {
     isDecommissioned = true;
     return saveState();
@@ -57,7 +64,7 @@ export async function startGossip(
     await gossip.stop();
     await saveState();
   });
-  gossip.on("seeds", () => void saveState());
+  gossip.on("snapshot", () => void saveState());
   gossip.on("change", () => void saveState());
   await saveState();
 
@@ -71,6 +78,7 @@ export async function startGossip(
   });
 
   logMemberChanges(gossip, logger);
+  gossip.on("foreign", (node) => logger.warn({ ...node }, foreignClusterIssue(node).message));
   membership.connect(gossip, replicator);
 
   const metadata = new MetadataPublisher(gossip, initialMetadata);

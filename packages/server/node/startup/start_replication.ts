@@ -41,7 +41,12 @@ export async function startReplication(context: StartupContext): Promise<Replica
   const membership = new Membership(state.membership, logger);
   const quarantine = new Quarantine(map, { dataDir, startedAt, lastInMajorityAt, logger });
 
-  const peerIdentity = { cluster, id, psks: keyring?.psks ?? [] };
+  const peerIdentity = {
+    cluster,
+    clusterId: () => membership.clusterId,
+    id,
+    psks: keyring?.psks ?? [],
+  };
   const peerClient = new PeerClient(peerIdentity);
   const replicator = new Replicator({
     map,
@@ -49,6 +54,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
     replicationFactor: settings.replicas,
     peers: () => membership.peers,
     hasSeeds: () => membership.hasSeeds(),
+    membershipIssues: () => membership.issues,
     snapshot: placement,
     saveSnapshot: async (snapshot) => directory?.writePlacement(snapshot),
     async transport(...request) {

@@ -1,0 +1,29 @@
+import { decode } from "@dnd/protocol";
+import { PeerClient, PeerError } from "@dnd/replication";
+import { CHECK_TIMEOUT_MS, type CheckOptions, type CheckResult, failed } from "./check.ts";
+
+/** Returns a failed check for each join that fails because the two nodes' cluster ids differ. */
+export async function checkClusterId(
+  address: string,
+  { cluster, keyring }: CheckOptions,
+): Promise<CheckResult[]> {
+  const client = new PeerClient({ cluster, id: "doctor", psks: keyring?.psks ?? [] });
+  const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS);
+  const getStatus = (id: string) =>
+    client.send({ id, address, isAlive: true }, { name: "GetStatus", body: Buffer.of(), signal });
+
+  try {
+    // The refusal of the first request states the node's id.
+    const response = await getStatus("no-such-node").catch((error: unknown) =>
+      getStatus(error instanceof PeerError ? (error.nodeId ?? "") : ""),
+    );
+    return decode("GetStatusResponse", response)
+      .issues.filter(({ code }) => code === "foreign-cluster")
+      .map(({ message }) => failed("cluster", message));
+  } catch {
+    // The other checks cover connectivity. A node that is too busy for this can still be joined.
+    return [];
+  } finally {
+    client.close();
+  }
+}
