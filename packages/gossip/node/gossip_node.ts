@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { EventEmitter } from "node:events";
 import { MemberState } from "@dnd/protocol";
 import { parseHostPort } from "../net/host_port.ts";
-import type { ForeignNode } from "../swim/discovery/foreign_nodes.ts";
+import type { ForeignNode } from "../swim/environment.ts";
 import type { ShutdownState } from "../swim/membership/graceful_leave.ts";
 import type { MembershipSnapshot } from "../swim/snapshot.ts";
 import { ApplicationHooks } from "./application_hooks.ts";

@@ -1,5 +1,4 @@
 import type { MessageInput } from "@dnd/protocol";
-import type { ForeignNode } from "./discovery/foreign_nodes.ts";
 import type { MemberRecord } from "./membership/member_record.ts";
 import type { Random } from "./random.ts";
 
@@ -49,6 +48,21 @@ type TimerTask =
 
 /** Whether a seed is a member, has not responded, is this node, or is in another cluster. */
 export type SeedState = "answered" | "silent" | "self" | "foreign";
+
+/** A node of another cluster that is a seed of this node, or has this node as a seed. */
+export interface ForeignNode {
+  /** Its member id. */
+  readonly id: string;
+
+  /** The seed's `host:port` as it was configured, or else the source of the node's packets. */
+  readonly address: string;
+
+  /** The id of its cluster. */
+  readonly clusterId: string;
+
+  /** Whether it is a seed of this node. */
+  readonly isSeed: boolean;
+}
 
 /** An event that the protocol reports to the application. */
 export type SwimEvent =

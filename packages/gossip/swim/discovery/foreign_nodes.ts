@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { SwimContext } from "../context.ts";
+import type { ForeignNode } from "../environment.ts";
 import { isUp } from "../membership/member_update.ts";
 
 /** Nodes also refuse each other for a moment while a cluster forms, which is not worth a report. */
@@ -8,21 +9,6 @@ const EXPIRE_AFTER_MS = 15_000;
 
 /** Seeds are exempt from this limit, because the configuration bounds their number. */
 const MAX_NODES = 8;
-
-/** A node of another cluster that is a seed of this node, or has this node as a seed. */
-export interface ForeignNode {
-  /** Its member id. */
-  readonly id: string;
-
-  /** The seed's `host:port` as it was configured, or else the source of the node's packets. */
-  readonly address: string;
-
-  /** The id of its cluster. */
-  readonly clusterId: string;
-
-  /** Whether it is a seed of this node. */
-  readonly isSeed: boolean;
-}
 
 interface Refusals {
   readonly node: ForeignNode;

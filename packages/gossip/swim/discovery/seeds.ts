@@ -52,7 +52,7 @@ export class Seeds {
     );
   }
 
-  /** Whether a seed is in another cluster, or may yet turn out to be in one that this node joins. */
+  /** Whether a seed is in another cluster, or may yet lead this node to one. */
   get areUnsettled(): boolean {
     const seeds = [...this.#seeds.values()];
     return this.#context.identity.isFounder || seeds.some(({ state }) => state === "foreign");

@@ -16,6 +16,7 @@
 import type { MemberUpdate, SyncRequest } from "@dnd/protocol";
 import type { SwimContext } from "../context.ts";
 import type { MemberRecord } from "../membership/member_record.ts";
+import { hasDeparted } from "../membership/member_update.ts";
 import { encodedSize } from "./broadcast_queue.ts";
 import { UPDATE_BUDGET_BYTES } from "./disseminator.ts";
 
@@ -24,12 +25,16 @@ const MEMBERS_PER_GROUP = 8;
 const MAX_GROUPS = 256;
 const MAX_RESPONSE_PACKETS = 16;
 
+/** The packet with `hasMore` can overtake the others, so progress may show only later. */
+const MAX_REQUESTS_WITHOUT_PROGRESS = 3;
+
 /** Detects that this node's member list differs from a peer's, and repairs the difference. */
 export class PushPullSync {
   readonly #context: SwimContext;
   #mismatchSinceMs: number | undefined;
   #lastRequestAtMs = -Infinity;
   #digestAtLastRequest: number | undefined;
+  #requestsWithoutProgress = 0;
 
   constructor(context: SwimContext) {
     this.#context = context;
@@ -61,16 +66,18 @@ export class PushPullSync {
     }
   }
 
-  /** Requests the rest of a truncated response, provided that the last request made progress. */
+  /** Requests the rest of a truncated response, as long as the requests make progress. */
   requestMore(peer: MemberRecord): void {
-    if (this.#context.table.digest !== this.#digestAtLastRequest) {
+    const hasProgressed = this.#context.table.digest !== this.#digestAtLastRequest;
+    this.#requestsWithoutProgress = hasProgressed ? 0 : this.#requestsWithoutProgress + 1;
+    if (this.#requestsWithoutProgress <= MAX_REQUESTS_WITHOUT_PROGRESS) {
       this.#sendRequest(peer);
     }
   }
 
   /** Responds with the members in every group whose digest differs from the peer's. */
   handleRequest(request: SyncRequest, { peer, from }: { peer: MemberRecord; from: string }): void {
-    const { environment, disseminator } = this.#context;
+    const { disseminator } = this.#context;
     const groupCount = request.digests.length / DIGEST_BYTES;
     if (!Number.isInteger(groupCount) || groupCount < 1 || groupCount > MAX_GROUPS) {
       return;
@@ -85,15 +92,22 @@ export class PushPullSync {
         return ownDigests.readUInt32LE(offset) !== peerDigests.readUInt32LE(offset);
       });
 
-    // With a random starting point, repeated truncated responses eventually cover every member.
-    const start = environment.random.integerBelow(differing.length);
-    const pages = paginate([...differing.slice(start), ...differing.slice(0, start)]);
+    // Current members get the first half of the response, so that tombstones do not delay a join.
+    const current = this.#paginate(differing.filter((update) => !hasDeparted(update)));
+    const tombstones = this.#paginate(differing.filter(hasDeparted));
+    const pages = current.toSpliced(MAX_RESPONSE_PACKETS / 2, 0, ...tombstones);
     const isTruncated = pages.length > MAX_RESPONSE_PACKETS;
 
     for (const [index, updates] of pages.slice(0, MAX_RESPONSE_PACKETS).entries()) {
       const hasMore = isTruncated && index === MAX_RESPONSE_PACKETS - 1;
       disseminator.send(from, { message: { updates, hasMore }, recipient: peer });
     }
+  }
+
+  /** With a random starting point, repeated truncated responses eventually cover every member. */
+  #paginate(updates: readonly MemberUpdate[]): MemberUpdate[][] {
+    const start = this.#context.environment.random.integerBelow(updates.length);
+    return paginate([...updates.slice(start), ...updates.slice(0, start)]);
   }
 
   #sendRequest(peer: MemberRecord): void {

@@ -28,12 +28,12 @@ const MAX_PREVIOUS_INCARNATION = 1.5 * MAX_CLOCK_US;
  *
  * @param previous the incarnation in the snapshot, or 0
  */
-export function firstIncarnation({ wallClockMs, random }: Environment, previous: number): number {
-  const clockUs = Math.min(wallClockMs() * 1_000, MAX_CLOCK_US);
+export function firstIncarnation(environment: Environment, previous: number): number {
+  const clockUs = Math.min(environment.wallClockMs() * 1_000, MAX_CLOCK_US);
   const afterPrevious = Math.min(previous, MAX_PREVIOUS_INCARNATION) + PROCESS_GAP;
 
   // The random part distinguishes two processes that start from the same clock or snapshot.
-  return Math.max(clockUs, afterPrevious) + random.integerBelow(1_000);
+  return Math.max(clockUs, afterPrevious) + environment.random.integerBelow(1_000);
 }
 
 /** Whether `update` takes precedence over `other`, an update about the same member. */

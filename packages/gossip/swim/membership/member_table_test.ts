@@ -44,8 +44,8 @@ describe("A cluster with a long history", () => {
 
     expect(idlePackets(simulation)).to.be.at.most(packetsAtFirst + 10);
     nodes.push(simulation.add({ seeds }));
+    simulation.runUntil(() => haveConverged(nodes), 500);
     simulation.run(30_000);
-    expect(haveConverged(nodes)).to.equal(true);
     for (const node of nodes) {
       expect(tombstoneIds(node)).to.deep.equal(departedIds.slice(-MAX_TOMBSTONES));
     }

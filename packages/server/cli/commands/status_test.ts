@@ -11,6 +11,7 @@ const RESPONSES = {
   "/health/ready": { ready: false, issues: [CATCHING_UP, DISK_STALLED] },
   "/cluster": {
     cluster: "dnd",
+    clusterId: "9b71ff01a73b3793",
     node: "a",
     name: "db1",
     version: "1.2.3",
@@ -62,6 +63,7 @@ describe("dnd status", () => {
       "Local keys  7",
       "Cluster     dnd (1 of 2 members alive)",
       "            db2 is suspect",
+      "Cluster id  9b71ff01a73b3793",
       "Health      unavailable (61 of 1024 partitions without a reachable replica)",
       "Clock skew  db2 is 55 s behind this node",
       "Issues      db1: Catching up",
