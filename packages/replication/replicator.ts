@@ -50,6 +50,8 @@ export interface ReplicatorOptions extends PlacementOptions, MaintenanceOptions 
   map: VersionedMap;
   /** Delivers RPCs to peers. The peers pass them to their own `handleRpc`. */
   transport: Transport;
+  /** Returns the issues of the membership layer, which are reported with those of replication. */
+  membershipIssues?: () => Issue[];
 }
 
 interface RequestOptions {
@@ -78,6 +80,7 @@ export class Replicator {
   readonly #clockSync: ClockSync;
   readonly #startupGate: StartupGate;
   readonly #diskSampler: DiskSampler;
+  readonly #membershipIssues: () => Issue[];
   readonly #readRate = new EwmaRate();
   readonly #writeRate = new EwmaRate();
   /** The grace period lets RPCs in flight end, so that a request can report its outcome. */
@@ -101,6 +104,7 @@ export class Replicator {
     this.#clockSync = new ClockSync(map.replica.clock, { placement, rpc });
     this.#maintenance = new MaintenanceLoop(this.#context, options);
     this.#diskSampler = new DiskSampler(map.replica);
+    this.#membershipIssues = options.membershipIssues ?? (() => []);
     this.#startupGate = new StartupGate(placement, {
       isCaughtUp: () => this.hasCaughtUp,
       isClockSettled: () => this.#clockSync.isSettled,
@@ -303,8 +307,12 @@ export class Replicator {
 
   /** This node's problems with its disk, its clock, its peers and rebalancing. */
   async issues(): Promise<Issue[]> {
-    const storeIssues = await localIssues(this.#context);
-    return [...this.#maintenance.issues, ...storeIssues, ...this.#clockSync.issues];
+    return [
+      ...this.#membershipIssues(),
+      ...this.#maintenance.issues,
+      ...(await localIssues(this.#context)),
+      ...this.#clockSync.issues,
+    ];
   }
 
   /** The version of a key on each of its replicas. Values from peers are empty. */

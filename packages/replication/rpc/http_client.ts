@@ -95,6 +95,7 @@ export class PeerClient {
     const { hostname, port } = new URL(`http://${peer.address}`);
     const agent = this.#activeAgent();
     const protocol = agent instanceof https.Agent ? https : http;
+    const clusterId = this.#identity.clusterId?.();
     const outgoing = protocol.request({
       // URLs put IPv6 addresses in brackets, but sockets do not.
       host: hostname.replace(/^\[|\]$/g, ""),
@@ -107,6 +108,7 @@ export class PeerClient {
         "Content-Type": RPC_CONTENT_TYPE,
         "Content-Length": body.length,
         [RPC_HEADERS.cluster]: encodeURIComponent(this.#identity.cluster),
+        ...(clusterId === undefined ? {} : { [RPC_HEADERS.clusterId]: clusterId }),
         [RPC_HEADERS.from]: this.#identity.id,
         [RPC_HEADERS.to]: peer.id,
       },

@@ -12,6 +12,7 @@ import { FailureLog } from "../failure_log.ts";
 import type { Core } from "../core.ts";
 import { DataDirectory } from "../data_directory.ts";
 import { Lifecycle } from "./lifecycle.ts";
+import { moveToCluster } from "../membership/cluster_id.ts";
 import { decommission } from "../membership/decommission.ts";
 import { assertUniqueNodeId, readKeyFile } from "../membership/peer_port.ts";
 import { newNodeState } from "../node_state.ts";
@@ -37,7 +38,8 @@ export async function startCore(settings: NodeSettings, logger: Logger): Promise
 
   try {
     const keyring = await readKeyFile(settings.keyFile);
-    const state = (await directory?.readNodeState(cluster)) ?? newNodeState(cluster);
+    const savedState = (await directory?.readNodeState(cluster)) ?? newNodeState(cluster);
+    const state = await moveToCluster(savedState, { settings, directory, logger });
     const context = { settings, logger, failures, lifecycle, directory, keyring, state };
 
     const replicationComponents = await startReplication(context);
