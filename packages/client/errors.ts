@@ -38,8 +38,7 @@ type ClientErrorCode = "unreachable" | "invalid-response";
  * Codes for a node that cannot use its data directory or bind a port. A failure to bind keeps the
  * code of the system error, such as `EADDRINUSE`.
  */
-type NodeErrorCode =
-  "data-folder-in-use" | "in-use" | "corrupted" | "unsupported-format" | `E${string}`;
+type NodeErrorCode = "data-folder-in-use" | "in-use" | "unsupported-format" | `E${string}`;
 
 /** Every `code` that a {@linkcode DndError} can have. */
 export type DndErrorCode = HttpErrorCode | ClientErrorCode | NodeErrorCode;

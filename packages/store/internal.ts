@@ -6,5 +6,6 @@
  */
 export { offAbort, onAbort } from "./abort.ts";
 export { batched, type BatchResult, DEFERRED, MAX_QUEUED_ITEMS } from "./batched.ts";
+export { prependChecksum, verifyChecksum } from "./checksum.ts";
 export { type DirectoryLock, LOCK_FILE, lockDirectory } from "./directory/directory_lock.ts";
-export { syncDirectory } from "./directory/sync_directory.ts";
+export { createDirectories, syncDirectory } from "./directory/durable_files.ts";

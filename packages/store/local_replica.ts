@@ -3,6 +3,7 @@ import { successorOf } from "./leveldb/level.ts";
 import { createEntry, type KeyVersion, type NewEntryOptions } from "./model/entry.ts";
 import { applyExpiry } from "./model/tombstone.ts";
 import type { EntryContent } from "./model/validation.ts";
+import type { StorePosition } from "./recovery/witness.ts";
 import type { RecordOptions } from "./storage/record_reader.ts";
 import { indexRange, indexRow } from "./storage/row_layout.ts";
 import type { StorageEngine } from "./storage/storage_engine.ts";
@@ -37,6 +38,18 @@ export interface LocalReplica {
    * lists may omit keys, until `reset()` is called.
    */
   readonly isUnrecoverable: boolean;
+
+  /**
+   * Identifies the current contents. A claim about them that is stored elsewhere holds only while
+   * the id is the same and the commit number is not lower.
+   */
+  readonly position: StorePosition;
+
+  /**
+   * Records that a numbered snapshot of the caller's own state is durable, so that the caller can
+   * recognize an older one by `position.snapshot`. Never rejects.
+   */
+  recordSnapshot(snapshot: number): Promise<void>;
 
   /** Reads the map's clock, in milliseconds since the Unix epoch. */
   now(): number;
@@ -136,6 +149,14 @@ export class EngineReplica implements LocalReplica {
 
   get isUnrecoverable(): boolean {
     return this.#engine.database.recovery.isUnrecoverable;
+  }
+
+  get position(): StorePosition {
+    return this.#engine.database.witness.position;
+  }
+
+  recordSnapshot(snapshot: number): Promise<void> {
+    return this.#engine.database.witness.recordSnapshot(snapshot);
   }
 
   now(): number {

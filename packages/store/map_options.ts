@@ -1,4 +1,5 @@
 // The options and argument types of `VersionedMap`.
+import type { WitnessStorage } from "./recovery/witness.ts";
 
 /** Options for `VersionedMap.open`. */
 export interface MapOptions {
@@ -8,11 +9,10 @@ export interface MapOptions {
    */
   sync?: boolean;
   /**
-   * Whether other replicas have this map's data. If so, database files that repeatedly crash the
-   * process are quarantined and the map starts empty. If not, `open()` fails with `corrupted`.
-   * Default: false.
+   * For a database that the caller supplies: where to record its last commit, so that the map
+   * notices if the database loses recent writes. A map in a directory uses a file. Default: none.
    */
-  isReplicated?: boolean;
+  witness?: WitnessStorage;
   /** The clock, in milliseconds since the Unix epoch. Default: `Date.now`. */
   now?: () => number;
 }

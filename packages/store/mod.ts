@@ -30,6 +30,7 @@ export type {
   WriteOptions,
 } from "./map_options.ts";
 export type { LiveEntry } from "./model/entry.ts";
+export type { DataLoss, WitnessStorage } from "./recovery/witness.ts";
 export type { BackgroundTask, CommitEvent, MapEvents } from "./storage/map_events.ts";
 export { StoreError, type StoreErrorCode } from "./store_error.ts";
 export { VersionedMap } from "./versioned_map.ts";

@@ -21,6 +21,7 @@
  */
 export type { LocalReplica } from "./local_replica.ts";
 export type { KeyVersion, NewEntryOptions } from "./model/entry.ts";
+export type { StorePosition } from "./recovery/witness.ts";
 export type { RecordOptions } from "./storage/record_reader.ts";
 export { TOMBSTONE_GRACE_MS } from "./model/tombstone.ts";
 export { checkKey } from "./model/validation.ts";

@@ -10,7 +10,6 @@
  * - `storage-failed`: an I/O error occurred. A failed write may or may not be present after a
  *   restart.
  * - `too-many-requests`: too many operations are waiting for the disk, and this one was not queued.
- * - `corrupted`: the database files are corrupted beyond repair.
  * - `unsupported-format`: the directory is not a store in this release's on-disk format.
  * - `in-use`: the directory is already open, in this process or another.
  * - `closed`: the store has been closed.
@@ -24,7 +23,6 @@ export type StoreErrorCode =
   | "storage-full"
   | "storage-failed"
   | "too-many-requests"
-  | "corrupted"
   | "unsupported-format"
   | "in-use"
   | "closed";

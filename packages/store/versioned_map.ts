@@ -16,6 +16,7 @@ import type {
 import { type LiveEntry, mergeEntry } from "./model/entry.ts";
 import { applyExpiry } from "./model/tombstone.ts";
 import { checkEntry, checkKey, encodeContent, type EntryContent } from "./model/validation.ts";
+import type { DataLoss } from "./recovery/witness.ts";
 import type { MapEvents } from "./storage/map_events.ts";
 import { valueRange } from "./storage/row_layout.ts";
 import { StorageEngine } from "./storage/storage_engine.ts";
@@ -65,11 +66,11 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    *   the process dies first, the next temporary map that the same user opens deletes it.
    * @throws {StoreError} `in-use` if the directory is already open; `unsupported-format` if it is
    *   neither empty nor in this release's format. In both cases it is left unmodified. Also
-   *   `corrupted` (see {@linkcode MapOptions.isReplicated}) and `storage-full`.
+   *   `storage-full`. Damaged files are salvaged: see {@linkcode VersionedMap.dataLoss}.
    */
   static async open(location?: string | Level, options: MapOptions = {}): Promise<VersionedMap> {
-    const { sync = true, isReplicated = false } = options;
-    const database = await openDatabase(location, { sync, isReplicated });
+    const { sync = true, witness } = options;
+    const database = await openDatabase(location, { sync, witness });
 
     const map = new VersionedMap(database, options.now ?? Date.now);
     await map.#engine.start();
@@ -79,6 +80,14 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   /** The number of keys with a value. An expired value counts until it is garbage collected. */
   get size(): number {
     return this.#engine.keyCounter.count;
+  }
+
+  /**
+   * Set if the map has found, in `open()` or since, that it may lack any of the writes that it has
+   * acknowledged. Older values and deleted keys may then have reappeared.
+   */
+  get dataLoss(): DataLoss | undefined {
+    return this.#engine.database.recovery.dataLoss;
   }
 
   /** Returns a key's value, decoded according to its content type, or undefined if it has none. */

@@ -6,6 +6,7 @@ const TASKS = [
   "anti-entropy",
   "rebalancing",
   "garbage-collection",
+  "recovery",
   "scrub",
   "compaction",
   "log-readiness",

@@ -93,7 +93,6 @@ function fromStoreError(error: StoreError): DndError {
     case "invalid-entry":
       return apiError("invalid-argument", message, { cause: error });
     case "storage-failed":
-    case "corrupted":
     case "closed":
       // These can interrupt a write that is already in the log, or on its way to other replicas.
       return apiError(code, message, { outcome: "unknown", cause: error });

@@ -7,12 +7,13 @@
 // use. The kernel releases it when its owner dies, so it is never stale.
 import { once } from "node:events";
 import { closeSync, fstatSync, openSync, readlinkSync, statSync } from "node:fs";
-import { mkdir, realpath, stat } from "node:fs/promises";
+import { realpath, stat } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import process from "node:process";
 import { inUseError, openFailedError } from "../store_error.ts";
+import { createDirectories } from "./durable_files.ts";
 
 /** The empty file that carries the lock. It stays in the directory after the lock is released. */
 export const LOCK_FILE = "dnd.lock";
@@ -46,7 +47,7 @@ interface FileLocks {
 export async function lockDirectory(path: string): Promise<DirectoryLock> {
   let lock: DirectoryLock | undefined;
   try {
-    await mkdir(path, { recursive: true });
+    await createDirectories(path);
     const directory = await realpath(path);
     const fileLocks = loadFileLocks();
     lock = fileLocks ? tryFileLock(directory, fileLocks) : await trySocketLock(directory);

@@ -5,14 +5,14 @@
 // its files. The file is created atomically and before any data. After a crash, a directory is
 // therefore either still new or has a complete format file, and data without a format file was not
 // written by this release.
-import { open, readdir, readFile, rename } from "node:fs/promises";
+import { readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { openFailedError, StoreError } from "../store_error.ts";
 import { LOCK_FILE } from "./directory_lock.ts";
-import { syncDirectory } from "./sync_directory.ts";
+import { syncDirectory } from "./durable_files.ts";
 
-/** Covers the row layout, the encoding of entries and versions, and the checkpoint. */
-const FORMAT_VERSION = 1;
+/** Covers the row layout, the encoding of entries and versions, the witness and the checkpoint. */
+const FORMAT_VERSION = 2;
 
 export const FORMAT_FILE = "FORMAT";
 const TEMPORARY_FORMAT_FILE = "FORMAT.tmp";
@@ -55,7 +55,7 @@ export async function writeFormatFile(directory: string): Promise<void> {
   const temporaryFile = join(directory, TEMPORARY_FORMAT_FILE);
 
   try {
-    await writeAndSync(temporaryFile, `dnd-store ${FORMAT_VERSION}\n`);
+    await writeFile(temporaryFile, `dnd-store ${FORMAT_VERSION}\n`, { flush: true });
     await rename(temporaryFile, join(directory, FORMAT_FILE));
     await syncDirectory(directory);
   } catch (cause) {
@@ -89,20 +89,12 @@ async function readFormatVersion(directory: string): Promise<number | undefined>
   }
 }
 
-async function writeAndSync(file: string, text: string): Promise<void> {
-  const handle = await open(file, "w");
-  try {
-    await handle.writeFile(text);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-}
-
 function unsupportedFormatError(directory: string, reason: string): StoreError {
   return new StoreError(
     "unsupported-format",
     `Cannot open ${directory}: ${reason}, and this release supports only format version ` +
-      `${FORMAT_VERSION}. Open it with the release that wrote it, or choose an empty directory`,
+      `${FORMAT_VERSION}. Open it with the release that wrote it, or choose an empty directory. ` +
+      "If this release wrote it, the file is damaged. Restore it with: " +
+      `echo "dnd-store ${FORMAT_VERSION}" > '${join(directory, FORMAT_FILE)}'`,
   );
 }

@@ -7,7 +7,7 @@ import { VersionedMap } from "../versioned_map.ts";
 import { LOCK_FILE } from "./directory_lock.ts";
 import { FORMAT_FILE } from "./format_version.ts";
 
-const CURRENT_FORMAT = "dnd-store 1\n";
+const CURRENT_FORMAT = "dnd-store 2\n";
 
 /** Opens a store, writes one key and closes it. */
 async function writeStore(directory: string): Promise<void> {
@@ -32,8 +32,7 @@ function snapshotDirectory(directory: string): unknown {
 async function expectRefusedUnmodified(directory: string, message: RegExp): Promise<void> {
   const before = snapshotDirectory(directory);
 
-  // A replicated store may discard corrupted files, but never files in another format.
-  const opening = VersionedMap.open(directory, { isReplicated: true });
+  const opening = VersionedMap.open(directory);
   await rejects(opening, { code: "unsupported-format", message });
 
   expect(snapshotDirectory(directory)).to.deep.equal(before);
@@ -65,6 +64,7 @@ describe("The on-disk format version", () => {
   it("is present in both the store and its quarantine after a reset", async () => {
     const map = await VersionedMap.open(directory);
     await map.set("user1", "before reset");
+    map.on("corruption", () => {});
     await map.replica.reset();
     await map.set("user1", "after reset");
     await map.close();
@@ -76,17 +76,17 @@ describe("The on-disk format version", () => {
   describe("refuses, without modifying it,", () => {
     it("a store of another version", async () => {
       await writeStore(directory);
-      writeFileSync(formatFile, "dnd-store 2\n");
+      writeFileSync(formatFile, "dnd-store 3\n");
 
-      await expectRefusedUnmodified(directory, /format version 2.*only format version 1/);
+      await expectRefusedUnmodified(directory, /format version 3.*only format version 2/);
     });
 
     it("a store of another version that has no lock file", async () => {
       await writeStore(directory);
-      writeFileSync(formatFile, "dnd-store 2\n");
+      writeFileSync(formatFile, "dnd-store 3\n");
       rmSync(join(directory, LOCK_FILE));
 
-      await expectRefusedUnmodified(directory, /format version 2/);
+      await expectRefusedUnmodified(directory, /format version 3/);
     });
 
     it("a store whose format file is malformed", async () => {

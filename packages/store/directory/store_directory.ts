@@ -1,14 +1,15 @@
 // Besides LevelDB's own files, the directory of a store contains:
 //
-//     FORMAT             the on-disk format version          format_version.ts
-//     dnd.lock           the lock against a second open      directory_lock.ts
-//     checkpoint         the digests, while it is closed     checkpoint.ts
-//     unclean-shutdowns  the number of consecutive crashes   ../recovery/crash_loop.ts
-//     reserve            space to give up on a full disk     ../leveldb/disk_space.ts
-import { checkForCrashLoop, resetCrashCount } from "../recovery/crash_loop.ts";
-import { consumeCheckpoint, saveCheckpoint } from "./checkpoint.ts";
+//     FORMAT      the on-disk format version          format_version.ts
+//     dnd.lock    the lock against a second open      directory_lock.ts
+//     witness     the store's id and last commit      ../recovery/witness.ts
+//     checkpoint  the digests, while it is closed     checkpoint.ts
+//     reserve     space to give up on a full disk     ../leveldb/disk_space.ts
+//     lost/       the originals of damaged files      ../recovery/file_check.ts
+import { openFailedError, StoreError } from "../store_error.ts";
 import { type DirectoryLock, lockDirectory } from "./directory_lock.ts";
 import { checkFormat, writeFormatFile } from "./format_version.ts";
+import { WitnessFile } from "./witness_file.ts";
 
 /**
  * A directory that is ready for LevelDB to open. It stays locked until it is closed, including
@@ -17,29 +18,21 @@ import { checkFormat, writeFormatFile } from "./format_version.ts";
 export class StoreDirectory {
   /** The absolute path, with symbolic links resolved. */
   readonly path: string;
-  /** Whether the database files caused a crash loop, and were quarantined during this open. */
-  readonly wasQuarantined: boolean;
-  /** The checkpoint of the last clean shutdown, if the files have not changed since. */
-  readonly checkpoint: Uint8Array | undefined;
+  readonly witnessFile: WitnessFile;
   readonly #lock: DirectoryLock;
 
-  private constructor(
-    lock: DirectoryLock,
-    state: Pick<StoreDirectory, "wasQuarantined" | "checkpoint">,
-  ) {
+  private constructor(lock: DirectoryLock, witnessFile: WitnessFile) {
     this.#lock = lock;
     this.path = lock.directory;
-    this.wasQuarantined = state.wasQuarantined;
-    this.checkpoint = state.checkpoint;
+    this.witnessFile = witnessFile;
   }
 
   /**
-   * Creates the directory if necessary, locks it and checks it.
+   * Creates the directory if necessary, locks it and checks its format.
    *
-   * @throws {StoreError} `unsupported-format`, `in-use`, `corrupted`, `storage-full` or
-   *   `storage-failed`
+   * @throws {StoreError} `unsupported-format`, `in-use`, `storage-full` or `storage-failed`
    */
-  static async open(path: string, options: { isReplicated: boolean }): Promise<StoreDirectory> {
+  static async open(path: string): Promise<StoreDirectory> {
     // Locking creates a file, so a directory that must stay untouched has to be refused first.
     await checkFormat(path);
 
@@ -50,30 +43,15 @@ export class StoreDirectory {
       if (isNew) {
         await writeFormatFile(lock.directory);
       }
-
-      const { wasQuarantined } = await checkForCrashLoop(lock.directory, options);
-      const checkpoint = await consumeCheckpoint(lock.directory);
-      return new StoreDirectory(lock, { wasQuarantined, checkpoint });
+      return new StoreDirectory(lock, await WitnessFile.open(lock.directory));
     } catch (error) {
       lock.release();
-      throw error;
+      throw error instanceof StoreError ? error : openFailedError(path, error);
     }
   }
 
-  /** Records a clean shutdown and releases the lock. LevelDB must already be closed. */
-  async close(checkpoint: Uint8Array | undefined): Promise<void> {
-    try {
-      if (checkpoint !== undefined) {
-        await saveCheckpoint(this.path, checkpoint);
-      }
-      await resetCrashCount(this.path);
-    } finally {
-      this.releaseLock();
-    }
-  }
-
-  /** Releases the lock without writing anything. Further calls do nothing. */
-  releaseLock(): void {
-    this.#lock.release();
+  /** Releases the directory. LevelDB must already be closed. Further calls do nothing. */
+  async close(): Promise<void> {
+    await this.witnessFile.close().finally(() => this.#lock.release());
   }
 }

@@ -8,7 +8,7 @@ import type { ClassicLevel } from "classic-level";
 import { RESERVE_BYTES } from "./disk_space.ts";
 import { AFTER_ALL_ROWS, BEFORE_ALL_ROWS } from "./level.ts";
 
-/** A step starts only if `RESERVE_BYTES` are free, and may rewrite tables beyond its chunk. */
+/** A step should fit into the space of the reserve, and may rewrite tables beyond its chunk. */
 const CHUNK_BYTES = RESERVE_BYTES / 2;
 
 /** A line of the `leveldb.sstables` property: ` 17:2048['first' @ 5 : 1 .. 'last' @ 9 : 1]`. */

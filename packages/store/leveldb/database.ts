@@ -1,11 +1,13 @@
 // Row-level access to LevelDB. Every failure passes through `#fail`, which records corruption for
 // `recovery/database_recovery.ts` and converts the error into a StoreError.
-import { utimes } from "node:fs/promises";
 import { ClassicLevel } from "classic-level";
+import { consumeCheckpoint, saveCheckpoint } from "../directory/checkpoint.ts";
 import { directorySize } from "../directory/directory_size.ts";
 import type { StoreDirectory } from "../directory/store_directory.ts";
 import type { TemporaryDirectory } from "../directory/temporary_directory.ts";
 import { DatabaseRecovery } from "../recovery/database_recovery.ts";
+import { verifyTables } from "../recovery/file_check.ts";
+import { Witness, type WitnessStorage } from "../recovery/witness.ts";
 import { closedError, StoreError } from "../store_error.ts";
 import { compact, type CompactionOptions } from "./compactor.ts";
 import { DiskSpace } from "./disk_space.ts";
@@ -16,7 +18,9 @@ import {
   ROW_ENCODING,
   type RowRange,
   type RowWrite,
+  writeBatch,
 } from "./level.ts";
+import { LogTracker } from "./log_tracker.ts";
 import { openIterator } from "./open_iterator.ts";
 
 /** classic-level 3.0.0 truncates a non-ASCII string key in `getSync`, so names go in as bytes. */
@@ -30,6 +34,9 @@ const FIRST_PAGE_ROWS = 100;
 const LATER_PAGE_ROWS = 500;
 const SCAN_PAGE_BYTES = 64 * 1024;
 
+/** A write that follows another this closely need not test again whether the disk responds. */
+const RECENT_WRITE_MS = 2;
+
 /**
  * Works around memory growth when scans over large values end early. classic-level keeps a native
  * copy of an iterator's last page until the next full garbage collection, but V8 cannot see that
@@ -42,7 +49,7 @@ const retainedRows = new FinalizationRegistry(() => {});
 export type DatabaseLocation =
   | { type: "directory"; directory: StoreDirectory }
   | { type: "temporary"; directory: TemporaryDirectory }
-  | { type: "caller-supplied" };
+  | { type: "caller-supplied"; witness?: WitnessStorage | undefined };
 
 export interface DatabaseOptions {
   location: DatabaseLocation;
@@ -53,13 +60,17 @@ export interface DatabaseOptions {
 /** A LevelDB database that survives a full disk and corrupted files. See `openDatabase`. */
 export class Database {
   readonly recovery: DatabaseRecovery;
+  readonly witness: Witness;
   readonly #level: Level;
   readonly #location: DatabaseLocation;
   readonly #sync: boolean;
   readonly #directory: StoreDirectory | undefined;
   readonly #diskSpace: DiskSpace | undefined;
+  readonly #logTracker: LogTracker | undefined;
   /** Each promise resolves when its scan has released the tables that it reads. */
   readonly #openScans = new Set<Promise<void>>();
+  #checkpoint: Uint8Array | undefined;
+  #lastWriteAt = -Infinity;
   #isClosed = false;
 
   constructor(level: Level, { location, sync }: DatabaseOptions) {
@@ -70,9 +81,15 @@ export class Database {
     if (location.type === "directory" && level instanceof ClassicLevel) {
       this.#directory = location.directory;
       this.#diskSpace = new DiskSpace(location.directory.path);
+      this.#logTracker = new LogTracker(location.directory.path);
     }
 
+    this.witness = new Witness(
+      location.type === "caller-supplied" ? location.witness : this.#directory?.witnessFile,
+    );
     this.recovery = new DatabaseRecovery(level, {
+      witness: this.witness,
+      sync,
       directory: this.#directory?.path,
       diskSpace: this.#diskSpace,
     });
@@ -80,7 +97,15 @@ export class Database {
 
   /** The checkpoint that the previous `close()` saved, provided that it still matches the data. */
   get checkpoint(): Uint8Array | undefined {
-    return this.recovery.mayHaveLostRows ? undefined : this.#directory?.checkpoint;
+    return this.#checkpoint;
+  }
+
+  /** Checks the database, repairs it if necessary, and opens it. */
+  async open(): Promise<void> {
+    await this.recovery.open();
+    if (this.#directory !== undefined) {
+      this.#checkpoint = await consumeCheckpoint(this.#directory.path, this.witness.position);
+    }
   }
 
   /** Reads one row, blocking the event loop while it does. */
@@ -129,19 +154,16 @@ export class Database {
     try {
       // A stalled disk should block here and not inside LevelDB, which holds its mutex while it
       // creates a file. Synchronous reads would wait for that mutex and freeze the event loop.
-      if (this.#directory !== undefined) {
-        await utimes(this.#directory.path, new Date(), new Date());
+      const isDiskUntested = performance.now() > this.#lastWriteAt + RECENT_WRITE_MS;
+      if (this.#directory !== undefined && isDiskUntested) {
+        await this.witness.touch();
       }
 
-      const batch = this.#level.batch();
-      for (const rowWrite of rowWrites) {
-        if (rowWrite.type === "put") {
-          batch.put(rowWrite.name, rowWrite.content, rowOptions);
-        } else {
-          batch.del(rowWrite.name, rowOptions);
-        }
-      }
-      await batch.write({ sync: this.#sync });
+      const rows = [...rowWrites, ...this.witness.nextCommitRows()];
+      const write = () => writeBatch(this.#level, rows, { sync: this.#sync, rowOptions });
+      await (this.#sync && this.#logTracker ? this.#logTracker.track(rows, write) : write());
+      await this.witness.recordCommit();
+      this.#lastWriteAt = performance.now();
     } catch (error) {
       this.recovery.recordWriteFailure();
       this.#fail(error);
@@ -175,10 +197,8 @@ export class Database {
     }
     this.#assertOpen();
 
-    const recent = allowsRecent === true ? this.#diskSpace.recentAmpleUsage : undefined;
-    const usage =
-      recent ?? (await this.#diskSpace.measure().catch((error: unknown) => this.#fail(error)));
-    return usage.availableBytes;
+    const recent = allowsRecent === true ? this.#diskSpace.recentAmpleBytes : undefined;
+    return recent ?? this.#diskSpace.measure().catch((error: unknown) => this.#fail(error));
   }
 
   /** Returns the size of the database's files in bytes, or 0 if the caller supplied it. */
@@ -220,6 +240,22 @@ export class Database {
     }
   }
 
+  /** Verifies the checksums of one table per step, and records any corruption. */
+  async *scrubTables(): AsyncGenerator<void> {
+    if (this.#directory === undefined) {
+      return;
+    }
+
+    for await (const isIntact of verifyTables(this.#directory.path)) {
+      this.#assertOpen();
+      if (!isIntact) {
+        this.recovery.recordCorruption();
+        return;
+      }
+      yield;
+    }
+  }
+
   /** Closes the database and releases its directory. Only a healthy one saves the checkpoint. */
   async close(checkpoint?: Uint8Array): Promise<void> {
     // After the first call, the directory may belong to another store.
@@ -231,17 +267,33 @@ export class Database {
     this.#isClosed = true;
     await this.#level.close();
 
-    if (this.#location.type === "directory") {
-      await this.#location.directory.close(isHealthy ? checkpoint : undefined);
-    } else if (this.#location.type === "temporary") {
+    await this.#recordCleanShutdown(isHealthy ? checkpoint : undefined);
+    await this.#directory?.close();
+    if (this.#location.type === "temporary") {
       await this.#location.directory.remove();
     }
   }
 
+  /** Never rejects. */
+  async #recordCleanShutdown(checkpoint: Uint8Array | undefined): Promise<void> {
+    try {
+      await this.#logTracker?.syncAll();
+      await this.witness.stop();
+    } catch {
+      // The next open treats this shutdown as a crash.
+      return;
+    }
+
+    if (this.#directory !== undefined && checkpoint !== undefined) {
+      const { position } = this.witness;
+      await saveCheckpoint(this.#directory.path, { position, content: checkpoint });
+    }
+  }
+
   async #canCompact(): Promise<boolean> {
-    const usage = this.#isClosed ? undefined : await this.#diskSpace?.measure();
+    const hasSpace = this.#isClosed ? false : await this.#diskSpace?.freeSpaceForCompaction();
     const isHealthy = !this.recovery.isNeeded && !this.recovery.isUnrecoverable;
-    return !this.#isClosed && isHealthy && usage?.canCompact !== false;
+    return !this.#isClosed && isHealthy && hasSpace !== false;
   }
 
   async *#iterate(options: RowRange & { values?: false }): AsyncGenerator<Row[]> {

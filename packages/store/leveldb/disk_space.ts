@@ -4,18 +4,15 @@
 //
 // - Headroom. Values are rejected while there is still enough space for a compaction.
 // - A reserve file of random bytes, in case another program fills the disk. Deleting it frees
-//   enough space to reopen the database and to delete keys.
+//   enough space to reopen the database, to delete keys and to compact.
 import { randomBytes } from "node:crypto";
-import { rm, statfs, writeFile } from "node:fs/promises";
+import { rm, stat, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { StoreError } from "../store_error.ts";
 
 const MIB = 1024 * 1024;
 const RESERVE_FILE = "reserve";
 export const RESERVE_BYTES: number = 16 * MIB;
-
-/** Opening a database writes a new table, manifest and log. */
-const BYTES_TO_OPEN = 4 * MIB;
 
 /** How much data LevelDB rewrites at once under a heavy write load. */
 const COMPACTION_HEADROOM_BYTES = 256 * MIB;
@@ -24,19 +21,12 @@ const COMPACTION_HEADROOM_BYTES = 256 * MIB;
 const AMPLE_BYTES = 1024 * MIB;
 const RECENT_MS = 100;
 
-export interface DiskUsage {
-  /** The free space beyond the headroom. At 0, only deletes are accepted. */
-  availableBytes: number;
-  /** Whether the free space is sufficient for one step of an incremental compaction. */
-  canCompact: boolean;
-}
-
 /** Manages the free space on the file system of a store's directory. */
 export class DiskSpace {
   readonly #directory: string;
   readonly #reserveFile: string;
   #hasReserve = false;
-  #lastAmple: { usage: DiskUsage; measuredAt: number } | undefined;
+  #lastAmple: { availableBytes: number; measuredAt: number } | undefined;
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -44,33 +34,39 @@ export class DiskSpace {
   }
 
   /** The last measurement, if it was made a moment ago and showed plenty of space. */
-  get recentAmpleUsage(): DiskUsage | undefined {
+  get recentAmpleBytes(): number | undefined {
     const last = this.#lastAmple;
-    return last && performance.now() - last.measuredAt < RECENT_MS ? last.usage : undefined;
+    const isRecent = last !== undefined && performance.now() - last.measuredAt < RECENT_MS;
+    return isRecent ? last.availableBytes : undefined;
   }
 
-  /** Measures the free space, and writes the reserve file if this process has not done so yet. */
-  async measure(): Promise<DiskUsage> {
-    const { freeBytes, totalBytes } = await this.#statFileSystem();
+  /**
+   * Returns the free space beyond the headroom. At 0, only deletes are accepted. Also writes the
+   * reserve file, unless that would take the space that a compaction needs.
+   */
+  async measure(): Promise<number> {
+    const { freeBytes, reserveBytes, headroomBytes } = await this.#statFileSystem();
 
-    if (!this.#hasReserve) {
-      // The reserve takes at most half of the free space, and is useless unless it covers an open.
-      const reserveBytes = Math.min(RESERVE_BYTES, freeBytes / 2);
-      if (reserveBytes <= BYTES_TO_OPEN) {
-        return { availableBytes: 0, canCompact: false };
+    if (!this.#hasReserve && freeBytes > 2 * reserveBytes) {
+      const previous = await stat(this.#reserveFile).catch(() => undefined);
+      if (previous?.size !== reserveBytes) {
+        // Some file systems allocate no space for zeros.
+        await writeFile(this.#reserveFile, randomBytes(reserveBytes));
       }
-
-      // Some file systems allocate no space for zeros.
-      await writeFile(this.#reserveFile, randomBytes(reserveBytes));
       this.#hasReserve = true;
+      return this.measure();
     }
 
-    const headroomBytes = Math.min(COMPACTION_HEADROOM_BYTES, totalBytes / 2);
     const availableBytes = Math.max(freeBytes - headroomBytes, 0);
-    const usage = { availableBytes, canCompact: freeBytes > RESERVE_BYTES };
     this.#lastAmple =
-      availableBytes > AMPLE_BYTES ? { usage, measuredAt: performance.now() } : undefined;
-    return usage;
+      availableBytes > AMPLE_BYTES ? { availableBytes, measuredAt: performance.now() } : undefined;
+    return availableBytes;
+  }
+
+  /** Returns whether a compaction may take another step. Deletes the reserve file if necessary. */
+  async freeSpaceForCompaction(): Promise<boolean> {
+    const { freeBytes, reserveBytes } = await this.#statFileSystem();
+    return freeBytes > reserveBytes || this.#releaseReserve();
   }
 
   /**
@@ -79,17 +75,28 @@ export class DiskSpace {
    * @throws {StoreError} `storage-full` if there is still too little space
    */
   async freeSpaceForOpen(): Promise<void> {
-    await rm(this.#reserveFile, { force: true });
-    this.#hasReserve = false;
-
-    const { freeBytes } = await this.#statFileSystem();
-    if (freeBytes <= BYTES_TO_OPEN) {
+    if (!(await this.#releaseReserve())) {
       throw new StoreError("storage-full", "Cannot write to the store: the disk is full");
     }
   }
 
-  async #statFileSystem(): Promise<{ freeBytes: number; totalBytes: number }> {
+  /** Returns whether there is now enough space to write the log to a table. */
+  async #releaseReserve(): Promise<boolean> {
+    await rm(this.#reserveFile, { force: true });
+    this.#hasReserve = false;
+
+    const { freeBytes, reserveBytes } = await this.#statFileSystem();
+    return freeBytes > reserveBytes / 4;
+  }
+
+  /** A small disk gets a smaller reserve and less headroom, so that it can still store values. */
+  async #statFileSystem(): Promise<Record<"freeBytes" | "reserveBytes" | "headroomBytes", number>> {
     const { bavail, blocks, bsize } = await statfs(this.#directory);
-    return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
+    const totalBytes = blocks * bsize;
+    return {
+      freeBytes: bavail * bsize,
+      reserveBytes: Math.min(RESERVE_BYTES, Math.floor(totalBytes / 4)),
+      headroomBytes: Math.min(COMPACTION_HEADROOM_BYTES, totalBytes / 2),
+    };
   }
 }

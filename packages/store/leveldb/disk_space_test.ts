@@ -4,6 +4,7 @@ import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { appendFileSync, cpSync, rmSync, statfsSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
 import { collectKeys, createDirectory, numberedKeys } from "../_test_utils.ts";
 import { StoreError } from "../store_error.ts";
@@ -30,6 +31,14 @@ async function writeUntilRejected(
       throw error;
     }
     keys.push(...batchKeys);
+  }
+}
+
+async function waitUntil(condition: () => Promise<boolean>): Promise<void> {
+  const deadline = performance.now() + 60_000;
+  while (!(await condition())) {
+    expect(performance.now(), "the time of the last attempt").to.be.below(deadline);
+    await setTimeout(100);
   }
 }
 
@@ -68,9 +77,14 @@ describe("A map on a full disk", () => {
     }
   });
 
+  function resize(megabytes: number): void {
+    execFileSync("mount", ["-o", `remount,size=${megabytes}m`, mountPoint]);
+  }
+
   afterEach(() => {
     rmSync(foreignFile, { force: true });
     rmSync(mapDirectory, { recursive: true, force: true });
+    resize(250);
   });
 
   after(() => {
@@ -117,6 +131,44 @@ describe("A map on a full disk", () => {
 
     // The exact minimum depends on when LevelDB compacts which files.
     expect(minFreeBytes).to.be.above(1e6);
+  });
+
+  for (const megabytes of [20, 38]) {
+    it(`frees a disk of ${megabytes} MB when all keys are deleted`, async () => {
+      resize(megabytes);
+      await using map = await VersionedMap.open(mapDirectory);
+      await writeUntilRejected(map);
+
+      const keys = await collectKeys(map.entries());
+      await Promise.all(keys.map((key) => map.delete(key)));
+
+      await waitUntil(async () => (await map.replica.availableBytes()) > 1e6);
+    });
+  }
+
+  it("frees the space of deleted keys after another program has used up the rest", async () => {
+    await using map = await VersionedMap.open(mapDirectory);
+    const { keys } = await writeUntilRejected(map);
+    exhaustDisk(foreignFile);
+
+    // The first delete may hit the full disk, and is then repeated in the space of the reserve.
+    await Promise.all(keys.map((key) => map.delete(key)));
+
+    await waitUntil(async () => (await map.replica.diskUsage()) < 30e6);
+  });
+
+  it("does not report a batch that may be on disk as rejected", async () => {
+    await using map = await VersionedMap.open(mapDirectory);
+    await map.set("user1", "Jack");
+
+    // The disk fills up after the commit has measured the free space, and the reserve is gone.
+    const update = map.readModifyWrite("user1", () => {
+      rmSync(join(mapDirectory, "reserve"));
+      exhaustDisk(foreignFile);
+      return { value: randomBytes(LARGE_VALUE_BYTES) };
+    });
+
+    await rejects(update, { code: "storage-failed" });
   });
 
   it("opens after another program has used up the space", async () => {

@@ -43,6 +43,23 @@ export const BEFORE_ALL_ROWS = "-";
 /** An unused name that sorts after every row. */
 export const AFTER_ALL_ROWS = "~";
 
+/** Writes rows atomically. `rowOptions` are needed unless `ROW_ENCODING` is the default. */
+export function writeBatch(
+  level: Level,
+  rowWrites: RowWrite[],
+  { sync, rowOptions }: { sync: boolean; rowOptions: object | undefined },
+): Promise<void> {
+  const batch = level.batch();
+  for (const rowWrite of rowWrites) {
+    if (rowWrite.type === "put") {
+      batch.put(rowWrite.name, rowWrite.content, rowOptions);
+    } else {
+      batch.del(rowWrite.name, rowOptions);
+    }
+  }
+  return batch.write({ sync });
+}
+
 /** Returns the smallest string that sorts after `name`, for resuming a scan. */
 export function successorOf(name: string): string {
   return `${name}\0`;

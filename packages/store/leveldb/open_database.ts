@@ -5,13 +5,15 @@ import {
   removeAbandonedDirectories,
   TemporaryDirectory,
 } from "../directory/temporary_directory.ts";
+import type { WitnessStorage } from "../recovery/witness.ts";
 import { inUseError, openFailedError, StoreError } from "../store_error.ts";
 import { Database, type DatabaseOptions } from "./database.ts";
 import { type Level, rootCause, ROW_ENCODING } from "./level.ts";
 
 export interface OpenDatabaseOptions {
   sync: boolean;
-  isReplicated: boolean;
+  /** For a caller-supplied database. */
+  witness?: WitnessStorage | undefined;
 }
 
 /**
@@ -20,7 +22,7 @@ export interface OpenDatabaseOptions {
  */
 export async function openDatabase(
   location: string | Level | undefined,
-  { sync, isReplicated }: OpenDatabaseOptions,
+  { sync, witness }: OpenDatabaseOptions,
 ): Promise<Database> {
   if (location === undefined) {
     await removeAbandonedDirectories(tmpdir());
@@ -31,18 +33,14 @@ export async function openDatabase(
   }
 
   if (typeof location !== "string") {
-    return openOrCleanUp(location, { location: { type: "caller-supplied" }, sync });
+    return openOrCleanUp(location, { location: { type: "caller-supplied", witness }, sync });
   }
 
-  // A ClassicLevel starts opening as soon as it is constructed, so the directory must be ready.
-  const directory = await StoreDirectory.open(location, { isReplicated });
-  try {
-    const level = new ClassicLevel(directory.path, ROW_ENCODING);
-    return await openOrCleanUp(level, { location: { type: "directory", directory }, sync });
-  } catch (error) {
-    directory.releaseLock();
-    throw error;
-  }
+  const directory = await StoreDirectory.open(location);
+  const level = new ClassicLevel(directory.path, ROW_ENCODING);
+  // A new ClassicLevel opens itself unless it is closed at once. Its files must be checked first.
+  await level.close();
+  return openOrCleanUp(level, { location: { type: "directory", directory }, sync });
 }
 
 /** Unlike later errors, those of the first open go to the operator, so they include the path. */
@@ -51,7 +49,7 @@ async function openOrCleanUp(level: Level, options: DatabaseOptions): Promise<Da
   const database = new Database(level, options);
 
   try {
-    await database.recovery.open({ wasReset: directory?.wasQuarantined ?? false });
+    await database.open();
     return database;
   } catch (error) {
     await database.close();

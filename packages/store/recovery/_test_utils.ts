@@ -1,10 +1,11 @@
 import { randomBytes } from "node:crypto";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Entry } from "@dnd/protocol";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { createDirectory, numberedKeys } from "../_test_utils.ts";
+import { RESERVE_BYTES } from "../leveldb/disk_space.ts";
 import type { LiveEntry } from "../model/entry.ts";
 import { VersionedMap } from "../versioned_map.ts";
 
@@ -33,6 +34,15 @@ export async function createPopulatedStore(): Promise<PopulatedStore> {
   return { directory, entries, tableFile: join(directory, firstTable) };
 }
 
+/** Copies a store, with a sparse reserve file. For an open store, this simulates a crash. */
+export function copyStore(directory: string): string {
+  const copy = createDirectory();
+  cpSync(directory, copy, { recursive: true, filter: (file) => !file.endsWith("reserve") });
+  writeFileSync(join(copy, "reserve"), "");
+  truncateSync(join(copy, "reserve"), RESERVE_BYTES);
+  return copy;
+}
+
 /** Opens a directory with plain LevelDB, for reading and writing rows directly. */
 export function openRawLevel(directory: string): ClassicLevel<string, Buffer> {
   return new ClassicLevel<string, Buffer>(directory, { valueEncoding: "buffer" });
@@ -41,7 +51,8 @@ export function openRawLevel(directory: string): ClassicLevel<string, Buffer> {
 export function editFile(file: string, edit: (bytes: Buffer) => void): void {
   const bytes = readFileSync(file);
   edit(bytes);
-  writeFileSync(file, bytes);
+  // LevelDB may have mapped the file into memory, so it must not be truncated.
+  writeFileSync(file, bytes, { flag: "r+" });
 }
 
 /** Points LevelDB at a manifest that does not exist, which forces a repair at the next open. */

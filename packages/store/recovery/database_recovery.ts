@@ -1,20 +1,42 @@
-// Recovers the database as a whole. Failures are only recorded when they happen. The next group
-// commit carries out the recovery, when no write can be in flight. There are three levels:
+// Opens and recovers the database as a whole. Every open checks the files first (`file_check.ts`)
+// and the commits afterwards (`witness.ts`), and reports any loss.
+//
+// Later failures are only recorded when they happen. The next group commit carries out the
+// recovery, when no write can be in flight. There are three levels:
 //
 // - Reopen, after any failed write. LevelDB would accept further writes and then lose them in a
 //   crash, because its log now ends in a torn record. Reopening needs disk space, and until there
 //   is some the database stays open for reads.
-// - Repair, when LevelDB reports corruption. Its repair salvages what it can, so rows may be lost.
-//   If corruption appears again after that, the database is *unrecoverable*. It stays in use,
-//   because this may be the last replica of the keys that are still readable.
+// - Repair, after corruption. It salvages what it can, so rows may be lost. If corruption appears
+//   again after that, the database is *unrecoverable*. It stays in use, because this may be the
+//   last replica of the keys that are still readable.
 // - Reset, on request from the replication layer, which knows whether other replicas have the data.
 //   The files are quarantined and the database starts empty.
 import { ClassicLevel } from "classic-level";
 import type { DiskSpace } from "../leveldb/disk_space.ts";
-import { isCorruptionError, type Level, rootCause } from "../leveldb/level.ts";
+import {
+  AFTER_ALL_ROWS,
+  BEFORE_ALL_ROWS,
+  isCorruptionError,
+  type Level,
+  rootCause,
+  ROW_ENCODING,
+  writeBatch,
+} from "../leveldb/level.ts";
+import { type FileDamage, findFileDamage, holdLogs, salvageTables } from "./file_check.ts";
 import { quarantineDatabase } from "./quarantine.ts";
+import type { DataLoss, Witness } from "./witness.ts";
+
+/** Bounds the startup time of a large store. The scrub verifies the remaining tables later. */
+const TABLE_CHECK_TIME_LIMIT_MS = 10_000;
+
+const FOUND_WHILE_RUNNING: FileDamage = { description: "a table is damaged", needsRepair: false };
+const RESET: FileDamage = { description: "it was reset", needsRepair: false };
 
 export interface DatabaseRecoveryOptions {
+  witness: Witness;
+  /** Whether commits are flushed to disk. */
+  sync: boolean;
   /** The store's directory. Absent for a temporary or caller-supplied database. */
   directory?: string;
   /** Present whenever `directory` is. */
@@ -23,11 +45,14 @@ export interface DatabaseRecoveryOptions {
 
 /** Tracks the health of a database, and opens, repairs or resets it accordingly. */
 export class DatabaseRecovery {
+  /** Called when a reopened database has lost data, in the tick in which it takes its new id. */
+  onCorruption: () => void = () => {};
   readonly #level: Level;
   readonly #options: DatabaseRecoveryOptions;
   #needsReopen = false;
   /** What to do with the files between closing and reopening the database. */
   #pendingAction: "repair" | "reset" | undefined;
+  #dataLoss: DataLoss | undefined;
   #mayHaveLostRows = false;
   #isUnrecoverable = false;
 
@@ -41,7 +66,12 @@ export class DatabaseRecovery {
     return this.#needsReopen || this.#pendingAction !== undefined;
   }
 
-  /** Whether the database was repaired or reset when it was last opened. */
+  /** The latest loss that an open has detected. */
+  get dataLoss(): DataLoss | undefined {
+    return this.#dataLoss;
+  }
+
+  /** Whether corruption was found when the database was last opened. */
   get mayHaveLostRows(): boolean {
     return this.#mayHaveLostRows;
   }
@@ -73,14 +103,10 @@ export class DatabaseRecovery {
     this.#pendingAction = "reset";
   }
 
-  /**
-   * Opens the database, and repairs it if LevelDB reports corruption.
-   *
-   * @param options.wasReset whether the previous files have just been quarantined
-   */
-  async open({ wasReset }: { wasReset: boolean }): Promise<void> {
-    await this.#openLevel({ repair: false });
-    this.#mayHaveLostRows ||= wasReset;
+  /** Opens the database for the first time. One in a directory must not be opening already. */
+  async open(): Promise<void> {
+    await this.#options.witness.load();
+    await this.#open(await this.#findFileDamage(TABLE_CHECK_TIME_LIMIT_MS));
   }
 
   /**
@@ -107,33 +133,90 @@ export class DatabaseRecovery {
     }
 
     this.#pendingAction = undefined;
-    await this.#openLevel({ repair: action === "repair" });
-    this.#mayHaveLostRows ||= action === "reset";
+    const knownDamage = action && { repair: FOUND_WHILE_RUNNING, reset: RESET }[action];
+    await this.#open((await this.#findFileDamage(0)) ?? knownDamage);
   }
 
-  async #openLevel({ repair }: { repair: boolean }): Promise<void> {
-    const level = this.#level;
+  async #findFileDamage(tableTimeLimitMs: number): Promise<FileDamage | undefined> {
+    const { directory } = this.#options;
+    return directory === undefined ? undefined : findFileDamage(directory, { tableTimeLimitMs });
+  }
 
-    this.#mayHaveLostRows = repair;
-    if (repair && level instanceof ClassicLevel) {
-      await ClassicLevel.repair(level.location);
+  async #open(damage: FileDamage | undefined): Promise<void> {
+    const { witness, directory } = this.#options;
+    const keepLogs = directory === undefined ? undefined : await holdLogs(directory);
+
+    let loss: DataLoss | undefined;
+    try {
+      await this.#openLevel(damage);
+      loss = await witness.check(this.#level);
+    } catch (error) {
+      if (!isCorruptionError(error) || damage?.needsRepair === true) {
+        throw error;
+      }
+      await this.#level.close();
+      const description = damage?.description ?? "the manifest is damaged";
+      return this.#open({ description, needsRepair: true });
+    }
+
+    loss = damage === undefined ? loss : { cause: "corruption", description: damage.description };
+    await this.#start(loss);
+    if (loss?.cause === "corruption") {
+      await keepLogs?.();
+    }
+  }
+
+  async #openLevel(damage: FileDamage | undefined): Promise<void> {
+    const { witness, directory, diskSpace } = this.#options;
+    const level = this.#level;
+    const repairable = damage?.needsRepair && level instanceof ClassicLevel ? level : undefined;
+
+    const attempt = async () => {
+      if (damage !== undefined && directory !== undefined) {
+        await witness.invalidate();
+        await salvageTables(directory);
+      }
+      if (repairable !== undefined) {
+        await ClassicLevel.repair(repairable.location);
+      }
+      await level.open();
+    };
+
+    await attempt().catch(async (error: unknown) => {
+      const { code = "" } = rootCause(error);
+      if (isCorruptionError(error) || !["LEVEL_IO_ERROR", "ENOSPC"].includes(code)) {
+        throw error;
+      }
+      // LevelDB has no separate code for a full disk, so any I/O error gets one more attempt.
+      await diskSpace?.freeSpaceForOpen();
+      await attempt();
+    });
+
+    // A repair orders the tables by file number instead of by age. Until they are merged, a read
+    // can return an older row.
+    await repairable?.compactRange(BEFORE_ALL_ROWS, AFTER_ALL_ROWS);
+  }
+
+  /** Gives a new or incomplete database a new id, and makes it ready for writes. */
+  async #start(loss: DataLoss | undefined): Promise<void> {
+    const { witness, sync } = this.#options;
+    const idRows = loss !== undefined || witness.position.id === "" ? witness.renew() : [];
+
+    this.#dataLoss = loss ?? this.#dataLoss;
+    this.#mayHaveLostRows = loss?.cause === "corruption";
+    if (this.#mayHaveLostRows) {
+      this.onCorruption();
     }
 
     try {
-      await level.open();
-    } catch (error) {
-      if (isCorruptionError(error) && !repair) {
-        return this.#openLevel({ repair: true });
+      if (idRows.length > 0) {
+        await writeBatch(this.#level, idRows, { sync: true, rowOptions: ROW_ENCODING });
       }
-      if (rootCause(error).code !== "LEVEL_IO_ERROR") {
-        throw error;
-      }
-
-      // LevelDB has no separate code for a full disk, so any I/O error gets one more attempt.
-      await this.#options.diskSpace?.freeSpaceForOpen();
-      await level.open();
+      await witness.start({ isFlushed: sync });
+      this.#needsReopen = false;
+    } catch {
+      // The disk is probably full. Reads work, and the next commit tries again.
+      this.#needsReopen = true;
     }
-
-    this.#needsReopen = false;
   }
 }

@@ -1,7 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { existsSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, rmSync, statSync, truncateSync } from "node:fs";
+import { basename, join } from "node:path";
 import { expect } from "chai";
+import { collectKeys } from "../_test_utils.ts";
 import { indexRow, valueRow } from "../storage/row_layout.ts";
 import { StoreError } from "../store_error.ts";
 import { VersionedMap } from "../versioned_map.ts";
@@ -12,10 +14,8 @@ import {
   expectRestoredByMerge,
   openRawLevel,
   type PopulatedStore,
+  watchCorruption,
 } from "./_test_utils.ts";
-
-/** The footer of a LevelDB table holds the offsets and sizes of its two index blocks. */
-const TABLE_FOOTER_BYTES = 48;
 
 describe("Database recovery", () => {
   let store: PopulatedStore;
@@ -44,16 +44,50 @@ describe("Database recovery", () => {
     await expectRestoredByMerge(map, store.entries);
   });
 
-  it("repairs a table whose footer points beyond the end of the file", async () => {
-    const footerWithHugeOffset = [0, 0, 0xff, 0xff, 0xff, 0x7f, 1];
+  it("keeps the tables if CURRENT is missing", async () => {
+    rmSync(join(store.directory, "CURRENT"));
+
+    await using map = await VersionedMap.open(store.directory);
+    await once(map, "corruption");
+
+    expect(await collectKeys(map.entries())).to.have.length(store.entries.length);
+  });
+
+  it("keeps the tables that a truncated manifest no longer lists", async () => {
+    const [manifest = ""] = readdirSync(store.directory).filter((name) => /^MANIFEST/.test(name));
+    const file = join(store.directory, manifest);
+    truncateSync(file, statSync(file).size - 1);
+
+    await using map = await VersionedMap.open(store.directory);
+    await once(map, "corruption");
+
+    expect(await collectKeys(map.entries())).to.have.length(store.entries.length);
+  });
+
+  it("drops only the damaged block of a table, and keeps the original", async () => {
+    // LevelDB would abort the process when it compacts a row that is out of order.
     editFile(store.tableFile, (bytes) => {
-      bytes.set(footerWithHugeOffset, bytes.length - TABLE_FOOTER_BYTES);
+      bytes.write(valueRow("zey50"), bytes.indexOf(valueRow("key50")));
     });
 
     await using map = await VersionedMap.open(store.directory);
-    expect(() => map.get("key0")).to.throw(StoreError, "I/O error");
-    await map.collectGarbage();
+    await once(map, "corruption");
 
+    expect(await collectKeys(map.entries())).to.have.length(store.entries.length - 1);
+    expect(readdirSync(join(store.directory, "lost"))).to.include(basename(store.tableFile));
+    await expectRestoredByMerge(map, store.entries);
+  });
+
+  it("finds damage to a table that occurs while it is open", async () => {
+    await using map = await VersionedMap.open(store.directory);
+    const corruptions = watchCorruption(map);
+    editFile(store.tableFile, (bytes) => bytes.fill(0, 1000, 1100));
+
+    for (let run = 0; run < 100 && !corruptions.has(undefined); run++) {
+      await map.collectGarbage();
+    }
+
+    expect(corruptions).to.include(undefined);
     await expectRestoredByMerge(map, store.entries);
   });
 
@@ -78,12 +112,18 @@ describe("Database recovery", () => {
 
     beforeEach(async () => {
       // The byte after a row's name is 0 for a delete and 1 for a put. LevelDB fails to read a row
-      // with any other type, but its repair keeps the row.
+      // with any other type, but a compaction copies the row and gives it a valid checksum.
       const rowName = valueRow("key50");
       editFile(store.tableFile, (bytes) => {
         bytes.writeUInt8(3, bytes.indexOf(rowName) + rowName.length);
       });
+      const level = openRawLevel(store.directory);
+      await level.del(valueRow("key50 neighbour"));
+      await level.compactRange("", "~");
+      await level.close();
+
       map = await VersionedMap.open(store.directory);
+      watchCorruption(map);
 
       // These operations are expected to fail. The first failure triggers the repair, and a later
       // one shows that it did not help.

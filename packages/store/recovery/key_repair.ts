@@ -34,10 +34,11 @@ export async function repairKey(key: string, context: KeyRepairContext): Promise
     writer.reportCorruption(key);
 
     // A bad checksum affects only one row. A missing row may still exist under a corrupted name,
-    // where it breaks LevelDB's sort order and can hide any number of other rows.
+    // where it breaks LevelDB's sort order and can hide any number of other rows. After a
+    // repair, missing rows are expected, and the tables have been verified.
     const isIndexRowMissing = valueContent !== undefined && indexContent === undefined;
     const isValueRowMissing = valueContent === undefined && current?.value !== undefined;
-    if (isIndexRowMissing || isValueRowMissing) {
+    if ((isIndexRowMissing || isValueRowMissing) && !database.recovery.mayHaveLostRows) {
       database.recovery.markUnrecoverable();
     }
 

@@ -19,6 +19,7 @@ const GARBAGE = Buffer.from("corrupted");
 describe("Key repair", () => {
   it("drops values with a flipped bit, so that another replica can restore them", async () => {
     const { directory, entries, tableFile } = await createPopulatedStore();
+    await using map = await VersionedMap.open(openRawLevel(directory));
     editFile(tableFile, (bytes) => {
       for (const { value } of entries.slice(0, 2)) {
         const offset = bytes.indexOf(value);
@@ -27,7 +28,6 @@ describe("Key repair", () => {
     });
     const intactKeys = entries.slice(2).map(({ key }) => key);
 
-    await using map = await VersionedMap.open(directory);
     const corruptedPartitions = watchCorruption(map);
 
     expect(map.get("key0")).to.equal(undefined);

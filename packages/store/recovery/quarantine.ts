@@ -1,15 +1,18 @@
 import { copyFile, mkdir, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { LOCK_FILE } from "../directory/directory_lock.ts";
+import { syncDirectory } from "../directory/durable_files.ts";
 import { FORMAT_FILE } from "../directory/format_version.ts";
-import { syncDirectory } from "../directory/sync_directory.ts";
+import { WITNESS_FILE } from "../directory/witness_file.ts";
+
+const STAYING_FILES = [LOCK_FILE, FORMAT_FILE, WITNESS_FILE];
 
 /**
  * Moves the files of a closed database to `<directory>-corrupted`, where an operator can inspect
  * them. An earlier quarantine is replaced.
  *
- * The lock file and the format file stay behind, so the directory remains locked throughout, and is
- * still recognized as a store if the process crashes during the move.
+ * The lock file, the format file and the witness stay behind, so the directory remains locked
+ * throughout, and is recognized as a store that has lost data if the process crashes meanwhile.
  */
 export async function quarantineDatabase(directory: string): Promise<void> {
   const quarantine = `${directory}-corrupted`;
@@ -17,18 +20,18 @@ export async function quarantineDatabase(directory: string): Promise<void> {
   await mkdir(quarantine);
 
   const names = await readdir(directory);
-  const databaseFiles = names.filter((name) => name !== LOCK_FILE && name !== FORMAT_FILE);
+  const databaseFiles = names.filter((name) => !STAYING_FILES.includes(name));
 
-  // Sorting moves the numbered data files before CURRENT, so that LevelDB reports an interrupted
-  // move as corruption.
-  for (const name of databaseFiles.sort()) {
+  for (const name of databaseFiles) {
     await rename(join(directory, name), join(quarantine, name));
   }
 
   try {
-    await copyFile(join(directory, FORMAT_FILE), join(quarantine, FORMAT_FILE));
+    for (const name of [FORMAT_FILE, WITNESS_FILE]) {
+      await copyFile(join(directory, name), join(quarantine, name));
+    }
   } catch {
-    // The copy only lets an operator open the quarantine as a store. A full disk must not stop
+    // The copies only let an operator open the quarantine as a store. A full disk must not stop
     // the recovery.
   }
 

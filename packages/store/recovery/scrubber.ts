@@ -1,6 +1,7 @@
 // Searches for corruption in keys that are never read. Anti-entropy cannot find it, because the
-// digests in memory still match those of the other replicas. A scrub compares the value row and the
-// index row of every key. One starts when the store is opened, and then once a day.
+// digests in memory still match those of the other replicas. A scrub verifies every table, and then
+// compares the value row and the index row of every key. One starts when the store is opened, and
+// then once a day.
 import type { Database } from "../leveldb/database.ts";
 import { sortsBefore, successorOf } from "../leveldb/level.ts";
 import { HOUR_MS } from "../model/tombstone.ts";
@@ -20,7 +21,7 @@ const SCRUB_INTERVAL_MS = 24 * HOUR_MS;
 const SLICE_MS = 50;
 const PAGE_ROWS = 500;
 
-/** A scrub in progress. Each step checks one row, and no iterator stays open between steps. */
+/** A scrub in progress. A step checks one table or row, and leaves no iterator open. */
 type ScrubPass = AsyncGenerator<void>;
 
 export interface ScrubberOptions {
@@ -40,9 +41,9 @@ export class Scrubber {
     this.#options = options;
   }
 
-  /** Runs a complete scrub without pauses, independently of the periodic one. */
+  /** Checks every key without pauses, independently of the periodic one. */
   async scrubAll(): Promise<void> {
-    const pass = this.#createPass();
+    const pass = this.#checkRows();
     let step = await pass.next();
     while (!step.done) {
       step = await pass.next();
@@ -72,6 +73,13 @@ export class Scrubber {
   }
 
   async *#createPass(): ScrubPass {
+    yield* this.#database.scrubTables();
+    // This repairs a damaged table before its rows are read.
+    await this.#options.writer.flush();
+    yield* this.#checkRows();
+  }
+
+  async *#checkRows(): ScrubPass {
     let pageStart = VALUE_AND_INDEX_RANGE.gte;
 
     while (true) {

@@ -73,7 +73,7 @@ export class CompactionScheduler {
     this.#isRunning = true;
     try {
       const isDiskFull = (await this.#database.availableBytes()) === 0;
-      if (await this.#hasMuchGarbage()) {
+      if (await this.#hasMuchGarbage(isDiskFull ? 1 : MIN_GARBAGE_BYTES)) {
         await this.#compact({ rewriteAll: true, pauseFactor: isDiskFull ? 0 : PAUSE_FACTOR });
       } else if (isDiskFull && this.#hasNewGarbage) {
         await this.#compact({ rewriteAll: false, pauseFactor: 0 });
@@ -86,9 +86,9 @@ export class CompactionScheduler {
     }
   }
 
-  async #hasMuchGarbage(): Promise<boolean> {
+  async #hasMuchGarbage(minBytes: number): Promise<boolean> {
     const exceedsThreshold = () =>
-      this.#garbageBytes >= Math.max(MIN_GARBAGE_BYTES, MIN_GARBAGE_FRACTION * this.#databaseBytes);
+      this.#garbageBytes >= Math.max(minBytes, MIN_GARBAGE_FRACTION * this.#databaseBytes);
 
     if (exceedsThreshold()) {
       this.#databaseBytes = await this.#database.diskUsage();

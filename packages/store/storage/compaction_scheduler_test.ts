@@ -104,7 +104,7 @@ describe("Background compaction", () => {
   });
 
   it("waits until the garbage is a tenth of the database, and then compacts once", async () => {
-    const database = await openDatabase(undefined, { sync: false, isReplicated: false });
+    const database = await openDatabase(undefined, { sync: false });
     let compactionCount = 0;
     database.diskUsage = () => Promise.resolve(1e9);
     database.compact = () => Promise.resolve(++compactionCount > 0);

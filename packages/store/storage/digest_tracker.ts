@@ -14,13 +14,11 @@ type IndexScan = AsyncGenerator<Entry[]>;
 export interface DigestTrackerOptions {
   /** Scans a snapshot of the whole index. Corrupted rows are skipped and repaired. */
   scanIndex: () => IndexScan;
-  /** Whether the database was repaired or reset when it was last opened. */
+  /** Whether corruption was found when the database was last opened. */
   mayHaveLostRows: () => boolean;
   /** Checks every key, and resolves when the inconsistent ones have been repaired. */
   scrubAll: () => Promise<void>;
   isClosing: () => boolean;
-  /** Called when a rebuild starts on a database in which any key may be missing. */
-  onRowsLost: () => void;
   /** Receives the exact number of keys with a value when a rebuild completes. */
   onRebuilt: (valueCount: number) => void;
 }
@@ -84,8 +82,7 @@ export class DigestTracker {
   }
 
   async #rebuild(): Promise<void> {
-    const { scanIndex, mayHaveLostRows, scrubAll, isClosing, onRowsLost, onRebuilt } =
-      this.#options;
+    const { scanIndex, mayHaveLostRows, scrubAll, isClosing, onRebuilt } = this.#options;
 
     // Nothing may be awaited between here and the loop, whose first step takes the snapshot.
     const scan = scanIndex();
@@ -94,9 +91,6 @@ export class DigestTracker {
     this.digests.clear();
 
     const needsScrub = mayHaveLostRows();
-    if (needsScrub) {
-      onRowsLost();
-    }
 
     try {
       for await (const entries of scan) {

@@ -273,7 +273,7 @@ export class GroupCommit {
     } catch {
       // The failed batch may or may not be on disk. Writing it again is idempotent and removes the
       // doubt. If that fails too, the callers get the error and the next commit recovers again.
-      await this.#database.recoverIfNeeded();
+      await this.#database.recoverIfNeeded().catch(rethrowAsUncertain);
       await this.#database.write(rowWrites);
       await this.#reloadState();
       return;
@@ -289,6 +289,15 @@ export class GroupCommit {
     await this.#options.keyCounter.load();
     this.#options.digestTracker.rebuild();
   }
+}
+
+/** `storage-full` promises that nothing was written, which is not known after a failed batch. */
+function rethrowAsUncertain(cause: StoreError): never {
+  if (cause.code !== "storage-full") {
+    throw cause;
+  }
+  const message = "Cannot confirm the write: the disk became full while it was being stored";
+  throw new StoreError("storage-failed", message, { cause });
 }
 
 /** Counts the leading mutations whose current values can be held in memory together. */

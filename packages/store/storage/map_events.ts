@@ -1,7 +1,7 @@
 import type { Entry } from "@dnd/protocol";
 
 /** The work that a map does without being asked. */
-export type BackgroundTask = "garbage-collection" | "scrub" | "compaction";
+export type BackgroundTask = "garbage-collection" | "scrub" | "compaction" | "recovery";
 
 /** Describes one group commit. */
 export interface CommitEvent {
@@ -19,7 +19,8 @@ export interface MapEvents {
   commit: [commit: CommitEvent];
   /**
    * Corrupted data was dropped, and should be fetched again from another replica. The argument is
-   * the affected partition, or undefined if any partition may be affected.
+   * the affected partition, or undefined if any partition may be affected: see `map.dataLoss`. In
+   * that case a map without a listener emits the process warning `DND_DATA_LOSS` instead.
    */
   corruption: [partition: number | undefined];
   /** A background task failed. It is retried, so a lasting fault recurs up to once a second. */

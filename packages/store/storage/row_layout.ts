@@ -8,6 +8,8 @@
 //     size     c/size           number of keys with value  `size` without a scan
 //     garbage  c/garbage        bytes of obsolete rows     scheduling compactions
 //
+// `recovery/witness.ts` adds the rows c/id and c/commit/<number>.
+//
 // A tombstone has an index row but no value row, so a list never has to skip deleted keys. The
 // index holds the length of each value in its place, so comparing versions and accounting for
 // garbage are cheap however large the values are.
@@ -16,9 +18,9 @@
 // entry includes its key, so a corrupted row name is detected as well.
 //
 // Any change to this layout requires a new version in `directory/format_version.ts`.
-import { crc32 } from "node:zlib";
 import { bucketOf, BUCKETS_PER_PARTITION, decode, encode, PARTITION_COUNT } from "@dnd/protocol";
 import type { Entry } from "@dnd/protocol";
+import { prependChecksum, verifyChecksum } from "../checksum.ts";
 import { type RowRange, type RowWrite, sortsBefore, successorOf } from "../leveldb/level.ts";
 import { nextGcAt } from "../model/tombstone.ts";
 import { MAX_KEY_BYTES } from "../model/validation.ts";
@@ -33,7 +35,6 @@ export const GARBAGE_ROW = "c/garbage";
 export const BUCKET_COUNT: number = PARTITION_COUNT * BUCKETS_PER_PARTITION;
 const BUCKET_DIGITS = 4;
 const GC_TIME_DIGITS = 9;
-const CHECKSUM_BYTES = 4;
 const VALUE_LENGTH_BYTES = 4;
 const EMPTY = Buffer.alloc(0);
 
@@ -190,18 +191,4 @@ function encodeLength(value: Uint8Array): Buffer {
 
 function encodeEntry(entry: Entry): Buffer {
   return prependChecksum(encode("Entry", entry));
-}
-
-function prependChecksum(payload: Uint8Array): Buffer {
-  const content = Buffer.allocUnsafe(CHECKSUM_BYTES + payload.length);
-  content.writeUInt32LE(crc32(payload));
-  content.set(payload, CHECKSUM_BYTES);
-  return content;
-}
-
-/** Returns the payload that follows the checksum, or undefined if the checksum does not match. */
-function verifyChecksum(content: Buffer): Buffer | undefined {
-  const payload = content.subarray(CHECKSUM_BYTES);
-  const isIntact = content.length >= CHECKSUM_BYTES && crc32(payload) === content.readUInt32LE();
-  return isIntact ? payload : undefined;
 }

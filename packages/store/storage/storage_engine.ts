@@ -9,6 +9,7 @@
 //
 // The reader, the writer and the scrubber only detect corruption. `recovery/` decides what to do.
 import type { EventEmitter } from "node:events";
+import process from "node:process";
 import { partitionOf } from "@dnd/protocol";
 import type { Database } from "../leveldb/database.ts";
 import { repairKey } from "../recovery/key_repair.ts";
@@ -44,6 +45,7 @@ export class StorageEngine {
   readonly #events: EventEmitter<MapEvents>;
   #maintenanceTimer: NodeJS.Timeout | undefined;
   #lastMaintenance = Promise.resolve();
+  #scrubsAfterLoss = 0;
   #closed: Promise<void> | undefined;
 
   constructor(database: Database, { now, events }: StorageEngineOptions) {
@@ -61,8 +63,6 @@ export class StorageEngine {
       mayHaveLostRows: () => database.recovery.mayHaveLostRows,
       scrubAll: () => this.#scrubber.scrubAll(),
       isClosing: () => this.writer.isClosed,
-      // Deferred, so that the caller of `open()` can add a listener first.
-      onRowsLost: () => setImmediate(() => events.emit("corruption", undefined)),
       onRebuilt: (valueCount) => {
         this.keyCounter.count = valueCount;
       },
@@ -78,7 +78,10 @@ export class StorageEngine {
       onCommit: (commit) => events.emit("commit", commit),
       onCorruption: (key) => {
         this.digestTracker.invalidate();
-        events.emit("corruption", partitionOf(key));
+        // The keys that the scrub finds after a loss are part of what has been reported already.
+        if (this.#scrubsAfterLoss === 0) {
+          events.emit("corruption", partitionOf(key));
+        }
       },
       repairKey: repair,
     });
@@ -113,6 +116,18 @@ export class StorageEngine {
       );
     }, MAINTENANCE_INTERVAL_MS);
     this.#maintenanceTimer.unref();
+
+    this.database.recovery.onCorruption = () => {
+      // The listeners must not compare the old digests, which include the lost entries.
+      this.digestTracker.rebuild();
+      this.#trackScrubAfterLoss();
+      this.#reportCorruption();
+    };
+    if (this.database.recovery.mayHaveLostRows) {
+      this.#trackScrubAfterLoss();
+      // Deferred, so that the caller of `open()` can add a listener first.
+      setImmediate(() => this.#reportCorruption());
+    }
   }
 
   /** Collects garbage and continues the scrub, after all earlier maintenance runs have finished. */
@@ -121,6 +136,10 @@ export class StorageEngine {
     const previousRun = this.#lastMaintenance.catch(() => undefined);
 
     this.#lastMaintenance = previousRun.then(async () => {
+      // A node that is not ready receives no writes, whose commit would otherwise run the recovery.
+      if (this.database.recovery.isNeeded) {
+        await this.#runTask("recovery", () => this.writer.flush());
+      }
       await this.#runTask("garbage-collection", () => this.#garbageCollector.run());
       await this.#runTask("scrub", () => this.#scrubber.runSliceIfDue());
     });
@@ -131,6 +150,21 @@ export class StorageEngine {
   close(): Promise<void> {
     this.#closed ??= this.#close();
     return this.#closed;
+  }
+
+  #trackScrubAfterLoss(): void {
+    this.#scrubsAfterLoss++;
+    void this.digestTracker.ready.then(() => this.#scrubsAfterLoss--);
+  }
+
+  /** A loss must not go unnoticed, so it becomes a process warning if there is no listener. */
+  #reportCorruption(): void {
+    if (!this.#events.emit("corruption", undefined)) {
+      const { description } = this.database.recovery.dataLoss ?? {};
+      process.emitWarning(`A store is corrupted and may have lost data: ${description}`, {
+        code: "DND_DATA_LOSS",
+      });
+    }
   }
 
   /** Runs a background task. A failure is emitted, unless closing caused it, and rethrown. */

@@ -1,4 +1,5 @@
-import { open } from "node:fs/promises";
+import { mkdir, open } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
 import process from "node:process";
 
 /**
@@ -28,4 +29,19 @@ export async function syncDirectory(directory: string): Promise<void> {
   } finally {
     await handle.close();
   }
+}
+
+/**
+ * Creates a directory and its missing parents, and flushes the entry of each.
+ *
+ * @returns the outermost directory that was created, or undefined if the directory existed
+ */
+export async function createDirectories(path: string): Promise<string | undefined> {
+  const outermost = await mkdir(resolve(path), { recursive: true });
+  if (outermost !== undefined) {
+    for (let created = resolve(path); created.startsWith(outermost); created = dirname(created)) {
+      await syncDirectory(dirname(created));
+    }
+  }
+  return outermost;
 }

@@ -1,0 +1,57 @@
+import { constants, type FileHandle, open } from "node:fs/promises";
+import { join } from "node:path";
+import type { WitnessStorage } from "../recovery/witness.ts";
+import { syncDirectory } from "./durable_files.ts";
+
+export const WITNESS_FILE = "witness";
+
+/** The witness lags behind the commits by at most this long after a power failure. */
+const FLUSH_DELAY_MS = 1_000;
+
+/** The record of `recovery/witness.ts`. It is overwritten in place, which needs no free space. */
+export class WitnessFile implements WitnessStorage {
+  readonly #handle: FileHandle;
+  #flushTimer: NodeJS.Timeout | undefined;
+
+  private constructor(handle: FileHandle) {
+    this.#handle = handle;
+  }
+
+  static async open(directory: string): Promise<WitnessFile> {
+    const handle = await open(join(directory, WITNESS_FILE), constants.O_RDWR | constants.O_CREAT);
+    try {
+      await syncDirectory(directory);
+    } catch (error) {
+      await handle.close();
+      throw error;
+    }
+    return new WitnessFile(handle);
+  }
+
+  async read(): Promise<Uint8Array | undefined> {
+    // An unreadable witness is reported in the same way as a damaged one.
+    return this.#handle.readFile().catch(() => undefined);
+  }
+
+  async write(record: Uint8Array, { sync }: { sync: boolean }): Promise<void> {
+    await this.#handle.write(record, 0, record.length, 0);
+    if (sync) {
+      // A damaged file may have been longer.
+      await this.#handle.truncate(record.length);
+      await this.#handle.datasync();
+    } else {
+      this.#flushTimer ??= setTimeout(() => void this.#flush(), FLUSH_DELAY_MS).unref();
+    }
+  }
+
+  async close(): Promise<void> {
+    clearTimeout(this.#flushTimer);
+    await this.#handle.close();
+  }
+
+  async #flush(): Promise<void> {
+    this.#flushTimer = undefined;
+    // Ignoring a failure is safe, because the record on disk is still a lower bound.
+    await this.#handle.datasync().catch(() => undefined);
+  }
+}

@@ -1,0 +1,91 @@
+// Reads LevelDB's manifest, which lists the files of a database, without opening the database. The
+// manifest is a log (doc/log_format.md in LevelDB) of edits to that list (db/version_edit.cc).
+import { FieldReader, maskedChecksum } from "./encoding.ts";
+
+const BLOCK_BYTES = 32 * 1024;
+
+/** A fragment starts with a checksum (4 bytes), its length (2) and its type (1). */
+const HEADER_BYTES = 7;
+const LENGTH_OFFSET = 4;
+const TYPE_OFFSET = 6;
+const FULL_FRAGMENT = 1;
+const LAST_FRAGMENT = 4;
+
+const TAG = { comparator: 1, logNumber: 2, compactPointer: 5, deletedTable: 6, newTable: 7 };
+
+export interface Manifest {
+  /** The size in bytes of each table, by file name. */
+  tables: Map<string, number>;
+  /** The oldest log whose rows are not in a table yet. Absent if the database has no log yet. */
+  log?: string;
+}
+
+/** Applies the edits of a manifest, up to the first one that is torn or damaged. */
+export function parseManifest(bytes: Buffer): Manifest {
+  const manifest: Manifest = { tables: new Map() };
+  for (const edit of readRecords(bytes)) {
+    applyEdit(manifest, new FieldReader(edit));
+  }
+  return manifest;
+}
+
+function applyEdit(manifest: Manifest, fields: FieldReader): void {
+  const skipLevel = () => fields.readVarint();
+
+  while (!fields.isAtEnd) {
+    switch (fields.readVarint()) {
+      case TAG.comparator:
+        fields.skipString();
+        break;
+      case TAG.logNumber: {
+        const logNumber = fields.readVarint();
+        manifest.log = logNumber === 0 ? undefined : fileName(logNumber, "log");
+        break;
+      }
+      case TAG.compactPointer:
+        skipLevel();
+        fields.skipString();
+        break;
+      case TAG.deletedTable:
+        skipLevel();
+        manifest.tables.delete(fileName(fields.readVarint(), "ldb"));
+        break;
+      case TAG.newTable:
+        skipLevel();
+        manifest.tables.set(fileName(fields.readVarint(), "ldb"), fields.readVarint());
+        // The names of the table's first and last rows.
+        fields.skipString();
+        fields.skipString();
+        break;
+      default:
+        // All other fields are counters.
+        fields.readVarint();
+    }
+  }
+}
+
+/** Reassembles records from their fragments, which never cross the end of a block. */
+function* readRecords(bytes: Buffer): Generator<Buffer> {
+  const fragments: Buffer[] = [];
+  let offset = 0;
+
+  while (offset + HEADER_BYTES <= bytes.length) {
+    const end = offset + HEADER_BYTES + bytes.readUInt16LE(offset + LENGTH_OFFSET);
+    if (maskedChecksum(bytes.subarray(offset + TYPE_OFFSET, end)) !== bytes.readUInt32LE(offset)) {
+      return;
+    }
+
+    fragments.push(bytes.subarray(offset + HEADER_BYTES, end));
+    const type = bytes.readUInt8(offset + TYPE_OFFSET);
+    if (type === FULL_FRAGMENT || type === LAST_FRAGMENT) {
+      yield Buffer.concat(fragments.splice(0));
+    }
+
+    const bytesLeftInBlock = BLOCK_BYTES - (end % BLOCK_BYTES);
+    offset = bytesLeftInBlock < HEADER_BYTES ? end + bytesLeftInBlock : end;
+  }
+}
+
+function fileName(number: number, extension: string): string {
+  return `${String(number).padStart(6, "0")}.${extension}`;
+}

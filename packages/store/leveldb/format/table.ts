@@ -1,0 +1,94 @@
+// Verifies the checksums of a LevelDB table (doc/table_format.md in LevelDB). LevelDB writes them,
+// but classic-level has no option to check them. One flipped bit can therefore hide rows, expose
+// older ones, or abort the process.
+//
+//     data blocks | Bloom filter | metaindex, which locates the filter | index | footer
+import { uncompress } from "snappyjs";
+import { FieldReader, maskedChecksum } from "./encoding.ts";
+
+const FOOTER_BYTES = 48;
+const MAGIC = Buffer.from("57fb808b247547db", "hex");
+
+/** A block is followed by its type of compression (1 byte) and its checksum (4). */
+const TRAILER_BYTES = 5;
+const SNAPPY = 1;
+const WORD_BYTES = 4;
+
+/** The position of a block, including its trailer. */
+interface Block {
+  start: number;
+  end: number;
+}
+
+/** A table is `unusable` if its index is lost, so that its blocks cannot be found. */
+export type TableCondition = "intact" | "salvaged" | "unusable";
+
+/** Checks a table in memory, and replaces each damaged block with a valid, empty one. */
+export function salvageTable(table: Buffer): TableCondition {
+  const layout = readFooter(table);
+  if (layout === undefined || !isIntact(table, layout.index)) {
+    return "unusable";
+  }
+
+  const { metaindex, index } = layout;
+  const dataBlocks = readIndex(table.subarray(index.start, index.end));
+  const damaged = dataBlocks.filter((block) => !isIntact(table, block));
+
+  // An empty filter would hide every row. With an empty metaindex, the filter is not used.
+  const filter = { start: dataBlocks.at(-1)?.end ?? 0, end: metaindex.start };
+  if (!isIntact(table, filter) || !isIntact(table, metaindex)) {
+    damaged.push(filter, metaindex);
+  }
+
+  for (const { start, end } of damaged) {
+    const content = table.subarray(start, end - WORD_BYTES).fill(0);
+    table.writeUInt32LE(maskedChecksum(content), end - WORD_BYTES);
+  }
+  return damaged.length === 0 ? "intact" : "salvaged";
+}
+
+/** The footer has no checksum, but the two blocks that it locates must directly precede it. */
+function readFooter(table: Buffer): { metaindex: Block; index: Block } | undefined {
+  const footerStart = table.length - FOOTER_BYTES;
+  if (footerStart < 0 || !table.subarray(-MAGIC.length).equals(MAGIC)) {
+    return undefined;
+  }
+
+  try {
+    const fields = new FieldReader(table.subarray(footerStart));
+    const [metaindex, index] = [readPosition(fields), readPosition(fields)];
+    const areAdjacent = metaindex.end === index.start && index.end === footerStart;
+    return areAdjacent ? { metaindex, index } : undefined;
+  } catch {
+    // A damaged number runs past the end of the footer.
+    return undefined;
+  }
+}
+
+/** Returns the data blocks that an intact index lists. */
+function readIndex(block: Buffer): Block[] {
+  const stored = block.subarray(0, -TRAILER_BYTES);
+  const content = block[stored.length] === SNAPPY ? uncompress(stored) : stored;
+
+  // The entries are followed by an array of offsets, and by the length of that array.
+  const offsetCount = content.readUInt32LE(content.length - WORD_BYTES);
+  const fields = new FieldReader(content.subarray(0, -WORD_BYTES * (offsetCount + 1)));
+
+  const blocks: Block[] = [];
+  while (!fields.isAtEnd) {
+    const [, nameBytes] = [fields.readVarint(), fields.readVarint(), fields.readVarint()];
+    fields.skip(nameBytes);
+    blocks.push(readPosition(fields));
+  }
+  return blocks;
+}
+
+function readPosition(fields: FieldReader): Block {
+  const start = fields.readVarint();
+  return { start, end: start + fields.readVarint() + TRAILER_BYTES };
+}
+
+function isIntact(table: Buffer, { start, end }: Block): boolean {
+  const checksumStart = end - WORD_BYTES;
+  return maskedChecksum(table.subarray(start, checksumStart)) === table.readUInt32LE(checksumStart);
+}

@@ -1,0 +1,54 @@
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import process from "node:process";
+import { expect } from "chai";
+import { createDirectory, MODULE_URL } from "../_test_utils.ts";
+
+const COMMIT_COUNT = 40;
+
+describe("The system calls of a new store", () => {
+  const parent = createDirectory();
+  const directory = join(parent, "new", "map");
+  let calls: string[];
+
+  before(function () {
+    const script = `
+      import { writeSync } from "node:fs";
+      import { VersionedMap } from ${JSON.stringify(MODULE_URL)};
+
+      const map = await VersionedMap.open(${JSON.stringify(directory)});
+      for (let commit = 0; commit < ${COMMIT_COUNT}; commit++) {
+        await map.set("key" + commit, new Uint8Array(250_000));
+        writeSync(1, "acknowledged");
+      }
+      await map.close();`;
+    const command = [process.execPath, "--input-type=module", "-e", script];
+    const flags = ["--follow-forks", "--decode-fds", "--trace=openat,fsync,write"];
+
+    const { status, stderr } = spawnSync("strace", [...flags, ...command], { maxBuffer: 1e8 });
+    if (status !== 0) {
+      console.log("skipped: strace is missing or not permitted");
+      this.skip();
+    }
+    calls = stderr.toString().split("\n");
+  });
+
+  const isSyncOf = (path: string) => (call: string) =>
+    call.includes("fsync(") && call.includes(`<${path}>`);
+
+  it("flush the directories in which it has created others", () => {
+    expect(calls.some(isSyncOf(parent))).to.equal(true);
+    expect(calls.some(isSyncOf(join(parent, "new")))).to.equal(true);
+  });
+
+  it("flush its directory between creating a log and acknowledging a commit", () => {
+    const creations = [...calls.keys()].filter((index) => /\.log", O_WR/.test(calls[index] ?? ""));
+
+    expect(creations).to.have.length.above(2);
+    for (const later of creations.map((index) => calls.slice(index))) {
+      const acknowledgement = later.findIndex((call) => call.includes('"acknowledged"'));
+      expect(later.slice(0, acknowledgement).some(isSyncOf(directory))).to.equal(true);
+    }
+    expect(calls.filter(isSyncOf(directory))).to.have.length.below(COMMIT_COUNT / 2);
+  });
+});

@@ -1,0 +1,208 @@
+// LevelDB skips damaged log records without a word, so an open that succeeds proves nothing. The
+// burden of proof is reversed here: a database has lost data unless it can show that it has not.
+//
+// The database has a random id, and numbers its commits. Commit n adds a row for n and deletes the
+// row for n - 1, so a missing commit leaves an extra row behind. Missing commits at the end leave
+// no trace, so a *witness* outside the database records the id and the last commit number.
+//
+// The witness is written after each commit and before it is acknowledged, but is not flushed with
+// it. It is exact after a clean shutdown or a killed process, and a lower bound after a power
+// failure. A torn write was never acknowledged and is beyond the witness, so it raises no alarm.
+//
+// A database that may have lost data takes a new id. That voids whatever was recorded about its
+// contents under the old id, however often the process crashes before anyone has reacted.
+import { randomBytes } from "node:crypto";
+import { prependChecksum, verifyChecksum } from "../checksum.ts";
+import { type Level, type Row, ROW_ENCODING, type RowWrite } from "../leveldb/level.ts";
+
+const ID_ROW = "c/id";
+const COMMIT_PREFIX = "c/commit/";
+const AFTER_COMMIT_ROWS = "c/commit0";
+const EMPTY = Buffer.alloc(0);
+
+/** A constant size lets a new record overwrite the old one in place, within one disk sector. */
+const RECORD_CHARACTERS = 160;
+
+/** Keeps one small record outside the database. */
+export interface WitnessStorage {
+  /** Returns the last record that was written, or undefined if there is none. */
+  read(): Promise<Uint8Array | undefined>;
+  /** Replaces the record. With `sync`, it must be durable when the promise resolves. */
+  write(record: Uint8Array, options: { sync: boolean }): Promise<void>;
+}
+
+/** Why a map may lack writes that it has acknowledged. */
+export interface DataLoss {
+  /** `unflushed` means that the map was not closed while it was running with `sync: false`. */
+  cause: "corruption" | "unflushed";
+  /** A clause for logs, such as "the manifest is missing". */
+  description: string;
+}
+
+/** A point in the history of a store's contents. */
+export interface StorePosition {
+  /** Random, and replaced whenever the store may have lost data. */
+  id: string;
+  /** The number of the last commit. */
+  commit: number;
+  /** The highest number passed to `recordSnapshot`, or 0. A power failure can lower it. */
+  snapshot: number;
+}
+
+interface WitnessRecord extends StorePosition {
+  /** Whether the commits were flushed to disk. */
+  isFlushed: boolean;
+}
+
+/** Numbers the commits of a database, and detects that any of them are missing. */
+export class Witness {
+  readonly #storage: WitnessStorage | undefined;
+  #record: WitnessRecord = { id: "", commit: 0, snapshot: 0, isFlushed: true };
+  #state: "unknown" | "missing" | "stored" | "running" = "unknown";
+  /** The commit rows that the database had when it was last checked. */
+  #commitRows: string[] = [];
+  #lastSave = Promise.resolve();
+
+  /** @param storage without it, only a commit that is missing before another one is detected */
+  constructor(storage: WitnessStorage | undefined) {
+    this.#storage = storage;
+  }
+
+  get position(): StorePosition {
+    const { id, commit, snapshot } = this.#record;
+    return { id, commit, snapshot };
+  }
+
+  /** Reads the record of the previous run. */
+  async load(): Promise<void> {
+    if (this.#storage === undefined) {
+      return;
+    }
+
+    const payload = verifyChecksum(Buffer.from((await this.#storage.read()) ?? []));
+    this.#state = payload === undefined ? "missing" : "stored";
+    if (payload !== undefined) {
+      this.#record = JSON.parse(payload.toString()) as WitnessRecord;
+    }
+  }
+
+  /** Compares a database that has just been opened with the witness, and adopts its position. */
+  async check(level: Level): Promise<DataLoss | undefined> {
+    const [idContent] = (await level.getMany([ID_ROW], ROW_ENCODING)) as (Buffer | undefined)[];
+    this.#commitRows = await readCommitRows(level);
+
+    const id = idContent?.toString() ?? "";
+    const numbers = this.#commitRows.map((name) => Number(name.slice(COMMIT_PREFIX.length)) || 0);
+    const commit = Math.max(0, ...numbers);
+
+    const loss = this.#findLoss({ id, commit });
+    this.#record = { ...this.#record, id, commit };
+    return loss;
+  }
+
+  /** Takes a new id. Returns the rows that store it, to be flushed before the next `start()`. */
+  renew(): RowWrite[] {
+    this.#record.id = randomBytes(16).toString("hex");
+    return [
+      ...this.#commitRows.map((name): RowWrite => ({ type: "del", name })),
+      { type: "put", name: COMMIT_PREFIX + this.#record.commit, content: EMPTY },
+      { type: "put", name: ID_ROW, content: Buffer.from(this.#record.id) },
+    ];
+  }
+
+  /** Durably records the position of a checked database, and whether it flushes its commits. */
+  async start({ isFlushed }: { isFlushed: boolean }): Promise<void> {
+    this.#state = "running";
+    this.#record.isFlushed = isFlushed;
+    await this.#save({ sync: true });
+  }
+
+  /** Records a clean shutdown, after all commits have been flushed. */
+  async stop(): Promise<void> {
+    if (this.#state === "running") {
+      await this.start({ isFlushed: true });
+    }
+  }
+
+  /** Makes every `check()` fail until the next renewal. Precedes any change to damaged files. */
+  async invalidate(): Promise<void> {
+    this.#record = { ...this.#record, id: "invalid", isFlushed: true };
+    await this.#save({ sync: true });
+  }
+
+  /** Returns the rows that must be part of the next commit. */
+  nextCommitRows(): RowWrite[] {
+    const { commit } = this.#record;
+    return [
+      { type: "del", name: COMMIT_PREFIX + commit },
+      { type: "put", name: COMMIT_PREFIX + (commit + 1), content: EMPTY },
+    ];
+  }
+
+  /** Counts a commit that has succeeded. Never rejects. */
+  recordCommit(): Promise<void> {
+    this.#record.commit++;
+    return this.touch();
+  }
+
+  /** See `LocalReplica.recordSnapshot`. Never rejects. */
+  recordSnapshot(snapshot: number): Promise<void> {
+    this.#record.snapshot = Math.max(this.#record.snapshot, snapshot);
+    return this.touch();
+  }
+
+  /** Writes the record without flushing it. Never rejects. */
+  async touch(): Promise<void> {
+    // Ignoring a failure is safe, because the previous record is still a lower bound.
+    await this.#save({ sync: false }).catch(() => undefined);
+  }
+
+  #findLoss({ id, commit }: { id: string; commit: number }): DataLoss | undefined {
+    const corruption = (description: string): DataLoss => ({ cause: "corruption", description });
+    const witnessed = this.#record;
+    const hasRecord = this.#state === "stored" || this.#state === "running";
+
+    if (this.#state === "stored" && !witnessed.isFlushed) {
+      return { cause: "unflushed", description: "it was not closed, and did not flush its writes" };
+    }
+    if (this.#state === "missing" && commit > 0) {
+      return corruption("its witness is missing or damaged");
+    }
+    if (hasRecord && commit < witnessed.commit) {
+      return corruption(`it has only ${commit} of ${witnessed.commit} commits`);
+    }
+    if (this.#commitRows.length > 1 || (id === "" && commit > 0)) {
+      return corruption("some of its commits are missing");
+    }
+    if (hasRecord && id !== witnessed.id) {
+      return corruption("its id differs from that of its witness");
+    }
+    return undefined;
+  }
+
+  /** Writes one record at a time, so that an older one cannot land last. */
+  #save(options: { sync: boolean }): Promise<void> {
+    const write = async () => {
+      const text = JSON.stringify(this.#record).padEnd(RECORD_CHARACTERS);
+      await this.#storage?.write(prependChecksum(Buffer.from(text)), options);
+    };
+    this.#lastSave = this.#lastSave.then(write, write);
+    return this.#lastSave;
+  }
+}
+
+async function readCommitRows(level: Level): Promise<string[]> {
+  const iterator = level.iterator({ gte: COMMIT_PREFIX, lt: AFTER_COMMIT_ROWS, ...ROW_ENCODING });
+  const names: string[] = [];
+  try {
+    while (true) {
+      const rows = (await iterator.nextv(100)) as Row[];
+      if (rows.length === 0) {
+        return names;
+      }
+      names.push(...rows.map(([name]) => name));
+    }
+  } finally {
+    await iterator.close();
+  }
+}

@@ -1,0 +1,66 @@
+import { once } from "node:events";
+import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import process from "node:process";
+import { expect } from "chai";
+import { createDirectory } from "../_test_utils.ts";
+import { WITNESS_FILE } from "../directory/witness_file.ts";
+import { VersionedMap } from "../versioned_map.ts";
+import { copyStore } from "./_test_utils.ts";
+
+/** Removes the end of the last commit, and returns the name of the log. */
+function tearLastCommit(directory: string): string {
+  const [log = ""] = readdirSync(directory).filter((name) => name.endsWith(".log"));
+  truncateSync(join(directory, log), statSync(join(directory, log)).size - 1);
+  return log;
+}
+
+describe("The witness", () => {
+  let directory: string;
+  beforeEach(() => {
+    directory = createDirectory();
+  });
+
+  it("accepts a torn commit that was not acknowledged", async () => {
+    await using map = await VersionedMap.open(directory);
+    await map.set("acknowledged", 1);
+    const witness = readFileSync(join(directory, WITNESS_FILE));
+    await map.set("torn", 1);
+
+    const crashed = copyStore(directory);
+    writeFileSync(join(crashed, WITNESS_FILE), witness);
+    tearLastCommit(crashed);
+    await using reopened = await VersionedMap.open(crashed);
+
+    expect(reopened.dataLoss).to.equal(undefined);
+    expect(reopened.replica.position.id).to.equal(map.replica.position.id);
+  });
+
+  it("warns about a lost commit if nothing listens, and keeps the log", async () => {
+    await using map = await VersionedMap.open(directory);
+    await map.set("acknowledged", 1);
+
+    const crashed = copyStore(directory);
+    const log = tearLastCommit(crashed);
+    await using reopened = await VersionedMap.open(crashed);
+    const [warning] = (await once(process, "warning")) as Error[];
+
+    expect(warning).to.include({ code: "DND_DATA_LOSS" });
+    expect(reopened.replica.position.id).not.to.equal(map.replica.position.id);
+    expect(readdirSync(join(crashed, "lost"))).to.include(log);
+  });
+
+  it("distrusts a map without fsync only if it was not closed", async () => {
+    const map = await VersionedMap.open(directory, { sync: false });
+    await map.set("user1", "Jack");
+    const crashed = copyStore(directory);
+    await map.close();
+
+    await using closed = await VersionedMap.open(directory);
+    await using unclosed = await VersionedMap.open(crashed);
+
+    expect(closed.dataLoss).to.equal(undefined);
+    expect(unclosed.dataLoss?.cause).to.equal("unflushed");
+    expect(unclosed.replica.position.id).not.to.equal(map.replica.position.id);
+  });
+});
