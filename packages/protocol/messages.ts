@@ -109,3 +109,4 @@ export type Issue = Messages["Issue"];
 
 // storage.proto
 export type PlacementSnapshot = Messages["PlacementSnapshot"];
+export type SealedSnapshot = Messages["SealedSnapshot"];

@@ -67,6 +67,7 @@ export type {
   ReplicateResponse,
   Route,
   RoutingTable,
+  SealedSnapshot,
   RpcError,
   SyncRequest,
   SyncRoutingTableRequest,

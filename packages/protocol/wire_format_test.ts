@@ -275,8 +275,20 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
   },
   {
     name: "PlacementSnapshot",
-    message: { table, inSyncPartitions: bitmap },
-    hex: "0a100a090a016110021a02018010031a017612020180",
+    message: { table, inSyncPartitions: bitmap, damagedPartitions: bitmap },
+    hex: "0a100a090a016110021a02018010031a0176120201801a020180",
+  },
+  {
+    name: "SealedSnapshot",
+    message: {
+      snapshot: bitmap,
+      sequence: 2,
+      nodeId: "a",
+      storeId: "b",
+      storeCommit: 3,
+      expectsPeers: true,
+    },
+    hex: "0a02018010021a016122016228033001",
   },
 ];
 

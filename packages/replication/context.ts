@@ -36,12 +36,17 @@ export async function mergeReplicated(
   try {
     return await map.merge(entries);
   } catch (error) {
-    const isDiskError =
-      error instanceof StoreError &&
-      (error.code === "storage-full" || error.code === "storage-failed");
-    if (isDiskError) {
+    if (isDiskError(error)) {
       await placement.markOutOfSync(entries.map(({ key }) => partitionOf(key)));
     }
     throw error;
   }
+}
+
+/** Whether the local disk is full or has failed. */
+export function isDiskError(error: unknown): boolean {
+  return (
+    error instanceof StoreError &&
+    (error.code === "storage-full" || error.code === "storage-failed")
+  );
 }

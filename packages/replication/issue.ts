@@ -3,6 +3,7 @@
  *
  * - `disk-full`: the disk has no space for new values
  * - `disk-stalled`: a write to the disk has been pending for seconds
+ * - `data-loss`: the node has lost data that no other replica could restore
  * - `peer-unreachable`: a member is down, or is alive but RPCs to it fail
  * - `peer-unknown`: the routing table names a member that gossip has not reported yet
  * - `sync-failed`: anti-entropy failed, locally or with a live member
@@ -12,6 +13,7 @@
 export type IssueCode =
   | "disk-full"
   | "disk-stalled"
+  | "data-loss"
   | "peer-unreachable"
   | "peer-unknown"
   | "sync-failed"

@@ -14,7 +14,7 @@ import { displayName } from "./member.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
 import { Discovery } from "./rebalance/discovery.ts";
-import { Rebalancer } from "./rebalance/rebalancer.ts";
+import { Rebalancer, type RebalancerOptions } from "./rebalance/rebalancer.ts";
 import { type ReplacementOptions, ReplacementMonitor } from "./rebalance/replacement.ts";
 import { needsTransfer } from "./rebalance/transfer.ts";
 
@@ -23,7 +23,7 @@ const ROUND_INTERVAL_MS = 1_000;
 /** The shorter interval while repairs are waiting. */
 const BACKLOG_INTERVAL_MS = 100;
 
-export interface MaintenanceOptions {
+export interface MaintenanceOptions extends RebalancerOptions {
   /** The replication factor of a new cluster. A node that joins one adopts the cluster's. */
   replicationFactor: ReplicationFactor;
   /** Enables automatic re-replication. Default: a member that is down keeps its partitions. */
@@ -52,7 +52,7 @@ export class MaintenanceLoop {
     this.#context = context;
     this.#discovery = new Discovery(context, { replicationFactor });
     this.#antiEntropy = new AntiEntropyScheduler(context);
-    this.#rebalancer = new Rebalancer(context);
+    this.#rebalancer = new Rebalancer(context, options);
     this.#replacement = replacement && new ReplacementMonitor(context, replacement);
     this.#stopPauseDetector = detectPauses(() => {
       context.placement.transition("markStale", ALL_PARTITIONS);
@@ -176,6 +176,7 @@ export class MaintenanceLoop {
     const transfers = this.#rebalancer.planTransfers({ canPull });
     const { sessions, hasBacklog } = await this.#antiEntropy.runRound({
       transfers,
+      orphans: this.#rebalancer.orphans,
       canPull,
       signal,
     });

@@ -54,7 +54,7 @@ export { REJECTION_REASONS, type RejectionReason, type ReplicationEvents } from 
 export type { ClusterHealth, Health } from "./health.ts";
 export type { Issue, IssueCode } from "./issue.ts";
 export type { Member } from "./member.ts";
-export { replicationFactorOf } from "./placement/placement.ts";
+export type { SnapshotProblem } from "./placement/snapshot_seal.ts";
 export {
   type PlacementMember,
   preferenceList,

@@ -32,6 +32,7 @@ import { MaintenanceLoop, type MaintenanceOptions } from "./maintenance.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import { Placement, type PlacementOptions } from "./placement/placement.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
+import { type SnapshotProblem, SnapshotSeal } from "./placement/snapshot_seal.ts";
 import { decommission, handoffShares } from "./rebalance/decommission.ts";
 import { partitionsAtRisk } from "./rebalance/last_replica.ts";
 import { withdraw } from "./rebalance/withdrawal.ts";
@@ -49,6 +50,8 @@ export interface ReplicatorOptions extends PlacementOptions, MaintenanceOptions 
   map: VersionedMap;
   /** Delivers RPCs to peers. The peers pass them to their own `handleRpc`. */
   transport: Transport;
+  /** Returns issues of the caller, which this node reports with its own. */
+  otherIssues?: () => Issue[];
 }
 
 interface RequestOptions {
@@ -71,6 +74,8 @@ export class Replicator {
   /** Events for metrics and logs. */
   readonly events: ReplicationEmitter = new EventEmitter();
   readonly #context: NodeContext;
+  readonly #seal: SnapshotSeal;
+  readonly #otherIssues: () => Issue[];
   /** Whether this node had no partitions when it started. */
   readonly #isNewcomer: boolean;
   readonly #maintenance: MaintenanceLoop;
@@ -88,21 +93,39 @@ export class Replicator {
 
   constructor(options: ReplicatorOptions) {
     const { map, transport } = options;
-    const placement = new Placement(options);
+    this.#seal = new SnapshotSeal(map, options);
+    this.#otherIssues = options.otherIssues ?? (() => []);
+    const placement = new Placement(this.#seal.placementOptions);
     const { events } = this;
     const rpc = new RpcClient({ placement, transport, events });
 
     this.changeFeed = new ChangeFeed({ map, placement, rpc });
     const claims = new Claims({ map, placement, rpc });
     this.#context = { map, placement, rpc, claims, events, changeFeed: this.changeFeed };
-    this.#isNewcomer = placement.states.routed.size === 0;
+    this.#isNewcomer = placement.states.routed.size === 0 && this.#seal.problem !== "corrupted";
     this.#maintenance = new MaintenanceLoop(this.#context, options);
     this.#diskSampler = new DiskSampler(map.replica);
     this.#startupGate = new StartupGate(placement, () => this.hasCaughtUp);
 
     map.on("corruption", (partition) => {
-      void placement.markOutOfSync(partition === undefined ? ALL_PARTITIONS : [partition]);
+      const partitions = partition === undefined ? ALL_PARTITIONS : [partition];
+      placement.states.markDamaged(partitions);
+      void placement.markOutOfSync(partitions);
     });
+    if (this.#seal.problem !== undefined) {
+      // The next start may no longer know why the store has a new id. A failed save is retried.
+      placement.save().catch(() => undefined);
+    }
+  }
+
+  /** Why this node could not resume from its snapshot, and has to bootstrap all its partitions. */
+  get snapshotProblem(): SnapshotProblem | undefined {
+    return this.#seal.problem;
+  }
+
+  /** Whether this node had peers under a previous id, and refuses quorums until it meets one. */
+  get expectsPeers(): boolean {
+    return this.#seal.expectsPeers;
   }
 
   /** How many partitions this node still has to bootstrap, catch up on, or hand off. */
@@ -291,7 +314,8 @@ export class Replicator {
 
   /** This node's problems with its disk, its peers and rebalancing. */
   async issues(): Promise<Issue[]> {
-    return [...this.#maintenance.issues, ...(await localIssues(this.#context))];
+    const local = await localIssues(this.#context);
+    return [...this.#maintenance.issues, ...local, ...this.#otherIssues()];
   }
 
   /** The version of a key on each of its replicas. Values from peers are empty. */
@@ -326,6 +350,8 @@ export class Replicator {
     this.changeFeed.close();
     this.#context.rpc.close();
     await this.#maintenance.close();
+    // This only records the store's last commit, so the previous snapshot is good enough.
+    await this.#context.placement.save().catch(() => undefined);
   }
 
   #modify(operation: Operation, options: WriteOptions): Promise<WriteResult> {

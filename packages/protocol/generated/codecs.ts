@@ -8087,6 +8087,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             PlacementSnapshot.prototype.table = null;
             PlacementSnapshot.prototype.inSyncPartitions = $util.newBuffer([]);
+            PlacementSnapshot.prototype.damagedPartitions = $util.newBuffer([]);
 
             let $oneOfFields;
 
@@ -8107,6 +8108,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     $root.dnd.v1.RoutingTable.encode(message.table, writer.uint32(10).fork(), _depth + 1).ldelim();
                 if (message.inSyncPartitions != null && $Object.hasOwnProperty.call(message, "inSyncPartitions") && message.inSyncPartitions.length)
                     writer.uint32(18).bytes(message.inSyncPartitions);
+                if (message.damagedPartitions != null && $Object.hasOwnProperty.call(message, "damagedPartitions") && message.damagedPartitions.length)
+                    writer.uint32(26).bytes(message.damagedPartitions);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -8156,6 +8159,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.inSyncPartitions;
                             continue;
                         }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.damagedPartitions = value;
+                            else
+                                delete message.damagedPartitions;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -8194,6 +8206,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             $util.base64.decode(object.inSyncPartitions, message.inSyncPartitions = $util.newBuffer($util.base64.length(object.inSyncPartitions)), 0);
                         else if (object.inSyncPartitions.length >= 0)
                             message.inSyncPartitions = object.inSyncPartitions;
+                if (object.damagedPartitions != null)
+                    if (object.damagedPartitions.length)
+                        if (typeof object.damagedPartitions === "string")
+                            $util.base64.decode(object.damagedPartitions, message.damagedPartitions = $util.newBuffer($util.base64.length(object.damagedPartitions)), 0);
+                        else if (object.damagedPartitions.length >= 0)
+                            message.damagedPartitions = object.damagedPartitions;
                 return message;
             };
 
@@ -8205,7 +8223,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
-                if (options.defaults)
+                if (options.defaults) {
                     if (options.bytes === $String)
                         object.inSyncPartitions = "";
                     else {
@@ -8213,10 +8231,20 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         if (options.bytes !== $Array)
                             object.inSyncPartitions = $util.newBuffer(object.inSyncPartitions);
                     }
+                    if (options.bytes === $String)
+                        object.damagedPartitions = "";
+                    else {
+                        object.damagedPartitions = [];
+                        if (options.bytes !== $Array)
+                            object.damagedPartitions = $util.newBuffer(object.damagedPartitions);
+                    }
+                }
                 if (message.table != null && $Object.hasOwnProperty.call(message, "table"))
                     object.table = $root.dnd.v1.RoutingTable.toObject(message.table, options, _depth + 1);
                 if (message.inSyncPartitions != null && $Object.hasOwnProperty.call(message, "inSyncPartitions"))
                     object.inSyncPartitions = options.bytes === $String ? $util.base64.encode(message.inSyncPartitions, 0, message.inSyncPartitions.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.inSyncPartitions) : message.inSyncPartitions;
+                if (message.damagedPartitions != null && $Object.hasOwnProperty.call(message, "damagedPartitions"))
+                    object.damagedPartitions = options.bytes === $String ? $util.base64.encode(message.damagedPartitions, 0, message.damagedPartitions.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.damagedPartitions) : message.damagedPartitions;
                 return object;
             };
 
@@ -8225,6 +8253,255 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             return PlacementSnapshot;
+        })();
+
+        v1.SealedSnapshot = (function() {
+
+            const SealedSnapshot = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            SealedSnapshot.prototype.snapshot = $util.newBuffer([]);
+            SealedSnapshot.prototype.sequence = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            SealedSnapshot.prototype.nodeId = "";
+            SealedSnapshot.prototype.storeId = "";
+            SealedSnapshot.prototype.storeCommit = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            SealedSnapshot.prototype.expectsPeers = false;
+
+            SealedSnapshot.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.snapshot != null && $Object.hasOwnProperty.call(message, "snapshot") && message.snapshot.length)
+                    writer.uint32(10).bytes(message.snapshot);
+                if (message.sequence != null && $Object.hasOwnProperty.call(message, "sequence") && (typeof message.sequence === "object" ? message.sequence.low || message.sequence.high : message.sequence !== 0))
+                    writer.uint32(16).uint64(message.sequence);
+                if (message.nodeId != null && $Object.hasOwnProperty.call(message, "nodeId") && message.nodeId !== "")
+                    writer.uint32(26).string(message.nodeId);
+                if (message.storeId != null && $Object.hasOwnProperty.call(message, "storeId") && message.storeId !== "")
+                    writer.uint32(34).string(message.storeId);
+                if (message.storeCommit != null && $Object.hasOwnProperty.call(message, "storeCommit") && (typeof message.storeCommit === "object" ? message.storeCommit.low || message.storeCommit.high : message.storeCommit !== 0))
+                    writer.uint32(40).uint64(message.storeCommit);
+                if (message.expectsPeers != null && $Object.hasOwnProperty.call(message, "expectsPeers") && message.expectsPeers !== false)
+                    writer.uint32(48).bool(message.expectsPeers);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            SealedSnapshot.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.SealedSnapshot();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.snapshot = value;
+                            else
+                                delete message.snapshot;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.sequence = value;
+                            else
+                                delete message.sequence;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.nodeId = value;
+                            else
+                                delete message.nodeId;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.storeId = value;
+                            else
+                                delete message.storeId;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.storeCommit = value;
+                            else
+                                delete message.storeCommit;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.expectsPeers = value;
+                            else
+                                delete message.expectsPeers;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            SealedSnapshot.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.SealedSnapshot)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.SealedSnapshot: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.SealedSnapshot();
+                if (object.snapshot != null)
+                    if (object.snapshot.length)
+                        if (typeof object.snapshot === "string")
+                            $util.base64.decode(object.snapshot, message.snapshot = $util.newBuffer($util.base64.length(object.snapshot)), 0);
+                        else if (object.snapshot.length >= 0)
+                            message.snapshot = object.snapshot;
+                if (object.sequence != null)
+                    if (typeof object.sequence === "object" ? object.sequence.low || object.sequence.high : $Number(object.sequence) !== 0)
+                        if ($util.Long)
+                            message.sequence = $util.Long.fromValue(object.sequence, true);
+                        else if (typeof object.sequence === "string")
+                            message.sequence = $parseInt(object.sequence, 10);
+                        else if (typeof object.sequence === "number")
+                            message.sequence = object.sequence;
+                        else if (typeof object.sequence === "object")
+                            message.sequence = new $util.LongBits(object.sequence.low >>> 0, object.sequence.high >>> 0).toNumber(true);
+                if (object.nodeId != null)
+                    if (typeof object.nodeId !== "string" || object.nodeId.length)
+                        message.nodeId = $String(object.nodeId);
+                if (object.storeId != null)
+                    if (typeof object.storeId !== "string" || object.storeId.length)
+                        message.storeId = $String(object.storeId);
+                if (object.storeCommit != null)
+                    if (typeof object.storeCommit === "object" ? object.storeCommit.low || object.storeCommit.high : $Number(object.storeCommit) !== 0)
+                        if ($util.Long)
+                            message.storeCommit = $util.Long.fromValue(object.storeCommit, true);
+                        else if (typeof object.storeCommit === "string")
+                            message.storeCommit = $parseInt(object.storeCommit, 10);
+                        else if (typeof object.storeCommit === "number")
+                            message.storeCommit = object.storeCommit;
+                        else if (typeof object.storeCommit === "object")
+                            message.storeCommit = new $util.LongBits(object.storeCommit.low >>> 0, object.storeCommit.high >>> 0).toNumber(true);
+                if (object.expectsPeers != null)
+                    if (object.expectsPeers)
+                        message.expectsPeers = $Boolean(object.expectsPeers);
+                return message;
+            };
+
+            SealedSnapshot.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    if (options.bytes === $String)
+                        object.snapshot = "";
+                    else {
+                        object.snapshot = [];
+                        if (options.bytes !== $Array)
+                            object.snapshot = $util.newBuffer(object.snapshot);
+                    }
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.sequence = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.sequence = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    object.nodeId = "";
+                    object.storeId = "";
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.storeCommit = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.storeCommit = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    object.expectsPeers = false;
+                }
+                if (message.snapshot != null && $Object.hasOwnProperty.call(message, "snapshot"))
+                    object.snapshot = options.bytes === $String ? $util.base64.encode(message.snapshot, 0, message.snapshot.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.snapshot) : message.snapshot;
+                if (message.sequence != null && $Object.hasOwnProperty.call(message, "sequence"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.sequence = typeof message.sequence === "number" ? $BigInt(message.sequence) : $util.Long.fromBits(message.sequence.low >>> 0, message.sequence.high >>> 0, true).toBigInt();
+                    else if (typeof message.sequence === "number")
+                        object.sequence = options.longs === $String ? $String(message.sequence) : message.sequence;
+                    else
+                        object.sequence = options.longs === $String ? $util.Long.prototype.toString.call(message.sequence) : options.longs === $Number ? new $util.LongBits(message.sequence.low >>> 0, message.sequence.high >>> 0).toNumber(true) : message.sequence;
+                if (message.nodeId != null && $Object.hasOwnProperty.call(message, "nodeId"))
+                    object.nodeId = message.nodeId;
+                if (message.storeId != null && $Object.hasOwnProperty.call(message, "storeId"))
+                    object.storeId = message.storeId;
+                if (message.storeCommit != null && $Object.hasOwnProperty.call(message, "storeCommit"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.storeCommit = typeof message.storeCommit === "number" ? $BigInt(message.storeCommit) : $util.Long.fromBits(message.storeCommit.low >>> 0, message.storeCommit.high >>> 0, true).toBigInt();
+                    else if (typeof message.storeCommit === "number")
+                        object.storeCommit = options.longs === $String ? $String(message.storeCommit) : message.storeCommit;
+                    else
+                        object.storeCommit = options.longs === $String ? $util.Long.prototype.toString.call(message.storeCommit) : options.longs === $Number ? new $util.LongBits(message.storeCommit.low >>> 0, message.storeCommit.high >>> 0).toNumber(true) : message.storeCommit;
+                if (message.expectsPeers != null && $Object.hasOwnProperty.call(message, "expectsPeers"))
+                    object.expectsPeers = message.expectsPeers;
+                return object;
+            };
+
+            SealedSnapshot.prototype.toJSON = function() {
+                return SealedSnapshot.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return SealedSnapshot;
         })();
 
         return v1;

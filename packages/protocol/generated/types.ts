@@ -2747,8 +2747,8 @@ export declare namespace dnd {
             $unknowns?: Uint8Array[];
 
             /**
-             * A stable identifier: "disk-full", "disk-stalled", "peer-unreachable", "peer-unknown",
-             * "sync-failed" or "awaiting-replication-factor". Later releases may add codes.
+             * A stable identifier: "disk-full", "disk-stalled", "data-loss", "peer-unreachable",
+             * "peer-unknown", "sync-failed" or "awaiting-replication-factor". Later releases may add codes.
              */
             code: string;
 
@@ -2765,8 +2765,8 @@ export declare namespace dnd {
             interface $Properties {
 
                 /**
-                 * A stable identifier: "disk-full", "disk-stalled", "peer-unreachable", "peer-unknown",
-                 * "sync-failed" or "awaiting-replication-factor". Later releases may add codes.
+                 * A stable identifier: "disk-full", "disk-stalled", "data-loss", "peer-unreachable",
+                 * "peer-unknown", "sync-failed" or "awaiting-replication-factor". Later releases may add codes.
                  */
                 code?: string;
 
@@ -2791,7 +2791,7 @@ export declare namespace dnd {
         interface IPlacementSnapshot extends dnd.v1.PlacementSnapshot.$Properties {
         }
 
-        /** The contents of the file placement.pb, from which a restarted node resumes its role as a replica. */
+        /** The state from which a restarted node resumes its role as a replica. */
         class PlacementSnapshot {
 
             /**
@@ -2808,6 +2808,9 @@ export declare namespace dnd {
 
             /** A partition set: the partitions of which the node has a complete copy. */
             inSyncPartitions: Uint8Array;
+
+            /** A partition set: the partitions in which the node has lost data that it has not restored yet. */
+            damagedPartitions: Uint8Array;
         }
 
         namespace PlacementSnapshot {
@@ -2821,12 +2824,84 @@ export declare namespace dnd {
                 /** A partition set: the partitions of which the node has a complete copy. */
                 inSyncPartitions?: Uint8Array;
 
+                /** A partition set: the partitions in which the node has lost data that it has not restored yet. */
+                damagedPartitions?: Uint8Array;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a PlacementSnapshot. */
             type $Shape = dnd.v1.PlacementSnapshot.$Properties;
+        }
+
+        /**
+         * Properties of a SealedSnapshot.
+         * @deprecated Use dnd.v1.SealedSnapshot.$Properties instead.
+         */
+        interface ISealedSnapshot extends dnd.v1.SealedSnapshot.$Properties {
+        }
+
+        /** The contents of the file placement.pb, which start with the CRC-32 of this message. */
+        class SealedSnapshot {
+
+            /**
+             * Constructs a new SealedSnapshot.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.SealedSnapshot.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** An encoded PlacementSnapshot. */
+            snapshot: Uint8Array;
+
+            /** Increases with every snapshot of a node. */
+            sequence: number;
+
+            /** The node that saved the snapshot. */
+            nodeId: string;
+
+            /** The store that the snapshot describes. */
+            storeId: string;
+
+            /** The number of that store's last commit. */
+            storeCommit: number;
+
+            /** Whether the node had peers under a previous id, and has not met any since. */
+            expectsPeers: boolean;
+        }
+
+        namespace SealedSnapshot {
+
+            /** Properties of a SealedSnapshot. */
+            interface $Properties {
+
+                /** An encoded PlacementSnapshot. */
+                snapshot?: Uint8Array;
+
+                /** Increases with every snapshot of a node. */
+                sequence?: number;
+
+                /** The node that saved the snapshot. */
+                nodeId?: string;
+
+                /** The store that the snapshot describes. */
+                storeId?: string;
+
+                /** The number of that store's last commit. */
+                storeCommit?: number;
+
+                /** Whether the node had peers under a previous id, and has not met any since. */
+                expectsPeers?: boolean;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a SealedSnapshot. */
+            type $Shape = dnd.v1.SealedSnapshot.$Properties;
         }
     }
 }

@@ -39,6 +39,8 @@ interface PeerSyncState {
 export interface RoundPlan {
   /** The partitions that are being transferred, each with the ids of the peers to sync it with. */
   transfers: ReadonlyMap<number, { readonly partners: ReadonlySet<string> }>;
+  /** The partitions to pull even from peers that are not in sync, because no replica is. */
+  orphans: ReadonlySet<number>;
   /** Whether the disk has space for entries from peers. */
   canPull: boolean;
   /** Abandons the round. */
@@ -157,6 +159,7 @@ export class AntiEntropyScheduler {
         shouldCompare,
         shouldRepair,
         shouldPull,
+        shouldMerge: (partition) => round.orphans.has(partition) && shouldPull(partition),
         signal,
       });
     } catch (error) {

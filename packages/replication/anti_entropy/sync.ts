@@ -16,7 +16,7 @@ import {
 import { sleep } from "../_async.ts";
 import { mergeReplicated, type NodeContext } from "../context.ts";
 import { displayName, type Member } from "../member.ts";
-import type { PartitionSet } from "../placement/partition_set.ts";
+import { ALL_PARTITIONS, type PartitionSet } from "../placement/partition_set.ts";
 import { inSyncPartitionsOf } from "../rpc/peer_channel.ts";
 import { readBatch } from "../rpc/read_batch.ts";
 import { MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
@@ -40,6 +40,8 @@ export interface SyncOptions {
   shouldRepair: (partition: number) => boolean;
   /** Whether to pull the peer's newer entries. During a handoff, entries are only pushed. */
   shouldPull: (partition: number) => boolean;
+  /** Whether to pull a partition although the peer is not in sync for it. Default: never. */
+  shouldMerge?: (partition: number) => boolean;
   /** Abandons the session. */
   signal?: AbortSignal | undefined;
 }
@@ -49,6 +51,8 @@ export interface SyncResult {
   identical: number[];
   /** Partitions that differed and are now reconciled, apart from concurrent writes. */
   reconciled: number[];
+  /** Partitions for which the peer is not in sync, but has no entry that this node lacks now. */
+  merged: number[];
   /** The reconciled partitions in which either store was changed. */
   repaired: Set<number>;
   /** Partitions that differ and are left to a later session. */
@@ -73,12 +77,12 @@ interface Session extends NodeContext {
 
 /**
  * Reconciles this node's replicas with a peer's. Partitions for which the peer is not in sync are
- * skipped, because the peer is bootstrapping them itself.
+ * never pushed, because the peer is bootstrapping them itself.
  */
 export async function syncWithPeer(
   context: NodeContext,
   peer: Member,
-  { shouldCompare, shouldRepair, shouldPull, signal }: SyncOptions,
+  { shouldCompare, shouldRepair, shouldPull, shouldMerge, signal }: SyncOptions,
 ): Promise<SyncResult> {
   const { map, rpc } = context;
   await withTimeout(map.replica.digestsReady, { signal });
@@ -89,21 +93,25 @@ export async function syncWithPeer(
   const result: SyncResult = {
     identical: [],
     reconciled: [],
+    merged: [],
     repaired: new Set(),
     deferred: [],
     peerInSync,
   };
 
   // The peer is probably repairing the same backlog. Starting from opposite ends divides the work.
-  const compared = peerInSync.toArray().filter(shouldCompare);
+  const compared = ALL_PARTITIONS.filter(shouldCompare);
   if (context.placement.self.id > peer.id) {
     compared.reverse();
   }
 
   const toRepair: number[] = [];
   for (const partition of compared) {
+    const isInSync = peerInSync.has(partition);
     if (map.replica.partitionDigests[partition] === peerDigests[partition]) {
-      result.identical.push(partition);
+      (isInSync ? result.identical : result.merged).push(partition);
+    } else if (!isInSync && shouldMerge?.(partition) !== true) {
+      continue;
     } else if (shouldRepair(partition)) {
       toRepair.push(partition);
     } else {
@@ -146,7 +154,9 @@ async function repairPartitions(session: Session, partitions: number[]): Promise
   }
 
   result.deferred.push(...unfinished);
-  result.reconciled.push(...finished);
+  for (const partition of finished) {
+    (result.peerInSync.has(partition) ? result.reconciled : result.merged).push(partition);
+  }
 }
 
 /** Fetches whole partitions page by page. Returns those that are unfinished when time is up. */
@@ -234,7 +244,7 @@ async function repairPage(
   session: Session,
   { request, response }: { request: Page; response: RpcResponse<"ListVersions"> },
 ): Promise<void> {
-  const { map, shouldPull } = session;
+  const { map, shouldPull, result } = session;
   const newerOnPeer = new Map(response.versions.map(({ key, version }) => [key, version]));
   const range = { after: request.after, upTo: response.nextCursor };
   const keysToPush: string[] = [];
@@ -245,7 +255,7 @@ async function repairPage(
     if (version >= peerVersion) {
       newerOnPeer.delete(key);
     }
-    if (version > peerVersion) {
+    if (version > peerVersion && result.peerInSync.has(partitionOf(key))) {
       keysToPush.push(key);
     }
     if (keysToPush.length === MAX_MESSAGE_ENTRIES) {

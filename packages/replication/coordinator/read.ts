@@ -138,7 +138,13 @@ export async function queryOne(
     local = await awaitDisk(localRead, signal);
   }
 
-  if (local !== undefined) {
+  // A damaged replica may have gone back to older values, which only another replica can reveal.
+  const isUnverified =
+    responses.length === 0 &&
+    placement.states.isDamaged(partition) &&
+    placement.routingTable.replicasOf(partition).length > 1;
+
+  if (local !== undefined && (!isUnverified || options.isBestEffort === true)) {
     // A stale replica cannot confirm that a key is absent.
     responses.push({ entry: local.entry, isInSync: isReadable() });
   }

@@ -7,7 +7,7 @@
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { StoreError } from "@dnd/store";
 import { gatherResponses, resultWithin } from "../_async.ts";
-import { applyLocal, type NodeContext } from "../context.ts";
+import { applyLocal, isDiskError, type NodeContext } from "../context.ts";
 import { ReplicationError } from "../errors.ts";
 import { HEDGE_DELAY_MS } from "./read.ts";
 
@@ -44,7 +44,8 @@ export async function sloppyWrite(
     try {
       return await applyLocal(context, entry);
     } catch (error) {
-      if (!isStorageFull(error)) {
+      // If only this node's disk is at fault, another replica can still acknowledge the write.
+      if (!isDiskError(error)) {
         throw withUnknownOutcome(error);
       }
     }

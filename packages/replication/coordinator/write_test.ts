@@ -1,4 +1,5 @@
 import { partitionOf } from "@dnd/protocol";
+import { StoreError } from "@dnd/store";
 import { expect } from "chai";
 import {
   blackhole,
@@ -66,6 +67,16 @@ describe("write", () => {
       await until("both have the key", () =>
         [second, third].every((node) => nodesWithKey().includes(node)),
       );
+    });
+
+    it("is acknowledged by another replica if the coordinator's disk fails", async () => {
+      const { first } = roles;
+      first.map.merge = () => Promise.reject(new StoreError("storage-failed", "I/O error"));
+
+      await write(first, entry, patiently());
+
+      expect(nodesWithKey()).not.to.have.length(0);
+      expect(first.placement.states.isInSync(partitionOf("k"))).to.equal(false);
     });
 
     it("fails with an unknown outcome if no node accepts it", async () => {

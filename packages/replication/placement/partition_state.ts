@@ -20,6 +20,8 @@
 // In any state a partition can also be *draining*, between `startDraining` and `stopDraining`. It
 // then refuses writes and plain reads, so that its contents stay fixed during the final handoff.
 // Draining is often cancelled, and the partition then continues in the state it had.
+//
+// A partition is *damaged* from a loss of its local data until its next bootstrap has finished.
 import { ALL_PARTITIONS, PartitionSet } from "./partition_set.ts";
 
 export type PartitionState = "absent" | "bootstrapping" | "stale" | "serving";
@@ -52,6 +54,7 @@ interface PersistedStates {
 export class PartitionStates {
   readonly #states: PartitionState[] = ALL_PARTITIONS.map(() => "absent");
   readonly #draining = new Set<number>();
+  readonly #damaged = new Set<number>();
   // Most RPC responses carry one of these sets, so they are cached until the next change.
   #inSync: PartitionSet | undefined;
   #readable: PartitionSet | undefined;
@@ -73,6 +76,10 @@ export class PartitionStates {
 
   get draining(): number[] {
     return [...this.#draining];
+  }
+
+  get damaged(): PartitionSet {
+    return PartitionSet.of(this.#damaged);
   }
 
   stateOf(partition: number): PartitionState {
@@ -97,6 +104,10 @@ export class PartitionStates {
     return this.#draining.has(partition);
   }
 
+  isDamaged(partition: number): boolean {
+    return this.#damaged.has(partition) && this.stateOf(partition) === "bootstrapping";
+  }
+
   /**
    * Applies a transition to those of the partitions whose state allows it. The rest are skipped,
    * because their state may have changed while the caller was waiting for a peer.
@@ -108,9 +119,18 @@ export class PartitionStates {
     const affected = partitions.filter((partition) => from.includes(this.stateOf(partition)));
     for (const partition of affected) {
       this.#states[partition] = to;
+      if (transition === "finishBootstrap") {
+        this.#damaged.delete(partition);
+      }
       this.#clearCache();
     }
     return affected.length > 0;
+  }
+
+  markDamaged(partitions: readonly number[]): void {
+    for (const partition of partitions) {
+      this.#damaged.add(partition);
+    }
   }
 
   startDraining(partitions: readonly number[]): void {

@@ -30,18 +30,8 @@ export interface PlacementOptions {
   hasSeeds(): boolean;
   /** The bytes last passed to `saveSnapshot`. Absent for a new node. */
   snapshot?: Uint8Array | undefined;
-  /** Stores an encoded `PlacementSnapshot` durably. Calls must take effect in order. */
+  /** Stores a snapshot durably. Calls must take effect in order. */
   saveSnapshot(snapshot: Uint8Array): Promise<void>;
-}
-
-/** Reads the replication factor from a snapshot. Undefined if the node had not learned it. */
-export function replicationFactorOf(snapshot: Uint8Array): ReplicationFactor | undefined {
-  const { table } = decode("PlacementSnapshot", snapshot);
-  const routingTable = new RoutingTable();
-  if (table !== undefined) {
-    routingTable.merge(table);
-  }
-  return routingTable.replicationFactor;
 }
 
 /** The preference lists computed so far, and the inputs that they were computed from. */
@@ -286,6 +276,7 @@ export class Placement {
     const snapshot = encode("PlacementSnapshot", {
       table: this.#routingTable.toMessage(),
       inSyncPartitions: this.#states.inSync.toBytes(),
+      damagedPartitions: this.#states.damaged.toBytes(),
     });
 
     try {
@@ -298,7 +289,8 @@ export class Placement {
   }
 
   #restore(snapshot: Uint8Array): void {
-    const { table, inSyncPartitions } = decode("PlacementSnapshot", snapshot);
+    const { table, inSyncPartitions, damagedPartitions } = decode("PlacementSnapshot", snapshot);
+    this.#states.markDamaged(PartitionSet.fromBytes(damagedPartitions).toArray());
     if (table !== undefined) {
       this.#routingTable.merge(table);
     }

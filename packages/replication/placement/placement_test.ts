@@ -1,7 +1,7 @@
 import { expect } from "chai";
 import type { Member } from "../member.ts";
 import { ALL_PARTITIONS } from "./partition_set.ts";
-import { Placement, replicationFactorOf } from "./placement.ts";
+import { Placement } from "./placement.ts";
 
 describe("Placement", () => {
   let peers: Member[];
@@ -32,7 +32,7 @@ describe("Placement", () => {
       const restarted = new Placement({ ...options, snapshot });
 
       expect(restarted.states.stateOf(0)).to.equal("stale");
-      expect(replicationFactorOf(snapshot)).to.equal(2);
+      expect(restarted.replicationFactor).to.equal(2);
     });
 
     it("is no longer in sync once it learns that a peer has removed it", async () => {

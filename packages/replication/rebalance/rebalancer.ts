@@ -16,6 +16,7 @@ import {
   beginTransfer,
   canInitialize,
   canRelease,
+  hasMergedSurvivors,
   hasSyncedWithMajority,
   needsTransfer,
   type PartitionTransfer,
@@ -34,12 +35,28 @@ interface RoundOutcome {
   signal: AbortSignal;
 }
 
+export interface RebalancerOptions {
+  /**
+   * Called when this node has become the first in-sync replica of some partitions, before that is
+   * saved. What it has lost in the `damaged` ones, no replica could restore. Must not reject.
+   */
+  onInitialize?: (partitionCounts: { total: number; damaged: number }) => Promise<void>;
+}
+
 export class Rebalancer {
   readonly #context: NodeContext;
+  readonly #options: RebalancerOptions;
   #blockingPeerIds: ReadonlySet<string> = new Set();
+  #orphans: ReadonlySet<number> = new Set();
 
-  constructor(context: NodeContext) {
+  constructor(context: NodeContext, options: RebalancerOptions) {
     this.#context = context;
+    this.#options = options;
+  }
+
+  /** The partitions that had no in-sync replica in the last round, and fall to this node. */
+  get orphans(): ReadonlySet<number> {
+    return this.#orphans;
   }
 
   /** The members whose silence kept a transfer from finishing in the last round. */
@@ -62,14 +79,16 @@ export class Rebalancer {
     }
   }
 
-  /** Returns the transfers for the next round. With a full disk, only handoffs are possible. */
+  /** Returns the transfers for the next round. With a full disk, only those that pull nothing. */
   planTransfers({ canPull }: { canPull: boolean }): Transfers {
     const context = this.#context;
-    const partitions = ALL_PARTITIONS.filter(
-      (partition) =>
-        needsTransfer(context, partition) && (canPull || !context.placement.isAssigned(partition)),
-    );
-    return new Map(partitions.map((partition) => [partition, beginTransfer(context, partition)]));
+    const transfers = ALL_PARTITIONS.filter((partition) => needsTransfer(context, partition))
+      .map((partition) => beginTransfer(context, partition))
+      .filter(
+        ({ partition, partners }) =>
+          canPull || partners.size === 0 || !context.placement.isAssigned(partition),
+      );
+    return new Map(transfers.map((transfer) => [transfer.partition, transfer]));
   }
 
   /**
@@ -106,7 +125,17 @@ export class Rebalancer {
       }
     }
 
+    const orphans = [...transfers.values()].filter((transfer) =>
+      canInitialize(placement, transfer),
+    );
+    this.#orphans = new Set(orphans.map(({ partition }) => partition));
+    const initialized = bootstrapped.filter((partition) => this.#orphans.has(partition));
+    const damaged = initialized.filter((partition) => placement.states.isDamaged(partition));
+
     placement.transition("finishBootstrap", bootstrapped);
+    if (initialized.length > 0) {
+      await this.#options.onInitialize?.({ total: initialized.length, damaged: damaged.length });
+    }
     if (handedOff.length > 0) {
       await this.#release(handedOff, outcome.signal);
     } else if (bootstrapped.length > 0) {
@@ -122,10 +151,10 @@ export class Rebalancer {
     if (!placement.isAssigned(transfer.partition)) {
       return canRelease(placement, transfer);
     }
-    return (
-      hasSyncedWithMajority(placement, transfer) ||
-      (hasHeardFromAllPeers && canInitialize(placement, transfer))
-    );
+    const isFirstReplica = hasHeardFromAllPeers && canInitialize(placement, transfer);
+    return isFirstReplica
+      ? hasMergedSurvivors(placement, transfer)
+      : hasSyncedWithMajority(placement, transfer);
   }
 
   /** Removes partitions from this node's route, and deletes their data. */

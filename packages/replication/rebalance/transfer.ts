@@ -21,6 +21,8 @@ export interface PartitionTransfer {
   readonly synced: Set<string>;
   /** The partners that reported that they are not in sync. A silent partner may still be. */
   readonly notInSync: Set<string>;
+  /** The partners that are not in sync, and whose entries this node had after this round. */
+  readonly merged: Set<string>;
 }
 
 /** The transfers of one round, by partition. */
@@ -53,6 +55,7 @@ export function beginTransfer(
     partners: partnersOf(placement, partition),
     synced: new Set(),
     notInSync: new Set(),
+    merged: new Set(),
   };
 }
 
@@ -61,9 +64,12 @@ export function recordSessions(
   transfers: Transfers,
   sessions: ReadonlyMap<string, SyncResult>,
 ): void {
-  for (const [peerId, { identical, reconciled, peerInSync }] of sessions) {
+  for (const [peerId, { identical, reconciled, merged, peerInSync }] of sessions) {
     for (const partition of [...identical, ...reconciled]) {
       transfers.get(partition)?.synced.add(peerId);
+    }
+    for (const partition of merged) {
+      transfers.get(partition)?.merged.add(peerId);
     }
 
     for (const [partition, { partners, notInSync }] of transfers) {
@@ -84,8 +90,9 @@ export function hasSyncedWithMajority(placement: Placement, transfer: PartitionT
 
 /**
  * Whether this node may become the first in-sync replica of a partition that has none, as in a new
- * cluster. That falls to the first live member of the preference list. A majority of the members
- * must be alive, or each side of a network partition would start its own copy.
+ * cluster or after all replicas have lost data. That falls to the first live member of the
+ * preference list. A majority of the members must be alive, or each side of a network partition
+ * would start its own copy.
  */
 export function canInitialize(placement: Placement, transfer: PartitionTransfer): boolean {
   const { self, peers, livePeers } = placement;
@@ -97,6 +104,14 @@ export function canInitialize(placement: Placement, transfer: PartitionTransfer)
   const isFirstLiveMember = transfer.preferenceList.find(isAlive) === self.id;
 
   return hasNoInSyncReplica && isMajorityAlive && isFirstLiveMember;
+}
+
+/**
+ * Whether this node has the entries of every other replica. If all of them have lost data, each may
+ * have the only copy of some writes, and the first in-sync replica must lack none of those.
+ */
+export function hasMergedSurvivors(placement: Placement, transfer: PartitionTransfer): boolean {
+  return [...partnersOf(placement, transfer.partition)].every((id) => transfer.merged.has(id));
 }
 
 /**
