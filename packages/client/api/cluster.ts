@@ -44,6 +44,7 @@ export interface Member {
  * - `catching-up`: the node has not caught up on its partitions since it started.
  * - `disk-full`: the node has no free disk space for writes.
  * - `disk-stalled`: a write to the node's disk has not completed.
+ * - `data-loss`: the node has lost data that no other replica could restore.
  * - `peer-unreachable`: a member is down, or is alive but RPCs to it fail.
  * - `peer-unknown`: the node is waiting for a member that it has not discovered yet.
  * - `sync-failed`: the last attempt to synchronize with a peer failed.
@@ -54,6 +55,7 @@ export type IssueCode =
   | "catching-up"
   | "disk-full"
   | "disk-stalled"
+  | "data-loss"
   | "peer-unreachable"
   | "peer-unknown"
   | "sync-failed"

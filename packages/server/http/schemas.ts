@@ -135,6 +135,7 @@ export const issueSchema = z.toZod<Issue>()(
       .enum([
         "awaiting-replication-factor",
         "catching-up",
+        "data-loss",
         "disk-full",
         "disk-stalled",
         "peer-unknown",

@@ -3,14 +3,20 @@
 //   node.json          the format version, the node id, the known members and the decommission mark
 //   placement.pb       the routing table, and the partitions for which this node is in sync
 //   map/               the store
+//   DATA-LOSS          a report for the operator, if any (see data_loss_report.ts)
 //   quarantine-<time>/ outdated entries, if any (see membership/quarantine.ts)
 //
 // A lock file ensures that only one node uses the directory at a time.
-import { mkdir, readdir, readFile, rm, rmdir } from "node:fs/promises";
+import { readdir, readFile, rm, rmdir } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { DndError } from "@dnd/client";
 import { invalidArgument } from "@dnd/client/internal";
-import { type DirectoryLock, LOCK_FILE, lockDirectory } from "@dnd/store/internal";
+import {
+  createDirectories,
+  type DirectoryLock,
+  LOCK_FILE,
+  lockDirectory,
+} from "@dnd/store/internal";
 import { createAtomicWriter } from "./atomic_file.ts";
 import { newNodeState, type NodeState, parseNodeState, serializeNodeState } from "./node_state.ts";
 
@@ -53,10 +59,10 @@ export class DataDirectory {
     await checkNodeState(path, { rejoin });
 
     // If this fails, so does lockDirectory(), with a better message.
-    const createdRoot = await mkdir(resolve(path), { recursive: true }).catch(() => undefined);
+    const createdRoot = await createDirectories(path).catch(() => undefined);
     const lock = await lockDirectory(path);
 
-    // Another node may have used the directory between mkdir() and lockDirectory().
+    // Another node may have used the directory before it was locked.
     const isNew = await containsOnlyLockFile(path);
     return new DataDirectory(path, { lock, createdRoot: isNew ? createdRoot : undefined });
   }

@@ -51,7 +51,7 @@ describe("DataDirectory", () => {
     await node.close();
 
     const state: unknown = JSON.parse(await readFile(join(root, "node.json"), "utf8"));
-    expect(state).to.include({ formatVersion: 1, id: node.id });
+    expect(state).to.include({ formatVersion: 2, id: node.id });
   });
 
   const identity = { id: "0123456789abcdef0123456789abcdef", cluster: "dnd" };
@@ -59,12 +59,12 @@ describe("DataDirectory", () => {
     {
       title: "has no format version",
       content: JSON.stringify(identity),
-      message: /has no format version.*requires format version 1/,
+      message: /has no format version.*requires format version 2/,
     },
     {
       title: "has another format version",
-      content: JSON.stringify({ formatVersion: 2, ...identity }),
-      message: /has format version 2.*requires format version 1/,
+      content: JSON.stringify({ formatVersion: 1, ...identity }),
+      message: /has format version 1.*requires format version 2/,
     },
     {
       title: "is corrupted",

@@ -1,13 +1,12 @@
 // The format of node.json, in which a node keeps its identity and its view of the membership.
 import { randomBytes } from "node:crypto";
+import { crc32 } from "node:zlib";
 import type { DndError } from "@dnd/client";
 import { invalidArgument } from "@dnd/client/internal";
 import type { MembershipSnapshot } from "@dnd/gossip";
 
 /** The version of the data directory's format. Increment it with any incompatible change. */
-const FORMAT_VERSION = 1;
-
-const NODE_ID_PATTERN = /^[0-9a-f]{32}$/;
+const FORMAT_VERSION = 2;
 
 /** What a node needs in order to resume as the same member after a restart. */
 export interface NodeState {
@@ -29,7 +28,8 @@ export function newNodeState(cluster: string): NodeState {
 }
 
 export function serializeNodeState(state: NodeState): string {
-  return JSON.stringify({ formatVersion: FORMAT_VERSION, ...state });
+  const content = { formatVersion: FORMAT_VERSION, ...state };
+  return JSON.stringify({ ...content, checksum: checksumOf(content) });
 }
 
 /**
@@ -49,8 +49,13 @@ export function parseNodeState(text: string, path: string): NodeState {
     throw corruptedFileError(path);
   }
 
-  // The version is checked first, because the other fields may differ between versions.
-  const { formatVersion, ...state } = json as NodeState & { formatVersion?: unknown };
+  // Damage can change the version too. Only the first version had no checksum.
+  const { checksum, ...content } = json as NodeState & Record<string, unknown>;
+  if (checksum !== undefined && checksum !== checksumOf(content)) {
+    throw corruptedFileError(path);
+  }
+
+  const { formatVersion, ...state } = content;
   if (formatVersion !== FORMAT_VERSION) {
     const found =
       formatVersion === undefined
@@ -62,15 +67,20 @@ export function parseNodeState(text: string, path: string): NodeState {
     );
   }
 
-  if (!NODE_ID_PATTERN.test(state.id) || typeof state.cluster !== "string") {
+  if (checksum === undefined) {
     throw corruptedFileError(path);
   }
   return state;
 }
 
+function checksumOf(content: object): number {
+  return crc32(JSON.stringify(content));
+}
+
 function corruptedFileError(path: string, cause?: unknown): DndError {
   return invalidArgument(
-    `Cannot use ${path}: the file is corrupted. Delete it to keep the data under a new node id`,
+    `Cannot use ${path}: the file is corrupted. Delete it to keep the data under a new node id. ` +
+      "A member of a cluster then needs a seed to join again",
     cause,
   );
 }

@@ -93,6 +93,9 @@ function describeFailedJoin({ gossip }: Core): string {
     .filter(({ state }) => state !== "self")
     .map(({ address, reason }) => (reason === undefined ? address : `${address} (${reason})`));
 
+  if (seeds.length === 0) {
+    return "its data is from a cluster. Give it a seed, or delete placement.pb to run it standalone";
+  }
   return (
     `it has not joined a cluster through ${seeds.join(" or ")}. Check that a seed is running, ` +
     `has the same cluster name and key file, and can reach this node at ${gossip.address}`

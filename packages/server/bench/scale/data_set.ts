@@ -1,9 +1,8 @@
 // The store that the scale benchmarks start from. Seeding takes minutes, so the store is kept in
 // the temporary directory between runs, and each benchmark works on copies.
-import { execFileSync } from "node:child_process";
 import { hash } from "node:crypto";
 import { existsSync } from "node:fs";
-import { mkdir, rename, rm } from "node:fs/promises";
+import { cp, mkdir, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { VersionedMap } from "@dnd/store";
@@ -46,9 +45,7 @@ export async function copyDataSet({ path }: DataSet, dataDir: string): Promise<v
   const store = storePath(dataDir);
   await rm(store, { recursive: true, force: true });
   await mkdir(dataDir, { recursive: true });
-
-  // The checkpoint is valid only with the exact modification times, which `fs.cp` rounds.
-  execFileSync("cp", ["-a", path, store]);
+  await cp(path, store, { recursive: true });
 }
 
 async function seed(path: string, keyCount: number): Promise<void> {

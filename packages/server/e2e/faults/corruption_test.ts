@@ -1,98 +1,128 @@
-import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
-import { readdir, readFile, writeFile } from "node:fs/promises";
+import { cp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { VersionedMap } from "@dnd/store";
 import { expect } from "chai";
 import { storePath } from "../../node/data_directory.ts";
 import {
   expectKeys,
   generateKeys,
-  listKeys,
-  memberStatus,
+  populate,
+  readinessIssues,
+  scrapeMetrics,
   startCluster,
   waitUntilSettled,
 } from "../harness/cluster.ts";
 import { useNodeProcesses } from "../harness/fixtures.ts";
+import type { NodeProcess } from "../harness/node_process.ts";
 import { waitUntil } from "../harness/wait.ts";
 
-describe("A node whose LevelDB manifest is missing", function () {
-  const { define } = useNodeProcesses(this);
-  const corrupted = define("corrupted", { logLevel: "silent" });
-  const peer = define("peer");
+const KEYS = generateKeys(30);
 
-  it("repairs its store at startup, and no longer counts as an in-sync replica", async () => {
-    await startCluster([corrupted, peer]);
-    await corrupted.stop();
-    await peer.kill();
-    await writeFile(join(storePath(corrupted.dataDir), "CURRENT"), "MANIFEST-999999\n");
-
-    await corrupted.start();
-
-    expect(await memberStatus(corrupted.client, corrupted.name)).to.include({ inSync: 0 });
-  });
-});
-
-describe("A standalone node whose store cannot be repaired in place", function () {
-  const { define } = useNodeProcesses(this);
-  const corrupted = define("corrupted", { logLevel: "silent" });
-  const peer = define("peer");
-
-  const directory = storePath(corrupted.dataDir);
-  const quarantine = `${directory}-corrupted`;
-  const keys = generateKeys(90);
-  const lostKey = "key50";
-
-  before(async () => {
-    await createStore(directory, keys);
-    await corruptKey(directory, lostKey);
-
-    await corrupted.start();
-    await waitUntil("a scan has found the corruption", async () => {
-      return (await listKeys(corrupted)).length > 0;
-    });
-  });
-
-  it("keeps the corrupted files while they are the only replica", () => {
-    expect(existsSync(quarantine)).to.equal(false);
-  });
-
-  describe("after a second node has joined", () => {
-    before(() => peer.start([corrupted]));
-
-    it("quarantines the files and rebuilds its store, losing only the corrupted key", async () => {
-      await waitUntil("the files are quarantined", () => existsSync(quarantine));
-      await waitUntilSettled([corrupted, peer]);
-
-      const intactKeys = keys.filter((key) => key !== lostKey);
-      await expectKeys([corrupted, peer], intactKeys);
-    });
-  });
-});
-
-/** Creates a store whose rows are in an SSTable. Random values keep the table uncompressed. */
-async function createStore(directory: string, keys: readonly string[]): Promise<void> {
-  const map = await VersionedMap.open(directory);
-  await Promise.all(keys.map((key) => map.set(key, randomBytes(30_000))));
-  await map.close();
-
-  // Reopening moves the rows from LevelDB's write-ahead log into a table.
-  const reopened = await VersionedMap.open(directory);
-  await reopened.close();
+/** Flips a bit in the middle of LevelDB's log, which makes it skip the records that follow. */
+async function damageLog({ dataDir }: NodeProcess): Promise<void> {
+  const names = await readdir(storePath(dataDir));
+  const file = join(storePath(dataDir), names.find((name) => name.endsWith(".log")) ?? "");
+  const bytes = await readFile(file);
+  const middle = Math.floor(bytes.length / 2);
+  await writeFile(file, bytes.fill(bytes.readUInt8(middle) ^ 1, middle, middle + 1));
 }
 
-/** Flips one bit of a key. The row is then out of order, which hides the rows that follow it. */
-async function corruptKey(directory: string, key: string): Promise<void> {
-  const tableName = (await readdir(directory)).find((name) => name.endsWith(".ldb"));
-  if (tableName === undefined) {
-    throw new Error(`Cannot corrupt ${key}: ${directory} contains no table`);
+async function corruptionCount({ client }: NodeProcess): Promise<number | undefined> {
+  return (await scrapeMetrics(client))["dnd_store_corruptions_total"];
+}
+
+describe("A replica that has lost writes which only one other replica has", function () {
+  const { define } = useNodeProcesses(this);
+  const damaged = define("damaged", { logLevel: "silent" });
+  const upToDate = define("up-to-date");
+  const outdated = define("outdated");
+  const nodes = [damaged, upToDate, outdated];
+  const copy = `${damaged.dataDir}-copy`;
+
+  before(() => startCluster(nodes));
+
+  const losses: Record<string, () => Promise<void>> = {
+    "through a damaged log": () => damageLog(damaged),
+    "by being restored from a copy, as the operations guide describes": async () => {
+      await rm(damaged.dataDir, { recursive: true });
+      await cp(copy, damaged.dataDir, { recursive: true });
+      await rm(join(damaged.dataDir, "placement.pb"));
+    },
+  };
+
+  for (const [value, lose] of Object.entries(losses)) {
+    it(`stays out of quorums until it has restored what it lost ${value}`, async () => {
+      await Promise.all([damaged.stop(), outdated.stop()]);
+      await rm(copy, { recursive: true, force: true });
+      await cp(damaged.dataDir, copy, { recursive: true });
+      await damaged.start();
+      for (const key of KEYS) {
+        await damaged.client.put(key, value, { w: "quorum" });
+      }
+      await Promise.all([damaged.kill(), upToDate.kill()]);
+
+      await lose();
+      await Promise.all([damaged.start(), outdated.start()]);
+      const lastKey = KEYS.at(-1) ?? "";
+      for (const { url } of [damaged, outdated]) {
+        const { status } = await fetch(`${url}/kv/${lastKey}?r=quorum&timeout=1s`);
+        expect(status).to.be.oneOf([503, 504]);
+      }
+
+      await upToDate.start();
+      await waitUntilSettled(nodes);
+      expect(await damaged.client.get(lastKey)).to.equal(value);
+      expect(await readinessIssues(damaged)).not.to.include("data-loss");
+    });
   }
 
-  const tablePath = join(directory, tableName);
-  const table = await readFile(tablePath);
-  const rowPrefix = "e/";
-  const keyOffset = table.indexOf(rowPrefix + key) + rowPrefix.length;
+  it("refuses quorums without node.json, until it has joined again", async () => {
+    await damaged.stop();
+    await rm(join(damaged.dataDir, "node.json"));
+    await Promise.all([upToDate.stop(), outdated.stop()]);
 
-  table.writeUInt8(table.readUInt8(keyOffset) ^ 0b100, keyOffset);
-  await writeFile(tablePath, table);
-}
+    await damaged.start();
+    const { status } = await fetch(`${damaged.url}/kv/key0?r=quorum&timeout=1s`);
+    expect(status).to.be.oneOf([503, 504]);
+
+    await Promise.all([damaged.stop(), upToDate.start(), outdated.start()]);
+    await damaged.start([upToDate]);
+    await waitUntilSettled(nodes);
+    await expectKeys([damaged], KEYS);
+  });
+});
+
+describe("A standalone node", function () {
+  const { define } = useNodeProcesses(this);
+
+  it("reports a loss across restarts, until its report is deleted", async () => {
+    const node = define("damaged", { logLevel: "silent" });
+    await startCluster([node]);
+    await populate(node, KEYS);
+    await node.stop();
+    await damageLog(node);
+
+    await node.start();
+    await waitUntil("the loss is reported", () => existsSync(join(node.dataDir, "DATA-LOSS")));
+    await node.kill();
+    await startCluster([node]);
+
+    const { issues = [] } = await node.client.readiness();
+    const [, report = ""] = /delete (.+)$/.exec(issues[0]?.message ?? "") ?? [];
+    await rm(report);
+    expect(await readinessIssues(node)).to.deep.equal([]);
+  });
+
+  it("raises no alarm after being killed with --durability async", async () => {
+    const node = define("async", { flags: ["--durability=async"] });
+    await startCluster([node]);
+    await populate(node, KEYS);
+    await node.kill();
+
+    await startCluster([node]);
+
+    await expectKeys([node], KEYS);
+    expect(await readinessIssues(node)).to.deep.equal([]);
+    expect(await corruptionCount(node)).to.equal(0);
+  });
+});

@@ -87,12 +87,6 @@ export class Membership {
   }
 }
 
-/** Whether a snapshot contains another member that has neither left nor been forgotten. */
-export function hasPeers(snapshot: MembershipSnapshot | undefined): boolean {
-  const states = snapshot === undefined ? [] : [...memberStates(snapshot).values()];
-  return states.some((state) => !hasDeparted(state));
-}
-
 /**
  * Returns gossip's `mayForget` callback. Gossip forgets a dead member after six days, or when this
  * node has taken its name. Both cases need the same last-replica check as `dnd forget`.

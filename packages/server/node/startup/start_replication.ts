@@ -3,16 +3,34 @@ import {
   PeerClient,
   PeerServer,
   type ReplacementOptions,
-  replicationFactorOf,
   Replicator,
+  type SnapshotProblem,
 } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
-import type { NodeSettings } from "../../options.ts";
+import type { Logger, NodeSettings } from "../../options.ts";
 import type { BackgroundFailures } from "../background_failures.ts";
 import { storePath } from "../data_directory.ts";
-import { hasPeers, Membership } from "../membership/membership.ts";
+import { DataLossReport } from "../data_loss_report.ts";
+import { Membership } from "../membership/membership.ts";
 import { Quarantine } from "../membership/quarantine.ts";
 import type { StartupContext } from "./startup_context.ts";
+
+const RESYNC_NOTICE =
+  "its partitions are out of sync until they are merged with any other replicas";
+
+const SNAPSHOT_PROBLEMS: Record<SnapshotProblem, { reason: string; isCorruption: boolean }> = {
+  corrupted: { reason: "placement.pb is corrupted", isCorruption: true },
+  outdated: { reason: "placement.pb is older than the store", isCorruption: true },
+  "other-node": { reason: "this node has a new id", isCorruption: false },
+  "store-unflushed": {
+    reason: "this node did not stop cleanly, and ran with --durability async",
+    isCorruption: false,
+  },
+  "store-damaged": {
+    reason: "the store is corrupted, or was deleted or replaced, and may have lost data",
+    isCorruption: true,
+  },
+};
 
 export interface ReplicationComponents {
   map: VersionedMap;
@@ -31,10 +49,11 @@ export async function startReplication(context: StartupContext): Promise<Replica
   const { id, lastInMajorityAt } = state;
   const startedAt = Date.now();
   const placement = await directory?.readPlacement();
+  const dataLossReport = new DataLossReport(dataDir, logger);
 
   // No I/O may be awaited between opening the store and creating the replicator, which has to be
   // listening when the store reports corruption that it found while opening.
-  const map = await openStore(context, placement);
+  const map = await openStore(context);
   let corruptionCount = 0;
   map.on("corruption", () => corruptionCount++);
 
@@ -56,8 +75,20 @@ export async function startReplication(context: StartupContext): Promise<Replica
       return peerClient.send(...request);
     },
     replacement: replacementOptions(settings, membership),
+    otherIssues: () => dataLossReport.issues(),
+    async onInitialize({ total, damaged }) {
+      if (damaged > 0) {
+        await dataLossReport.record(damaged);
+      } else if (map.dataLoss?.cause === "unflushed") {
+        const message = "no in-sync replica is left: serving the writes that reached any disk";
+        logger.warn({ partitions: total }, message);
+      }
+    },
   });
   lifecycle.onClose(() => replicator.close());
+  if (logSnapshotProblem({ map, replicator }, logger)) {
+    corruptionCount++;
+  }
   // The client closes first, which aborts any RPC that the replicator would otherwise wait for.
   lifecycle.onClose(() => peerClient.close());
 
@@ -84,6 +115,29 @@ export async function startReplication(context: StartupContext): Promise<Replica
   };
 }
 
+/** Returns whether the problem is a corruption that the store does not report itself. */
+function logSnapshotProblem(
+  { map, replicator }: Pick<ReplicationComponents, "map" | "replicator">,
+  logger: Logger,
+): boolean {
+  if (replicator.expectsPeers) {
+    logger.warn(
+      {},
+      "this node's data is from a cluster, so it refuses quorum requests until it has joined one. " +
+        "Give it a seed. To run it standalone instead, stop it and delete placement.pb",
+    );
+  }
+
+  const problem = replicator.snapshotProblem;
+  if (problem === undefined || map.dataLoss?.cause === "corruption") {
+    return false;
+  }
+
+  const { reason, isCorruption } = SNAPSHOT_PROBLEMS[problem];
+  logger[isCorruption ? "error" : "warn"]({}, `${reason}: ${RESYNC_NOTICE}`);
+  return isCorruption;
+}
+
 function reportFailures(
   { map, replicator }: Pick<ReplicationComponents, "map" | "replicator">,
   failures: BackgroundFailures,
@@ -107,24 +161,17 @@ function replacementOptions(
   return { afterMs, removeMember: (member) => membership.replace(member) };
 }
 
-async function openStore(
-  { settings, logger, lifecycle, state }: StartupContext,
-  placement: Uint8Array | undefined,
-): Promise<VersionedMap> {
+async function openStore({ settings, logger, lifecycle }: StartupContext): Promise<VersionedMap> {
   const { dataDir, durability } = settings;
-  // The store discards corrupted data only if it can be fetched again from another replica.
-  const isReplicated =
-    hasPeers(state.membership) && placement !== undefined && replicationFactorOf(placement) !== 1;
-
   const map = await VersionedMap.open(dataDir && storePath(dataDir), {
     sync: durability === "sync",
-    isReplicated,
   });
   lifecycle.onClose(() => map.close());
 
   map.on("corruption", (partition) => {
     if (partition === undefined) {
-      logger.error({}, "the store is corrupted: restoring all partitions from other replicas");
+      const reason = `the store is corrupted and may have lost data (${map.dataLoss?.description})`;
+      logger.error({}, `${reason}: ${RESYNC_NOTICE}`);
     } else {
       logger.warn({ partition }, "a partition is corrupted: restoring it from other replicas");
     }
