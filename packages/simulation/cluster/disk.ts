@@ -1,4 +1,4 @@
-import type { Level } from "@dnd/store";
+import type { Level, WitnessStorage } from "@dnd/store";
 import { randomInt } from "../prng.ts";
 import { sleep } from "../virtual_time.ts";
 
@@ -10,17 +10,41 @@ type Changes = Map<string, Buffer | undefined>;
  * before a batch is durable, or after it is durable but before the writer has been told.
  */
 export class SimulatedDisk implements Level {
-  readonly #rows: Map<string, Buffer>;
+  /** The store's record outside the database. */
+  readonly witness: WitnessStorage = {
+    read: async () => this.#witnessRecord,
+    write: async (record) => {
+      if (this.#state !== "crashed") {
+        this.#witnessRecord = record;
+      }
+    },
+  };
+  readonly #rows = new Map<string, Buffer>();
+  /** Every batch that was written, like a write-ahead log that is never compacted. */
+  readonly #log: Changes[] = [];
+  #witnessRecord: Uint8Array | undefined;
   #state: "open" | "closed" | "crashed" = "open";
 
-  constructor(rows: Map<string, Buffer> = new Map()) {
-    this.#rows = rows;
+  constructor(log: readonly Changes[] = [], witnessRecord?: Uint8Array) {
+    this.#witnessRecord = witnessRecord;
+    for (const changes of log) {
+      this.#apply(changes);
+    }
+  }
+
+  get batchCount(): number {
+    return this.#log.length;
+  }
+
+  /** Returns a copy. As with a damaged log, `count` batches from position `start` may be lost. */
+  copy({ start = 0, count = 0 }: { start?: number; count?: number } = {}): SimulatedDisk {
+    return new SimulatedDisk(this.#log.toSpliced(start, count), this.#witnessRecord);
   }
 
   /** Makes every further operation fail. Returns the disk that the restarted process finds. */
   crash(): SimulatedDisk {
     this.#state = "crashed";
-    return new SimulatedDisk(new Map(this.#rows));
+    return this.copy();
   }
 
   /** Flips one bit in the last byte of a row. */
@@ -82,7 +106,14 @@ export class SimulatedDisk implements Level {
   async #commit(changes: Changes): Promise<void> {
     await sleep(1 + randomInt(5));
     this.#assertOpen();
+    this.#apply(changes);
 
+    await sleep(randomInt(3));
+    this.#assertOpen();
+  }
+
+  #apply(changes: Changes): void {
+    this.#log.push(changes);
     for (const [key, value] of changes) {
       if (value === undefined) {
         this.#rows.delete(key);
@@ -90,9 +121,6 @@ export class SimulatedDisk implements Level {
         this.#rows.set(key, value);
       }
     }
-
-    await sleep(randomInt(3));
-    this.#assertOpen();
   }
 
   #assertOpen(): void {

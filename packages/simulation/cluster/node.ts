@@ -37,10 +37,11 @@ export class SimulatedNode {
   peers: readonly Member[] = [];
   /** Whether the peers are told that this node is being decommissioned. */
   isLeaving = false;
+  /** The store and the placement snapshot. A fault may replace them while the node is down. */
+  disk: SimulatedDisk = new SimulatedDisk();
+  snapshot: Uint8Array | undefined;
 
   readonly #options: NodeOptions;
-  #disk = new SimulatedDisk();
-  #snapshot: Uint8Array | undefined;
   #process: Process | undefined;
 
   constructor(id: string, options: NodeOptions) {
@@ -66,7 +67,10 @@ export class SimulatedNode {
   /** Starts a new process on the node's disk. */
   async start(): Promise<void> {
     const { network, replicationFactor, clockOffsetMs, replaceAfterMs, hasSeeds } = this.#options;
-    const map = await VersionedMap.open(this.#disk, { now: () => Date.now() + clockOffsetMs });
+    const map = await VersionedMap.open(this.disk, {
+      now: () => Date.now() + clockOffsetMs,
+      witness: this.disk.witness,
+    });
 
     // The promises of a crashed process keep running, so they must be kept from having any effect.
     const assertRunning = () => {
@@ -80,7 +84,7 @@ export class SimulatedNode {
       lastSave = lastSave.then(async () => {
         await sleep(1 + randomInt(5));
         assertRunning();
-        this.#snapshot = snapshot;
+        this.snapshot = snapshot;
       });
       return lastSave;
     };
@@ -99,7 +103,7 @@ export class SimulatedNode {
         replaceAfterMs === undefined ? undefined : { afterMs: replaceAfterMs, removeMember },
       peers: () => this.peers,
       hasSeeds,
-      snapshot: this.#snapshot,
+      snapshot: this.snapshot,
       saveSnapshot,
       transport: network.createTransport(this.id, assertRunning),
     });
@@ -117,7 +121,7 @@ export class SimulatedNode {
   /** Ends the process at once, like `kill -9`. */
   crash(): void {
     const { map, replicator } = this.#runningProcess();
-    this.#disk = this.#disk.crash();
+    this.disk = this.disk.crash();
     this.#process = undefined;
 
     // This only stops the timers of the old process. It may fail, because the disk has crashed.
@@ -126,7 +130,7 @@ export class SimulatedNode {
 
   /** Flips a bit in the stored entry of a key. */
   corrupt(key: string): void {
-    this.#disk.corrupt(`e/${key}`);
+    this.disk.corrupt(`e/${key}`);
   }
 
   /** Executes a peer's RPC. Like the server, it refuses a removed member until that rejoins. */

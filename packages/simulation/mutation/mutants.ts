@@ -36,8 +36,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a crash loses writes that the disk has acknowledged": {
     file: "simulation/dist/cluster/disk.js",
-    original: "new SimulatedDisk(new Map(this.#rows))",
-    replacement: "new SimulatedDisk()",
+    original: "return this.copy();",
+    replacement: "return new SimulatedDisk();",
     caughtBy: "forgotten-replicas-return",
   },
   "a replica stays in sync after it detects corruption": {
@@ -45,6 +45,62 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     original: "void placement.markOutOfSync(",
     replacement: "void (",
     caughtBy: "corrupted-read",
+  },
+
+  // Silent loss of data
+  "data loss: a store that is behind its witness counts as complete": {
+    file: "store/dist/recovery/witness.js",
+    original: "commit < witnessed.commit",
+    replacement: "false",
+    caughtBy: "lost-last-commits",
+  },
+  "data loss: a gap between commits goes unnoticed": {
+    file: "store/dist/recovery/witness.js",
+    original: "this.#commitRows.length > 1",
+    replacement: "false",
+    caughtBy: "lost-earlier-commit",
+  },
+  "data loss: a store that has lost data keeps its id": {
+    file: "store/dist/recovery/witness.js",
+    original: "this.#record.id = randomBytes",
+    replacement: "this.#record.id ||= randomBytes",
+    caughtBy: "lost-commits-and-crash",
+  },
+  "data loss: a snapshot is believed whichever store it describes": {
+    file: "replication/dist/placement/snapshot_seal.js",
+    original: "sealed.storeId === id && ",
+    replacement: "",
+    caughtBy: "lost-commits-and-crash",
+  },
+  "data loss: a snapshot is believed although the store is an older copy": {
+    file: "replication/dist/placement/snapshot_seal.js",
+    original: " && sealed.storeCommit <= commit",
+    replacement: "",
+    caughtBy: "lost-newer-store",
+  },
+  "data loss: an older copy of a snapshot is believed": {
+    file: "replication/dist/placement/snapshot_seal.js",
+    original: "sealed.sequence < snapshot",
+    replacement: "false",
+    caughtBy: "outdated-snapshot",
+  },
+  "data loss: the checksum of a snapshot is ignored": {
+    file: "replication/dist/placement/snapshot_seal.js",
+    original: "verifyChecksum(Buffer.from(options.snapshot))",
+    replacement: "options.snapshot.subarray(4)",
+    caughtBy: "corrupted-snapshot",
+  },
+  "data loss: a damaged replica serves plain reads on its own": {
+    file: "replication/dist/coordinator/read.js",
+    original: "placement.states.isDamaged(partition)",
+    replacement: "false",
+    caughtBy: "damaged-replica-alone",
+  },
+  "data loss: a partition is initialized without merging the survivors": {
+    file: "replication/dist/rebalance/rebalancer.js",
+    original: "hasMergedSurvivors(placement, transfer)",
+    replacement: "true",
+    caughtBy: "all-replicas-damaged",
   },
 
   // Quorums

@@ -5,6 +5,7 @@
 import type { RpcName } from "@dnd/protocol";
 import type { ReplicationFactor } from "@dnd/replication";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
+import { SimulatedDisk } from "../cluster/disk.ts";
 import type { Rpc } from "../cluster/network.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { chance, pick, randomInt } from "../prng.ts";
@@ -80,6 +81,7 @@ export class Nemesis {
       () => this.#addShortLivedNode(),
       () => this.#decommission(node),
       () => this.#destroyAndReplace(node),
+      () => this.#loseDataSilently(node),
       () => this.#changeReplicationFactor(node),
     ];
     await pick(faults)();
@@ -179,27 +181,38 @@ export class Nemesis {
 
   /** Destroys a node with its disk, provided that its partitions have other in-sync replicas. */
   async #destroyAndReplace(node: SimulatedNode): Promise<void> {
+    if (this.#cluster.nodes.length > MIN_NODES && (await this.#waitUntilRedundant())) {
+      this.#onDiskLoss();
+      node.crash();
+      this.#cluster.removeNode(node);
+      await this.#join();
+    }
+  }
+
+  /** Restarts a node without its store, without its last commits, or without some earlier ones. */
+  async #loseDataSilently(node: SimulatedNode): Promise<void> {
+    if (await this.#waitUntilRedundant()) {
+      this.#onDiskLoss();
+      node.crash();
+      const lost = { start: randomInt(node.disk.batchCount), count: pick([1, 100, Infinity]) };
+      node.disk = chance(1 / 4) ? new SimulatedDisk() : node.disk.copy(lost);
+      this.#cluster.network.isolate([pick(this.#cluster.nodes)]);
+      await node.start();
+    }
+  }
+
+  /** Heals the network, and returns whether every partition then has several in-sync replicas. */
+  async #waitUntilRedundant(): Promise<boolean> {
     const { network, nodes } = this.#cluster;
-    const isRedundant = nodes.every(
-      (member) => member.isUp && member.replicator.replicationFactor !== 1,
-    );
-    if (!isRedundant || nodes.length <= MIN_NODES) {
-      return;
+    if (!nodes.every((member) => member.isUp && member.replicator.replicationFactor !== 1)) {
+      return false;
     }
 
     network.heal();
-    const isBalanced = await waitUntil(
-      () => nodes.every(({ replicator }) => replicator.pendingPartitions === 0),
-      { timeoutMs: MINUTE_MS, intervalMs: 500 },
-    );
-    if (!isBalanced) {
-      return;
-    }
-
-    this.#onDiskLoss();
-    node.crash();
-    this.#cluster.removeNode(node);
-    await this.#join();
+    return waitUntil(() => nodes.every(({ replicator }) => replicator.pendingPartitions === 0), {
+      timeoutMs: MINUTE_MS,
+      intervalMs: 500,
+    });
   }
 
   async #changeReplicationFactor(node: SimulatedNode): Promise<void> {

@@ -1,5 +1,6 @@
 import { ANTI_ENTROPY_SCENARIOS } from "./anti_entropy.ts";
 import { CONSISTENCY_SCENARIOS } from "./consistency.ts";
+import { DATA_LOSS_SCENARIOS } from "./data_loss.ts";
 import { NODE_REMOVAL_SCENARIOS } from "./node_removal.ts";
 import { READ_MODIFY_WRITE_SCENARIOS } from "./read_modify_write.ts";
 import { REBALANCING_SCENARIOS } from "./rebalancing.ts";
@@ -20,4 +21,5 @@ export const SCENARIOS: readonly Scenario[] = [
   ...WITHDRAWAL_SCENARIOS,
   ...ANTI_ENTROPY_SCENARIOS,
   ...STORAGE_SCENARIOS,
+  ...DATA_LOSS_SCENARIOS,
 ];

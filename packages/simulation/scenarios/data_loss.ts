@@ -1,0 +1,159 @@
+// Silent loss of data: a node restarts, and its disk no longer has what it has acknowledged.
+import type { Entry } from "@dnd/protocol";
+import { SimulatedDisk } from "../cluster/disk.ts";
+import { assertBecomesHealthy } from "../cluster/health.ts";
+import type { SimulatedNode } from "../cluster/node.ts";
+import { invariant } from "../invariant_violation.ts";
+import { SECOND_MS, sleep } from "../virtual_time.ts";
+import {
+  assertNoStaleQuorumRead,
+  assertNotReportedAbsent,
+  assertReadableAfterHealing,
+  assertReads,
+} from "./assertions.ts";
+import { KEY, keyWithPrimary, put, rankNodes, rebalanceTo } from "./fixtures.ts";
+import type { Nodes, Scenario } from "./scenario.ts";
+
+/** Stops a node, and makes it lose the write that it has stored since `before` was copied. */
+type Loss = (node: SimulatedNode, before: SimulatedDisk) => Promise<void>;
+
+const LOSSES: Record<string, Loss> = {
+  async "last-commits"(node, before) {
+    node.crash();
+    node.disk = node.disk.copy({ start: before.batchCount, count: Infinity });
+  },
+  "earlier-commit": loseEarlierCommit,
+  async "whole-store"(node) {
+    node.crash();
+    node.disk = new SimulatedDisk();
+  },
+  async "newer-store"(node, before) {
+    await node.stop();
+    node.disk = before;
+  },
+  // The process that detects the loss is killed before it has saved a snapshot.
+  async "commits-and-crash"(node, before) {
+    await loseEarlierCommit(node, before);
+    await node.start();
+    node.crash();
+  },
+};
+
+export const DATA_LOSS_SCENARIOS: readonly Scenario[] = [
+  ...Object.entries(LOSSES).map(([name, lose]): Scenario => ({
+    id: `lost-${name}`,
+    title: `keeps a replica out of quorums until it has restored what it lost (${name})`,
+    size: 3,
+    async run(cluster, nodes) {
+      const [damaged, upToDate, outdated] = nodes;
+      const { entry, before } = await writeWithoutThirdReplica(nodes);
+
+      await lose(damaged, before);
+      cluster.network.isolate([upToDate]);
+      await damaged.start();
+      await outdated.start();
+
+      await assertNoStaleQuorumRead(damaged, entry);
+      await assertNoStaleQuorumRead(outdated, entry);
+      await assertReadableAfterHealing(cluster, entry);
+    },
+  })),
+  {
+    id: "damaged-replica-alone",
+    title: "does not serve the older values of a damaged replica that has not reached a peer",
+    size: 3,
+    async run(cluster, nodes) {
+      const [damaged] = nodes;
+      const { entry, before } = await writeWithoutThirdReplica(nodes);
+
+      damaged.crash();
+      damaged.disk = damaged.disk.copy({ start: before.batchCount, count: Infinity });
+      cluster.network.isolate([damaged]);
+      await damaged.start();
+
+      const heal = sleep(2 * SECOND_MS).then(() => cluster.network.heal());
+      await Promise.all([assertReads(damaged, entry), heal]);
+    },
+  },
+  {
+    id: "all-replicas-damaged",
+    title: "merges what the replicas have left before it serves a partition that all have damaged",
+    size: 3,
+    async run(cluster, nodes) {
+      const [first, second, survivor] = rankNodes(cluster, KEY);
+      const start = first.disk.batchCount;
+      const entry = await put(first, { key: KEY, w: "all" });
+      await put(first, { key: "lost everywhere", w: "all" });
+
+      for (const node of nodes) {
+        node.crash();
+        node.disk = node.disk.copy({ start: node === survivor ? start + 1 : start, count: 2 });
+      }
+      await first.start();
+      await second.start();
+      await sleep(15 * SECOND_MS);
+      await survivor.start();
+
+      const isServing = async () => (await first.replicator.inspectKey(KEY))[0]?.isInSync === true;
+      for (let attempt = 0; attempt < 3_000 && !(await isServing()); attempt++) {
+        await sleep(10);
+      }
+      await assertReads(first, entry);
+      await assertBecomesHealthy(nodes);
+      await assertReads(second, entry);
+    },
+  },
+  {
+    id: "outdated-snapshot",
+    title: "does not believe an older snapshot about partitions that it has handed off since",
+    size: 2,
+    async run(cluster, [restored, owner]) {
+      const key = keyWithPrimary(cluster, owner);
+      await put(owner, { key, w: "all" });
+      const { snapshot } = restored;
+      await rebalanceTo(owner, 1);
+
+      restored.crash();
+      restored.snapshot = snapshot;
+      cluster.network.isolate([restored]);
+      await restored.start();
+      await sleep(15 * SECOND_MS);
+
+      await assertNotReportedAbsent(restored, { key });
+    },
+  },
+  {
+    id: "corrupted-snapshot",
+    title: "does not spread a member id with a flipped bit from a snapshot",
+    size: 3,
+    async run({ nodes }, [damaged, peer]) {
+      await damaged.stop();
+      const snapshot = Buffer.from(damaged.snapshot ?? []);
+      snapshot.write("m", snapshot.indexOf(peer.id));
+      damaged.snapshot = snapshot;
+
+      await damaged.start();
+      await assertBecomesHealthy(nodes);
+
+      const replicas = await peer.replicator.inspectKey(KEY);
+      invariant(replicas.length === nodes.length, `"${KEY}" has ${replicas.length} replicas`);
+    },
+  },
+];
+
+async function loseEarlierCommit(node: SimulatedNode, before: SimulatedDisk): Promise<void> {
+  await put(node, { key: "later", w: "quorum" });
+  node.crash();
+  node.disk = node.disk.copy({ start: before.batchCount, count: 1 });
+}
+
+/** Overwrites a key while the third node is down. `before` is the first node's earlier disk. */
+async function writeWithoutThirdReplica([first, , third]: Nodes): Promise<{
+  entry: Entry;
+  before: SimulatedDisk;
+}> {
+  await put(first, { key: KEY, w: "all" });
+  await third.stop();
+  const before = first.disk.copy();
+  return { entry: await put(first, { key: KEY, w: "quorum" }), before };
+}
