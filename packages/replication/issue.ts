@@ -4,6 +4,7 @@
  * - `disk-full`: the disk has no space for new values
  * - `disk-stalled`: a write to the disk has been pending for seconds
  * - `foreign-cluster`: a seed, or a node that has this one as a seed, is in another cluster
+ * - `data-loss`: the node has lost data that no other replica could restore
  * - `peer-unreachable`: a member is down, or is alive but RPCs to it fail
  * - `peer-unknown`: the routing table names a member that gossip has not reported yet
  * - `sync-failed`: anti-entropy failed, locally or with a live member
@@ -15,6 +16,7 @@ export type IssueCode =
   | "disk-full"
   | "disk-stalled"
   | "foreign-cluster"
+  | "data-loss"
   | "peer-unreachable"
   | "peer-unknown"
   | "sync-failed"

@@ -33,6 +33,7 @@ import { MaintenanceLoop, type MaintenanceOptions } from "./maintenance.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import { Placement, type PlacementOptions } from "./placement/placement.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
+import { type SnapshotProblem, SnapshotSeal } from "./placement/snapshot_seal.ts";
 import { decommission, handoffShares } from "./rebalance/decommission.ts";
 import { partitionsAtRisk } from "./rebalance/last_replica.ts";
 import { withdraw } from "./rebalance/withdrawal.ts";
@@ -50,8 +51,8 @@ export interface ReplicatorOptions extends PlacementOptions, MaintenanceOptions 
   map: VersionedMap;
   /** Delivers RPCs to peers. The peers pass them to their own `handleRpc`. */
   transport: Transport;
-  /** Returns the issues of the membership layer, which are reported with those of replication. */
-  membershipIssues?: () => Issue[];
+  /** Returns issues of the caller, which this node reports with its own. */
+  otherIssues?: () => Issue[];
 }
 
 interface RequestOptions {
@@ -74,13 +75,14 @@ export class Replicator {
   /** Events for metrics and logs. */
   readonly events: ReplicationEmitter = new EventEmitter();
   readonly #context: NodeContext;
+  readonly #seal: SnapshotSeal;
+  readonly #otherIssues: () => Issue[];
   /** Whether this node had no partitions when it started. */
   readonly #isNewcomer: boolean;
   readonly #maintenance: MaintenanceLoop;
   readonly #clockSync: ClockSync;
   readonly #startupGate: StartupGate;
   readonly #diskSampler: DiskSampler;
-  readonly #membershipIssues: () => Issue[];
   readonly #readRate = new EwmaRate();
   readonly #writeRate = new EwmaRate();
   /** The grace period lets RPCs in flight end, so that a request can report its outcome. */
@@ -93,31 +95,48 @@ export class Replicator {
 
   constructor(options: ReplicatorOptions) {
     const { map, transport } = options;
-    const placement = new Placement(options);
+    this.#seal = new SnapshotSeal(map, options);
+    this.#otherIssues = options.otherIssues ?? (() => []);
+    const placement = new Placement(this.#seal.placementOptions);
     const { events } = this;
     const rpc = new RpcClient({ placement, transport, events });
 
     this.changeFeed = new ChangeFeed({ map, placement, rpc });
     const claims = new Claims({ map, placement, rpc });
     this.#context = { map, placement, rpc, claims, events, changeFeed: this.changeFeed };
-    this.#isNewcomer = placement.states.routed.size === 0;
+    this.#isNewcomer = placement.states.routed.size === 0 && this.#seal.problem !== "corrupted";
     this.#clockSync = new ClockSync(map.replica.clock, { placement, rpc });
     this.#maintenance = new MaintenanceLoop(this.#context, options);
     this.#diskSampler = new DiskSampler(map.replica);
-    this.#membershipIssues = options.membershipIssues ?? (() => []);
     this.#startupGate = new StartupGate(placement, {
       isCaughtUp: () => this.hasCaughtUp,
       isClockSettled: () => this.#clockSync.isSettled,
     });
 
     map.on("corruption", (partition) => {
-      void placement.markOutOfSync(partition === undefined ? ALL_PARTITIONS : [partition]);
+      const partitions = partition === undefined ? ALL_PARTITIONS : [partition];
+      placement.states.markDamaged(partitions);
+      void placement.markOutOfSync(partitions);
     });
     map.on("earlyExpiry", (partition) => {
       if (placement.peers.length > 0) {
         void placement.markOutOfSync([partition]);
       }
     });
+    if (this.#seal.problem !== undefined) {
+      // The next start may no longer know why the store has a new id. A failed save is retried.
+      placement.save().catch(() => undefined);
+    }
+  }
+
+  /** Why this node could not resume from its snapshot, and has to bootstrap all its partitions. */
+  get snapshotProblem(): SnapshotProblem | undefined {
+    return this.#seal.problem;
+  }
+
+  /** Whether this node had peers under a previous id, and refuses quorums until it meets one. */
+  get expectsPeers(): boolean {
+    return this.#seal.expectsPeers;
   }
 
   /** How many partitions this node still has to bootstrap, catch up on, or hand off. */
@@ -307,10 +326,11 @@ export class Replicator {
 
   /** This node's problems with its disk, its clock, its peers and rebalancing. */
   async issues(): Promise<Issue[]> {
+    const local = await localIssues(this.#context);
     return [
-      ...this.#membershipIssues(),
+      ...this.#otherIssues(),
       ...this.#maintenance.issues,
-      ...(await localIssues(this.#context)),
+      ...local,
       ...this.#clockSync.issues,
     ];
   }
@@ -348,6 +368,8 @@ export class Replicator {
     this.changeFeed.close();
     this.#context.rpc.close();
     await this.#maintenance.close();
+    // This only records the store's last commit, so the previous snapshot is good enough.
+    await this.#context.placement.save().catch(() => undefined);
   }
 
   #modify(operation: Operation, options: WriteOptions): Promise<WriteResult> {

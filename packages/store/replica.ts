@@ -26,3 +26,4 @@ export type { RecordOptions } from "./storage/record_reader.ts";
 export { applyExpiry, TOMBSTONE_GRACE_MS } from "./model/tombstone.ts";
 export { checkKey } from "./model/validation.ts";
 export { baseVersionTime, nextVersion, versionTime } from "./model/version.ts";
+export type { StorePosition } from "./recovery/witness.ts";

@@ -49,6 +49,7 @@ export interface Member {
  * - `disk-full`: the node has no free disk space for writes.
  * - `disk-stalled`: a write to the node's disk has not completed.
  * - `foreign-cluster`: a seed, or a node that has this one as a seed, is in another cluster.
+ * - `data-loss`: the node has lost data that no other replica could restore.
  * - `peer-unreachable`: a member is down, or is alive but RPCs to it fail.
  * - `peer-unknown`: the node is waiting for a member that it has not discovered yet.
  * - `sync-failed`: the last attempt to synchronize with a peer failed.
@@ -61,6 +62,7 @@ export type IssueCode =
   | "disk-full"
   | "disk-stalled"
   | "foreign-cluster"
+  | "data-loss"
   | "peer-unreachable"
   | "peer-unknown"
   | "sync-failed"

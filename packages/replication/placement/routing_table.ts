@@ -35,14 +35,6 @@ interface Route {
 
 const NO_ROUTE: Route = { revision: 0, partitions: PartitionSet.of([]) };
 
-/** Returns the replication factor of an encoded table, unless it has not been decided yet. */
-export function replicationFactorIn(table: RoutingTableMessage): ReplicationFactor | undefined {
-  if (table.replicationFactorVersion === "") {
-    return undefined;
-  }
-  return table.replicationFactor === ALL_ON_THE_WIRE ? "all" : table.replicationFactor;
-}
-
 /** One node's copy of the routing table. */
 export class RoutingTable {
   readonly #selfId: string;
@@ -146,7 +138,8 @@ export class RoutingTable {
     let hasChanged = false;
 
     if (table.replicationFactorVersion > this.#replicationFactorVersion) {
-      this.#replicationFactor = replicationFactorIn(table);
+      this.#replicationFactor =
+        table.replicationFactor === ALL_ON_THE_WIRE ? "all" : table.replicationFactor;
       this.#replicationFactorVersion = table.replicationFactorVersion;
       this.#digest = undefined;
       hasChanged = true;

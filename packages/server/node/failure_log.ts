@@ -9,6 +9,7 @@ const TASKS = [
   "garbage-collection",
   "scrub",
   "compaction",
+  "recovery",
   "log-readiness",
   "mark-established",
   "publish-disk-space",

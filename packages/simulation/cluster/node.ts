@@ -40,10 +40,11 @@ export class SimulatedNode {
   isLeaving = false;
   /** How far the node's wall clock is ahead of the virtual time. A change is a step. */
   clockOffsetMs: number;
+  /** The store and the placement snapshot. A fault may replace them while the node is down. */
+  disk: SimulatedDisk = new SimulatedDisk();
+  snapshot: Uint8Array | undefined;
 
   readonly #options: NodeOptions;
-  #disk = new SimulatedDisk();
-  #snapshot: Uint8Array | undefined;
   #process: Process | undefined;
 
   constructor(id: string, options: NodeOptions) {
@@ -71,7 +72,7 @@ export class SimulatedNode {
   async start(): Promise<void> {
     const { network, replicationFactor, replaceAfterMs, hasSeeds } = this.#options;
     const clock = new Clock({ wallClock: () => Date.now() + this.clockOffsetMs });
-    const map = await VersionedMap.open(this.#disk, { clock });
+    const map = await VersionedMap.open(this.disk, { clock, witness: this.disk.witness });
 
     // The promises of a crashed process keep running, so they must be kept from having any effect.
     const assertRunning = () => {
@@ -85,7 +86,7 @@ export class SimulatedNode {
       lastSave = lastSave.then(async () => {
         await sleep(1 + randomInt(5));
         assertRunning();
-        this.#snapshot = snapshot;
+        this.snapshot = snapshot;
       });
       return lastSave;
     };
@@ -104,7 +105,7 @@ export class SimulatedNode {
         replaceAfterMs === undefined ? undefined : { afterMs: replaceAfterMs, removeMember },
       peers: () => this.peers,
       hasSeeds,
-      snapshot: this.#snapshot,
+      snapshot: this.snapshot,
       saveSnapshot,
       transport: network.createTransport(this.id, assertRunning),
     });
@@ -123,7 +124,7 @@ export class SimulatedNode {
   /** Ends the process at once, like `kill -9`. */
   crash(): void {
     const { map, replicator } = this.#runningProcess();
-    this.#disk = this.#disk.crash();
+    this.disk = this.disk.crash();
     this.#process = undefined;
 
     // This only stops the timers of the old process. It may fail, because the disk has crashed.
@@ -132,7 +133,7 @@ export class SimulatedNode {
 
   /** Flips a bit in the stored entry of a key. */
   corrupt(key: string): void {
-    this.#disk.corrupt(`e/${key}`);
+    this.disk.corrupt(`e/${key}`);
   }
 
   /** Executes a peer's RPC. Like the server, it refuses a removed member until that rejoins. */

@@ -1,6 +1,7 @@
 import { ANTI_ENTROPY_SCENARIOS } from "./anti_entropy.ts";
 import { CLOCK_SCENARIOS } from "./clocks.ts";
 import { CONSISTENCY_SCENARIOS } from "./consistency.ts";
+import { DATA_LOSS_SCENARIOS } from "./data_loss.ts";
 import { NODE_REMOVAL_SCENARIOS } from "./node_removal.ts";
 import { READ_MODIFY_WRITE_SCENARIOS } from "./read_modify_write.ts";
 import { REBALANCING_SCENARIOS } from "./rebalancing.ts";
@@ -22,4 +23,5 @@ export const SCENARIOS: readonly Scenario[] = [
   ...ANTI_ENTROPY_SCENARIOS,
   ...STORAGE_SCENARIOS,
   ...CLOCK_SCENARIOS,
+  ...DATA_LOSS_SCENARIOS,
 ];

@@ -34,7 +34,7 @@ export async function moveToCluster(
   }
 
   // This precedes the change to node.json, so that no crash can carry the routing table over.
-  await directory?.writePlacement(new Uint8Array());
+  await directory?.removePlacement();
   logger.warn(
     { from: membership.clusterId, to: moveTo },
     "moving this node and its data to another cluster: run `dnd forget` for it in the old one",

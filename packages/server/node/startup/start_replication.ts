@@ -3,17 +3,35 @@ import {
   PeerClient,
   PeerServer,
   type ReplacementOptions,
-  replicationFactorOf,
   Replicator,
+  type SnapshotProblem,
 } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
 import { Clock } from "@dnd/store/replica";
 import type { Logger, NodeSettings } from "../../options.ts";
 import type { FailureLog } from "../failure_log.ts";
 import { storePath } from "../data_directory.ts";
-import { hasPeers, Membership } from "../membership/membership.ts";
+import { DataLossReport } from "../data_loss_report.ts";
+import { Membership } from "../membership/membership.ts";
 import { Quarantine } from "../membership/quarantine.ts";
 import type { StartupContext } from "./startup_context.ts";
+
+const RESYNC_NOTICE =
+  "its partitions are out of sync until they are merged with any other replicas";
+
+const SNAPSHOT_PROBLEMS: Record<SnapshotProblem, { reason: string; isCorruption: boolean }> = {
+  corrupted: { reason: "placement.pb is corrupted", isCorruption: true },
+  outdated: { reason: "placement.pb is older than the store", isCorruption: true },
+  "other-node": { reason: "this node has a new id", isCorruption: false },
+  "store-unflushed": {
+    reason: "this node did not stop cleanly, and ran with --durability async",
+    isCorruption: false,
+  },
+  "store-damaged": {
+    reason: "the store is corrupted, or was deleted or replaced, and may have lost data",
+    isCorruption: true,
+  },
+};
 
 export interface ReplicationComponents {
   map: VersionedMap;
@@ -31,10 +49,11 @@ export async function startReplication(context: StartupContext): Promise<Replica
   const { cluster, dataDir, zone, weight } = settings;
   const { id, lastInMajorityAt } = state;
   const placement = await directory?.readPlacement();
+  const dataLossReport = new DataLossReport(dataDir, logger);
 
   // No I/O may be awaited between opening the store and creating the replicator, which has to be
   // listening when the store reports corruption that it found while opening.
-  const map = await openStore(context, placement);
+  const map = await openStore(context);
   let corruptionCount = 0;
   map.on("corruption", () => corruptionCount++);
 
@@ -54,7 +73,6 @@ export async function startReplication(context: StartupContext): Promise<Replica
     replicationFactor: settings.replicas,
     peers: () => membership.peers,
     hasSeeds: () => membership.hasSeeds(),
-    membershipIssues: () => membership.issues,
     snapshot: placement,
     saveSnapshot: async (snapshot) => directory?.writePlacement(snapshot),
     async transport(peer, request) {
@@ -64,8 +82,20 @@ export async function startReplication(context: StartupContext): Promise<Replica
       return peerClient.send(peer, request);
     },
     replacement: replacementOptions(settings, membership),
+    otherIssues: () => [...membership.issues, ...dataLossReport.issues()],
+    async onInitialize({ total, damaged }) {
+      if (damaged > 0) {
+        await dataLossReport.record(damaged);
+      } else if (map.dataLoss?.cause === "unflushed") {
+        const message = "no in-sync replica is left: serving the writes that reached any disk";
+        logger.warn({ partitions: total }, message);
+      }
+    },
   });
   lifecycle.onClose(() => replicator.close());
+  if (logSnapshotProblem({ map, replicator }, logger)) {
+    corruptionCount++;
+  }
   // The client closes first, which aborts any RPC that the replicator would otherwise wait for.
   lifecycle.onClose(() => peerClient.close());
 
@@ -96,6 +126,29 @@ export async function startReplication(context: StartupContext): Promise<Replica
     peerServer,
     corruptionCount: () => corruptionCount,
   };
+}
+
+/** Returns whether the problem is a corruption that the store does not report itself. */
+function logSnapshotProblem(
+  { map, replicator }: Pick<ReplicationComponents, "map" | "replicator">,
+  logger: Logger,
+): boolean {
+  if (replicator.expectsPeers) {
+    logger.warn(
+      {},
+      "this node's data is from a cluster, so it refuses quorum requests until it has joined one. " +
+        "Give it a seed. To run it standalone instead, stop it and delete placement.pb",
+    );
+  }
+
+  const problem = replicator.snapshotProblem;
+  if (problem === undefined || map.dataLoss?.cause === "corruption") {
+    return false;
+  }
+
+  const { reason, isCorruption } = SNAPSHOT_PROBLEMS[problem];
+  logger[isCorruption ? "error" : "warn"]({}, `${reason}: ${RESYNC_NOTICE}`);
+  return isCorruption;
 }
 
 function reportFailures(
@@ -130,25 +183,18 @@ function createClock(logger: Logger): Clock {
   });
 }
 
-async function openStore(
-  { settings, logger, lifecycle, state }: StartupContext,
-  placement: Uint8Array | undefined,
-): Promise<VersionedMap> {
+async function openStore({ settings, logger, lifecycle }: StartupContext): Promise<VersionedMap> {
   const { dataDir, durability } = settings;
-  // The store discards corrupted data only if it can be fetched again from another replica.
-  const isReplicated =
-    hasPeers(state.membership) && placement !== undefined && replicationFactorOf(placement) !== 1;
-
   const map = await VersionedMap.open(dataDir && storePath(dataDir), {
     sync: durability === "sync",
-    isReplicated,
     clock: createClock(logger),
   });
   lifecycle.onClose(() => map.close());
 
   map.on("corruption", (partition) => {
     if (partition === undefined) {
-      logger.error({}, "the store is corrupted: restoring all partitions from other replicas");
+      const reason = `the store is corrupted and may have lost data (${map.dataLoss?.description})`;
+      logger.error({}, `${reason}: ${RESYNC_NOTICE}`);
     } else {
       logger.warn({ partition }, "a partition is corrupted: restoring it from other replicas");
     }
