@@ -16,6 +16,7 @@ import {
   type DirectoryLock,
   LOCK_FILE,
   lockDirectory,
+  syncDirectory,
 } from "@dnd/store/internal";
 import { createAtomicWriter } from "./atomic_file.ts";
 import { newNodeState, type NodeState, parseNodeState, serializeNodeState } from "./node_state.ts";

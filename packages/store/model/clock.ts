@@ -160,9 +160,10 @@ export class Clock extends EventEmitter<ClockEvents> {
    * Records a peer's wall clock, which is assumed to have been read halfway through the round trip
    * (Cristian, "Probabilistic Clock Synchronization", 1989).
    *
-   * @param sample.sentAt the value of `performance.now()` when the peer was asked
+   * @param sample its `sentAt` is the value of `performance.now()` when the peer was asked
    */
-  addSample(peerId: string, { timeMs, sentAt }: { timeMs: number; sentAt: number }): void {
+  addSample(peerId: string, sample: { timeMs: number; sentAt: number }): void {
+    const { timeMs, sentAt } = sample;
     this.#read();
     const readAt = (sentAt + performance.now()) / 2;
     this.#samples.set(peerId, { offsetMs: timeMs - readAt, takenAt: sentAt });
