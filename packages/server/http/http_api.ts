@@ -1,5 +1,6 @@
 import type { RequestListener } from "node:http";
 import type { SecureContextOptions } from "node:tls";
+import { invalidArgument } from "@dnd/client/internal";
 import type { NodeSettings } from "../options.ts";
 import { apiError } from "../services/errors.ts";
 import type { ApiContext } from "./api_context.ts";
@@ -80,26 +81,42 @@ export class HttpApi {
 
   /**
    * Reloads the token and TLS files, and ends the requests and connections whose credentials are
-   * no longer valid. If any of the files is unusable, nothing changes.
+   * no longer valid. The credentials of an unusable file stay as they are.
    *
    * @throws {DndError} `invalid-argument` for an unusable file
    */
   async reload(): Promise<void> {
-    const tokens = await loadTokens(this.#settings.tokenFile);
+    const reloads = [this.#reloadTokens(), this.#reloadTls()];
+    await Promise.allSettled(reloads);
+    await Promise.all(reloads);
+  }
+
+  /** Closes the ports, after a grace period for in-flight requests. */
+  async close(): Promise<void> {
+    await Promise.all(this.#servers.map((server) => server.close()));
+  }
+
+  async #reloadTokens(): Promise<void> {
+    const { tokenFile } = this.#settings;
+    const tokens = await loadTokens(tokenFile);
+
+    // On a running node, an empty file revokes the last token.
+    if (tokens?.isEmpty === true && this.#context === undefined) {
+      throw invalidArgument(`The token file ${tokenFile} has no tokens: add "<role> <token>"`);
+    }
+    this.#access.updatePolicy({ tokens });
+  }
+
+  async #reloadTls(): Promise<void> {
     const { tls, clientCa } = await loadTlsFiles(this.#settings);
 
-    this.#access.setPolicy({ tokens, clientCa });
+    this.#access.updatePolicy({ clientCa });
     this.#tls = tls;
     if (tls !== undefined) {
       for (const server of this.#servers) {
         server.setTls(tls);
       }
     }
-  }
-
-  /** Closes the ports, after a grace period for in-flight requests. */
-  async close(): Promise<void> {
-    await Promise.all(this.#servers.map((server) => server.close()));
   }
 
   async #listen(port: number | "off"): Promise<string | undefined> {

@@ -44,10 +44,10 @@ export class Tokens {
         this.#roleByHash.set(sha256(token), role);
       }
     }
+  }
 
-    if (this.#roleByHash.size === 0) {
-      throw new SyntaxError("the file contains no tokens; to revoke the last one, replace it");
-    }
+  get isEmpty(): boolean {
+    return this.#roleByHash.size === 0;
   }
 
   /** Returns the role of a token, or `undefined` if the token is unknown. */

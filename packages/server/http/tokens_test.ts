@@ -25,8 +25,4 @@ describe("Tokens", () => {
       .with.property("message")
       .that.does.not.include("secrettoken");
   });
-
-  it("rejects a file without tokens", () => {
-    expect(() => new Tokens("# empty\n")).to.throw(SyntaxError, /no tokens/);
-  });
 });

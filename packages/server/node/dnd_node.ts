@@ -306,8 +306,10 @@ export class DndNode implements client.KeyValue, client.AdminApi {
    */
   reload(): Promise<void> {
     return this.#reloadQueue(async () => {
-      await this.#http.reload();
-      await this.#core.reloadKeys();
+      // One unusable file must not keep the credentials in another from being revoked.
+      const reloads = [this.#http.reload(), this.#core.reloadKeys()];
+      await Promise.allSettled(reloads);
+      await Promise.all(reloads);
     });
   }
 

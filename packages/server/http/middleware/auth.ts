@@ -29,9 +29,9 @@ export class AccessControl {
   readonly #connections = new Set<Socket>();
   #expiryTimer: NodeJS.Timeout | undefined;
 
-  /** Replaces the policy, and ends whatever the new one does not allow. */
-  setPolicy(policy: AccessPolicy): void {
-    this.#policy = policy;
+  /** Replaces parts of the policy, and ends whatever the new one does not allow. */
+  updatePolicy(changes: AccessPolicy): void {
+    this.#policy = { ...this.#policy, ...changes };
     this.#enforcePolicy();
   }
 

@@ -114,6 +114,14 @@ describe("token authentication", () => {
     expect(await statusWithToken("readtoken", "GET /kv")).to.equal(200);
   });
 
+  it("refuses every request once the last token is removed, and then refuses to start", async () => {
+    await writeFile(tokenFile, "# empty\n");
+    await node.reload();
+
+    expect(await statusWithToken("readtoken", "GET /kv")).to.equal(401);
+    await assert.rejects(createNode({ tokenFile }), /has no tokens/);
+  });
+
   describe("when a reload removes one token and demotes another", () => {
     async function revoke(): Promise<void> {
       await writeFile(tokenFile, "read writetoken\nwrite admintoken\n");
