@@ -13,11 +13,12 @@ import type {
   SetOptions,
   WriteOptions,
 } from "./map_options.ts";
-import { Clock } from "./model/clock.ts";
+import { Clock, RESOLUTION_MS } from "./model/clock.ts";
 import { type LiveEntry, mergeEntry } from "./model/entry.ts";
 import { applyExpiry } from "./model/tombstone.ts";
 import { checkEntry, checkKey, encodeContent, type EntryContent } from "./model/validation.ts";
 import type { DataLoss } from "./recovery/witness.ts";
+import { baseVersionTime } from "./model/version.ts";
 import type { MapEvents } from "./storage/map_events.ts";
 import { valueRange } from "./storage/row_layout.ts";
 import { StorageEngine } from "./storage/storage_engine.ts";
@@ -227,9 +228,18 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     return applyExpiry(entry, this.#clock.now()).value !== undefined;
   }
 
-  /** Overwriting a value as expired cannot be undone, so the slower of two clocks decides. */
+  /**
+   * Overwriting a value as expired cannot be undone, so it goes by the confirmed time. A value that
+   * was written after that time got its TTL from an unconfirmed one, and is judged by the same.
+   */
   #stateForUpdate(stored: Entry | undefined): Entry | undefined {
-    return stored && applyExpiry(stored, this.#clock.earliest());
+    if (stored?.expiresAt === undefined) {
+      return stored;
+    }
+
+    const confirmedTime = this.#clock.confirmed();
+    const predatesDoubt = baseVersionTime(stored.version) <= confirmedTime + RESOLUTION_MS;
+    return applyExpiry(stored, predatesDoubt ? confirmedTime : this.#clock.earliest());
   }
 
   async #write(content: EntryContent, { if: condition, ttlMs }: SetOptions): Promise<Entry> {

@@ -188,7 +188,9 @@ export async function awaitQuorum(
       wakeUp = resolve;
     });
 
-    if ((isOverdue || errors.size > 0) && isHopeless(context, request, tally)) {
+    // Responses that are on their way get a moment, so that the error blames no healthy replica.
+    const canJudge = isOverdue || (errors.size > 0 && outstanding === 0);
+    if (canJudge && isHopeless(context, request, tally)) {
       break;
     }
   }

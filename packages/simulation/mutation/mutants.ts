@@ -62,7 +62,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "an update goes by the faster of two clocks": {
     file: "store/dist/versioned_map.js",
-    original: "this.#clock.earliest()",
+    original: "predatesDoubt ? confirmedTime : this.#clock.earliest()",
     replacement: "this.#clock.now()",
     caughtBy: "two-clocks-disagree",
   },
@@ -156,7 +156,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   // Quorums
   "a coordinator waits for a quorum that is impossible": {
     file: "replication/dist/coordinator/quorum.js",
-    original: "isOverdue || errors.size > 0",
+    original: "canJudge && isHopeless(context, request, tally)",
     replacement: "false",
     caughtBy: "impossible-quorum",
   },

@@ -48,6 +48,7 @@ export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
           const isExplained =
             error instanceof ReplicationError &&
             error.outcome === "not-applied" &&
+            !error.message.includes("no response") &&
             [first, second].every(({ id }) => error.message.includes(`${id}: down`));
           invariant(isExplained, `The error does not name the replicas: ${String(error)}`);
         }

@@ -13,7 +13,7 @@
 import { EventEmitter } from "node:events";
 
 /** A smaller difference may be an error of measurement, so it is neither a step nor corrected. */
-const RESOLUTION_MS = 1_000;
+export const RESOLUTION_MS = 1_000;
 
 /** Clocks agree if they are this close. It is generous, so that mere drift stops nothing. */
 export const AGREEMENT_MS = 60_000;
@@ -50,6 +50,8 @@ interface Verdict {
   isConfirmed: boolean;
   /** Whether a peer has recently reported a different time. */
   isDisputed: boolean;
+  /** How many clocks agree, including the local one if it does. */
+  supporterCount: number;
 }
 
 /**
@@ -97,12 +99,18 @@ export class Clock extends EventEmitter<ClockEvents> {
       earliestCorrectionMs: 0,
       isConfirmed: isTrusted,
       isDisputed: false,
+      supporterCount: 1,
     };
   }
 
   get isConfirmed(): boolean {
     this.#read();
     return this.#verdict.isConfirmed;
+  }
+
+  /** Whether the time is confirmed, or at least shared by two clocks and disputed by none. */
+  get isCorroborated(): boolean {
+    return this.isConfirmed || (this.#verdict.supporterCount >= 2 && !this.#verdict.isDisputed);
   }
 
   /** Whether the time is unconfirmed because of a step or a peer, and not merely after a start. */
@@ -224,7 +232,16 @@ export class Clock extends EventEmitter<ClockEvents> {
     const isDisputed = votes.some(
       ({ offsetMs, takenAt }) => !agrees(offsetMs) && decidedAt - takenAt < SELF_CONFIRMATION_MS,
     );
-    const isConfirmed = this.#isMajority(supporters.length) || (hasWaitedLongEnough && !isDisputed);
+    const hasMajority = this.#isMajority(supporters.length);
+    const isConfirmed = hasMajority || (hasWaitedLongEnough && !isDisputed);
+
+    // A clock that was outvoted may have been corrected or stopped since, and must not be counted
+    // in support of the next one that goes wrong.
+    for (const [peerId, { offsetMs }] of this.#samples) {
+      if (hasMajority && !agrees(offsetMs)) {
+        this.#samples.delete(peerId);
+      }
+    }
 
     if (isConfirmed) {
       if (this.#confirmedOffsetMs === undefined || !agrees(this.#confirmedOffsetMs)) {
@@ -235,15 +252,27 @@ export class Clock extends EventEmitter<ClockEvents> {
 
     const correctionMs = unlessNegligible(agreedOffsetMs - ownOffsetMs);
     const earliestCorrectionMs = unlessNegligible(lower - ownOffsetMs);
-    this.#verdict = { decidedAt, correctionMs, earliestCorrectionMs, isConfirmed, isDisputed };
+    this.#verdict = {
+      decidedAt,
+      correctionMs,
+      earliestCorrectionMs,
+      isConfirmed,
+      isDisputed,
+      supporterCount: supporters.length,
+    };
   }
 
-  /** A standalone node is a majority at startup, but cannot vouch for a step of its own clock. */
+  /** A standalone node is a majority, except for a step of its clock that has not been undone. */
   #isMajority(count: number): boolean {
     if (this.#peerIds === undefined) {
       return false;
     }
-    return this.#peerIds.size === 0 ? !this.#hasStepped : count > (this.#peerIds.size + 1) / 2;
+    if (this.#peerIds.size > 0) {
+      return count > (this.#peerIds.size + 1) / 2;
+    }
+
+    const netStepMs = this.#wallOffsetMs - (this.#confirmedOffsetMs ?? Infinity);
+    return !this.#hasStepped || Math.abs(netStepMs) <= RESOLUTION_MS;
   }
 }
 

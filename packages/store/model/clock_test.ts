@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { mock } from "node:test";
 import { expect } from "chai";
 import { DAY_MS, HOUR_MS } from "../_test_utils.ts";
@@ -63,6 +64,20 @@ describe("Clock", () => {
     expect([clock.now(), clock.isConfirmed]).to.eql([trueTime(), true]);
   });
 
+  it("does not let a peer that was outvoted long ago support another wrong one", () => {
+    meet([0, HOUR_MS]);
+
+    meet([HOUR_MS, undefined]);
+
+    expect([clock.now(), clock.isConfirmed]).to.eql([trueTime(), false]);
+  });
+
+  it("is corroborated by one peer, even if most others are unreachable", () => {
+    meet([0, undefined, undefined, undefined]);
+
+    expect([clock.isCorroborated, clock.isConfirmed]).to.eql([true, false]);
+  });
+
   it("follows a step that all members make", () => {
     meet([0, 0]);
 
@@ -109,7 +124,16 @@ describe("Clock", () => {
       expect([map.get("long"), map.size]).to.eql([undefined, 1]);
 
       step(0);
-      expect(map.get("long")).to.equal("value");
+      expect([map.get("long"), clock.isConfirmed]).to.eql(["value", true]);
+    });
+
+    it("updates them as if they had not expired, unlike those written after the step", async () => {
+      const ifAbsent = { if: (version?: string) => version === undefined };
+      await map.set("recent", "value", { ttlMs: 1_000 });
+      elapsedMs += 2_000;
+
+      await map.set("recent", "replaced", ifAbsent);
+      await assert.rejects(map.set("long", "replaced", ifAbsent), { code: "precondition-failed" });
     });
 
     it("discards them once the step has lasted an hour", async () => {

@@ -122,13 +122,14 @@ export class Quarantine {
     );
   }
 
+  /** Most of the members that this node remembers may be long gone, so one peer is enough. */
   async #awaitConfirmedTime(): Promise<void> {
     const deadline = performance.now() + CLOCK_TIMEOUT_MS;
-    while (!this.#map.replica.clock.isConfirmed) {
+    while (!this.#map.replica.clock.isCorroborated) {
       if (performance.now() > deadline) {
         throw new Error(
-          "Cannot measure this node's absence: no majority of the members has confirmed its " +
-            "time. Check their clocks, and that this node can reach them",
+          "Cannot measure this node's absence: no member has confirmed its time. Check this " +
+            "node's clock, and that it has a running member as a seed",
         );
       }
       await setTimeout(CLOCK_POLL_INTERVAL_MS, undefined, { ref: false });
