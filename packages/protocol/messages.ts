@@ -69,6 +69,7 @@ export type Ping = Messages["Ping"];
 export type Ack = Messages["Ack"];
 export type PingRequest = Messages["PingRequest"];
 export type Nack = Messages["Nack"];
+export type Invitation = Messages["Invitation"];
 export type SyncRequest = Messages["SyncRequest"];
 export type MemberUpdate = Messages["MemberUpdate"];
 

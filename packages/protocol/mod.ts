@@ -36,6 +36,7 @@ export type {
   GetDigestsResponse,
   GetStatusRequest,
   GetStatusResponse,
+  Invitation,
   Issue,
   KeyVersion,
   ListRequest,

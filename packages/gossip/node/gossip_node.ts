@@ -146,8 +146,9 @@ export class GossipNode extends EventEmitter<GossipEvents> {
   }
 
   /**
-   * Marks this node as a cluster of its own. Otherwise, a node without members or seeds assumes
-   * that it may be a seed that has lost its disk, and joins any cluster whose seed had its address.
+   * Records that the application has stored data. Otherwise, a new node assumes that it may be a
+   * seed that has lost its state, and joins a cluster whose seed had its address. That cluster
+   * still has 15 seconds to find it.
    */
   async markEstablished(): Promise<void> {
     await this.#engine.call("markEstablished");

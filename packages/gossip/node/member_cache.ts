@@ -4,7 +4,7 @@ import type { MemberRecord } from "../swim/membership/member_record.ts";
 import type { MembershipSnapshot, SnapshotMember } from "../swim/snapshot.ts";
 import { type DepartedMember, isCurrentMember, type Member, toMember } from "./member.ts";
 
-type SnapshotAddresses = Pick<MembershipSnapshot, "seeds" | "ownAddresses">;
+type SnapshotAddresses = Pick<MembershipSnapshot, "seeds" | "memberSeeds" | "ownAddresses">;
 
 /**
  * A copy of the member table, kept up to date from the protocol's events. The table itself lives on
@@ -84,8 +84,8 @@ export class MemberCache {
     this.#identity = { clusterId, formerClusterIds };
   }
 
-  setAddresses({ seeds, ownAddresses }: SnapshotAddresses): void {
-    this.#addresses = { seeds, ownAddresses };
+  setAddresses({ seeds, memberSeeds, ownAddresses }: SnapshotAddresses): void {
+    this.#addresses = { seeds, memberSeeds, ownAddresses };
   }
 
   snapshot(uptimeMs: number): MembershipSnapshot {
@@ -98,8 +98,7 @@ export class MemberCache {
       incarnation: self?.incarnation ?? 0,
       ...(this.#isInCluster ? this.#identity : {}),
       members: [...others, ...this.#tombstones.values()].map(toSnapshotMember),
-      seeds: this.#addresses.seeds,
-      ownAddresses: this.#addresses.ownAddresses,
+      ...this.#addresses,
     };
   }
 }

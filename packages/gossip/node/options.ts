@@ -62,7 +62,7 @@ export interface GossipOptions {
   /** Whether this node has no persistent state, and so leaves when it stops. Default: false. */
   readonly ephemeral?: boolean;
 
-  /** Starts as if {@linkcode GossipNode.markEstablished} had been called. Default: false. */
+  /** Whether the application has data from before this start. Default: false. */
   readonly established?: boolean;
 
   /** The result of {@linkcode GossipNode.snapshot} from before a restart. */

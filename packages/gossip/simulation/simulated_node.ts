@@ -138,6 +138,11 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
     this.#swim?.join(seeds);
   }
 
+  /** See `GossipNode.markEstablished`. */
+  markEstablished(): void {
+    this.#swim?.markEstablished();
+  }
+
   /** See `GossipNode.setMetadata`. */
   setMetadata(metadata: Metadata): void {
     this.#swim?.announce({ metadata: serializeMetadata(metadata) });

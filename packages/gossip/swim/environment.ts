@@ -62,6 +62,9 @@ export interface ForeignNode {
 
   /** Whether it is a seed of this node. */
   readonly isSeed: boolean;
+
+  /** Whether the seed's address used to belong to the cluster of the node that has the seed. */
+  readonly wasMember: boolean;
 }
 
 /** An event that the protocol reports to the application. */
@@ -90,6 +93,7 @@ export type SwimEvent =
   | {
       readonly type: "addresses-changed";
       readonly seeds: readonly string[];
+      readonly memberSeeds: readonly string[];
       readonly ownAddresses: readonly string[];
     }
   /** A packet meant for a previous user of this node's address was ignored. */

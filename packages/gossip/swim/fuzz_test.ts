@@ -61,6 +61,8 @@ function randomPacket(): Packet {
     cluster: "dnd",
     clusterId: pick(CLUSTER_IDS),
     formerClusterId: pick(CLUSTER_IDS),
+    proposedClusterId: random.chance(0.1) ? pick(CLUSTER_IDS) : "",
+    invitation: random.chance(0.2) ? { wasMember: random.chance(0.5), runningForMs: 1 } : undefined,
     sender: pick(IDS),
     recipient: pick(IDS),
     join: random.chance(0.3),

@@ -34,14 +34,17 @@ export class PacketHandler {
   /** @param from the `host:port` that the packet came from */
   handle(packet: Packet, from: string): void {
     const { identity, table, membership, disseminator, pinger } = this.#context;
-    const hasValidId = packet.clusterId === "" || CLUSTER_ID_PATTERN.test(packet.clusterId);
-    if (packet.cluster !== this.#cluster || !hasValidId || disseminator.isMuted) {
+    const hasValidIds = [packet.clusterId, packet.proposedClusterId].every(
+      (id) => id === "" || CLUSTER_ID_PATTERN.test(id),
+    );
+    if (packet.cluster !== this.#cluster || !hasValidIds || disseminator.isMuted) {
       return;
     }
 
-    if (this.#isInvitation(packet)) {
+    if (this.#isFromOwnCluster(packet)) {
       identity.adopt(packet.clusterId);
     }
+    this.#seeds.handleMoveRequest(packet);
     if (!this.#isAdmitted(packet)) {
       this.#refuse(packet, from);
       return;
@@ -71,17 +74,11 @@ export class PacketHandler {
     }
   }
 
-  /**
-   * Whether this node joins the sender's cluster: because it is a blank seed, or because it is a
-   * member there and has restarted without its snapshot.
-   */
-  #isInvitation({ clusterId, recipient, join }: Packet): boolean {
+  /** Whether this node is a member of the sender's cluster, and has lost its snapshot. */
+  #isFromOwnCluster({ clusterId, recipient }: Packet): boolean {
     const { identity, table } = this.#context;
-    if (clusterId === "" || clusterId === identity.id || !identity.isUnattached) {
-      return false;
-    }
-
-    return recipient === table.self.update.id || (join && this.#seeds.isBlank);
+    const hasOtherId = clusterId !== "" && clusterId !== identity.id;
+    return hasOtherId && identity.isUnattached && recipient === table.self.update.id;
   }
 
   /** A single update taken from another cluster, or sent to it in reply, would merge the two. */
@@ -116,7 +113,9 @@ export class PacketHandler {
     }
 
     if (packet.join && formerClusterId === undefined && MEMBER_ID_PATTERN.test(sender)) {
-      this.#foreignNodes.recordRefusal({ id: sender, address: from, clusterId, isSeed: false });
+      const wasMember = packet.invitation?.wasMember ?? false;
+      const node = { id: sender, address: from, clusterId, isSeed: false, wasMember };
+      this.#foreignNodes.recordRefusal(node);
     } else if (recipient !== "" && recipient !== table.self.update.id) {
       environment.notify({ type: "packet-misdirected", from });
     }

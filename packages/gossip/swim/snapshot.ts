@@ -26,6 +26,9 @@ export interface MembershipSnapshot {
   /** The seeds to use if the node restarts without any. */
   readonly seeds: readonly string[];
 
+  /** The seeds at which a member of the node's cluster has answered. */
+  readonly memberSeeds?: readonly string[];
+
   /** The `host:port` addresses that the node itself has had recently, newest first. */
   readonly ownAddresses: readonly string[];
 }

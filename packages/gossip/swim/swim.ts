@@ -129,9 +129,9 @@ export class Swim {
     return this.#seeds.removeForeign(seeds);
   }
 
-  /** Marks this node as a cluster of its own, even while it has no members. */
-  markEstablished(): void {
-    this.#seeds.markEstablished();
+  /** Records that this node has had data for `ageMs`. See `GossipNode.markEstablished`. */
+  markEstablished(ageMs = 0): void {
+    this.#seeds.markEstablished(ageMs);
   }
 
   /** Gossips a change to this node's own state. */

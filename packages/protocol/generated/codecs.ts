@@ -433,6 +433,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             Packet.prototype.join = false;
             Packet.prototype.clusterId = "";
             Packet.prototype.formerClusterId = "";
+            Packet.prototype.invitation = null;
+            Packet.prototype.proposedClusterId = "";
 
             let $oneOfFields;
 
@@ -463,6 +465,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(Packet.prototype, "_syncRequest", {
                 get: $util.oneOfGetter($oneOfFields = ["syncRequest"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Packet.prototype, "_invitation", {
+                get: $util.oneOfGetter($oneOfFields = ["invitation"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -506,6 +514,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(130).string(message.clusterId);
                 if (message.formerClusterId != null && $Object.hasOwnProperty.call(message, "formerClusterId") && message.formerClusterId !== "")
                     writer.uint32(138).string(message.formerClusterId);
+                if (message.invitation != null && $Object.hasOwnProperty.call(message, "invitation"))
+                    $root.dnd.v1.Invitation.encode(message.invitation, writer.uint32(146).fork(), _depth + 1).ldelim();
+                if (message.proposedClusterId != null && $Object.hasOwnProperty.call(message, "proposedClusterId") && message.proposedClusterId !== "")
+                    writer.uint32(154).string(message.proposedClusterId);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -672,6 +684,22 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.formerClusterId;
                             continue;
                         }
+                    case 18: {
+                            if (wireType !== 2)
+                                break;
+                            message.invitation = $root.dnd.v1.Invitation.decode(reader, reader.size(), $undefined, _depth + 1, message.invitation);
+                            message._invitation = "invitation";
+                            continue;
+                        }
+                    case 19: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.proposedClusterId = value;
+                            else
+                                delete message.proposedClusterId;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -771,6 +799,14 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (object.formerClusterId != null)
                     if (typeof object.formerClusterId !== "string" || object.formerClusterId.length)
                         message.formerClusterId = $String(object.formerClusterId);
+                if (object.invitation != null) {
+                    if (!$util.isObject(object.invitation))
+                        throw $TypeError(".dnd.v1.Packet.invitation: object expected");
+                    message.invitation = $root.dnd.v1.Invitation.fromObject(object.invitation, _depth + 1);
+                }
+                if (object.proposedClusterId != null)
+                    if (typeof object.proposedClusterId !== "string" || object.proposedClusterId.length)
+                        message.proposedClusterId = $String(object.proposedClusterId);
                 return message;
             };
 
@@ -799,6 +835,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.join = false;
                     object.clusterId = "";
                     object.formerClusterId = "";
+                    object.proposedClusterId = "";
                 }
                 if (message.cluster != null && $Object.hasOwnProperty.call(message, "cluster"))
                     object.cluster = message.cluster;
@@ -840,6 +877,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.clusterId = message.clusterId;
                 if (message.formerClusterId != null && $Object.hasOwnProperty.call(message, "formerClusterId"))
                     object.formerClusterId = message.formerClusterId;
+                if (message.invitation != null && $Object.hasOwnProperty.call(message, "invitation"))
+                    object.invitation = $root.dnd.v1.Invitation.toObject(message.invitation, options, _depth + 1);
+                if (message.proposedClusterId != null && $Object.hasOwnProperty.call(message, "proposedClusterId"))
+                    object.proposedClusterId = message.proposedClusterId;
                 return object;
             };
 
@@ -848,6 +889,158 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             return Packet;
+        })();
+
+        v1.Invitation = (function() {
+
+            const Invitation = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            Invitation.prototype.wasMember = false;
+            Invitation.prototype.runningForMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            Invitation.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.wasMember != null && $Object.hasOwnProperty.call(message, "wasMember") && message.wasMember !== false)
+                    writer.uint32(8).bool(message.wasMember);
+                if (message.runningForMs != null && $Object.hasOwnProperty.call(message, "runningForMs") && (typeof message.runningForMs === "object" ? message.runningForMs.low || message.runningForMs.high : message.runningForMs !== 0))
+                    writer.uint32(16).uint64(message.runningForMs);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            Invitation.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.Invitation();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.wasMember = value;
+                            else
+                                delete message.wasMember;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.runningForMs = value;
+                            else
+                                delete message.runningForMs;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            Invitation.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.Invitation)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.Invitation: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.Invitation();
+                if (object.wasMember != null)
+                    if (object.wasMember)
+                        message.wasMember = $Boolean(object.wasMember);
+                if (object.runningForMs != null)
+                    if (typeof object.runningForMs === "object" ? object.runningForMs.low || object.runningForMs.high : $Number(object.runningForMs) !== 0)
+                        if ($util.Long)
+                            message.runningForMs = $util.Long.fromValue(object.runningForMs, true);
+                        else if (typeof object.runningForMs === "string")
+                            message.runningForMs = $parseInt(object.runningForMs, 10);
+                        else if (typeof object.runningForMs === "number")
+                            message.runningForMs = object.runningForMs;
+                        else if (typeof object.runningForMs === "object")
+                            message.runningForMs = new $util.LongBits(object.runningForMs.low >>> 0, object.runningForMs.high >>> 0).toNumber(true);
+                return message;
+            };
+
+            Invitation.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    object.wasMember = false;
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.runningForMs = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.runningForMs = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                }
+                if (message.wasMember != null && $Object.hasOwnProperty.call(message, "wasMember"))
+                    object.wasMember = message.wasMember;
+                if (message.runningForMs != null && $Object.hasOwnProperty.call(message, "runningForMs"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.runningForMs = typeof message.runningForMs === "number" ? $BigInt(message.runningForMs) : $util.Long.fromBits(message.runningForMs.low >>> 0, message.runningForMs.high >>> 0, true).toBigInt();
+                    else if (typeof message.runningForMs === "number")
+                        object.runningForMs = options.longs === $String ? $String(message.runningForMs) : message.runningForMs;
+                    else
+                        object.runningForMs = options.longs === $String ? $util.Long.prototype.toString.call(message.runningForMs) : options.longs === $Number ? new $util.LongBits(message.runningForMs.low >>> 0, message.runningForMs.high >>> 0).toNumber(true) : message.runningForMs;
+                return object;
+            };
+
+            Invitation.prototype.toJSON = function() {
+                return Invitation.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return Invitation;
         })();
 
         v1.Ping = (function() {

@@ -242,6 +242,12 @@ export declare namespace dnd {
 
             /** A redirect: the nodes that have this cluster id must change it to `cluster_id`. */
             formerClusterId: string;
+
+            /** Accompanies `join`, and asks the seed to join the sender's cluster instead. */
+            invitation: (dnd.v1.Invitation|null);
+
+            /** Asks the founder of the sender's group to move the group to the cluster with this id. */
+            proposedClusterId: string;
         }
 
         namespace Packet {
@@ -309,12 +315,63 @@ export declare namespace dnd {
                 /** A redirect: the nodes that have this cluster id must change it to `cluster_id`. */
                 formerClusterId?: string;
 
+                /** Accompanies `join`, and asks the seed to join the sender's cluster instead. */
+                invitation?: (dnd.v1.Invitation.$Properties|null);
+
+                /** Asks the founder of the sender's group to move the group to the cluster with this id. */
+                proposedClusterId?: string;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a Packet. */
             type $Shape = dnd.v1.Packet.$Properties;
+        }
+
+        /**
+         * Properties of an Invitation.
+         * @deprecated Use dnd.v1.Invitation.$Properties instead.
+         */
+        interface IInvitation extends dnd.v1.Invitation.$Properties {
+        }
+
+        /** What a seed needs to know in order to decide whether it belongs in the sender's cluster. */
+        class Invitation {
+
+            /**
+             * Constructs a new Invitation.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.Invitation.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** A member of the sender's cluster has answered at this seed address before. */
+            wasMember: boolean;
+
+            /** How long the sender's process has been running. */
+            runningForMs: number;
+        }
+
+        namespace Invitation {
+
+            /** Properties of an Invitation. */
+            interface $Properties {
+
+                /** A member of the sender's cluster has answered at this seed address before. */
+                wasMember?: boolean;
+
+                /** How long the sender's process has been running. */
+                runningForMs?: number;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an Invitation. */
+            type $Shape = dnd.v1.Invitation.$Properties;
         }
 
         /**

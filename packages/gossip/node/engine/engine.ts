@@ -94,7 +94,7 @@ export class Engine {
     this.#swim = swim;
 
     if (settings.established) {
-      swim.markEstablished();
+      swim.markEstablished(Infinity);
     }
     swim.start(settings.seeds);
     watchHeartbeat(settings.heartbeatCounter, {

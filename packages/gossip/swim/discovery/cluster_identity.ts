@@ -5,22 +5,20 @@
  * difficulty is to agree on an id without a leader: nodes that start together meet in any order,
  * and may form several groups before those find each other.
  *
- * A new node draws an id, and is the *founder* of the group that has that id. A founder may give up
- * its id for that of one of its seeds, and its group then follows: a node that has left an id
- * behind redirects every sender that still uses it. No other node can move a group.
+ * A new node draws an id, and is the *founder* of the group that has that id. Only the founder can
+ * give that id up, and its group then follows: a node that has left an id behind redirects every
+ * sender that still uses it. Each id therefore leads to at most one other, so a node with seeds in
+ * two clusters joins one of them and cannot connect them.
  *
- * Each id therefore leads to at most one other, so a node with seeds in two clusters joins one of
- * them and cannot connect them. A seed address may later pass to another cluster, so a founder
- * moves only
- *
- * - through a seed that it had before it met its first peer,
- * - to a node at an address where it has never had a member, and
- * - within an hour of meeting that peer, and before it restarts.
+ * A group moves when one of the nodes that formed it finds that it belongs in another cluster;
+ * `Seeds` decides that. Those nodes are the founder, and the members that arrived together with the
+ * founder's seeds. They lose this right when they restart, and an hour after their first peer.
  *
  * Founders that are each other's seeds may swap their ids. The lowest id of such a cycle wins.
  */
 import type { Packet } from "@dnd/protocol";
 import type { Environment } from "../environment.ts";
+import type { MemberRecord } from "../membership/member_record.ts";
 import type { MemberTable } from "../membership/member_table.ts";
 import type { Random } from "../random.ts";
 import type { MembershipSnapshot } from "../snapshot.ts";
@@ -32,6 +30,9 @@ const FORMATION_PERIOD_MS = 3_600_000;
 
 /** A node that has adopted an id may already be listed by that cluster, so it waits for a reply. */
 const JOIN_TIMEOUT_MS = 10_000;
+
+/** Below the discovery period of replication, so that the group has not begun to serve quorums. */
+const FOUNDING_PERIOD_MS = 5_000;
 
 /** Far above what a formation needs. They bound the memory that a faulty sender can fill. */
 const MAX_FORMER_IDS = 64;
@@ -56,6 +57,7 @@ export class ClusterIdentity {
   #formerIds: readonly string[];
   #adoptedAtMs = -Infinity;
   #firstPeerAtMs = Infinity;
+  #seedArrivedAtMs = -Infinity;
 
   constructor(saved: SavedIdentity | undefined, deps: IdentityDependencies) {
     this.#deps = deps;
@@ -75,10 +77,21 @@ export class ClusterIdentity {
     return this.#drawnId !== undefined && table.isEmpty && !isJoining;
   }
 
-  /** Whether this node may still move, together with its group, to the cluster of a seed. */
-  get isFounder(): boolean {
+  /** Whether this process started without a cluster, and has not been in one for long. */
+  get isNew(): boolean {
     const formingForMs = this.#deps.environment.uptimeMs() - this.#firstPeerAtMs;
-    return this.#id === this.#drawnId && formingForMs < FORMATION_PERIOD_MS;
+    return this.#drawnId !== undefined && formingForMs < FORMATION_PERIOD_MS;
+  }
+
+  /** Whether this node may move, together with any group that it has, to another cluster. */
+  get isFounder(): boolean {
+    return this.isUnattached || (this.isNew && this.#id === this.#drawnId);
+  }
+
+  /** Whether this member formed the group together with this node, which is its founder. */
+  isFoundingMember(memberId: string): boolean {
+    const addedAtMs = this.#deps.table.get(memberId)?.addedAtMs ?? Infinity;
+    return this.isFounder && addedAtMs < this.#seedArrivedAtMs + FOUNDING_PERIOD_MS;
   }
 
   /** Whether this node has left that id behind, so that its users must be redirected. */
@@ -86,23 +99,28 @@ export class ClusterIdentity {
     return clusterId !== this.#id && this.#formerIds.includes(clusterId);
   }
 
-  /** Whether this node may adopt the id with which a seed has answered from this address. */
-  mayJoinSeedAt(address: string): boolean {
-    const isReusedAddress =
+  /** Whether this new node has had a member at the address. */
+  hasHadMemberAt(address: string): boolean {
+    return (
       this.#memberAddresses.has(address) ||
-      this.#deps.table.current().some(({ update }) => update.address === address);
-    return this.isUnattached || (this.isFounder && !isReusedAddress);
+      this.#deps.table.current().some(({ update }) => update.address === address)
+    );
   }
 
   /** Records that a member has sent a packet from this address. */
   observeMemberAt(address: string): void {
     this.#firstPeerAtMs = Math.min(this.#firstPeerAtMs, this.#deps.environment.uptimeMs());
-    if (this.isFounder && this.#memberAddresses.size < MAX_MEMBER_ADDRESSES) {
+    if (this.isNew && this.#memberAddresses.size < MAX_MEMBER_ADDRESSES) {
       this.#memberAddresses.add(address);
     }
   }
 
-  /** Joins another cluster. The caller has checked `isUnattached` or `mayJoinSeedAt`. */
+  /** Records the member that was the first to answer for one of this node's initial seeds. */
+  observeSeed({ addedAtMs }: MemberRecord): void {
+    this.#seedArrivedAtMs = Math.max(this.#seedArrivedAtMs, addedAtMs);
+  }
+
+  /** Joins another cluster. The caller has checked `isFounder`. */
   adopt(clusterId: string): void {
     // An id that this node has merely tried to join belongs to others, which must not follow.
     this.#moveTo(clusterId, { redirectsOldId: this.#id === this.#drawnId });

@@ -140,6 +140,85 @@ describe("Nodes that start together", () => {
   });
 });
 
+describe("New nodes that find each other before their cluster", () => {
+  /** Hides the cluster until the new nodes have met, and expects all to converge soon after. */
+  function expectToJoin(
+    cluster: SimulatedNode[],
+    options: { simulation: Simulation; newNodes: SimulatedNode[]; seed: number; withinMs: number },
+  ): void {
+    const { simulation, newNodes, seed, withinMs } = options;
+    const random = new Random(seededRandom(seed));
+    simulation.isolate(cluster);
+    for (const node of random.sample(newNodes, newNodes.length)) {
+      node.start();
+      simulation.run(random.below(1_000));
+    }
+    simulation.runUntil(() => haveConverged(newNodes), 30_000);
+    newNodes.forEach((node) => node.markEstablished());
+    simulation.run(random.below(3_000));
+    simulation.heal();
+
+    const nodes = [...cluster, ...newNodes];
+    const join = () => simulation.runUntil(() => clusterIdsOf(nodes).length === 1, withinMs);
+    expect(join, `random seed ${seed}`).not.to.throw();
+    const knowsAll = (node: SimulatedNode) =>
+      nodes.every(({ id }) => node.members().some((member) => member.id === id));
+    simulation.runUntil(() => nodes.every(knowsAll), 30_000);
+  }
+
+  for (const description of [
+    "the first node as the seed of the others",
+    "the same two seeds",
+    "all nodes as seeds",
+    "all other nodes as seeds",
+    "all nodes as seeds, except on the first",
+    "one DNS name for all nodes",
+  ] as const) {
+    const topology: Topology = TOPOLOGIES[description];
+
+    it(`join it when they replace its first two nodes, with ${description}`, () => {
+      for (let seed = 1; seed <= RUNS; seed++) {
+        const simulation = createSimulation({ seed });
+        const [first, second, ...survivors] = startCluster(simulation, topology);
+        const replaced = [first, second];
+        simulation.run(10_000);
+        replaced.forEach((node) => (seed % 2 === 0 ? node.kill() : node.leave()));
+        simulation.run(1_000);
+        if (seed % 3 > 0) {
+          survivors.forEach((node) => node.kill());
+          survivors.forEach((node) => node.start());
+        }
+
+        const newNodes = replaced.map((node) => {
+          const replacement = simulation.add({ seeds: node.snapshot().seeds, start: false });
+          simulation.move(replacement, node.address);
+          return replacement;
+        });
+
+        const isRandom = topology === TOPOLOGIES["one DNS name for all nodes"];
+        const withinMs = isRandom ? 20_000 : 4_000;
+        expectToJoin(survivors, { simulation, newNodes, seed, withinMs });
+      }
+    });
+  }
+
+  for (const description of ["all other nodes as seeds", "a ring of seeds"] as const) {
+    it(`join it when only one lists it, with ${description}`, () => {
+      for (let seed = 1; seed <= RUNS; seed++) {
+        const simulation = createSimulation({ seed });
+        const cluster = startCluster(simulation, TOPOLOGIES["the same two seeds"]);
+        const topology: Topology = (index, names) => [
+          ...TOPOLOGIES[description](index, names),
+          ...(index === 0 ? [cluster[0].address] : []),
+        ];
+        const newNodes = addNodes(simulation, { size: 2 + (seed % 4), topology });
+
+        expectToJoin(cluster, { simulation, newNodes, seed, withinMs: 4_000 });
+      }
+    });
+  }
+});
+
 describe("Two clusters with the same name", () => {
   /** Runs a scenario on two new clusters, for every topology and for each of our nodes. */
   function forEachCase(
@@ -171,7 +250,13 @@ describe("Two clusters with the same name", () => {
 
       expect(haveConverged([restarted, ...others]) && haveConverged(theirs)).to.equal(true);
       expect(restarted.foreignNodes).to.deep.equal([
-        { id: seed.id, address: seed.address, clusterId: seed.snapshot().clusterId, isSeed: true },
+        {
+          id: seed.id,
+          address: seed.address,
+          clusterId: seed.snapshot().clusterId,
+          isSeed: true,
+          wasMember: false,
+        },
       ]);
       expect(seed.foreignNodes.map(({ id }) => id)).to.deep.equal([node.id]);
 
@@ -202,8 +287,51 @@ describe("Two clusters with the same name", () => {
     });
   });
 
+  for (const [absence, dataAgeMs] of [
+    ["stopped", 2_000],
+    ["unreachable", 20_000],
+  ] as const) {
+    it(`stay apart when one stores data at the addresses of the other, which was ${absence}`, () => {
+      const simulation = createSimulation();
+      const topology = TOPOLOGIES["the first node as the seed of the others"];
+      const [seed, ...ours] = startCluster(simulation, topology);
+      seed.kill();
+      simulation.isolate(ours);
+
+      const first = simulation.add({ start: false });
+      simulation.move(first, seed.address);
+      first.start();
+      const theirs = [first, simulation.add({ seeds: [first.address] })];
+      first.markEstablished();
+      simulation.run(dataAgeMs);
+      if (absence === "stopped") {
+        ours.forEach((node) => node.kill());
+        ours.forEach((node) => node.start());
+      }
+      simulation.heal();
+      simulation.run(30_000);
+
+      expect(haveConverged(theirs)).to.equal(true);
+      expect(first.foreignNodes.map(({ wasMember }) => wasMember)).to.deep.equal([true, true]);
+    });
+  }
+
+  it("stay apart when one is a single node that has just stored data", () => {
+    const simulation = createSimulation();
+    const [node] = startCluster(simulation, TOPOLOGIES["the same two seeds"]);
+    const single = simulation.add();
+    single.markEstablished();
+
+    node.join([single.address]);
+    simulation.run(15_000);
+
+    expect(haveConverged([single])).to.equal(true);
+  });
+
   it("are not bridged by new nodes that have seeds in both", () => {
     forEachCase(({ simulation, node, others, theirs }) => {
+      // Until then, a new node counts as one of those that form the cluster.
+      simulation.run(6_000);
       const seeds = [node.address, theirs[0].address];
       const newcomers = [seeds, seeds.toReversed(), seeds].map((seeds) =>
         simulation.add({ seeds }),

@@ -6,6 +6,9 @@ const RECONNECT_INTERVAL_MS = 1_000;
 /** A node that has settled in a cluster contacts its seeds only in every tenth round. */
 const ROUNDS_PER_SEED_CONTACT = 10;
 
+/** About this many more members contact a missing seed in each round, at any cluster size. */
+const MISSING_SEED_CONTACTS = 5;
+
 /**
  * Reconnection: keeps contacting the seeds and the members that are down.
  *
@@ -29,7 +32,10 @@ export class Reconnector {
     environment.schedule(RECONNECT_INTERVAL_MS, { name: "reconnect" });
 
     const isSearching = table.up.length === 0 || this.#seeds.areUnsettled;
-    if (isSearching || this.#round % ROUNDS_PER_SEED_CONTACT === 0) {
+    const awaitsSeed =
+      this.#seeds.isAnyMissing &&
+      environment.random.chance(MISSING_SEED_CONTACTS / table.clusterSize);
+    if (isSearching || awaitsSeed || this.#round % ROUNDS_PER_SEED_CONTACT === 0) {
       this.#seeds.contactAll();
     }
     this.#round++;

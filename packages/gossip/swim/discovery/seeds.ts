@@ -1,26 +1,38 @@
 /**
  * Seeds: the addresses through which a node joins a cluster (SWIM section 3.2).
  *
- * A seed with another cluster id refuses the handshake, but states its id. The node adopts that id
- * if `ClusterIdentity` allows it, and only then becomes known to the seed's cluster.
+ * A seed with another cluster id refuses the handshake, but states its id. A seed is a reason for a
+ * new node to move to another cluster (see `ClusterIdentity`) in either direction:
  *
- * The reverse happens if the seed is *blank*: it has no members, no other seeds and no data. It
- * then adopts the sender's id, which readmits a cluster's first node after it has lost its disk.
+ * - The node follows a seed that it had from the start, unless a member has had that address, which
+ *   has then merely passed to another cluster.
+ * - The node is itself the seed, and the sender *invites* it. That readmits a seed that has lost
+ *   its state, even if other new nodes have found it first.
  */
-import type { Packet } from "@dnd/protocol";
+import { type Invitation, MemberState, type Packet } from "@dnd/protocol";
 import type { SwimContext } from "../context.ts";
 import type { SeedState } from "../environment.ts";
+import type { MemberRecord } from "../membership/member_record.ts";
 import type { MembershipSnapshot } from "../snapshot.ts";
 import type { ForeignNodes } from "./foreign_nodes.ts";
 
 /** More than one, because a node may restart several times before it reconnects. */
 const MAX_PREVIOUS_ADDRESSES = 3;
 
+/** Long enough for a cluster to find a seed that has lost its state, even if clients are faster. */
+const MAX_INVITED_DATA_AGE_MS = 15_000;
+
+/** A member does not know which node the founder is, so it tries a few in each round. */
+const PROPOSAL_FANOUT = 8;
+
 interface Seed {
   readonly address: string;
 
   /** Whether this node had the seed before it met its first peer. */
   readonly isInitial: boolean;
+
+  /** Whether a member of this node's cluster has ever answered at the address. */
+  wasMember: boolean;
   state: SeedState;
 }
 
@@ -30,26 +42,18 @@ export class Seeds {
   readonly #foreignNodes: ForeignNodes;
   readonly #seeds = new Map<string, Seed>();
   #previousAddresses: readonly string[] = [];
-  #isEstablished = false;
+  readonly #startedAtMs: number;
+  #establishedAtMs: number | undefined;
 
   constructor(context: SwimContext, foreignNodes: ForeignNodes) {
     this.#context = context;
     this.#foreignNodes = foreignNodes;
+    this.#startedAtMs = context.environment.uptimeMs();
   }
 
   /** The `host:port` of every seed. */
   get addresses(): string[] {
     return [...this.#seeds.keys()];
-  }
-
-  /** Whether this node joins any cluster that has it as a seed. */
-  get isBlank(): boolean {
-    return (
-      this.#context.identity.isUnattached &&
-      !this.#isEstablished &&
-      this.#previousAddresses.length === 0 &&
-      [...this.#seeds.values()].every(({ state }) => state === "self")
-    );
   }
 
   /** Whether a seed is in another cluster, or may yet lead this node to one. */
@@ -58,10 +62,17 @@ export class Seeds {
     return this.#context.identity.isFounder || seeds.some(({ state }) => state === "foreign");
   }
 
+  /** Whether a seed is not known to be alive. It may appear at any moment, in another group. */
+  get isAnyMissing(): boolean {
+    return [...this.#seeds.values()].some(
+      ({ address, state }) => state !== "self" && this.#aliveMemberAt(address) === undefined,
+    );
+  }
+
   /** Configured seeds replace those in the snapshot, so that an operator can correct a mistake. */
   restore(configured: readonly string[], snapshot: MembershipSnapshot | undefined): void {
     for (const address of configured.length > 0 ? configured : (snapshot?.seeds ?? [])) {
-      this.#add(address);
+      this.#add(address).wasMember = snapshot?.memberSeeds?.includes(address) ?? false;
     }
 
     const currentAddress = this.#context.table.self.update.address;
@@ -91,9 +102,21 @@ export class Seeds {
     return foreign;
   }
 
-  /** Stops this node from counting as blank, even while it has no members. */
-  markEstablished(): void {
-    this.#isEstablished = true;
+  /** Records that this node has had data for `ageMs`. */
+  markEstablished(ageMs: number): void {
+    this.#establishedAtMs ??= this.#context.environment.uptimeMs() - ageMs;
+  }
+
+  /** Acts on an invitation from another cluster, or on a proposal from a member. */
+  handleMoveRequest({ sender, clusterId, invitation, proposedClusterId }: Packet): void {
+    const { identity } = this.#context;
+    if (clusterId === identity.id) {
+      if (proposedClusterId !== "" && identity.isFoundingMember(sender)) {
+        this.#moveGroupTo(proposedClusterId);
+      }
+    } else if (clusterId !== "" && invitation !== undefined && this.#accepts(invitation)) {
+      this.#moveGroupTo(clusterId);
+    }
   }
 
   /** Contacts the seeds, and this node's previous addresses, which members may have taken over. */
@@ -103,7 +126,7 @@ export class Seeds {
     }
 
     for (const address of this.#previousAddresses) {
-      if (!this.#hasUpMemberAt(address)) {
+      if (this.#aliveMemberAt(address) === undefined) {
         this.#context.pinger.handshake(address);
       }
     }
@@ -117,8 +140,9 @@ export class Seeds {
     }
 
     // The failure detector already watches this seed. Pings from every node would overload it.
-    if (this.#hasUpMemberAt(address)) {
-      this.#setState(seed, "answered");
+    const member = this.#aliveMemberAt(address);
+    if (member !== undefined) {
+      this.#handleAnswer(seed, member.update.id);
     } else {
       this.#contact(seed, address);
     }
@@ -126,41 +150,99 @@ export class Seeds {
 
   #add(address: string): Seed {
     const isInitial = this.#context.table.isEmpty;
-    const seed = this.#seeds.get(address) ?? { address, isInitial, state: "silent" };
+    const newSeed: Seed = { address, isInitial, wasMember: false, state: "silent" };
+    const seed = this.#seeds.get(address) ?? newSeed;
     this.#seeds.set(address, seed);
     return seed;
   }
 
   #contact(seed: Seed, address: string): void {
-    const { table, pinger } = this.#context;
+    const { environment, identity, pinger } = this.#context;
+    const { isInitial, wasMember } = seed;
+    const wouldFollowSeed = identity.isFounder && isInitial && !wasMember;
+    const runningForMs = Math.round(environment.uptimeMs() - this.#startedAtMs);
+
     pinger.handshake(address, {
       join: true,
-      onAck: (id) => this.#setState(seed, id === table.self.update.id ? "self" : "answered"),
+      invitation: wouldFollowSeed ? undefined : { wasMember, runningForMs },
+      onAck: (id) => this.#handleAnswer(seed, id),
       onRefusal: (packet, from) => this.#handleRefusal(seed, { packet, from }),
       onTimeout: () => this.#setState(seed, "silent"),
     });
   }
 
+  #handleAnswer(seed: Seed, memberId: string): void {
+    const { identity, table } = this.#context;
+    this.#setState(seed, memberId === table.self.update.id ? "self" : "answered");
+
+    const member = table.get(memberId);
+    if (member !== undefined && !seed.wasMember) {
+      seed.wasMember = true;
+      this.#notifyAddressesChanged();
+      if (seed.isInitial) {
+        identity.observeSeed(member);
+      }
+    }
+  }
+
   #handleRefusal(seed: Seed, { packet, from }: { packet: Packet; from: string }): void {
-    const { identity, table, disseminator } = this.#context;
+    const { identity } = this.#context;
     const { sender: id, clusterId } = packet;
 
     // After a redirect, one of the two nodes follows the other.
     const isRedirect = clusterId === identity.id || identity.isFormer(clusterId);
-    if (!isRedirect && seed.isInitial && identity.mayJoinSeedAt(from)) {
-      const formerClusterId = identity.id;
-      identity.adopt(clusterId);
-      for (const { update } of table.up) {
-        disseminator.sendBare(update.address, { formerClusterId });
-      }
+    if (seed.isInitial && !identity.hasHadMemberAt(from)) {
+      this.#moveGroupTo(clusterId);
     }
 
     if (clusterId === identity.id) {
       // The seed may be a DNS name, which would resolve to another node next time.
       this.#contact(seed, from);
     } else if (!isRedirect) {
-      this.#foreignNodes.recordRefusal({ id, address: seed.address, clusterId, isSeed: true });
+      const { address, wasMember } = seed;
+      this.#foreignNodes.recordRefusal({ id, address, clusterId, isSeed: true, wasMember });
       this.#setState(seed, "foreign");
+    }
+  }
+
+  #accepts({ wasMember, runningForMs }: Invitation): boolean {
+    const { environment, identity, table } = this.#context;
+
+    // A node that is still looking for its own seeds may have been given the address by chance.
+    const otherSeeds = [...this.#seeds.values()].filter(({ state }) => state !== "self");
+    const isSearching = table.isEmpty && otherSeeds.length + this.#previousAddresses.length > 0;
+    if (isSearching) {
+      return false;
+    }
+    if (!wasMember) {
+      return identity.isUnattached && this.#establishedAtMs === undefined;
+    }
+
+    // Data that is older than the sender's process may belong to a cluster that was set up while
+    // the sender's was down. An ephemeral node, though, is expected to return without its state.
+    const nowMs = environment.uptimeMs();
+    const dataAgeMs = nowMs - (this.#establishedAtMs ?? nowMs);
+    const mayBeReplacement = dataAgeMs <= runningForMs || table.self.update.ephemeral;
+    return mayBeReplacement && dataAgeMs < MAX_INVITED_DATA_AGE_MS;
+  }
+
+  /** Moves the group if this node is its founder, or else proposes that, if this node is new. */
+  #moveGroupTo(clusterId: string): void {
+    const { environment, identity, table, disseminator } = this.#context;
+    if (clusterId === identity.id || identity.isFormer(clusterId)) {
+      return;
+    }
+
+    if (identity.isFounder) {
+      const formerClusterId = identity.id;
+      identity.adopt(clusterId);
+      for (const { update } of table.up) {
+        disseminator.sendBare(update.address, { formerClusterId });
+      }
+    } else if (identity.isNew) {
+      for (const { update } of environment.random.sample(table.up, PROPOSAL_FANOUT)) {
+        disseminator.sendBare(update.address, { proposedClusterId: clusterId });
+      }
     }
   }
 
@@ -169,13 +251,17 @@ export class Seeds {
     this.#context.environment.notify({ type: "seed-status", address: seed.address, state });
   }
 
-  #hasUpMemberAt(address: string): boolean {
-    return this.#context.table.up.some(({ update }) => update.address === address);
+  #aliveMemberAt(address: string): MemberRecord | undefined {
+    return this.#context.table.up.find(
+      ({ update }) => update.address === address && update.state === MemberState.alive,
+    );
   }
 
   #notifyAddressesChanged(): void {
     const { environment, table } = this.#context;
     const ownAddresses = [table.self.update.address, ...this.#previousAddresses];
-    environment.notify({ type: "addresses-changed", seeds: this.addresses, ownAddresses });
+    const seeds = this.addresses;
+    const memberSeeds = seeds.filter((address) => this.#seeds.get(address)?.wasMember);
+    environment.notify({ type: "addresses-changed", seeds, memberSeeds, ownAddresses });
   }
 }

@@ -103,8 +103,11 @@ export class Disseminator {
     environment.send(address, { ...header, ...message, updates: [...updates, ...piggybacked] });
   }
 
-  /** Sends a message without any updates, to a node that is not in this cluster. */
-  sendBare(address: string, message: Pick<Message, "ack" | "formerClusterId">): void {
+  /** Sends a message without any updates, as a node outside this cluster must receive it. */
+  sendBare(
+    address: string,
+    message: Pick<Message, "ack" | "formerClusterId" | "proposedClusterId">,
+  ): void {
     this.#deps.environment.send(address, { ...this.#senderFields(), ...message });
   }
 

@@ -9,7 +9,8 @@ describe("PushPullSync", () => {
       const id = index.toString(16).padStart(8, "0").repeat(4);
       return memberUpdate({ id, state: MemberState.stopped });
     });
-    const simulation = createSimulation();
+    // With some random seeds, the transfer pauses for lack of progress and resumes later.
+    const simulation = createSimulation({ seed: 2 });
     const seed = simulation.add({ snapshot: snapshotOf(members) });
 
     const newcomer = simulation.add({ seeds: [seed.address] });

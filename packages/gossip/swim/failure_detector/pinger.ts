@@ -1,4 +1,4 @@
-import type { Ack, Packet } from "@dnd/protocol";
+import type { Ack, Invitation, Packet } from "@dnd/protocol";
 import type { Disseminator } from "../dissemination/disseminator.ts";
 import type { Environment } from "../environment.ts";
 import type { MemberRecord } from "../membership/member_record.ts";
@@ -23,6 +23,7 @@ export interface HandshakeOptions {
 
   /** Whether the address is a seed. See `Seeds`. */
   readonly join?: boolean;
+  readonly invitation?: Invitation;
 
   readonly onAck?: (responderId: string) => void;
   readonly onRefusal?: AckHandler["onRefusal"];
@@ -93,6 +94,7 @@ export class Pinger {
       updates: [table.self.update],
       requestState: true,
       join: options.join,
+      invitation: options.invitation,
     };
     disseminator.send(address, { message, recipient: options.recipient });
   }

@@ -40,6 +40,7 @@ export class MemberTable {
     this.self = {
       update: self,
       checksum: checksumOf(self),
+      addedAtMs: environment.uptimeMs(),
       stateChangedAtMs: environment.uptimeMs(),
     };
   }
@@ -108,7 +109,7 @@ export class MemberTable {
     }
 
     const wasUp = existing !== undefined && isUp(existing.update);
-    const member = existing ?? { update, checksum: 0, stateChangedAtMs: nowMs };
+    const member = existing ?? { update, checksum: 0, addedAtMs: nowMs, stateChangedAtMs: nowMs };
     this.#members.set(update.id, member);
     if (existing !== undefined && hasDeparted(existing.update)) {
       this.#removeTombstone(existing);

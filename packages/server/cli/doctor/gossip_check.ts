@@ -1,11 +1,7 @@
-// Checks a node's peer port with a SWIM ping. A node acknowledges a ping from any sender that has
-// its cluster name and key, and the acknowledgement carries the node's current time.
-import { randomBytes } from "node:crypto";
-import { createSocket } from "node:dgram";
-import { once } from "node:events";
-import { isIPv6 } from "node:net";
+// Checks a node's peer port, and its clock, with a SWIM ping.
 import type { HostPort } from "@dnd/gossip";
-import { DatagramError, decodeDatagram, encodeDatagram, PacketCipher } from "@dnd/protocol";
+import { DatagramError } from "@dnd/protocol";
+import { ping } from "../../node/membership/ping.ts";
 import { MAX_CLOCK_SKEW_MS } from "../clock_skew.ts";
 import {
   CHECK_TIMEOUT_MS,
@@ -16,21 +12,11 @@ import {
   UNSUPPORTED_VERSION,
 } from "./check.ts";
 
-/** The ping is repeated, so that one lost datagram does not fail the check. */
-const RESEND_INTERVAL_MS = 500;
-
 /** Returns the result of the UDP check and, if that passes, of the clock check. */
-export async function checkGossip(
-  target: HostPort,
-  { cluster, keyring }: CheckOptions,
-): Promise<CheckResult[]> {
-  const cipher = keyring === undefined ? undefined : new PacketCipher(keyring.keys);
-  const sender = randomBytes(16).toString("hex");
-  const ping = { cluster, sender, incarnation: 1, ping: { sequence: 1 } };
-
+export async function checkGossip(target: HostPort, options: CheckOptions): Promise<CheckResult[]> {
   try {
-    const { response, rttMs } = await roundTrip(target, encodeDatagram(ping, { cipher }));
-    const { ack } = decodeDatagram(response, { cipher });
+    const { response, rttMs } = await ping(target, { ...options, timeoutMs: CHECK_TIMEOUT_MS });
+    const { ack } = response;
     if (ack === undefined) {
       return [failed("UDP", "The node responded, but did not acknowledge the ping")];
     }
@@ -41,28 +27,6 @@ export async function checkGossip(
     return [passed("UDP", detail), checkClockSkew(skewMs)];
   } catch (error) {
     return [failed("UDP", describeFailure(error))];
-  }
-}
-
-/** Sends a datagram until a response arrives, and rejects if none does in time. */
-async function roundTrip(
-  { host, port }: HostPort,
-  datagram: Uint8Array,
-): Promise<{ response: Buffer; rttMs: number }> {
-  const socket = createSocket(isIPv6(host) ? "udp6" : "udp4");
-  const send = () => socket.send(datagram, port, host);
-
-  const startedAt = performance.now();
-  send();
-  const resendTimer = setInterval(send, RESEND_INTERVAL_MS);
-
-  try {
-    const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS);
-    const [response] = (await once(socket, "message", { signal })) as [Buffer];
-    return { response, rttMs: performance.now() - startedAt };
-  } finally {
-    clearInterval(resendTimer);
-    socket.close();
   }
 }
 

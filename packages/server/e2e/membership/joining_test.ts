@@ -206,6 +206,26 @@ describe("Two clusters with the same name", function () {
     expect(await ours.seed.get("theirs")).to.equal(undefined);
   });
 
+  it("refuse a move to a mistyped id, which leaves the node in its cluster", async () => {
+    const { seed, member } = await startCluster("ours");
+    const { clusterId } = await member.cluster();
+    const options = { ...addressOf(seed), moveTo: "0123456789abcdef" };
+    await seed.close();
+
+    await rejects(start("ours-seed", options), {
+      code: "invalid-argument",
+      message: /0123456789abcdef: this node has no seeds/,
+    });
+    await rejects(start("ours-seed", { ...options, seeds: [member.gossipAddress] }), {
+      code: "invalid-argument",
+      message: new RegExp(`is in cluster ${clusterId}`),
+    });
+
+    const restarted = await start("ours-seed", addressOf(seed));
+    await waitUntilSettled([restarted, member]);
+    expect(await restarted.get("ours", { r: "all", ...GENEROUS_TIMEOUT })).to.equal("ours");
+  });
+
   it("lets a standalone node with data join either of them at runtime", async () => {
     const [{ seed, member }, standalone] = await Promise.all([startCluster("ours"), start("solo")]);
     await standalone.put("solo", 1, GENEROUS_TIMEOUT);

@@ -40,7 +40,8 @@ export class Membership {
 
   /** The joins that keep failing because the other node is in another cluster. */
   get issues(): Issue[] {
-    return this.#gossip?.foreignNodes().map(foreignClusterIssue) ?? [];
+    const nodes = this.#gossip?.foreignNodes() ?? [];
+    return nodes.map((node) => foreignClusterIssue(node, this.clusterId));
   }
 
   /** The other members that are assigned partitions, whether they are alive or not. */

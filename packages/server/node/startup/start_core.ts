@@ -39,7 +39,7 @@ export async function startCore(settings: NodeSettings, logger: Logger): Promise
   try {
     const keyring = await readKeyFile(settings.keyFile);
     const savedState = (await directory?.readNodeState(cluster)) ?? newNodeState(cluster);
-    const state = await moveToCluster(savedState, { settings, directory, logger });
+    const state = await moveToCluster(savedState, { settings, directory, keyring, logger });
     const context = { settings, logger, failures, lifecycle, directory, keyring, state };
 
     const replicationComponents = await startReplication(context);

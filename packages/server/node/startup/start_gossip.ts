@@ -13,8 +13,7 @@ import type { StartupContext } from "./startup_context.ts";
 const RECORD_PRESENCE_INTERVAL_MS = 60_000;
 const PUBLISH_DISK_SPACE_INTERVAL_MS = 5_000;
 
-/** Long enough for a cluster to find a seed that lost its disk, even if clients find it first. */
-const ESTABLISHED_CHECK_INTERVAL_MS = 60_000;
+const ESTABLISHED_CHECK_INTERVAL_MS = 100;
 
 export interface GossipComponents {
   gossip: GossipNode;
@@ -78,7 +77,9 @@ export async function startGossip(
   });
 
   logMemberChanges(gossip, logger);
-  gossip.on("foreign", (node) => logger.warn({ ...node }, foreignClusterIssue(node).message));
+  gossip.on("foreign", (node) => {
+    logger.warn({ ...node }, foreignClusterIssue(node, gossip.clusterId).message);
+  });
   membership.connect(gossip, replicator);
 
   const metadata = new MetadataPublisher(gossip, initialMetadata);
@@ -114,7 +115,7 @@ function reportStoreToGossip(
   { lifecycle, directory }: StartupContext,
   { map, gossip, metadata }: { map: VersionedMap; gossip: GossipNode; metadata: MetadataPublisher },
 ): void {
-  // Once a standalone node has data, a cluster that had a seed at its address must not absorb it.
+  // Once a new node has data, another cluster that has it as a seed must not simply absorb it.
   let isEstablished = false;
   const markEstablished = async () => {
     if (!isEstablished && map.size > 0) {
