@@ -8,4 +8,5 @@ export { offAbort, onAbort } from "./abort.ts";
 export { batched, type BatchResult, DEFERRED, MAX_QUEUED_ITEMS } from "./batched.ts";
 export { prependChecksum, verifyChecksum } from "./checksum.ts";
 export { type DirectoryLock, LOCK_FILE, lockDirectory } from "./directory/directory_lock.ts";
-export { createDirectories, syncDirectory } from "./directory/durable_files.ts";
+export { createDirectories, readIfExists, syncDirectory } from "./directory/durable_files.ts";
+export { isSameOrLaterId } from "./recovery/witness.ts";

@@ -112,8 +112,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "data loss: a store that has lost data keeps its id": {
     file: "store/dist/recovery/witness.js",
-    original: "this.#record.id = randomBytes",
-    replacement: "this.#record.id ||= randomBytes",
+    original: "this.#record.id = `",
+    replacement: "this.#record.id ||= `",
     caughtBy: "lost-commits-and-crash",
   },
   "data loss: a snapshot is believed whichever store it describes": {

@@ -1,4 +1,4 @@
-import { mkdir, open } from "node:fs/promises";
+import { copyFile, type FileHandle, link, mkdir, open, readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import process from "node:process";
 
@@ -13,22 +13,46 @@ import process from "node:process";
  * await syncDirectory(".");
  * ```
  */
-export async function syncDirectory(directory: string): Promise<void> {
+export async function syncDirectory(directory: string | FileHandle): Promise<void> {
   if (process.platform === "win32") {
     return;
   }
+  if (typeof directory === "string") {
+    const handle = await open(directory, "r");
+    return syncDirectory(handle).finally(() => handle.close());
+  }
 
-  const handle = await open(directory, "r");
-  try {
-    await handle.sync();
-  } catch (error) {
+  await directory.sync().catch((error: NodeJS.ErrnoException) => {
     // Some network file systems cannot flush a directory, and offer no alternative.
-    if ((error as NodeJS.ErrnoException).code !== "EINVAL") {
+    if (error.code !== "EINVAL") {
       throw error;
     }
-  } finally {
-    await handle.close();
-  }
+  });
+}
+
+export async function syncFile(file: string): Promise<void> {
+  const handle = await open(file, "r+");
+  await handle.datasync().finally(() => handle.close());
+}
+
+/** Gives a file a second name and flushes it. With hard links, that takes no space. */
+export async function linkOrCopy(file: string, target: string): Promise<void> {
+  await link(file, target).catch(() => copyFile(file, target));
+  await syncFile(target);
+}
+
+/**
+ * Returns undefined if the file is missing. Any other error is thrown, because it may be transient:
+ * a file that cannot be read is not known to be damaged.
+ */
+export function readIfExists(file: string): Promise<Buffer | undefined> {
+  return readFile(file).catch(({ code, message }: NodeJS.ErrnoException) => {
+    if (code === "ENOENT") {
+      return undefined;
+    }
+    const remedy = ". Try again. If it has a bad sector, delete it to salvage the other files";
+    throw new Error(`${file} is unreadable (${message})${code === "EIO" ? remedy : ""}`);
+  });
 }
 
 /**

@@ -5,11 +5,11 @@
 // its files. The file is created atomically and before any data. After a crash, a directory is
 // therefore either still new or has a complete format file, and data without a format file was not
 // written by this release.
-import { readdir, readFile, rename, writeFile } from "node:fs/promises";
+import { readdir, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { openFailedError, StoreError } from "../store_error.ts";
 import { LOCK_FILE } from "./directory_lock.ts";
-import { syncDirectory } from "./durable_files.ts";
+import { readIfExists, syncDirectory } from "./durable_files.ts";
 
 /** Covers the row layout, the encoding of entries and versions, the witness and the checkpoint. */
 const FORMAT_VERSION = 2;
@@ -81,7 +81,7 @@ async function listDirectory(directory: string): Promise<string[]> {
 /** Returns undefined if the format file is malformed. */
 async function readFormatVersion(directory: string): Promise<number | undefined> {
   try {
-    const text = await readFile(join(directory, FORMAT_FILE), "utf8");
+    const text = (await readIfExists(join(directory, FORMAT_FILE)))?.toString() ?? "";
     const match = FORMAT_PATTERN.exec(text);
     return match === null ? undefined : Number(match[1]);
   } catch (error) {

@@ -5,7 +5,9 @@
 //     witness     the store's id and last commit      ../recovery/witness.ts
 //     checkpoint  the digests, while it is closed     checkpoint.ts
 //     reserve     space to give up on a full disk     ../leveldb/disk_space.ts
+//     *.log.held  the logs, while it is being opened  ../recovery/held_logs.ts
 //     lost/       the originals of damaged files      ../recovery/file_check.ts
+import { type FileHandle, open } from "node:fs/promises";
 import { openFailedError, StoreError } from "../store_error.ts";
 import { type DirectoryLock, lockDirectory } from "./directory_lock.ts";
 import { checkFormat, writeFormatFile } from "./format_version.ts";
@@ -19,9 +21,12 @@ export class StoreDirectory {
   /** The absolute path, with symbolic links resolved. */
   readonly path: string;
   readonly witnessFile: WitnessFile;
+  /** Lets a commit flush the directory even if the process has no free file descriptor. */
+  readonly handle: FileHandle;
   readonly #lock: DirectoryLock;
 
-  private constructor(lock: DirectoryLock, witnessFile: WitnessFile) {
+  private constructor(lock: DirectoryLock, handle: FileHandle, witnessFile: WitnessFile) {
+    this.handle = handle;
     this.#lock = lock;
     this.path = lock.directory;
     this.witnessFile = witnessFile;
@@ -37,21 +42,25 @@ export class StoreDirectory {
     await checkFormat(path);
 
     const lock = await lockDirectory(path);
+    let handle: FileHandle | undefined;
     try {
       // Another process may have initialized the directory before the lock was acquired.
       const { isNew } = await checkFormat(lock.directory);
       if (isNew) {
         await writeFormatFile(lock.directory);
       }
-      return new StoreDirectory(lock, await WitnessFile.open(lock.directory));
+      handle = await open(lock.directory, "r");
+      return new StoreDirectory(lock, handle, await WitnessFile.open(lock.directory));
     } catch (error) {
       lock.release();
+      await handle?.close();
       throw error instanceof StoreError ? error : openFailedError(path, error);
     }
   }
 
   /** Releases the directory. LevelDB must already be closed. Further calls do nothing. */
   async close(): Promise<void> {
-    await this.witnessFile.close().finally(() => this.#lock.release());
+    const closing = Promise.all([this.witnessFile.close(), this.handle.close()]);
+    await closing.finally(() => this.#lock.release());
   }
 }

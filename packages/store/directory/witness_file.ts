@@ -1,7 +1,7 @@
 import { constants, type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
 import type { WitnessStorage } from "../recovery/witness.ts";
-import { syncDirectory } from "./durable_files.ts";
+import { readIfExists } from "./durable_files.ts";
 
 export const WITNESS_FILE = "witness";
 
@@ -10,27 +10,23 @@ const FLUSH_DELAY_MS = 1_000;
 
 /** The record of `recovery/witness.ts`. It is overwritten in place, which needs no free space. */
 export class WitnessFile implements WitnessStorage {
+  readonly #file: string;
   readonly #handle: FileHandle;
   #flushTimer: NodeJS.Timeout | undefined;
 
-  private constructor(handle: FileHandle) {
+  private constructor(file: string, handle: FileHandle) {
+    this.#file = file;
     this.#handle = handle;
   }
 
+  /** Creates the file if necessary. Opening the database flushes its directory entry. */
   static async open(directory: string): Promise<WitnessFile> {
-    const handle = await open(join(directory, WITNESS_FILE), constants.O_RDWR | constants.O_CREAT);
-    try {
-      await syncDirectory(directory);
-    } catch (error) {
-      await handle.close();
-      throw error;
-    }
-    return new WitnessFile(handle);
+    const file = join(directory, WITNESS_FILE);
+    return new WitnessFile(file, await open(file, constants.O_RDWR | constants.O_CREAT));
   }
 
-  async read(): Promise<Uint8Array | undefined> {
-    // An unreadable witness is reported in the same way as a damaged one.
-    return this.#handle.readFile().catch(() => undefined);
+  read(): Promise<Uint8Array | undefined> {
+    return readIfExists(this.#file);
   }
 
   async write(record: Uint8Array, { sync }: { sync: boolean }): Promise<void> {

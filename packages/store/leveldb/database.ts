@@ -83,7 +83,7 @@ export class Database {
     if (location.type === "directory" && level instanceof ClassicLevel) {
       this.#directory = location.directory;
       this.#diskSpace = new DiskSpace(location.directory.path);
-      this.#logTracker = new LogTracker(location.directory.path);
+      this.#logTracker = new LogTracker(location.directory);
     }
 
     this.witness = new Witness(

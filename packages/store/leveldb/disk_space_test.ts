@@ -2,7 +2,8 @@
 import { rejects } from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { appendFileSync, cpSync, rmSync, statfsSync } from "node:fs";
+import { once } from "node:events";
+import { appendFileSync, cpSync, rmSync, statfsSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
@@ -180,6 +181,21 @@ describe("A map on a full disk", () => {
     await using reopened = await VersionedMap.open(mapDirectory);
 
     expect(reopened.get("user1")).to.equal("Jack");
+  });
+
+  it("keeps the rows of its log when it is repaired with little space", async () => {
+    const map = await VersionedMap.open(mapDirectory);
+    const keys = numberedKeys(20);
+    await Promise.all(keys.map((key) => map.set(key, randomBytes(LARGE_VALUE_BYTES))));
+    await map.close();
+    exhaustDisk(foreignFile);
+    truncateSync(foreignFile, statSync(foreignFile).size - 2 * LARGE_VALUE_BYTES);
+    rmSync(join(mapDirectory, "CURRENT"));
+
+    await using repaired = await VersionedMap.open(mapDirectory);
+    await once(repaired, "corruption");
+
+    expect(await collectKeys(repaired.entries())).to.have.members(keys);
   });
 
   it("cannot be created until there is space", async () => {

@@ -1,18 +1,19 @@
 // LevelDB starts a new log file whenever its write buffer is full, but flushes only the file and
 // not its directory. A power failure could then lose the file with the commits that it holds.
 import { statSync } from "node:fs";
-import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { syncDirectory } from "../directory/durable_files.ts";
+import { syncDirectory, syncFile } from "../directory/durable_files.ts";
+import type { StoreDirectory } from "../directory/store_directory.ts";
+import { listByNumber } from "../recovery/file_check.ts";
 import type { RowWrite } from "./level.ts";
 
 /** Keeps the logs of a database durable, without a second flush for most commits. */
 export class LogTracker {
-  readonly #directory: string;
+  readonly #directory: StoreDirectory;
   /** The newest log at the time when the directory was last flushed. */
   #syncedLog: string | undefined;
 
-  constructor(directory: string) {
+  constructor(directory: StoreDirectory) {
     this.#directory = directory;
   }
 
@@ -24,19 +25,19 @@ export class LogTracker {
     // A compaction may also have added a few bytes, just before it started a new log.
     const minBytes = rows.reduce((sum, { name }) => sum + name.length, 0);
     if (this.#measureSyncedLog() - bytesBefore < minBytes) {
-      const newestLog = (await this.#listLogs()).at(-1);
-      await syncDirectory(this.#directory);
-      this.#syncedLog = newestLog;
+      // Without a list, as when no file descriptor is free, the next commit flushes again.
+      const logs = await this.#listLogs().catch(() => []);
+      await syncDirectory(this.#directory.handle);
+      this.#syncedLog = logs.at(-1);
     }
   }
 
   /** Flushes the commits that a closed database has made without `sync`. */
   async syncAll(): Promise<void> {
     for (const file of await this.#listLogs()) {
-      const handle = await open(file, "r+");
-      await handle.datasync().finally(() => handle.close());
+      await syncFile(file);
     }
-    await syncDirectory(this.#directory);
+    await syncDirectory(this.#directory.handle);
   }
 
   /** LevelDB has the file open, so its size is in memory and this does not wait for the disk. */
@@ -47,8 +48,7 @@ export class LogTracker {
 
   /** Returns the paths of the logs, oldest first. */
   async #listLogs(): Promise<string[]> {
-    const names = (await readdir(this.#directory)).filter((name) => name.endsWith(".log"));
-    names.sort((a, b) => parseInt(a) - parseInt(b));
-    return names.map((name) => join(this.#directory, name));
+    const { path } = this.#directory;
+    return (await listByNumber(path, ".log")).map((name) => join(path, name));
   }
 }

@@ -52,3 +52,26 @@ describe("The system calls of a new store", () => {
     expect(calls.filter(isSyncOf(directory))).to.have.length.below(COMMIT_COUNT / 2);
   });
 });
+
+describe("A store in a process without free file descriptors", () => {
+  it("commits to a new log", function () {
+    if (process.platform === "win32") {
+      this.skip();
+    }
+    const script = `
+      import { openSync } from "node:fs";
+      import { VersionedMap } from ${JSON.stringify(MODULE_URL)};
+
+      const map = await VersionedMap.open(${JSON.stringify(createDirectory())});
+      await map.replica.availableBytes();
+      try {
+        while (true) openSync("/dev/null");
+      } catch {}
+      await map.set("key", 1);`;
+    const command = [process.execPath, "--input-type=module", "-e", script];
+
+    const { status, stderr } = spawnSync("sh", ["-c", 'ulimit -n 256; exec "$@"', "-", ...command]);
+
+    expect(status, stderr.toString()).to.equal(0);
+  });
+});

@@ -19,11 +19,11 @@ import {
   BEFORE_ALL_ROWS,
   isCorruptionError,
   type Level,
-  rootCause,
   ROW_ENCODING,
   writeBatch,
 } from "../leveldb/level.ts";
-import { type FileDamage, findFileDamage, holdLogs, salvageTables } from "./file_check.ts";
+import { type FileDamage, findFileDamage, isBlank, salvageTables } from "./file_check.ts";
+import { assertNoIgnoredError, holdLogs, releaseLogs } from "./held_logs.ts";
 import { quarantineDatabase } from "./quarantine.ts";
 import type { DataLoss, Witness } from "./witness.ts";
 
@@ -31,6 +31,7 @@ import type { DataLoss, Witness } from "./witness.ts";
 const TABLE_CHECK_TIME_LIMIT_MS = 10_000;
 
 const FOUND_WHILE_RUNNING: FileDamage = { description: "a table is damaged", needsRepair: false };
+const INTERRUPTED: FileDamage = { description: "its repair was interrupted", needsRepair: true };
 const RESET: FileDamage = { description: "it was reset", needsRepair: false };
 
 export interface DatabaseRecoveryOptions {
@@ -105,7 +106,13 @@ export class DatabaseRecovery {
 
   /** Opens the database for the first time. One in a directory must not be opening already. */
   async open(): Promise<void> {
-    await this.#options.witness.load();
+    const { witness, directory } = this.#options;
+    if (directory !== undefined && (await isBlank(directory))) {
+      // LevelDB does not flush its first manifest, so a power failure can leave a torn one.
+      await ClassicLevel.destroy(directory);
+    }
+
+    await witness.load();
     await this.#open(await this.#findFileDamage(TABLE_CHECK_TIME_LIMIT_MS));
   }
 
@@ -138,59 +145,62 @@ export class DatabaseRecovery {
   }
 
   async #findFileDamage(tableTimeLimitMs: number): Promise<FileDamage | undefined> {
-    const { directory } = this.#options;
-    return directory === undefined ? undefined : findFileDamage(directory, { tableTimeLimitMs });
+    const { witness, directory } = this.#options;
+    if (directory === undefined) {
+      return undefined;
+    }
+    const damage = await findFileDamage(directory, { tableTimeLimitMs });
+    return damage ?? (witness.isInvalidated ? INTERRUPTED : undefined);
   }
 
   async #open(damage: FileDamage | undefined): Promise<void> {
-    const { witness, directory } = this.#options;
-    const keepLogs = directory === undefined ? undefined : await holdLogs(directory);
+    const { witness, diskSpace } = this.#options;
 
     let loss: DataLoss | undefined;
     try {
-      await this.#openLevel(damage);
+      await this.#openLevel(damage).catch(async (error: unknown) => {
+        if (isCorruptionError(error)) {
+          throw error;
+        }
+        // LevelDB has no separate code for a full disk, so any other error gets one more attempt.
+        await this.#level.close();
+        await diskSpace?.freeSpaceForOpen();
+        await this.#openLevel(damage);
+      });
       loss = await witness.check(this.#level);
     } catch (error) {
+      await this.#level.close();
       if (!isCorruptionError(error) || damage?.needsRepair === true) {
         throw error;
       }
-      await this.#level.close();
       const description = damage?.description ?? "the manifest is damaged";
       return this.#open({ description, needsRepair: true });
     }
 
     loss = damage === undefined ? loss : { cause: "corruption", description: damage.description };
     await this.#start(loss);
-    if (loss?.cause === "corruption") {
-      await keepLogs?.();
-    }
   }
 
   async #openLevel(damage: FileDamage | undefined): Promise<void> {
     const { witness, directory, diskSpace } = this.#options;
     const level = this.#level;
     const repairable = damage?.needsRepair && level instanceof ClassicLevel ? level : undefined;
+    const checkErrors = async () => directory && assertNoIgnoredError(directory);
 
-    const attempt = async () => {
-      if (damage !== undefined && directory !== undefined) {
+    if (directory !== undefined) {
+      if (damage !== undefined) {
+        await diskSpace?.freeSpaceForOpen();
         await witness.invalidate();
         await salvageTables(directory);
       }
-      if (repairable !== undefined) {
-        await ClassicLevel.repair(repairable.location);
-      }
-      await level.open();
-    };
-
-    await attempt().catch(async (error: unknown) => {
-      const { code = "" } = rootCause(error);
-      if (isCorruptionError(error) || !["LEVEL_IO_ERROR", "ENOSPC"].includes(code)) {
-        throw error;
-      }
-      // LevelDB has no separate code for a full disk, so any I/O error gets one more attempt.
-      await diskSpace?.freeSpaceForOpen();
-      await attempt();
-    });
+      await holdLogs(directory);
+    }
+    if (repairable !== undefined) {
+      await ClassicLevel.repair(repairable.location);
+      await checkErrors();
+    }
+    await level.open();
+    await checkErrors();
 
     // A repair orders the tables by file number instead of by age. Until they are merged, a read
     // can return an older row.
@@ -199,13 +209,16 @@ export class DatabaseRecovery {
 
   /** Gives a new or incomplete database a new id, and makes it ready for writes. */
   async #start(loss: DataLoss | undefined): Promise<void> {
-    const { witness, sync } = this.#options;
-    const idRows = loss !== undefined || witness.position.id === "" ? witness.renew() : [];
+    const { witness, sync, directory } = this.#options;
+    const idRows = loss !== undefined || witness.position.id === "" ? witness.renew(loss) : [];
 
     this.#dataLoss = loss ?? this.#dataLoss;
     this.#mayHaveLostRows = loss?.cause === "corruption";
     if (this.#mayHaveLostRows) {
       this.onCorruption();
+    }
+    if (directory !== undefined) {
+      await releaseLogs(directory, { keep: this.#mayHaveLostRows || loss?.lacksCommits === true });
     }
 
     try {

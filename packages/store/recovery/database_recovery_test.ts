@@ -78,18 +78,26 @@ describe("Database recovery", () => {
     await expectRestoredByMerge(map, store.entries);
   });
 
-  it("finds damage to a table that occurs while it is open", async () => {
-    await using map = await VersionedMap.open(store.directory);
-    const corruptions = watchCorruption(map);
-    editFile(store.tableFile, (bytes) => bytes.fill(0, 1000, 1100));
+  const damages = {
+    damaged: (file: string) => editFile(file, (bytes) => bytes.fill(0, 1000, 1100)),
+    deleted: (file: string) => rmSync(file),
+  };
+  for (const [title, damage] of Object.entries(damages)) {
+    it(`finds a table that is ${title} while it is open`, async () => {
+      await using map = await VersionedMap.open(store.directory);
+      const corruptions = watchCorruption(map);
+      // LevelDB keeps the table open from now on, so reads do not notice a deletion.
+      map.get("key0");
+      damage(store.tableFile);
 
-    for (let run = 0; run < 100 && !corruptions.has(undefined); run++) {
-      await map.collectGarbage();
-    }
+      for (let run = 0; run < 100 && !corruptions.has(undefined); run++) {
+        await map.collectGarbage();
+      }
 
-    expect(corruptions).to.include(undefined);
-    await expectRestoredByMerge(map, store.entries);
-  });
+      expect(corruptions).to.include(undefined);
+      await expectRestoredByMerge(map, store.entries);
+    });
+  }
 
   it("counts each key once when a repair interrupts a digest rebuild", async () => {
     // The corrupted index row makes the rebuild wait for a commit, which first runs the repair.

@@ -4,18 +4,32 @@
 // rows into new tables with valid checksums.
 //
 // Damaged files are kept in the subdirectory `lost`, where LevelDB's own repair puts them too.
-import { mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { linkOrCopy, readIfExists } from "../directory/durable_files.ts";
+import { WITNESS_FILE } from "../directory/witness_file.ts";
 import { type Manifest, parseManifest } from "../leveldb/format/manifest.ts";
 import { salvageTable } from "../leveldb/format/table.ts";
 
 const LOST_DIRECTORY = "lost";
+const DATA_FILE_PATTERN = /\.(ldb|log)/;
 const CURRENT_PATTERN = /^(MANIFEST-\d+)\n$/;
 
 export interface FileDamage {
   description: string;
   /** Whether the manifest must be rebuilt from the tables and logs that exist. */
   needsRepair: boolean;
+}
+
+/** Whether a store has never been written to, although its creation may have begun. */
+export async function isBlank(directory: string): Promise<boolean> {
+  const names = (await readdir(directory)).filter((name) => DATA_FILE_PATTERN.test(name));
+  for (const name of [WITNESS_FILE, ...names]) {
+    if (name.endsWith(".ldb") || (await stat(join(directory, name))).size > 0) {
+      return false;
+    }
+  }
+  return true;
 }
 
 /**
@@ -30,7 +44,7 @@ export async function findFileDamage(
   const names = new Set(await readdir(directory));
   const manifest = await readManifest(directory);
   if (manifest === undefined) {
-    const hasData = [...names].some((name) => isTable(name) || isLog(name));
+    const hasData = [...names].some((name) => DATA_FILE_PATTERN.test(name));
     return hasData ? { description: "the manifest is missing", needsRepair: true } : undefined;
   }
 
@@ -46,7 +60,7 @@ export async function findFileDamage(
   const unchecked = [...tables];
   while (unchecked.length > 0 && performance.now() < deadline) {
     for (const [name, size] of unchecked.splice(Math.random() * unchecked.length, 1)) {
-      const table = await readIfPossible(join(directory, name));
+      const table = await readIfExists(join(directory, name));
       if (table?.length !== size || salvageTable(table) !== "intact") {
         return { description: `the table ${name} is damaged`, needsRepair: table?.length !== size };
       }
@@ -59,78 +73,52 @@ export async function findFileDamage(
 export async function* verifyTables(directory: string): AsyncGenerator<boolean> {
   const manifest = await readManifest(directory);
   for (const name of manifest?.tables.keys() ?? []) {
-    // A compaction may have deleted the table since.
-    const table = await readIfPossible(join(directory, name));
-    yield table === undefined || salvageTable(table) === "intact";
+    const table = await readIfExists(join(directory, name));
+    if (table === undefined) {
+      // A compaction removes a table from the manifest before deleting it.
+      yield (await readManifest(directory))?.tables.has(name) !== true;
+    } else {
+      yield salvageTable(table) === "intact";
+    }
   }
 }
 
 /** Removes the damaged blocks from all tables. LevelDB reports an unusable table as missing. */
 export async function salvageTables(directory: string): Promise<void> {
-  for (const name of (await readdir(directory)).filter(isTable)) {
+  for (const name of await listByNumber(directory, ".ldb")) {
     const file = join(directory, name);
-    const table = (await readIfPossible(file)) ?? Buffer.alloc(0);
+    const table = (await readIfExists(file)) ?? Buffer.alloc(0);
     const condition = salvageTable(table);
-    if (condition === "intact") {
-      continue;
-    }
 
     if (condition === "salvaged") {
       await writeFile(`${file}.new`, table, { flush: true });
-    }
-    await rename(file, await pathInLostDirectory(directory, name));
-    if (condition === "salvaged") {
+      await keepDamagedFile(file);
       await rename(`${file}.new`, file);
+    } else if (condition === "unusable") {
+      await keepDamagedFile(file);
+      await rm(file);
     }
   }
 }
 
-/**
- * Reads the logs, which LevelDB deletes when it opens the database, even if it has skipped some of
- * their records. Returns a function that keeps them, and never rejects.
- */
-export async function holdLogs(directory: string): Promise<() => Promise<void>> {
-  const names = (await readdir(directory)).filter(isLog);
-  const logs = await Promise.all(names.map((name) => readIfPossible(join(directory, name))));
-
-  return async () => {
-    const writes = names.map(async (name, index) => {
-      await writeFile(await pathInLostDirectory(directory, name), logs[index] ?? "");
-    });
-    // The copies are only for inspection, so a full disk must not stop the recovery.
-    await Promise.allSettled(writes);
-  };
+/** Adds a file to the directory `lost`, and leaves the original in place. */
+export async function keepDamagedFile(file: string, name: string = basename(file)): Promise<void> {
+  const target = join(dirname(file), LOST_DIRECTORY, name);
+  await mkdir(dirname(target), { recursive: true });
+  await rm(target, { force: true });
+  await linkOrCopy(file, target);
 }
 
-async function readManifest(directory: string): Promise<Manifest | undefined> {
-  const current = await readIfPossible(join(directory, "CURRENT"));
+/** Returns undefined if the manifest, or the pointer to it, is missing. */
+export async function readManifest(directory: string): Promise<Manifest | undefined> {
+  const current = await readIfExists(join(directory, "CURRENT"));
   const name = CURRENT_PATTERN.exec(current?.toString() ?? "")?.[1];
-  const bytes = name === undefined ? undefined : await readIfPossible(join(directory, name));
+  const bytes = name === undefined ? undefined : await readIfExists(join(directory, name));
   return bytes && parseManifest(bytes);
 }
 
-/** Returns undefined if the file is missing, or has a sector that the disk cannot read. */
-async function readIfPossible(file: string): Promise<Buffer | undefined> {
-  try {
-    return await readFile(file);
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === "ENOENT" || code === "EIO") {
-      return undefined;
-    }
-    throw error;
-  }
-}
-
-async function pathInLostDirectory(directory: string, name: string): Promise<string> {
-  await mkdir(join(directory, LOST_DIRECTORY), { recursive: true });
-  return join(directory, LOST_DIRECTORY, name);
-}
-
-function isTable(name: string): boolean {
-  return name.endsWith(".ldb");
-}
-
-function isLog(name: string): boolean {
-  return name.endsWith(".log");
+/** Returns the names of the numbered files that have a suffix, oldest first. */
+export async function listByNumber(directory: string, suffix: string): Promise<string[]> {
+  const names = (await readdir(directory)).filter((name) => /^\d+\./.test(name));
+  return names.filter((name) => name.endsWith(suffix)).sort((a, b) => parseInt(a) - parseInt(b));
 }

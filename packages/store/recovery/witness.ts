@@ -11,6 +11,8 @@
 //
 // A database that may have lost data takes a new id. That voids whatever was recorded about its
 // contents under the old id, however often the process crashes before anyone has reacted.
+// An id has the form `<origin>-<generation>-<random>`. Corruption starts a new origin, whereas lost
+// unflushed writes only increment the generation, so any later run can tell the two apart.
 import { randomBytes } from "node:crypto";
 import { prependChecksum, verifyChecksum } from "../checksum.ts";
 import { type Level, type Row, ROW_ENCODING, type RowWrite } from "../leveldb/level.ts";
@@ -18,6 +20,7 @@ import { type Level, type Row, ROW_ENCODING, type RowWrite } from "../leveldb/le
 const ID_ROW = "c/id";
 const COMMIT_PREFIX = "c/commit/";
 const AFTER_COMMIT_ROWS = "c/commit0";
+const INVALID_ID = "invalid";
 const EMPTY = Buffer.alloc(0);
 
 /** A constant size lets a new record overwrite the old one in place, within one disk sector. */
@@ -37,6 +40,8 @@ export interface DataLoss {
   cause: "corruption" | "unflushed";
   /** A clause for logs, such as "the manifest is missing". */
   description: string;
+  /** For `unflushed`: whether writes are known to be missing, and not only suspected to be. */
+  lacksCommits?: boolean;
 }
 
 /** A point in the history of a store's contents. */
@@ -52,6 +57,17 @@ export interface StorePosition {
 interface WitnessRecord extends StorePosition {
   /** Whether the commits were flushed to disk. */
   isFlushed: boolean;
+}
+
+/** Whether a store that had `earlierId` can have come to have `id` without any corruption. */
+export function isSameOrLaterId(id: string, earlierId: string): boolean {
+  const [current, earlier] = [parseId(id), parseId(earlierId)];
+  return current.origin === earlier.origin && current.generation >= earlier.generation;
+}
+
+function parseId(id: string): { origin: string; generation: number } {
+  const [origin = "", generation = "0"] = id.split("-");
+  return { origin, generation: Number(generation) };
 }
 
 /** Numbers the commits of a database, and detects that any of them are missing. */
@@ -71,6 +87,11 @@ export class Witness {
   get position(): StorePosition {
     const { id, commit, snapshot } = this.#record;
     return { id, commit, snapshot };
+  }
+
+  /** Whether damaged files have been changed, and the database has not been checked since. */
+  get isInvalidated(): boolean {
+    return this.#record.id === INVALID_ID;
   }
 
   /** Reads the record of the previous run. */
@@ -95,14 +116,25 @@ export class Witness {
     const numbers = this.#commitRows.map((name) => Number(name.slice(COMMIT_PREFIX.length)) || 0);
     const commit = Math.max(0, ...numbers);
 
-    const loss = this.#findLoss({ id, commit });
+    const damage = this.#findDamage({ id, commit });
+    // The origin was flushed even if the commits were not.
+    const isSameOrigin = parseId(id).origin === parseId(this.#record.id).origin;
+    const isUnflushed = this.#state === "stored" && !this.#record.isFlushed && isSameOrigin;
     this.#record = { ...this.#record, id, commit };
-    return loss;
+
+    if (isUnflushed) {
+      const description = "it was not closed, and did not flush its writes";
+      return { cause: "unflushed", description, lacksCommits: damage !== undefined };
+    }
+    return damage === undefined ? undefined : { cause: "corruption", description: damage };
   }
 
   /** Takes a new id. Returns the rows that store it, to be flushed before the next `start()`. */
-  renew(): RowWrite[] {
-    this.#record.id = randomBytes(16).toString("hex");
+  renew(loss: DataLoss | undefined): RowWrite[] {
+    const random = randomBytes(12).toString("hex");
+    const { origin, generation } = parseId(loss?.cause === "unflushed" ? this.#record.id : random);
+    this.#record.id = `${origin}-${generation + 1}-${random}`;
+
     return [
       ...this.#commitRows.map((name): RowWrite => ({ type: "del", name })),
       { type: "put", name: COMMIT_PREFIX + this.#record.commit, content: EMPTY },
@@ -126,7 +158,7 @@ export class Witness {
 
   /** Makes every `check()` fail until the next renewal. Precedes any change to damaged files. */
   async invalidate(): Promise<void> {
-    this.#record = { ...this.#record, id: "invalid", isFlushed: true };
+    this.#record = { ...this.#record, id: INVALID_ID, isFlushed: true };
     await this.#save({ sync: true });
   }
 
@@ -157,27 +189,20 @@ export class Witness {
     await this.#save({ sync: false }).catch(() => undefined);
   }
 
-  #findLoss({ id, commit }: { id: string; commit: number }): DataLoss | undefined {
-    const corruption = (description: string): DataLoss => ({ cause: "corruption", description });
+  #findDamage({ id, commit }: { id: string; commit: number }): string | undefined {
     const witnessed = this.#record;
     const hasRecord = this.#state === "stored" || this.#state === "running";
 
-    if (this.#state === "stored" && !witnessed.isFlushed) {
-      return { cause: "unflushed", description: "it was not closed, and did not flush its writes" };
-    }
     if (this.#state === "missing" && commit > 0) {
-      return corruption("its witness is missing or damaged");
+      return "its witness is missing or damaged";
     }
     if (hasRecord && commit < witnessed.commit) {
-      return corruption(`it has only ${commit} of ${witnessed.commit} commits`);
+      return `it has only ${commit} of ${witnessed.commit} commits`;
     }
     if (this.#commitRows.length > 1 || (id === "" && commit > 0)) {
-      return corruption("some of its commits are missing");
+      return "some of its commits are missing";
     }
-    if (hasRecord && id !== witnessed.id) {
-      return corruption("its id differs from that of its witness");
-    }
-    return undefined;
+    return hasRecord && id !== witnessed.id ? "its id differs from that of its witness" : undefined;
   }
 
   /** Writes one record at a time, so that an older one cannot land last. */

@@ -62,5 +62,30 @@ describe("The witness", () => {
     expect(closed.dataLoss).to.equal(undefined);
     expect(unclosed.dataLoss?.cause).to.equal("unflushed");
     expect(unclosed.replica.position.id).not.to.equal(map.replica.position.id);
+    expect(readdirSync(crashed)).not.to.include("lost");
+  });
+
+  it("keeps the log of a map without fsync if commits are missing", async () => {
+    await using map = await VersionedMap.open(directory, { sync: false });
+    await map.set("user1", "Jack");
+
+    const crashed = copyStore(directory);
+    const log = tearLastCommit(crashed);
+    await using reopened = await VersionedMap.open(crashed);
+
+    expect(reopened.dataLoss).to.include({ cause: "unflushed", lacksCommits: true });
+    expect(readdirSync(join(crashed, "lost"))).to.include(log);
+  });
+
+  it("accepts a power failure during the first open", async () => {
+    await (await VersionedMap.open(directory)).close();
+    const names = readdirSync(directory).filter((name) => /^MANIFEST|^witness$|\.log$/.test(name));
+    for (const name of names) {
+      truncateSync(join(directory, name));
+    }
+
+    await using reopened = await VersionedMap.open(directory);
+
+    expect(reopened.dataLoss).to.equal(undefined);
   });
 });
