@@ -23,7 +23,7 @@ const MIN_FAILING_MS = 5_000;
 
 const LOG_INTERVAL_MS = 60_000;
 
-/** A message may quote a key, so the number of different causes needs a limit too. */
+/** A message may contain an address or a size, so the number of causes needs a limit too. */
 const MAX_CAUSES_PER_INTERVAL = 3;
 
 /** Guards against a cycle of causes. */
@@ -85,12 +85,15 @@ export class FailureLog {
   report(operation: string, error: unknown, fields: object = {}): void {
     const code = (error as { code?: string } | undefined)?.code;
     const messages = messagesOf(error);
-    const suppressed = this.#admit(`${operation}/${code}`, messages.at(-1) ?? "");
+    const causeWithoutKey = messages.at(-1)?.replace(/".*"/s, "") ?? "";
+    const suppressed = this.#admit(`${operation}/${code}`, causeWithoutKey);
 
     if (suppressed !== undefined) {
       const level = ERROR_LEVEL_CODES.includes(code) ? "error" : "warn";
       const message = `${operation} failed: ${messages.join(": ")}`;
-      this.#logger[level]({ ...fields, err: error, suppressed }, message);
+      // The message says all about an expected failure. Only the others need a stack trace.
+      const details = level === "error" ? { err: error } : { code };
+      this.#logger[level]({ ...fields, ...details, suppressed }, message);
     }
   }
 

@@ -37,6 +37,14 @@ describe("FailureLog", () => {
     expect(causes).to.deep.equal(["EIO", "EIO", "EMFILE"]);
   });
 
+  it("logs a cause once, whichever keys it affects", () => {
+    const fail = () => failures.report("request", new Error(`Cannot store "${nowMs}": disk full`));
+
+    repeat(fail, { times: 5, everyMs: 1 });
+
+    expect(warnings).to.have.length(1);
+  });
+
   it("limits failures whose messages all differ, without hiding those of another kind", () => {
     repeat(() => failures.report("request", new Error(`key ${nowMs}`)), { times: 99, everyMs: 1 });
     failures.report("request", Object.assign(new Error("Full"), { code: "storage-full" }));
