@@ -31,9 +31,9 @@ import type { ReplicationEmitter } from "./events.ts";
 import type { Issue } from "./issue.ts";
 import { MaintenanceLoop, type MaintenanceOptions } from "./maintenance.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
-import { Placement, type PlacementOptions } from "./placement/placement.ts";
+import { Placement } from "./placement/placement.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
-import { type SnapshotProblem, SnapshotSeal } from "./placement/snapshot_seal.ts";
+import { type SealOptions, type SnapshotProblem, SnapshotSeal } from "./placement/snapshot_seal.ts";
 import { decommission, handoffShares } from "./rebalance/decommission.ts";
 import { partitionsAtRisk } from "./rebalance/last_replica.ts";
 import { withdraw } from "./rebalance/withdrawal.ts";
@@ -46,7 +46,7 @@ import { SharedDeadlines, TimeoutError } from "./timeout.ts";
 const DEFAULT_TIMEOUT_MS = 10_000;
 const READS_PER_YIELD = 128;
 
-export interface ReplicatorOptions extends PlacementOptions, MaintenanceOptions {
+export interface ReplicatorOptions extends SealOptions, MaintenanceOptions {
   /** The local store. The caller opens it, and closes it after the replicator. */
   map: VersionedMap;
   /** Delivers RPCs to peers. The peers pass them to their own `handleRpc`. */
@@ -124,7 +124,7 @@ export class Replicator {
       }
     });
     if (this.#seal.problem !== undefined) {
-      // The next start may no longer know why the store has a new id. A failed save is retried.
+      // New commits would hide that the store is an older copy. A failed save is retried.
       placement.save().catch(() => undefined);
     }
   }
@@ -132,6 +132,11 @@ export class Replicator {
   /** Why this node could not resume from its snapshot, and has to bootstrap all its partitions. */
   get snapshotProblem(): SnapshotProblem | undefined {
     return this.#seal.problem;
+  }
+
+  /** The value for the option `storeId` at the next start. */
+  get storeId(): string {
+    return this.#seal.storeId;
   }
 
   /** Whether this node had peers under a previous id, and refuses quorums until it meets one. */

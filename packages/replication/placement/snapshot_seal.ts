@@ -4,7 +4,7 @@
 // records the seal's sequence number. An older copy of either one is therefore recognized.
 import { decode, encode, type PlacementSnapshot, type SealedSnapshot } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { prependChecksum, verifyChecksum } from "@dnd/store/internal";
+import { isSameOrLaterId, prependChecksum, verifyChecksum } from "@dnd/store/internal";
 import { ALL_PARTITIONS, PartitionSet } from "./partition_set.ts";
 import type { PlacementOptions } from "./placement.ts";
 
@@ -20,25 +20,38 @@ import type { PlacementOptions } from "./placement.ts";
 export type SnapshotProblem =
   "corrupted" | "outdated" | "other-node" | "store-unflushed" | "store-damaged";
 
+export interface SealOptions extends PlacementOptions {
+  /**
+   * The last value of `Replicator.storeId`, kept apart from the snapshot. It reveals the loss of
+   * the store even if the snapshot is lost too.
+   */
+  storeId?: string | undefined;
+}
+
 /** Verifies the snapshot that a node starts from, and seals those that it saves. */
 export class SnapshotSeal {
   readonly problem: SnapshotProblem | undefined;
   /** The options for a `Placement`, which only sees snapshots that are unsealed and true. */
   readonly placementOptions: PlacementOptions;
+  /** The id of the store. A loss changes it only once a saved snapshot has recorded that loss. */
+  storeId: string;
   readonly #options: PlacementOptions;
   readonly #map: VersionedMap;
   #sequence: number;
   #expectsPeers = false;
 
-  constructor(map: VersionedMap, options: PlacementOptions) {
+  constructor(map: VersionedMap, options: SealOptions) {
     this.#map = map;
     this.#options = options;
 
     const payload = options.snapshot && verifyChecksum(Buffer.from(options.snapshot));
     const sealed = payload && decode("SealedSnapshot", payload);
-    let snapshot: PlacementSnapshot | undefined;
+    const snapshot = decode("PlacementSnapshot", sealed?.snapshot ?? new Uint8Array());
+    const { id } = map.replica.position;
+    this.storeId = sealed?.storeId ?? options.storeId ?? id;
+    const isStoreLost = !isSameOrLaterId(id, this.storeId);
+
     if (sealed !== undefined) {
-      snapshot = decode("PlacementSnapshot", sealed.snapshot);
       this.problem = this.#findProblem(sealed);
       this.#expectsPeers = sealed.expectsPeers;
 
@@ -48,20 +61,23 @@ export class SnapshotSeal {
         this.#expectsPeers ||= hasOtherReplicas(snapshot, sealed.nodeId);
         snapshot.table = undefined;
       }
-      if (this.problem !== undefined) {
-        snapshot.inSyncPartitions = new Uint8Array();
-      }
-      if (this.problem === "store-damaged") {
-        snapshot.damagedPartitions = PartitionSet.of(ALL_PARTITIONS).toBytes();
-      }
     } else if (options.snapshot !== undefined) {
       this.problem = "corrupted";
+    } else if (isStoreLost) {
+      this.problem = "store-damaged";
+    }
+
+    if (this.problem !== undefined) {
+      snapshot.inSyncPartitions = new Uint8Array();
+    }
+    if (isStoreLost || this.problem === "store-damaged") {
+      snapshot.damagedPartitions = PartitionSet.of(ALL_PARTITIONS).toBytes();
     }
 
     this.#sequence = Math.max(sealed?.sequence ?? 0, map.replica.position.snapshot);
     this.placementOptions = {
       ...options,
-      snapshot: snapshot && encode("PlacementSnapshot", snapshot),
+      snapshot: encode("PlacementSnapshot", snapshot),
       saveSnapshot: (unsealed) => this.#save(unsealed),
       hasSeeds: () => options.hasSeeds() || this.expectsPeers,
     };
@@ -81,7 +97,8 @@ export class SnapshotSeal {
       return "outdated";
     }
     if (!isSameStore) {
-      return this.#map.dataLoss?.cause === "unflushed" ? "store-unflushed" : "store-damaged";
+      const isLaterGeneration = id !== sealed.storeId && isSameOrLaterId(id, sealed.storeId);
+      return isLaterGeneration ? "store-unflushed" : "store-damaged";
     }
     return sealed.nodeId === this.#options.self.id ? undefined : "other-node";
   }
@@ -89,16 +106,18 @@ export class SnapshotSeal {
   async #save(snapshot: Uint8Array): Promise<void> {
     const { replica } = this.#map;
     const sequence = ++this.#sequence;
+    const { id: storeId, commit: storeCommit } = replica.position;
     const sealed = encode("SealedSnapshot", {
       snapshot,
       sequence,
       nodeId: this.#options.self.id,
-      storeId: replica.position.id,
-      storeCommit: replica.position.commit,
+      storeId,
+      storeCommit,
       expectsPeers: this.expectsPeers,
     });
 
     await this.#options.saveSnapshot(prependChecksum(sealed));
+    this.storeId = storeId;
     await replica.recordSnapshot(sequence);
   }
 }

@@ -1,6 +1,6 @@
 // The data directory of a persistent node contains:
 //
-//   node.json          the format version, the node id, the known members and the decommission mark
+//   node.json          the format version, node and store ids, members and decommission mark
 //   placement.pb       the routing table, and the partitions for which this node is in sync
 //   map/               the store
 //   DATA-LOSS          a report for the operator, if any (see data_loss_report.ts)
@@ -16,6 +16,7 @@ import {
   type DirectoryLock,
   LOCK_FILE,
   lockDirectory,
+  readIfExists,
   syncDirectory,
 } from "@dnd/store/internal";
 import { createAtomicWriter } from "./atomic_file.ts";
@@ -76,18 +77,8 @@ export class DataDirectory {
    */
   async readNodeState(cluster: string): Promise<NodeState> {
     const file = join(this.#path, NODE_STATE_FILE);
-    let text: string;
-    try {
-      text = await readFile(file, "utf8");
-    } catch (error) {
-      const { code, message } = error as NodeJS.ErrnoException;
-      if (code === "ENOENT") {
-        return newNodeState(cluster);
-      }
-      throw new DndError("storage-failed", `Cannot read ${file}: ${message}`, { cause: error });
-    }
-
-    const state = parseNodeState(text, file);
+    const content = await readStateFile(file);
+    const state = content ? parseNodeState(content.toString(), file) : newNodeState(cluster);
     if (state.cluster !== cluster) {
       throw invalidArgument(
         `Cannot use ${this.#path}: it belongs to the cluster ${JSON.stringify(state.cluster)}, ` +
@@ -103,8 +94,7 @@ export class DataDirectory {
 
   /** Reads the replicator's placement snapshot. Returns undefined if there is none. */
   readPlacement(): Promise<Uint8Array | undefined> {
-    // Ignoring an unreadable file is safe: without a snapshot, the node bootstraps again.
-    return readFile(join(this.#path, PLACEMENT_FILE)).catch(() => undefined);
+    return readStateFile(join(this.#path, PLACEMENT_FILE));
   }
 
   writePlacement(snapshot: Uint8Array): Promise<void> {
@@ -139,6 +129,12 @@ export class DataDirectory {
   unlock(): void {
     this.#lock.release();
   }
+}
+
+function readStateFile(file: string): Promise<Buffer | undefined> {
+  return readIfExists(file).catch((cause: Error) => {
+    throw new DndError("storage-failed", `Cannot start: ${cause.message}`, { cause });
+  });
 }
 
 /**

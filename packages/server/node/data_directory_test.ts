@@ -1,6 +1,6 @@
 import { rejects } from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
@@ -52,6 +52,13 @@ describe("DataDirectory", () => {
 
     const state: unknown = JSON.parse(await readFile(join(root, "node.json"), "utf8"));
     expect(state).to.include({ formatVersion: 2, id: node.id });
+  });
+
+  it("is refused if placement.pb cannot be read", async () => {
+    await mkdir(join(root, "placement.pb"));
+
+    const message = /placement\.pb is unreadable.*EISDIR/;
+    await rejects(createNode({ dataDir: root }), { code: "storage-failed", message });
   });
 
   const identity = { id: "0123456789abcdef0123456789abcdef", cluster: "dnd" };

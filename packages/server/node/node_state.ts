@@ -13,6 +13,8 @@ export interface NodeState {
   /** The node id: 32 hexadecimal digits. */
   id: string;
   cluster: string;
+  /** The id of the store in map/, which reveals that it was deleted or replaced. */
+  storeId?: string;
   /** The gossip address that the node last advertised. */
   address?: string;
   /** When the node was last part of a live majority, in milliseconds since the Unix epoch. */

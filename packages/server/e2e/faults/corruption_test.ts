@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { cp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { VersionedMap } from "@dnd/store";
 import { expect } from "chai";
 import { storePath } from "../../node/data_directory.ts";
 import {
@@ -119,6 +120,8 @@ describe("A standalone node", function () {
     await populate(node, KEYS);
     await node.kill();
 
+    // The store takes a new id in a run that does not get as far as saving placement.pb.
+    await (await VersionedMap.open(storePath(node.dataDir))).close();
     await startCluster([node]);
 
     await expectKeys([node], KEYS);

@@ -168,6 +168,23 @@ for (const hasPeer of [false, true]) {
         expect(claims).to.deep.equal({ isInSync: true, reportsLoss: false, corruptions: 0 });
       });
 
+      it(`raises no alarm after a ${stop} and the deletion of placement.pb`, async () => {
+        const dataDir = join(root, `restored ${stop}`);
+        copyDirectory(join(root, stop), dataDir);
+        rmSync(join(dataDir, "placement.pb"));
+
+        const claims = await restart(dataDir, { hasPeer });
+
+        expect(claims).to.include({ reportsLoss: false, corruptions: 0 });
+      });
+
+      it(`knows that it is incomplete after a ${stop} with only node.json left`, async () => {
+        const dataDir = join(root, `emptied ${stop}`);
+        cpSync(join(root, stop, "node.json"), join(dataDir, "node.json"));
+
+        await check(dataDir, "only node.json");
+      });
+
       for (const [kind, damage] of Object.entries({ ...FILE_DAMAGES, ...PATH_DAMAGES })) {
         it(`is complete, or known not to be, after a ${stop} and the damage "${kind}"`, async () => {
           const names = readdirSync(join(root, stop), { recursive: true, encoding: "utf8" })

@@ -6,7 +6,6 @@ import { logMemberChanges } from "../membership/member_log.ts";
 import { createLastReplicaGuard } from "../membership/membership.ts";
 import { MetadataPublisher } from "../membership/metadata.ts";
 import { bindPeerPort } from "../membership/peer_port.ts";
-import type { Quarantine } from "../membership/quarantine.ts";
 import type { ReplicationComponents } from "./start_replication.ts";
 import type { StartupContext } from "./startup_context.ts";
 
@@ -52,7 +51,7 @@ export async function startGossip(
   let isDecommissioned = false;
   // A burst of changes, such as the member list that a new node receives, shares one snapshot.
   const saveState = batched<void, void>(async (requests) => {
-    await saveNodeState(context, { gossip, quarantine, isDecommissioned });
+    await saveNodeState(context, { gossip, quarantine, replicator, isDecommissioned });
     return requests;
   });
   const markDecommissioned = () => {
@@ -86,19 +85,21 @@ export async function startGossip(
   return { gossip, metadata, markDecommissioned };
 }
 
+interface NodeStateSources extends Pick<ReplicationComponents, "quarantine" | "replicator"> {
+  gossip: GossipNode;
+  isDecommissioned: boolean;
+}
+
 /** Writes node.json. A failure is only logged, so that a full disk does not stop the node. */
 async function saveNodeState(
   { directory, failures, state }: StartupContext,
-  {
-    gossip,
-    quarantine,
-    isDecommissioned,
-  }: { gossip: GossipNode; quarantine: Quarantine; isDecommissioned: boolean },
+  { gossip, quarantine, replicator, isDecommissioned }: NodeStateSources,
 ): Promise<void> {
   try {
     await directory?.writeNodeState({
       id: state.id,
       cluster: state.cluster,
+      storeId: replicator.storeId,
       address: gossip.address,
       lastInMajorityAt: quarantine.lastInMajorityAt,
       membership: gossip.snapshot(),

@@ -74,6 +74,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
     peers: () => membership.peers,
     hasSeeds: () => membership.hasSeeds(),
     snapshot: placement,
+    storeId: state.storeId,
     saveSnapshot: async (snapshot) => directory?.writePlacement(snapshot),
     async transport(peer, request) {
       if (request.name !== "GetTime") {
@@ -190,6 +191,9 @@ async function openStore({ settings, logger, lifecycle }: StartupContext): Promi
     clock: createClock(logger),
   });
   lifecycle.onClose(() => map.close());
+  if (map.dataLoss?.lacksCommits === true) {
+    logger.warn({}, "the store lacks writes that it had not flushed: its logs are in map/lost");
+  }
 
   map.on("corruption", (partition) => {
     if (partition === undefined) {
