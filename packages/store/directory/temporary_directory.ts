@@ -75,7 +75,9 @@ async function isOurs(path: string): Promise<boolean> {
 }
 
 async function removeLocked(lock: DirectoryLock): Promise<void> {
-  const remove = (path: string) => rm(path, { recursive: true, force: true });
+  // Another process that has seen the marker may recreate the lock file to test it. The retries
+  // cover the ENOTEMPTY that this causes.
+  const remove = (path: string) => rm(path, { recursive: true, force: true, maxRetries: 5 });
 
   try {
     // The data goes before the marker, so that another process can finish an interrupted removal.

@@ -44,6 +44,27 @@ describe("A temporary directory", () => {
     expect(readdirSync(parent)).to.have.length(1).and.not.include(basename(abandoned));
   });
 
+  it("can be removed by its owner while others look for abandoned directories", async () => {
+    const parent = createDirectory();
+    let isSweeping = true;
+    const sweepers = Array.from({ length: 4 }, async () => {
+      while (isSweeping) {
+        await removeAbandonedDirectories(parent);
+      }
+    });
+
+    try {
+      for (let round = 0; round < 30; round++) {
+        await (await TemporaryDirectory.create(parent)).remove();
+      }
+    } finally {
+      isSweeping = false;
+      await Promise.all(sweepers);
+    }
+
+    expect(readdirSync(parent)).to.deep.equal([]);
+  });
+
   it("is kept while a process or a thread uses it", async () => {
     const parent = createDirectory();
     const kill = await startOwner(parent);
