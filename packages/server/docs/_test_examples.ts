@@ -113,7 +113,7 @@ export function compileExamples(directory: string): void {
   symlinkSync(NODE_MODULES, join(directory, "node_modules"));
   writeFileSync(join(directory, "tsconfig.json"), JSON.stringify(TSCONFIG));
 
-  const args = [join(NODE_MODULES, "typescript/bin/tsc"), "--project", directory];
+  const args = [join(NODE_MODULES, "@typescript/native/bin/tsc"), "--project", directory];
   const { status, stdout } = spawnSync(process.execPath, args, { encoding: "utf8" });
   unlinkSync(join(directory, "node_modules"));
   if (status !== 0) {

@@ -118,7 +118,7 @@ function createRouter(routes: readonly Route[], options: RouterOptions): Router<
 
   // `router.allowedMethods()` would answer a CORS preflight without checking its origin.
   for (const path of new Set(routes.map(toRouterPath))) {
-    router.options(path, ...before, ...browserChecks, respondToOptions);
+    router.options(path, compose([...before, ...browserChecks, respondToOptions]));
   }
 
   return router;
