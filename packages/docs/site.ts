@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { renderLayout } from "./layout.ts";
 import { type Page, parsePage } from "./page.ts";
 import type { SearchEntry } from "./search.ts";
@@ -20,7 +20,7 @@ const PAGE_NAMES = [
   "benchmarks.md",
   "reference.md",
   "api/index.md",
-];
+].filter((name) => existsSync(toPackageUrl(name)));
 
 /** A file of the documentation site. */
 export interface DocsFile {
@@ -40,7 +40,9 @@ const ASSETS = new Map<string, { type: DocsFile["type"]; path: string }>([
 /** The navigation lists only the index of the API reference, which links to its other pages. */
 const ALL_PAGE_NAMES = new Set([
   ...PAGE_NAMES,
-  ...readdirSync(toPackageUrl("api")).map((name) => `api/${name}`),
+  ...(existsSync(toPackageUrl("api")) ? readdirSync(toPackageUrl("api")) : []).map(
+    (name) => `api/${name}`,
+  ),
 ]);
 
 const cachedPages = new Map<string, Page>();
