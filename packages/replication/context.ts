@@ -1,7 +1,7 @@
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { StoreError, type VersionedMap } from "@dnd/store";
 import type { ChangeFeed } from "./change_feed.ts";
-import type { Claims } from "./coordinator/claims.ts";
+import type { Claims } from "./atomic/claims.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import type { Placement } from "./placement/placement.ts";
 import type { RpcClient } from "./rpc/client.ts";

@@ -2,21 +2,15 @@ import { EventEmitter } from "node:events";
 import { type Entry, partitionOf, type RpcName, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { MAX_QUEUED_ITEMS } from "@dnd/store/internal";
+import { Claims } from "./atomic/claims.ts";
+import { type Operation, readModifyWrite } from "./atomic/read_modify_write.ts";
 import { ChangeFeed } from "./change_feed.ts";
 import { ClockSync } from "./clock_sync.ts";
 import type { NodeContext } from "./context.ts";
-import { Claims } from "./coordinator/claims.ts";
 import { list, type ListRequest, type ListResult } from "./coordinator/list.ts";
 import { read, type ReadOptions } from "./coordinator/read.ts";
-import type { Operation } from "./coordinator/read_modify_write.ts";
 import { StartupGate } from "./coordinator/startup_gate.ts";
-import {
-  type NewEntry,
-  readModifyWrite,
-  write,
-  type WriteOptions,
-  type WriteResult,
-} from "./coordinator/write.ts";
+import { type NewEntry, write, type WriteOptions, type WriteResult } from "./coordinator/write.ts";
 import {
   type ClusterStatus,
   collectClusterStatus,
@@ -198,6 +192,12 @@ export class Replicator {
    * @throws {StoreError} if the entry is invalid, or this node is its only replica and fails
    */
   write(entry: NewEntry, options: WriteOptions = {}): Promise<WriteResult> {
+    if (options.ifMatch !== undefined || options.ifNoneMatch !== undefined) {
+      const { key, value, contentType } = entry;
+      const replace = { value, contentType, keepTtl: options.keepTtl };
+      return this.#modify({ key, replace }, options);
+    }
+
     this.#writeRate.record();
     return this.#coordinate((signal) => write(this.#context, entry, { ...options, signal }), {
       signal: options.signal,

@@ -1,5 +1,5 @@
 // One anti-entropy session with one peer (Dynamo, section 4.7). It descends the hash tree of
-// merkle_tree.ts wherever the two replicas differ:
+// digests.ts wherever the two replicas differ:
 //
 //     partition digests -> bucket digests -> pages of versions -> entries, in both directions
 //
@@ -21,7 +21,7 @@ import { inSyncPartitionsOf } from "../rpc/peer_channel.ts";
 import { readBatch } from "../rpc/read_batch.ts";
 import { MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
 import { withTimeout } from "../timeout.ts";
-import { decodeDigests, EMPTY_DIGEST } from "./merkle_tree.ts";
+import { decodeDigests, EMPTY_DIGEST } from "./digests.ts";
 import { isAfter, MAX_BUCKETS_PER_PAGE, scanBuckets } from "./version_pages.ts";
 
 const CONCURRENCY = 2;

@@ -6,7 +6,6 @@
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
 import { ReplicationError } from "../errors.ts";
-import { findNewestKnown } from "./newest_known.ts";
 import {
   type ConsistencyLevel,
   countInSync,
@@ -15,8 +14,7 @@ import {
   requiredResponses,
 } from "./quorum.ts";
 import { liveEntry, queryOne, queryQuorum } from "./read.ts";
-import { type Operation, sendToPrimary } from "./read_modify_write.ts";
-import { replicateAsync, replicateToQuorum } from "./replicate.ts";
+import { replicateToQuorum } from "./replicate.ts";
 import { sloppyWrite } from "./sloppy_write.ts";
 
 /** Options of `Replicator.write` and `Replicator.touch`. */
@@ -52,20 +50,13 @@ export interface WriteResult {
 /** A key and its new value. Without a value, the key is deleted. */
 export type NewEntry = Pick<Entry, "key" | "value" | "contentType">;
 
-type RequestOptions = WriteOptions & { signal: AbortSignal };
-
-/** Coordinates a client's write or delete. */
+/** Coordinates a client's unconditional write or delete. */
 export async function write(
   context: NodeContext,
   newEntry: NewEntry,
-  options: RequestOptions,
+  options: Pick<WriteOptions, "w" | "ttlMs"> & { signal: AbortSignal },
 ): Promise<WriteResult> {
-  const { key, value, contentType } = newEntry;
-  if (options.ifMatch !== undefined || options.ifNoneMatch !== undefined) {
-    const replace = { value, contentType, keepTtl: options.keepTtl };
-    return readModifyWrite(context, { key, replace }, options);
-  }
-
+  const { key } = newEntry;
   const { map, placement } = context;
   const { w = "one", ttlMs, signal } = options;
   const requestedAt = map.replica.clock.now();
@@ -93,48 +84,8 @@ export async function write(
   return { entry, existed, acked, required, replicas: placement.preferenceList(partition).length };
 }
 
-/** Has the primary replica apply an operation, then replicates the result as an ordinary entry. */
-export async function readModifyWrite(
-  context: NodeContext,
-  operation: Operation,
-  { w = "one", ttlMs, ifMatch, ifNoneMatch, signal }: RequestOptions,
-): Promise<WriteResult> {
-  const { map, placement } = context;
-  const { key } = operation;
-  const requestedAt = Math.floor(map.replica.clock.now());
-  const partition = partitionOf(key);
-
-  // Reject invalid input here, where the client gets a precise error.
-  map.replica.newEntry({ key, ...operation.replace }, { ttlMs });
-  const required = await requiredResponses(placement, { level: w, partition, signal });
-
-  // The primary may not yet have received a write that has been acknowledged.
-  const newestKnown = needsQuorum(w)
-    ? (await queryQuorum(context, key, { required, signal })).newest
-    : await findNewestKnown(context, key, { signal });
-
-  const request = {
-    ...operation,
-    ttlMs: ttlMs === undefined ? undefined : Math.ceil(ttlMs),
-    ifMatch,
-    ifNoneMatch,
-    requestedAt,
-    newestKnown,
-    requiresClaim: needsQuorum(w),
-  };
-  const { entry, existed, primaryId } = await sendToPrimary(context, request, { signal });
-
-  let acked = 1;
-  if (needsQuorum(w)) {
-    acked = await quorumWrite(context, entry, { required, signal });
-  } else {
-    await replicateAsync(context, entry, { storedOn: primaryId });
-  }
-  return { entry, existed, acked, required, replicas: placement.preferenceList(partition).length };
-}
-
 /** Waits until a quorum has stored an entry. Returns the number of acknowledgements. */
-async function quorumWrite(
+export async function quorumWrite(
   context: NodeContext,
   entry: Entry,
   options: QuorumOptions,

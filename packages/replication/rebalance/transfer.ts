@@ -3,7 +3,7 @@
 // Quorums depend on these rules. Any two majorities of a partition's replicas have a member in
 // common. A new replica that has synced with a majority therefore has every write that a quorum has
 // acknowledged, and an old replica that has synced with a majority takes no such write away.
-import { EMPTY_DIGEST } from "../anti_entropy/merkle_tree.ts";
+import { EMPTY_DIGEST } from "../anti_entropy/digests.ts";
 import type { SyncResult } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
 import type { Placement } from "../placement/placement.ts";

@@ -5,7 +5,7 @@
 // behind in a share of all partitions, and a few such nodes would make quorums impossible. So the
 // node pushes what it has accepted to the other replicas, and removes itself from the routing
 // table. Its data stays on its disk, and is merged if it returns.
-import { EMPTY_DIGEST } from "../anti_entropy/merkle_tree.ts";
+import { EMPTY_DIGEST } from "../anti_entropy/digests.ts";
 import { type SyncResult, syncWithPeer } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
 import { fetchInSyncPartitions } from "../diagnostics.ts";

@@ -8,11 +8,11 @@ import {
   type RpcName,
   type RpcResponse,
 } from "@dnd/protocol";
-import { encodeDigests } from "../anti_entropy/merkle_tree.ts";
+import { encodeDigests } from "../anti_entropy/digests.ts";
 import { listVersions } from "../anti_entropy/version_pages.ts";
 import { mergeReplicated, type NodeContext } from "../context.ts";
 import { listLocal } from "../coordinator/list.ts";
-import { applyOnPrimary } from "../coordinator/primary.ts";
+import { applyOnPrimary } from "../atomic/primary.ts";
 import { replicateAsync } from "../coordinator/replicate.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";

@@ -1,6 +1,7 @@
 import { decode } from "@dnd/protocol";
 import { expect } from "chai";
 import { failureOf, patiently, StaticCluster, textEntry, textOf, until } from "../_test_utils.ts";
+import { readModifyWrite } from "../atomic/read_modify_write.ts";
 import { read } from "../coordinator/read.ts";
 import { write } from "../coordinator/write.ts";
 import type { Member } from "../member.ts";
@@ -60,7 +61,7 @@ describe("PeerChannel", () => {
     };
 
     const options = { ifNoneMatch: "*", ...patiently() };
-    const error = await failureOf(write(outsider, textEntry("key", "1"), options));
+    const error = await failureOf(readModifyWrite(outsider, { key: "key", replace: {} }, options));
 
     expect(error).to.include({ code: "too-many-requests", outcome: "not-applied" });
     expect(rpcsTo(second.id, "Modify")).to.have.length(0);

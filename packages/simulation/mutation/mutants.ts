@@ -207,7 +207,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Read-modify-write
   "a coordinator assumes that the first replica acts as the primary": {
-    file: "replication/dist/coordinator/newest_known.js",
+    file: "replication/dist/atomic/newest_known.js",
     original: "placement.liveReplicas(partitionOf(key))",
     replacement: "placement.liveReplicas(partitionOf(key)).slice(1)",
     caughtBy: "update-past-stale-primary",
@@ -219,19 +219,19 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "touch-after-missed-delete",
   },
   "a late read-modify-write is versioned when it executes": {
-    file: "replication/dist/coordinator/primary.js",
+    file: "replication/dist/atomic/primary.js",
     original: "modify, { requestedAt, valueBytes })",
     replacement: "modify, { valueBytes })",
     caughtBy: "late-create-after-missed-delete",
   },
   "the primary applies an abandoned operation over a later write": {
-    file: "replication/dist/coordinator/primary.js",
+    file: "replication/dist/atomic/primary.js",
     original: "modifiedAt > operation.supersededAfter",
     replacement: "false",
     caughtBy: "late-create-after-seen-delete",
   },
   "a new primary applies quorum operations without claiming the key": {
-    file: "replication/dist/coordinator/write.js",
+    file: "replication/dist/atomic/read_modify_write.js",
     original: "requiresClaim: needsQuorum(w)",
     replacement: "requiresClaim: false",
     caughtBy: "increments-while-primary-returns",

@@ -11,10 +11,15 @@
 // still waiting sends it again.
 import { type Entry, ModifyStatus, partitionOf, type ReadModifyWrite } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
+import { needsQuorum, requiredResponses } from "../coordinator/quorum.ts";
+import { queryQuorum } from "../coordinator/read.ts";
+import { replicateAsync } from "../coordinator/replicate.ts";
+import { quorumWrite, type WriteOptions, type WriteResult } from "../coordinator/write.ts";
 import { ReplicationError } from "../errors.ts";
 import { displayName } from "../member.ts";
 import type { PlacementMember } from "../placement/consistent_hashing.ts";
 import { isOverload, NotDeliveredError } from "../rpc/transport.ts";
+import { findNewestKnown } from "./newest_known.ts";
 import { applyOnPrimary, type PrimaryResult } from "./primary.ts";
 
 /** Writes made this soon after a request was sent count as concurrent with it. */
@@ -40,12 +45,52 @@ interface SendOptions {
   signal: AbortSignal;
 }
 
+/** Has the primary replica apply an operation, then replicates the result as an ordinary entry. */
+export async function readModifyWrite(
+  context: NodeContext,
+  operation: Operation,
+  { w = "one", ttlMs, ifMatch, ifNoneMatch, signal }: WriteOptions & { signal: AbortSignal },
+): Promise<WriteResult> {
+  const { map, placement } = context;
+  const { key } = operation;
+  const requestedAt = Math.floor(map.replica.clock.now());
+  const partition = partitionOf(key);
+
+  // Reject invalid input here, where the client gets a precise error.
+  map.replica.newEntry({ key, ...operation.replace }, { ttlMs });
+  const required = await requiredResponses(placement, { level: w, partition, signal });
+
+  // The primary may not yet have received a write that has been acknowledged.
+  const newestKnown = needsQuorum(w)
+    ? (await queryQuorum(context, key, { required, signal })).newest
+    : await findNewestKnown(context, key, { signal });
+
+  const request = {
+    ...operation,
+    ttlMs: ttlMs === undefined ? undefined : Math.ceil(ttlMs),
+    ifMatch,
+    ifNoneMatch,
+    requestedAt,
+    newestKnown,
+    requiresClaim: needsQuorum(w),
+  };
+  const { entry, existed, primaryId } = await sendToPrimary(context, request, { signal });
+
+  let acked = 1;
+  if (needsQuorum(w)) {
+    acked = await quorumWrite(context, entry, { required, signal });
+  } else {
+    await replicateAsync(context, entry, { storedOn: primaryId });
+  }
+  return { entry, existed, acked, required, replicas: placement.preferenceList(partition).length };
+}
+
 /**
  * Has the key's primary replica apply an operation, at most once.
  *
  * @throws {ReplicationError} with the outcome `unknown` if the primary may have applied it
  */
-export async function sendToPrimary(
+async function sendToPrimary(
   context: NodeContext,
   request: Request,
   { signal }: { signal: AbortSignal },

@@ -7,8 +7,9 @@ import {
   textEntry,
   textOf,
 } from "../_test_utils.ts";
-import { read } from "./read.ts";
-import { readModifyWrite, write } from "./write.ts";
+import { read } from "../coordinator/read.ts";
+import { write } from "../coordinator/write.ts";
+import { readModifyWrite } from "./read_modify_write.ts";
 
 describe("readModifyWrite", () => {
   const touch = { key: "k", touch: {} };
@@ -26,7 +27,11 @@ describe("readModifyWrite", () => {
 
   it("lets exactly one of several racing conditional writes succeed", async () => {
     const writes = cluster.nodes.map((node) =>
-      write(node, textEntry("k", node.id), { ifMatch: version, ...patiently() }),
+      readModifyWrite(
+        node,
+        { key: "k", replace: textEntry("k", node.id) },
+        { ifMatch: version, ...patiently() },
+      ),
     );
     const results = await Promise.allSettled(writes);
     expect(results.filter(({ status }) => status === "fulfilled")).to.have.length(1);

@@ -6,7 +6,7 @@
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { gatherResponses, resultWithin } from "../_async.ts";
 import type { NodeContext } from "../context.ts";
-import { HEDGE_DELAY_MS, newestEntry } from "./read.ts";
+import { HEDGE_DELAY_MS, newestEntry } from "../coordinator/read.ts";
 
 /**
  * Returns the entry or tombstone that the primary replica should merge before it applies an update

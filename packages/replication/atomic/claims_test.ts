@@ -2,7 +2,7 @@ import { expect } from "chai";
 import { patiently, StaticCluster, textOf } from "../_test_utils.ts";
 import type { NodeContext } from "../context.ts";
 import { applyOnPrimary } from "./primary.ts";
-import { readModifyWrite } from "./write.ts";
+import { readModifyWrite } from "./read_modify_write.ts";
 
 describe("Claims", () => {
   const increment = { key: "k", increment: { by: 1 } };

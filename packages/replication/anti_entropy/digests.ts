@@ -1,6 +1,6 @@
-// The hash tree that anti-entropy compares (Dynamo's Merkle trees, section 4.7).
+// The digests that anti-entropy compares, in place of Dynamo's Merkle trees (section 4.7).
 //
-// The tree has a fixed shape: 1,024 partitions, each with 64 buckets, each with the versions of its
+// They have two fixed levels: 1,024 partitions, each with 64 buckets, each with the versions of its
 // keys. A digest is the XOR of the hashes of all (key, version) pairs below it. The store therefore
 // updates it in constant time on each write, and never has to rebuild a tree when members change.
 
