@@ -1,6 +1,6 @@
 // The import rules of the workspace, which `npm run lint` checks. Type-only imports count too.
 
-/** The workspace packages that each package may import. */
+/** The workspace packages that each package may import. No package imports a tool. */
 const ALLOWED_IMPORTS = {
   protocol: [],
   store: ["protocol"],
@@ -10,19 +10,10 @@ const ALLOWED_IMPORTS = {
   docs: [],
   dashboard: ["protocol", "client"],
   server: ["protocol", "store", "gossip", "replication", "client", "dashboard", "docs"],
-  simulation: ["protocol", "store", "replication"],
-  chaos: ["server", "simulation"],
-  example: ["server"],
 };
 
-/** Tests, benchmarks and scripts, which may use the root's development dependencies. */
-const DEVELOPMENT_CODE = [
-  "_test[.]ts$",
-  "/_test_[^/]*$",
-  "contract[.]ts$",
-  "/_?bench[^/]*$",
-  "/(bench|e2e|scripts|testing)/",
-];
+/** Tests and scripts, which may use the root's development dependencies. */
+const DEVELOPMENT_CODE = ["_test[.]ts$", "/_test_[^/]*$", "contract[.]ts$", "/(scripts|testing)/"];
 
 const layerRules = Object.entries(ALLOWED_IMPORTS).map(([name, allowed]) => ({
   name: `${name}-imports`,
@@ -39,7 +30,7 @@ const rules = [
   {
     name: "unlisted-package",
     comment: "Add the new package to ALLOWED_IMPORTS in tools/dependency_cruiser.config.mjs.",
-    from: { pathNot: `^packages/(${Object.keys(ALLOWED_IMPORTS).join("|")})/` },
+    from: { path: "^packages/", pathNot: `^packages/(${Object.keys(ALLOWED_IMPORTS).join("|")})/` },
     to: {},
   },
   {
@@ -51,8 +42,8 @@ const rules = [
   {
     name: "no-relative-package-imports",
     comment: "Import another package by its name, so that only its exports are reachable.",
-    from: { path: "^packages/([^/]+)/" },
-    to: { path: "^packages/", pathNot: "^packages/$1/" },
+    from: { path: "^((?:packages|tools)/[^/]+)/.*[.]tsx?$" },
+    to: { path: "^(packages|tools)/", pathNot: "^$1/" },
   },
   {
     name: "no-undeclared-dependencies",
@@ -68,7 +59,7 @@ const rules = [
   {
     name: "no-dev-dependencies",
     comment: "Users do not install development dependencies. Only bundled code may import them.",
-    from: { path: "[.]ts$", pathNot: [...DEVELOPMENT_CODE, "^packages/dashboard/"] },
+    from: { path: "^packages/.*[.]ts$", pathNot: [...DEVELOPMENT_CODE, "^packages/dashboard/"] },
     to: { dependencyTypes: ["npm-dev"], dependencyTypesNot: ["npm", "npm-peer"] },
   },
   {
@@ -82,7 +73,9 @@ const rules = [
 export default {
   forbidden: rules.map((rule) => ({ ...rule, severity: "error" })),
   options: {
-    exclude: { path: ["^packages/[^/]+/dist/", "/testdata/", "^packages/protocol/generated/"] },
+    exclude: {
+      path: ["^(packages|tools)/[^/]+/dist/", "/testdata/", "^packages/protocol/generated/"],
+    },
     doNotFollow: { path: "node_modules" },
     tsPreCompilationDeps: true,
     // Workspace packages then resolve under node_modules/@dnd, like any declared dependency.

@@ -17,7 +17,7 @@ export default tseslint.config(
     },
   },
   {
-    files: ["packages/**/*.{ts,tsx}"],
+    files: ["**/*.{ts,tsx}"],
     extends: [tseslint.configs.recommendedTypeChecked],
     languageOptions: { parserOptions: { projectService: true } },
     rules: {
@@ -43,12 +43,7 @@ export default tseslint.config(
   },
   {
     // Chai assertions such as `expect(value).to.be.true` are expressions.
-    files: [
-      "packages/**/*_test.ts",
-      "packages/**/*contract.ts",
-      "packages/**/testing/**/*.ts",
-      "packages/**/_test_*.ts",
-    ],
+    files: ["**/*_test.ts", "**/*contract.ts", "**/testing/**/*.ts", "**/_test_*.ts"],
     rules: { "@typescript-eslint/no-unused-expressions": "off" },
   },
   {

@@ -36,6 +36,10 @@ let passed = 0;
 const skipped = [];
 const failed = [];
 for (const { manifest } of readPackages()) {
+  if (manifest.nx.targets.test === undefined) {
+    continue;
+  }
+
   const project = manifest.nx.name;
   const report = readReport(project);
 

@@ -4,12 +4,13 @@ import { join, resolve } from "node:path";
 /** The absolute path of the repository. */
 export const ROOT = resolve(import.meta.dirname, "..");
 
-/** Returns each package's absolute directory and its parsed package.json. */
+/** Returns the absolute directory and the parsed package.json of each package and tool. */
 export function readPackages() {
-  return readdirSync(join(ROOT, "packages"))
-    .map((name) => join(ROOT, "packages", name))
+  return ["packages", "tools"]
+    .flatMap((parent) => readdirSync(join(ROOT, parent)).map((name) => join(ROOT, parent, name)))
     .filter((directory) => existsSync(join(directory, "package.json")))
-    .map((directory) => ({ directory, manifest: readManifest(directory) }));
+    .map((directory) => ({ directory, manifest: readManifest(directory) }))
+    .filter(({ manifest }) => manifest.nx !== undefined);
 }
 
 /** Returns the parsed package.json of a directory. */

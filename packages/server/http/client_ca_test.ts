@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect } from "chai";
-import { waitUntil } from "../e2e/harness/wait.ts";
+import { waitUntil } from "../_test_utils.ts";
 import { createNode } from "../node/create_node.ts";
 import type { DndNode } from "../node/dnd_node.ts";
 import { httpAddressOf, testdataPath } from "./_test_utils.ts";

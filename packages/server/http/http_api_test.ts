@@ -6,7 +6,7 @@ import { bodyParser } from "@koa/bodyparser";
 import Router from "@koa/router";
 import { expect } from "chai";
 import Koa from "koa";
-import { waitUntil } from "../e2e/harness/wait.ts";
+import { waitUntil } from "../_test_utils.ts";
 import { createNode } from "../node/create_node.ts";
 import type { DndNode } from "../node/dnd_node.ts";
 import { openSocket, sendRequest, type TestResponse } from "./_test_utils.ts";

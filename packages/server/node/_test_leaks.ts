@@ -8,7 +8,7 @@ import https from "node:https";
 import { join } from "node:path";
 import process from "node:process";
 import { setTimeout } from "node:timers/promises";
-import { GENEROUS_TIMEOUT } from "../e2e/harness/wait.ts";
+import { GENEROUS_TIMEOUT } from "../_test_utils.ts";
 import { httpAddressOf, sendRequest, testdataPath } from "../http/_test_utils.ts";
 import type { NodeOptions } from "../options.ts";
 import { createNode } from "./create_node.ts";

@@ -3,8 +3,8 @@ import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { expect } from "chai";
+import { DEADLINE_MS } from "../_test_utils.ts";
 import { useTemporaryDirectory } from "../cli/_test_utils.ts";
-import { DEADLINE_MS } from "../e2e/harness/wait.ts";
 
 const SCRIPT = fileURLToPath(new URL("_test_leaks.js", import.meta.url));
 

@@ -1,7 +1,7 @@
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { expect } from "chai";
-import { eventually } from "../e2e/harness/wait.ts";
+import { eventually } from "../_test_utils.ts";
 import { createNode } from "./create_node.ts";
 import type { DndNode } from "./dnd_node.ts";
 

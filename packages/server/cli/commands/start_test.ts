@@ -3,7 +3,7 @@ import { cp, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { type Client, createClient } from "@dnd/client";
 import { expect } from "chai";
-import { eventually } from "../../e2e/harness/wait.ts";
+import { eventually } from "../../_test_utils.ts";
 import { openSocket, testdataPath } from "../../http/_test_utils.ts";
 import { type DndProcess, runDnd, spawnDnd, useTemporaryDirectory } from "../_test_utils.ts";
 

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import type { Socket } from "node:net";
 import type { WireResult } from "@dnd/client/internal";
 import { expect } from "chai";
-import { eventually } from "../../e2e/harness/wait.ts";
+import { eventually } from "../../_test_utils.ts";
 import { openSocket, sendRaw, useNode } from "../_test_utils.ts";
 import { BUDGET_LIMITS } from "./byte_budget.ts";
 

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { finished } from "node:stream/promises";
 import { expect } from "chai";
-import { GENEROUS_TIMEOUT, waitUntil } from "../../e2e/harness/wait.ts";
+import { GENEROUS_TIMEOUT, waitUntil } from "../../_test_utils.ts";
 import { createNode } from "../../node/create_node.ts";
 import type { DndNode } from "../../node/dnd_node.ts";
 import { httpAddressOf, sendRequest } from "../_test_utils.ts";

@@ -1,0 +1,59 @@
+// The store that the scale benchmarks start from. Seeding takes minutes, so the store is kept in
+// the temporary directory between runs, and each benchmark works on copies.
+import { hash } from "node:crypto";
+import { existsSync } from "node:fs";
+import { cp, mkdir, rename, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { storePath } from "@dnd/harness";
+import { VersionedMap } from "@dnd/store";
+import { VALUE } from "../workload.ts";
+
+const KEY_BYTES = 40;
+const BATCH_SIZE = 1000;
+
+export interface DataSet {
+  /** A store that was closed cleanly. */
+  path: string;
+  keyCount: number;
+}
+
+/** Returns a key of 40 bytes. Most of it is a hash, so that it does not compress. */
+export function keyAt(index: number): string {
+  const digits = String(index).padStart(9, "0");
+  return `user/${digits}/${hash("sha1", digits)}`.slice(0, KEY_BYTES);
+}
+
+/** Returns the data set with the given number of keys, and seeds it if no earlier run has. */
+export async function prepareDataSet(keyCount: number): Promise<DataSet> {
+  const path = join(tmpdir(), `dnd-bench-data-${keyCount}`);
+
+  if (existsSync(path)) {
+    console.log(`Reusing ${path}`);
+  } else {
+    console.log(`Seeding ${path}, which is kept for later runs`);
+    const partialPath = `${path}.partial`;
+    await rm(partialPath, { recursive: true, force: true });
+    await seed(partialPath, keyCount);
+    await rename(partialPath, path);
+  }
+  return { path, keyCount };
+}
+
+/** Makes the data set the store of a node that has not started yet. */
+export async function copyDataSet({ path }: DataSet, dataDir: string): Promise<void> {
+  const store = storePath(dataDir);
+  await rm(store, { recursive: true, force: true });
+  await mkdir(dataDir, { recursive: true });
+  await cp(path, store, { recursive: true });
+}
+
+async function seed(path: string, keyCount: number): Promise<void> {
+  await using map = await VersionedMap.open(path, { sync: false });
+
+  for (let start = 0; start < keyCount; start += BATCH_SIZE) {
+    const length = Math.min(BATCH_SIZE, keyCount - start);
+    const keys = Array.from({ length }, (_, offset) => keyAt(start + offset));
+    await Promise.all(keys.map((key) => map.set(key, VALUE)));
+  }
+}

@@ -1,0 +1,42 @@
+import { setTimeout } from "node:timers/promises";
+import { eventually } from "@dnd/harness";
+import { expect } from "chai";
+import { useNodeProcesses } from "../support/fixtures.ts";
+import { generateKeys, readinessIssues, startCluster } from "../support/steps.ts";
+
+const HOUR_MS = 3_600_000;
+
+/** The store collects garbage every second, so it gets several chances to go wrong. */
+const MIN_FAULT_MS = 2_500;
+
+describe("A cluster in which one clock steps an hour ahead and back", function () {
+  const { define } = useNodeProcesses(this);
+  const wrong = define("wrong");
+  const nodes = [wrong, define("second"), define("third")];
+  const keys = generateKeys(20);
+
+  it("keeps counting the values that the step would have expired", async () => {
+    let count = 0;
+    const incrementAll = async () => {
+      for (const { client } of nodes) {
+        count++;
+        const options = { w: "quorum", ttlMs: HOUR_MS / 2 } as const;
+        const results = await Promise.all(keys.map((key) => client.increment(key, options)));
+        expect(results.map(({ value }) => value)).to.deep.equal(keys.map(() => count));
+      }
+    };
+    await startCluster(nodes);
+    await incrementAll();
+
+    await wrong.stepClock(HOUR_MS);
+    await Promise.all([incrementAll(), setTimeout(MIN_FAULT_MS)]);
+    await incrementAll();
+    expect(await readinessIssues(wrong)).to.include("clock-skew");
+
+    await wrong.stepClock(0);
+    await incrementAll();
+    await eventually(async () => {
+      expect(await readinessIssues(wrong)).not.to.include("clock-skew");
+    });
+  });
+});

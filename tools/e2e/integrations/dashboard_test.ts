@@ -1,0 +1,255 @@
+import { rm, writeFile } from "node:fs/promises";
+import { DEADLINE_MS, eventually, TEST_TIMEOUT_MS, waitUntil } from "@dnd/harness";
+import { createNode, type DndNode } from "@dnd/server";
+import { expect } from "chai";
+import { type Browser, chromium, type Locator, type Page } from "playwright-core";
+import { temporaryPath, useNodeProcesses } from "../support/fixtures.ts";
+import { findProgram, skip } from "../support/prerequisites.ts";
+import { startCluster } from "../support/steps.ts";
+
+const LONG_ZONE = "z".repeat(60);
+
+describe("The dashboard in a browser", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+  let browser: Browser;
+  let page: Page;
+  let pageProblems: string[];
+
+  before(async function () {
+    const executablePath =
+      findProgram("chromium") ??
+      findProgram("google-chrome") ??
+      skip(this, "this test needs chromium or google-chrome");
+
+    browser = await chromium.launch({ executablePath });
+  });
+
+  after(() => browser?.close());
+
+  beforeEach(async () => {
+    page = await browser.newPage();
+    page.setDefaultTimeout(DEADLINE_MS);
+    pageProblems = recordProblems(page);
+  });
+
+  afterEach(async () => {
+    await page.close();
+    expect(pageProblems).to.deep.equal([]);
+  });
+
+  function heading(name: string | RegExp): Locator {
+    return page.getByRole("heading", { name, exact: true });
+  }
+
+  function button(name: string): Locator {
+    return page.getByRole("button", { name, exact: true });
+  }
+
+  function valueField(): Locator {
+    return page.getByRole("textbox", { name: "Value" });
+  }
+
+  describe("of a three-node cluster", function () {
+    const { define } = useNodeProcesses(this);
+    const first = define("shop-1");
+    const second = define("shop-2");
+    const third = define("shop-3", { flags: [`--zone=${LONG_ZONE}`] });
+
+    before(() => startCluster([first, second, third]));
+
+    beforeEach(async () => {
+      await page.goto(first.url);
+      await heading("The cluster is healthy.").waitFor();
+    });
+
+    it("shows a write to another node in the change feed and the key counts", async () => {
+      const change = page.getByRole("row", { name: "put cart/1" });
+
+      // The feed shows only writes made after it has connected, so the write may be repeated.
+      await waitUntil("the feed shows the write", async () => {
+        await second.client.put("cart/1", { items: 3 });
+        return (await change.count()) > 0;
+      });
+
+      await page.getByRole("row", { name: /^shop-3 .* alive 1 / }).waitFor();
+    });
+
+    it("shows the addresses, zone and disk use of a member under labelled columns", async () => {
+      const row = page.getByRole("row", { name: /^shop-3 / });
+
+      await row.getByText(`HTTP ${new URL(third.url).host}`).waitFor();
+      await row.getByRole("cell", { name: LONG_ZONE }).waitFor();
+      await row.getByRole("cell", { name: /B [\d.]+ .?B free$/ }).waitFor();
+      const titles = await page.locator(".members th").allTextContents();
+      expect(titles.filter(Boolean)).to.have.length(await row.getByRole("cell").count());
+    });
+
+    it("fits a screen of 390 pixels", async () => {
+      const folder = `${"long".repeat(40)}/`;
+      await first.client.put(`${folder}key`, 1);
+      await page.setViewportSize({ width: 390, height: 844 });
+      const pageWidth = () => page.evaluate(() => document.documentElement.scrollWidth);
+
+      await page.getByText(LONG_ZONE).waitFor();
+      expect(await pageWidth()).to.equal(390);
+
+      await page.goto(`${first.url}/#keys?prefix=${folder}&key=${folder}key`);
+      await valueField().waitFor();
+      expect(await pageWidth()).to.equal(390);
+    });
+
+    it("reports the crash of a node, and its recovery", async () => {
+      await third.kill();
+      await heading(/^The cluster is degraded: 1,024 of 1,024 partitions/).waitFor();
+      await page.getByText("shop-3 has been unreachable for").waitFor();
+      await page.getByRole("img", { name: "2 replicas per key" }).waitFor();
+
+      await third.start();
+      await heading("The cluster is healthy.").waitFor();
+    });
+  });
+
+  describe("of a standalone node", () => {
+    const key = "user/jack";
+    let node: DndNode;
+    let url: string;
+
+    before(async () => {
+      node = await createNode({ http: { webPort: 0 } });
+      url = `http://${node.webAddress}`;
+    });
+
+    after(() => node.close());
+
+    afterEach(() => node.delete(key));
+
+    async function storedText(): Promise<string> {
+      const response = await fetch(`${url}/kv/${key}`);
+      return response.text();
+    }
+
+    async function openExistingKey(): Promise<void> {
+      await node.put(key, { id: 1 });
+      await page.goto(`${url}/#keys?key=${key}`);
+      await eventually(async () => expect(await valueField().inputValue()).to.include("id"));
+    }
+
+    it("creates a key without rounding a large number", async () => {
+      await page.goto(`${url}/#keys`);
+      await page.getByRole("link", { name: "New key" }).click();
+      await page.getByRole("textbox", { name: "Key", exact: true }).fill(key);
+      await valueField().fill('{"id": 12345678901234567890}');
+
+      await button("Save").click();
+
+      await heading("Key").waitFor();
+      expect(await storedText()).to.equal('{"id":12345678901234567890}');
+    });
+
+    it("does not offer to save invalid JSON", async () => {
+      await openExistingKey();
+
+      await valueField().fill('{"id": 2');
+
+      await page.getByText("Invalid JSON").waitFor();
+      expect(await button("Save").isDisabled()).to.equal(true);
+    });
+
+    it("asks for confirmation before it overwrites a concurrent write", async () => {
+      await openExistingKey();
+      await valueField().fill('{"id": 2}');
+      await node.put(key, { id: 3 });
+      await page.getByText("Another client has modified this key").waitFor();
+
+      await button("Save").click();
+      await button("Overwrite").click();
+
+      await button("Delete").waitFor();
+      expect(await storedText()).to.equal('{"id":2}');
+    });
+
+    it("deletes a key after confirmation", async () => {
+      await openExistingKey();
+
+      await button("Delete").click();
+      await button("Delete key").click();
+
+      await page.getByText("No keys yet.").waitFor();
+      expect(await node.get(key)).to.equal(undefined);
+    });
+
+    it("links to searchable documentation", async () => {
+      await page.goto(url);
+
+      await page.getByRole("link", { name: "Docs" }).click();
+      await page.getByRole("searchbox").fill("restore");
+
+      await page.getByRole("link", { name: "Operations: Backup and restore" }).waitFor();
+    });
+  });
+
+  describe("of a node that requires a token, opened from a link on another site", () => {
+    const tokenFile = temporaryPath();
+    let node: DndNode;
+
+    before(async () => {
+      await writeFile(tokenFile, "read reader-token\nadmin admin-token\n");
+      node = await createNode({ http: { webPort: 0 }, tokenFile });
+      await node.put("readme", "Hello");
+    });
+
+    after(async () => {
+      await node.close();
+      await rm(tokenFile);
+    });
+
+    beforeEach(async () => {
+      await page.setContent(`<a href="http://${node.webAddress}/#keys?key=readme">dnd</a>`);
+      await page.getByRole("link").click();
+    });
+
+    async function signIn(token: string): Promise<void> {
+      const tokenField = page.getByLabel("token");
+      await tokenField.fill(token);
+      await tokenField.press("Enter");
+    }
+
+    it("rejects an unknown token, and accepts a second attempt", async () => {
+      await signIn("wrong-token");
+      await page.getByText("Invalid token").waitFor();
+
+      await signIn("reader-token");
+      await valueField().waitFor();
+    });
+
+    it("shows a value to a reader, without any means to change it", async () => {
+      await signIn("reader-token");
+
+      await eventually(async () => expect(await valueField().inputValue()).to.equal("Hello"));
+      expect(await valueField().isEditable()).to.equal(false);
+      expect(await page.getByRole("button").count()).to.equal(0);
+    });
+  });
+});
+
+/** Collects script errors, violations of the Content Security Policy, and external requests. */
+function recordProblems(page: Page): string[] {
+  const problems: string[] = [];
+
+  page.on("pageerror", (error) => problems.push(error.message));
+  page.on("console", (message) => {
+    if (/Content Security Policy|Uncaught/.test(message.text())) {
+      problems.push(message.text());
+    }
+  });
+  page.on("request", (request) => {
+    const { hostname } = new URL(request.url());
+    // Data and blob URLs have no host name.
+    const isLocal = hostname === "" || hostname.startsWith("127.");
+    if (!isLocal) {
+      problems.push(`Request to an external host: ${request.url()}`);
+    }
+  });
+
+  return problems;
+}

@@ -1,0 +1,230 @@
+// Checks the files in tools/deploy with the programs that consume them.
+import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { fileURLToPath } from "node:url";
+import { readDocs } from "@dnd/docs";
+import { eventually, TEST_TIMEOUT_MS } from "@dnd/harness";
+import { createNode, type DndNode } from "@dnd/server";
+import { expect } from "chai";
+import { temporaryPath } from "../support/fixtures.ts";
+import { requirePrograms } from "../support/prerequisites.ts";
+import { waitUntilSettled } from "../support/steps.ts";
+
+const DEPLOY_DIRECTORY = fileURLToPath(new URL("../../../deploy/", import.meta.url));
+
+interface QueryResult {
+  result: { value: [time: number, value: string] }[];
+}
+
+interface AlertRule {
+  name: string;
+  query: string;
+  health: string;
+  annotations: Record<string, string>;
+}
+
+interface GrafanaDashboard {
+  panels: { targets?: { expr: string }[] }[];
+}
+
+describe("Monitoring with Prometheus", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+  const directory = temporaryPath();
+  let node: DndNode;
+  let peer: DndNode;
+  let prometheus: ChildProcessWithoutNullStreams | undefined;
+  let prometheusAddress: string;
+
+  before(async function () {
+    requirePrograms(this, ["prometheus", "promtool"]);
+
+    node = await createNode({ http: {} });
+    // A node without a peer has no RPC or anti-entropy metrics.
+    peer = await createNode({ seeds: [node.gossipAddress] });
+    await waitUntilSettled([node, peer]);
+    await node.put("key", "value");
+    prometheus = await spawnPrometheus(directory, { target: node });
+    prometheusAddress = await readListenAddress(prometheus);
+  });
+
+  after(async () => {
+    if (prometheus?.kill("SIGKILL")) {
+      await once(prometheus, "exit");
+    }
+    await peer?.close();
+    await node?.close();
+    await rm(directory, { recursive: true, force: true });
+  });
+
+  async function callApi<T>(path: string): Promise<T> {
+    const response = await fetch(`http://${prometheusAddress}/api/v1/${path}`);
+    const { data } = (await response.json()) as { data: T };
+    return data;
+  }
+
+  /** Returns the current value of each series that matches a PromQL expression. */
+  async function query(expression: string): Promise<string[]> {
+    const { result } = await callApi<QueryResult>(`query?query=${encodeURIComponent(expression)}`);
+    return result.map(({ value: [, value] }) => value);
+  }
+
+  async function alertRules(): Promise<AlertRule[]> {
+    const { groups } = await callApi<{ groups: { rules: AlertRule[] }[] }>("rules");
+    return groups.flatMap((group) => group.rules);
+  }
+
+  it("exposes metrics that pass promtool's checks", async () => {
+    const input = await node.metrics();
+
+    const { status, stdout, stderr } = spawnSync("promtool", ["check", "metrics"], { input });
+
+    expect({ status, output: `${stdout}${stderr}` }).to.deep.equal({ status: 0, output: "" });
+  });
+
+  it("scrapes a node", async () => {
+    await eventually(async () => expect(await query("dnd_ready")).to.deep.equal(["1"]));
+  });
+
+  it("evaluates every alert rule without an error", async () => {
+    await eventually(async () => {
+      const rules = await alertRules();
+
+      expect(rules).not.to.be.empty;
+      expect(rules.filter(({ health }) => health !== "ok")).to.deep.equal([]);
+    });
+  });
+
+  it("fires each alert for its fault, and none for a healthy node", async () => {
+    const testFile = join(DEPLOY_DIRECTORY, "alerts_test.yaml");
+
+    const { status, stdout, stderr } = spawnSync("promtool", ["test", "rules", testFile]);
+
+    expect(status, `${stdout}${stderr}`).to.equal(0);
+    const testedAlerts = (await readFile(testFile, "utf8")).match(/\bDnd\w+/g);
+    expect(testedAlerts).to.include.members((await alertRules()).map(({ name }) => name));
+  });
+
+  it("links each alert to its own entry in the runbook", async () => {
+    const rules = await alertRules();
+    const runbook = readDocs("runbook.md")?.body ?? "";
+    const entries = [...runbook.matchAll(/<h2 id="(\w+)">(\w+)</g)];
+
+    expect(
+      rules.map(({ name, annotations }) => [name, annotations.runbook_url]),
+    ).to.have.deep.members(
+      entries.map(([, id, name]) => [name, `http://dnd:6080/docs/runbook.md#${id}`]),
+    );
+  });
+
+  it("uses only exported metrics in the alerts and the Grafana dashboard", async () => {
+    const alertQueries = (await alertRules()).map((rule) => rule.query);
+    const expressions = [...alertQueries, ...(await readGrafanaQueries())];
+    // Every selector has a label matcher. Prometheus itself provides `up`.
+    const used = expressions.flatMap((text) => text.match(/\w+(?=\{)/g) ?? []);
+    const exported = [...exportedMetricNames(await node.metrics()), "up"];
+
+    expect(used).not.to.be.empty;
+    expect(used.filter((name) => !exported.includes(name))).to.deep.equal([]);
+  });
+
+  it("has data for the queries of the Grafana dashboard", async () => {
+    // Nothing has failed or needed a repair, so the series that count this may not exist yet.
+    const needsFault = /5\.\.|_(errors|failures|repaired_entries)_total/;
+    const expressions = (await readGrafanaQueries()).filter((text) => !needsFault.test(text));
+    expect(expressions).not.to.be.empty;
+
+    for (const expression of expressions) {
+      await eventually(async () => expect(await query(expression), expression).not.to.be.empty);
+    }
+  });
+});
+
+// `npx nx run e2e:chart-check` installs the chart and runs its pods.
+describe("The Helm chart", () => {
+  before(function () {
+    requirePrograms(this, ["helm"]);
+  });
+
+  function lint(values: string) {
+    const args = ["lint", "--strict", join(DEPLOY_DIRECTORY, "helm/dnd"), "--set", values];
+    return spawnSync("helm", args, { encoding: "utf8" });
+  }
+
+  it("passes helm lint with and without its optional parts", () => {
+    for (const isEnabled of [true, false]) {
+      const parts = ["zones", "backup", "serviceMonitor", "podDisruptionBudget"];
+
+      const { status, stdout } = lint(parts.map((part) => `${part}.enabled=${isEnabled}`).join());
+
+      expect(status, stdout).to.equal(0);
+    }
+  });
+
+  it("rejects misspelled and invalid values", () => {
+    for (const value of ["replicas=5", "replicaCount=0", "backup.keep=0", "replaceAfter=soon"]) {
+      expect(lint(value).stdout, value).to.include("values don't meet the specifications");
+    }
+  });
+});
+
+describe("The systemd unit", () => {
+  it("passes systemd-analyze without a warning", function () {
+    requirePrograms(this, ["systemd-analyze"]);
+
+    const unit = join(DEPLOY_DIRECTORY, "dnd.service");
+    const { status, stderr } = spawnSync("systemd-analyze", ["verify", unit], { encoding: "utf8" });
+
+    expect({ status, stderr }).to.deep.equal({ status: 0, stderr: "" });
+  });
+});
+
+async function spawnPrometheus(
+  directory: string,
+  { target }: { target: DndNode },
+): Promise<ChildProcessWithoutNullStreams> {
+  const configFile = join(directory, "prometheus.json");
+  const config = {
+    global: { scrape_interval: "1s", evaluation_interval: "1s" },
+    rule_files: [join(DEPLOY_DIRECTORY, "alerts.yaml")],
+    scrape_configs: [{ job_name: "dnd", static_configs: [{ targets: [target.httpAddress] }] }],
+  };
+  await mkdir(directory);
+  await writeFile(configFile, JSON.stringify(config));
+
+  return spawn("prometheus", [
+    `--config.file=${configFile}`,
+    `--storage.tsdb.path=${directory}`,
+    "--web.listen-address=127.0.0.1:0",
+  ]);
+}
+
+async function readListenAddress({ stderr }: ChildProcessWithoutNullStreams): Promise<string> {
+  for await (const line of createInterface({ input: stderr })) {
+    const address = /msg="Listening on".* address=(\S+)/.exec(line)?.[1];
+    if (address !== undefined) {
+      return address;
+    }
+  }
+
+  throw new Error("Prometheus exited before it listened");
+}
+
+/** Returns the series names that a metrics page declares, even if they have no samples yet. */
+function exportedMetricNames(page: string): string[] {
+  return [...page.matchAll(/^# TYPE (\w+) (\w+)$/gm)].flatMap(([, name = "", type]) =>
+    type === "histogram" ? [`${name}_bucket`, `${name}_count`, `${name}_sum`] : [name],
+  );
+}
+
+/** Returns the PromQL of every panel, with Grafana's variables filled in. */
+async function readGrafanaQueries(): Promise<string[]> {
+  const json = await readFile(join(DEPLOY_DIRECTORY, "grafana.json"), "utf8");
+  const { panels } = JSON.parse(json) as GrafanaDashboard;
+
+  return panels
+    .flatMap(({ targets = [] }) => targets)
+    .map(({ expr }) => expr.replaceAll("$__rate_interval", "1m").replaceAll(/\$\w+/g, ".*"));
+}

@@ -1,0 +1,56 @@
+import { DEADLINE_MS, TEST_TIMEOUT_MS } from "@dnd/harness";
+import { createNode, type DndNode } from "@dnd/server";
+import { expect } from "chai";
+import { type Browser, chromium, type Page } from "playwright-core";
+import { findProgram, skip } from "../support/prerequisites.ts";
+
+describe("The documentation in a browser", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+  let browser: Browser;
+  let node: DndNode;
+  let page: Page;
+
+  before(async function () {
+    const executablePath =
+      findProgram("chromium") ??
+      findProgram("google-chrome") ??
+      skip(this, "this test needs chromium or google-chrome");
+
+    browser = await chromium.launch({ executablePath });
+    node = await createNode({ http: {} });
+    page = await browser.newPage();
+    page.setDefaultTimeout(DEADLINE_MS);
+  });
+
+  after(async () => {
+    await browser?.close();
+    await node?.close();
+  });
+
+  // This page is in a subdirectory, so it also exercises the relative URLs.
+  beforeEach(() => page.goto(`http://${node.httpAddress}/docs/api/index.md`));
+
+  it("says when a search has no results, and restores the navigation afterwards", async () => {
+    await page.getByRole("searchbox").fill("<xyzzy>");
+    await page.getByText("No results for “<xyzzy>”").waitFor();
+
+    await page.getByRole("searchbox").clear();
+    await page.getByRole("link", { name: "Production checklist" }).waitFor();
+  });
+
+  it("finds a function in the API reference, and highlights its code in both themes", async () => {
+    await page.getByRole("searchbox").fill("createClient");
+    await page.getByRole("link", { name: "@dnd/client: createClient()" }).click();
+    await page.waitForURL(/#createclient$/);
+
+    const colors = new Set<string>();
+    for (const colorScheme of ["light", "dark"] as const) {
+      await page.emulateMedia({ colorScheme });
+      for (const selector of ["pre code", ".hljs-keyword"]) {
+        const element = page.locator(selector).first();
+        colors.add(await element.evaluate((code) => getComputedStyle(code).color));
+      }
+    }
+    expect(colors.size).to.equal(4);
+  });
+});

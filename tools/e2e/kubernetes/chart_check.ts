@@ -1,0 +1,300 @@
+// Installs the Helm chart on a real control plane, and runs its pods as local processes. The tests
+// are the steps of one scenario. Run them with `npx nx run e2e:chart-check`.
+import { spawnSync } from "node:child_process";
+import { readdir, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { type Client, createClient } from "@dnd/client";
+import { eventually, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "@dnd/harness";
+import { expect } from "chai";
+import { requirePrograms, skip } from "../support/prerequisites.ts";
+import { CONTROL_PLANE_PROGRAMS, ControlPlane } from "./control_plane.ts";
+import { type Pod, PodRunner, type RunningPod } from "./pod_runner.ts";
+
+const CHART = fileURLToPath(new URL("../../../deploy/helm/dnd", import.meta.url));
+const ZONE_LABEL = "topology.kubernetes.io/zone";
+const POD_NAMES = ["db-dnd-0", "db-dnd-1", "db-dnd-2", "db-dnd-3"];
+
+/** Helm allows no longer name. */
+const OTHER_RELEASE = "x".repeat(53);
+
+/** Most of the machines are in one zone, so that spreading by machine alone would be uneven. */
+const MACHINES = ["a", "a", "a", "a", "b", "c"].map((zone, index) => ({
+  apiVersion: "v1",
+  kind: "Node",
+  metadata: {
+    name: `machine-${index}`,
+    labels: { [ZONE_LABEL]: zone, "kubernetes.io/hostname": `machine-${index}` },
+  },
+  status: { capacity: { cpu: "8", memory: "32Gi", pods: "100" } },
+}));
+
+const VOLUMES = Array.from({ length: 10 }, (_, index) => ({
+  apiVersion: "v1",
+  kind: "PersistentVolume",
+  metadata: { name: `volume-${index}` },
+  spec: {
+    capacity: { storage: "50Gi" },
+    accessModes: ["ReadWriteOnce"],
+    hostPath: { path: `/volumes/${index}` },
+  },
+}));
+
+const SERVICE_MONITOR_DEFINITION = {
+  apiVersion: "apiextensions.k8s.io/v1",
+  kind: "CustomResourceDefinition",
+  metadata: { name: "servicemonitors.monitoring.coreos.com" },
+  spec: {
+    group: "monitoring.coreos.com",
+    scope: "Namespaced",
+    names: { kind: "ServiceMonitor", plural: "servicemonitors" },
+    versions: [
+      {
+        name: "v1",
+        served: true,
+        storage: true,
+        schema: {
+          openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true },
+        },
+      },
+    ],
+  },
+};
+
+describe("The Helm chart on a control plane", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+  this.bail(true);
+  const kubernetes = new ControlPlane();
+  const runner = new PodRunner(kubernetes);
+  const running = new Map<string, RunningPod>();
+  let secret: Record<string, string>;
+  let client: Client;
+
+  before(async function () {
+    requirePrograms(this, CONTROL_PLANE_PROGRAMS);
+    if (spawnSync("unshare", ["--mount", "true"]).status !== 0) {
+      skip(this, "this test needs root on Linux, to create mount namespaces");
+    }
+
+    await kubernetes.start();
+    await kubernetes.run(
+      "kubectl label namespace default pod-security.kubernetes.io/enforce=restricted",
+    );
+    await kubernetes.create([...MACHINES, ...VOLUMES]);
+    await runner.prepare("db-dnd", POD_NAMES);
+  });
+
+  after(async () => {
+    await runner.stop();
+    await kubernetes.stop();
+  });
+
+  function upgrade(values: string): Promise<string> {
+    return kubernetes.run(`helm upgrade db ${CHART} --reuse-values --set ${values}`);
+  }
+
+  function errorOf(command: Promise<unknown>): Promise<string> {
+    return command.then(() => "no error", String);
+  }
+
+  function waitForPods(selector: string, count: number): Promise<Pod[]> {
+    return eventually(async () => {
+      const { items } = await kubernetes.get<{ items: Pod[] }>(
+        `pods -l ${selector} --field-selector spec.nodeName!=`,
+      );
+      expect(items).to.have.length(count);
+      return items;
+    });
+  }
+
+  async function startPod(name: string, command?: string[]): Promise<RunningPod> {
+    return runner.start(await kubernetes.get<Pod>(`pod/${name}`), command);
+  }
+
+  async function waitUntilHealthy(memberCount: number): Promise<void> {
+    await eventually(async () => {
+      const { members } = await client.cluster();
+      expect(members.map(({ state }) => state)).to.deep.equal(Array(memberCount).fill("alive"));
+      expect(await client.ring()).to.include({ health: "healthy", pendingPartitions: 0 });
+    });
+  }
+
+  async function runJob(name: string): RunningPod["exited"] {
+    const [pod] = await waitForPods(`job-name=${name}`, 1);
+    return (await runner.start(pod as Pod)).exited;
+  }
+
+  /** Reports a pod's readiness, as its kubelet would. */
+  async function setReady(name: string, status: "True" | "False"): Promise<void> {
+    const patch = JSON.stringify({ status: { conditions: [{ type: "Ready", status }] } });
+    await kubernetes.run(`kubectl patch pod ${name} --subresource=status -p '${patch}'`);
+  }
+
+  it("enforces the restricted Pod Security Standard", async () => {
+    const error = await errorOf(kubernetes.run("kubectl run plain --image=dnd"));
+
+    expect(error).to.include("violates PodSecurity");
+  });
+
+  it("spreads the pods across zones, and labels each with its zone", async () => {
+    const values = "replicaCount=4,zones.enabled=true,backup.enabled=true,backup.keep=2";
+    await kubernetes.run(`helm install db ${CHART} --set ${values}`);
+
+    const pods = await waitForPods("app.kubernetes.io/instance=db", 4);
+
+    const zones = new Set(pods.map(({ metadata }) => metadata.labels[ZONE_LABEL]));
+    expect([...zones]).to.have.members(["a", "b", "c"]);
+  });
+
+  it("gives a second release its own pods, cluster name and key", async () => {
+    await kubernetes.run(`helm install ${OTHER_RELEASE} ${CHART} --set backup.enabled=true`);
+
+    const [pod] = await waitForPods(`app.kubernetes.io/instance=${OTHER_RELEASE}`, 3);
+
+    const name = pod?.metadata.name.replace(/-0$/, "") ?? "";
+    const clusterName = pod?.spec.containers[0].env.find(({ name }) => name === "DND_CLUSTER");
+    expect(clusterName?.value).to.equal(`default.${name}`);
+    secret = await runner.readSecret("db-dnd");
+    expect((await runner.readSecret(name))["keys"]).not.to.equal(secret["keys"]);
+  });
+
+  it("keeps an edited Secret, and restarts no pod, in an unrelated upgrade", async () => {
+    const readGeneration = () =>
+      kubernetes.run("kubectl get statefulset db-dnd -o jsonpath={.metadata.generation}");
+    const generation = await readGeneration();
+    secret["tokens"] += "read a-token-added-by-the-operator\n";
+    const patch = JSON.stringify({ stringData: { tokens: secret["tokens"] } });
+    await kubernetes.run(`kubectl patch secret db-dnd -p '${patch}'`);
+
+    await upgrade("backup.activeDeadlineSeconds=3600");
+
+    expect(await runner.readSecret("db-dnd")).to.deep.equal(secret);
+    expect(await readGeneration()).to.equal(generation);
+  });
+
+  it("creates a ServiceMonitor only once its definition exists", async () => {
+    expect(await errorOf(upgrade("serviceMonitor.enabled=true"))).to.include("CRDs are installed");
+
+    await kubernetes.create([SERVICE_MONITOR_DEFINITION]);
+    await eventually(() => upgrade("serviceMonitor.enabled=true"));
+
+    const { spec } = await kubernetes.get<{ spec: { selector: { matchLabels: object } } }>(
+      "servicemonitor/db-dnd",
+    );
+    const selector = Object.entries(spec.selector.matchLabels).map((pair) => pair.join("="));
+    const services = await kubernetes.run(`kubectl get services -l ${selector.join()} -o name`);
+    expect(services).to.equal("service/db-dnd-nodes\n");
+  });
+
+  it("refuses to start a node whose pod has no zone", async () => {
+    const pod = await kubernetes.get<Pod>("pod/db-dnd-0");
+    delete pod.metadata.labels[ZONE_LABEL];
+
+    const { exitCode, output } = await (await runner.start(pod)).exited;
+
+    expect(exitCode).to.equal(2);
+    expect(output).to.include("DND_ZONE");
+  });
+
+  it("forms one cluster that knows its zones and passes its probes", async () => {
+    for (const name of POD_NAMES) {
+      running.set(name, await startPod(name));
+    }
+    const url = `http://${runner.addressOf("db-dnd-0")}:6080`;
+    client = createClient({ urls: [url], token: secret["write-token"] });
+
+    await waitUntilHealthy(4);
+
+    const { members } = await client.ring();
+    expect([...new Set(members.map(({ zone }) => zone))]).to.have.members(["a", "b", "c"]);
+    const [container] = (await kubernetes.get<Pod>("pod/db-dnd-0")).spec.containers;
+    for (const probe of [container.livenessProbe, container.readinessProbe]) {
+      expect((await fetch(`${url}${probe?.httpGet.path}`)).status).to.equal(200);
+    }
+    await client.put("user/1", "Jack", { w: "all", ...GENEROUS_TIMEOUT });
+  });
+
+  it("keeps the latest backups, and restores the chosen one", async () => {
+    const directory = join(runner.volumePath("db-dnd-backup"), "default.db-dnd");
+    await kubernetes.run("kubectl create job backup --from=cronjob/db-dnd-backup");
+    expect(await runJob("backup")).to.include({ exitCode: 0 });
+    await writeFile(join(directory, "2001-01-01T00-00-00Z.ndjson"), "");
+    expect(await runJob("backup")).to.include({ exitCode: 0 });
+
+    const files = await readdir(directory);
+    expect(files).to.have.length(2).and.not.to.include("2001-01-01T00-00-00Z.ndjson");
+
+    await kubernetes.run("kubectl create job list --from=cronjob/db-dnd-restore");
+    expect((await runJob("list")).output).to.include(`default.db-dnd/${files[0]}`);
+
+    await client.delete("user/1", { w: "all", ...GENEROUS_TIMEOUT });
+    await kubernetes.run(`
+      kubectl create job restore --from=cronjob/db-dnd-restore --dry-run=client -o yaml |
+        kubectl set env --local -f - -o yaml BACKUP_FILE=default.db-dnd/${files[0]} |
+        kubectl create -f -`);
+    expect(await runJob("restore")).to.include({ exitCode: 0 });
+    await eventually(async () => expect(await client.get("user/1")).to.equal("Jack"));
+  });
+
+  it("does not count the pods of Jobs in the disruption budget", async () => {
+    const budget = await kubernetes.get<{ status: object }>("pdb/db-dnd");
+
+    expect(budget.status).to.include({ expectedPods: 4, desiredHealthy: 3 });
+  });
+
+  it("refuses to remove a node that has not been decommissioned", async () => {
+    await setReady("db-dnd-3", "True");
+
+    expect(await errorOf(upgrade("replicaCount=3"))).to.include("db-dnd-3 is still a member");
+  });
+
+  it("scales down after a decommission", async () => {
+    const command = ["dnd", "leave", "--url", "http://db-dnd-3.db-dnd-nodes:6080"];
+    const { exitCode, output } = await (await startPod("db-dnd-0", command)).exited;
+    expect(exitCode, output).to.equal(0);
+    expect(await running.get("db-dnd-3")?.exited).to.include({ exitCode: 0 });
+    expect(await (await startPod("db-dnd-3")).exited).to.include({ exitCode: 2 });
+    await setReady("db-dnd-3", "False");
+
+    await upgrade("replicaCount=3");
+
+    await eventually(async () => expect((await client.ring()).members).to.have.length(3));
+    expect(await client.get("user/1", { r: "quorum", ...GENEROUS_TIMEOUT })).to.equal("Jack");
+  });
+
+  it("replaces a node that has lost its volume", async () => {
+    const readIds = async () => (await client.ring()).members.map(({ id }) => id);
+    const formerIds = await readIds();
+    running.get("db-dnd-2")?.kill();
+    await running.get("db-dnd-2")?.exited;
+    await rm(runner.volumePath("data-db-dnd-2"), { recursive: true });
+
+    await startPod("db-dnd-2");
+
+    await eventually(async () => {
+      expect(await readIds())
+        .to.have.length(3)
+        .and.not.to.have.members(formerIds);
+      expect(await client.ring()).to.include({ health: "healthy" });
+    });
+  });
+
+  it("keeps the volumes and the Secret for a later installation", async () => {
+    await kubernetes.run(`helm uninstall db ${OTHER_RELEASE}`);
+
+    expect(await kubernetes.run("kubectl get statefulsets,cronjobs,pdb -o name")).to.equal("");
+    const kept = await kubernetes.run("kubectl get pvc -l app.kubernetes.io/instance=db -o name");
+    expect(kept).to.include("data-db-dnd-0").and.to.include("db-dnd-backup");
+
+    await kubernetes.run(`helm install db ${CHART} --set backup.enabled=true`);
+    expect(await runner.readSecret("db-dnd")).to.deep.equal(secret);
+  });
+
+  it("generates no Secret if it is given one", async () => {
+    await kubernetes.run(`helm install own ${CHART} --set existingSecret=db-dnd,replicaCount=1`);
+
+    expect(await errorOf(runner.readSecret("own-dnd"))).to.include("NotFound");
+    const pod = await eventually(() => kubernetes.get<Pod>("pod/own-dnd-0"));
+    expect(pod.spec.volumes.map(({ secret }) => secret?.secretName)).to.include("db-dnd");
+  });
+});
