@@ -3,17 +3,29 @@
 /** The workspace packages that each package may import. No package imports a tool. */
 const ALLOWED_IMPORTS = {
   protocol: [],
-  store: ["protocol"],
+  api: [],
+  async: ["api"],
+  store: ["api", "async", "protocol"],
   gossip: ["protocol"],
-  replication: ["protocol", "store"],
-  client: ["protocol"],
+  replication: ["api", "async", "protocol", "store"],
+  client: ["api", "async"],
   docs: [],
-  dashboard: ["protocol", "client"],
-  server: ["protocol", "store", "gossip", "replication", "client", "dashboard", "docs"],
+  dashboard: ["api", "client"],
+  server: [
+    "api",
+    "async",
+    "protocol",
+    "store",
+    "gossip",
+    "replication",
+    "client",
+    "dashboard",
+    "docs",
+  ],
 };
 
 /** Tests and scripts, which may use the root's development dependencies. */
-const DEVELOPMENT_CODE = ["_test[.]ts$", "/_test_[^/]*$", "contract[.]ts$", "/(scripts|testing)/"];
+const DEVELOPMENT_CODE = ["_test[.]ts$", "/_test_[^/]*$", "/(scripts|testing)/"];
 
 const layerRules = Object.entries(ALLOWED_IMPORTS).map(([name, allowed]) => ({
   name: `${name}-imports`,
@@ -32,6 +44,15 @@ const rules = [
     comment: "Add the new package to ALLOWED_IMPORTS in tools/dependency_cruiser.config.mjs.",
     from: { path: "^packages/", pathNot: `^packages/(${Object.keys(ALLOWED_IMPORTS).join("|")})/` },
     to: {},
+  },
+  {
+    name: "only-the-cli-imports-the-client",
+    comment: "The server gets the definitions that it shares with the client from @dnd/api.",
+    from: {
+      path: "^packages/server/",
+      pathNot: ["^packages/server/cli/", ...DEVELOPMENT_CODE],
+    },
+    to: { path: "^node_modules/@dnd/client/" },
   },
   {
     name: "no-cycles",

@@ -1,6 +1,6 @@
+import type { DndError } from "@dnd/api";
 import { expect } from "chai";
 import { type Client, createClient } from "./create_client.ts";
-import type { DndError } from "./errors.ts";
 import { FakeNode } from "./testing/fake_node.ts";
 
 /** Gives each test of the enclosing suite a new fake node, and a client that is connected to it. */

@@ -1,6 +1,4 @@
-import type { AdminApi } from "./api/admin.ts";
-import type { KeyValue } from "./api/key_value.ts";
-import { invalidArgument } from "./errors.ts";
+import { type AdminApi, invalidArgument, type KeyValue } from "@dnd/api";
 import { createAdminApi, waitUntilReady } from "./http/admin.ts";
 import { createKeyValueApi } from "./http/key_value.ts";
 import type { Fetch } from "./http/request.ts";

@@ -1,7 +1,7 @@
+import { keyValueContract } from "@dnd/api/contract";
 import { expect } from "chai";
 import { rejectionOf, useFakeNode } from "./_test_utils.ts";
 import { createClient } from "./create_client.ts";
-import { keyValueContract } from "./testing/contract.ts";
 import { FakeNode, sendJson, sendProblem } from "./testing/fake_node.ts";
 
 describe("createClient()", () => {

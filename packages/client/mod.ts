@@ -14,51 +14,50 @@
  *
  * @module
  */
-export type { AdminApi, ExportOptions, ForgetOptions, ImportResult } from "./api/admin.ts";
 export type {
+  AdminApi,
+  BatchOperation,
+  BatchResult,
+  CallOptions,
+  Change,
   ClusterInfo,
+  ConsistencyLevel,
+  DeletePrefixOptions,
+  DeleteResult,
+  DndErrorCode,
+  DndErrorOptions,
+  EntriesOptions,
+  ExportLine,
+  ExportOptions,
+  ForgetOptions,
   Health,
+  HttpErrorCode,
+  ImportResult,
+  IncrementOptions,
   Issue,
   IssueCode,
+  Item,
   KeyDiagnostics,
+  KeyValue,
+  ListOptions,
   Member,
+  Page,
+  PatchOptions,
+  PutOptions,
+  ReadOptions,
   Readiness,
   ReplicaVersion,
   Ring,
   RingMember,
-} from "./api/cluster.ts";
-export { type ExportLine, serializeExport } from "./api/export_format.ts";
-export type { BatchOperation, KeyValue, Updater } from "./api/key_value.ts";
-export type {
-  CallOptions,
-  ConsistencyLevel,
-  DeletePrefixOptions,
-  EntriesOptions,
-  IncrementOptions,
-  ListOptions,
-  PatchOptions,
-  PutOptions,
-  ReadOptions,
   TouchOptions,
   UpdateOptions,
+  UpdateResult,
+  Updater,
   WatchOptions,
   WriteOptions,
-} from "./api/options.ts";
-export type {
-  BatchResult,
-  Change,
-  DeleteResult,
-  Item,
-  Page,
-  UpdateResult,
+  WriteOutcome,
   WriteResult,
-} from "./api/results.ts";
+} from "@dnd/api";
+export { DndError, serializeExport } from "@dnd/api";
 export { type Client, type ClientOptions, createClient } from "./create_client.ts";
-export {
-  DndError,
-  type DndErrorCode,
-  type DndErrorOptions,
-  type HttpErrorCode,
-  type WriteOutcome,
-} from "./errors.ts";
 export type { Fetch, FetchResponse } from "./http/request.ts";

@@ -1,5 +1,5 @@
 // Bundles the browser code and its assets into dist/bundle, where readDashboard() finds them.
-// @dnd/client and @dnd/protocol must be compiled first.
+// @dnd/client and its dependencies must be compiled first.
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import process from "node:process";

@@ -1,5 +1,5 @@
 // Small promise utilities. They use only the global timers, which the simulator replaces.
-import { withTimeout } from "./timeout.ts";
+import { withTimeout } from "@dnd/async";
 
 export function sleep(delayMs: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, delayMs));

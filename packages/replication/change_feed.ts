@@ -5,6 +5,7 @@
 // replica reports the same write. Repairs by anti-entropy are not reported.
 import { randomUUID } from "node:crypto";
 import { EventEmitter, once } from "node:events";
+import { TimeoutError, withTimeout } from "@dnd/async";
 import {
   type Change,
   ChangeType,
@@ -18,7 +19,6 @@ import { gatherResponses, resultWithin, sleep } from "./_async.ts";
 import type { Member } from "./member.ts";
 import type { Placement } from "./placement/placement.ts";
 import type { RpcClient } from "./rpc/client.ts";
-import { TimeoutError, withTimeout } from "./timeout.ts";
 
 const BUFFER_SIZE = 10_000;
 const MAX_CHANGES_PER_POLL = 1_000;

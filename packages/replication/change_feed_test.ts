@@ -1,9 +1,9 @@
 import { once } from "node:events";
+import { TimeoutError } from "@dnd/async";
 import { ChangeType } from "@dnd/protocol";
 import { expect } from "chai";
 import { StaticCluster, type TestNode, textEntry, textOf, until } from "./_test_utils.ts";
 import { applyLocal } from "./context.ts";
-import { TimeoutError } from "./timeout.ts";
 
 describe("ChangeFeed", () => {
   let cluster: StaticCluster;

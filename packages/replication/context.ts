@@ -1,5 +1,6 @@
+import { DndError } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
-import { StoreError, type VersionedMap } from "@dnd/store";
+import type { VersionedMap } from "@dnd/store";
 import type { ChangeFeed } from "./change_feed.ts";
 import type { Claims } from "./atomic/claims.ts";
 import type { ReplicationEmitter } from "./events.ts";
@@ -27,7 +28,7 @@ export async function applyLocal({ map, changeFeed }: NodeContext, entry: Entry)
  * in sync for their partitions.
  *
  * @returns the entries that were newer than the local ones
- * @throws {StoreError} if the entries are invalid or cannot be stored
+ * @throws {DndError} if the entries are invalid or cannot be stored
  */
 export async function mergeReplicated(
   { map, placement }: NodeContext,
@@ -46,7 +47,6 @@ export async function mergeReplicated(
 /** Whether the local disk is full or has failed. */
 export function isDiskError(error: unknown): boolean {
   return (
-    error instanceof StoreError &&
-    (error.code === "storage-full" || error.code === "storage-failed")
+    error instanceof DndError && (error.code === "storage-full" || error.code === "storage-failed")
   );
 }

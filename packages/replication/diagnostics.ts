@@ -1,4 +1,5 @@
 // What operators see of replication: the status of each member, and the replicas of a key.
+import { withTimeout } from "@dnd/async";
 import { partitionOf, type RpcResponse } from "@dnd/protocol";
 import { applyExpiry } from "@dnd/store/replica";
 import type { NodeContext } from "./context.ts";
@@ -9,7 +10,6 @@ import type { Issue } from "./issue.ts";
 import { displayName, type Member } from "./member.ts";
 import { PartitionSet } from "./placement/partition_set.ts";
 import { inSyncPartitionsOf, type ReplicaResponse } from "./rpc/peer_channel.ts";
-import { withTimeout } from "./timeout.ts";
 
 /** One slow member must not hold up the status of the whole cluster. */
 const STATUS_TIMEOUT_MS = 1_000;

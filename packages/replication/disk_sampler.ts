@@ -1,5 +1,5 @@
+import { withTimeout } from "@dnd/async";
 import type { VersionedMap } from "@dnd/store";
-import { withTimeout } from "./timeout.ts";
 
 /** A measurement inspects every file of the store, so status requests share it for this long. */
 const MAX_SAMPLE_AGE_MS = 2_000;

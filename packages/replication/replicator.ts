@@ -1,7 +1,7 @@
 import { EventEmitter } from "node:events";
+import { MAX_QUEUED_ITEMS, SharedDeadlines, TimeoutError } from "@dnd/async";
 import { type Entry, partitionOf, type RpcName, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { MAX_QUEUED_ITEMS } from "@dnd/store/internal";
 import { Claims } from "./atomic/claims.ts";
 import { type Operation, readModifyWrite } from "./atomic/read_modify_write.ts";
 import { ChangeFeed } from "./change_feed.ts";
@@ -35,7 +35,6 @@ import { RpcClient } from "./rpc/client.ts";
 import { handleRpc } from "./rpc/handlers.ts";
 import { RPC_TIMEOUT_MS } from "./rpc/peer_channel.ts";
 import type { Transport } from "./rpc/transport.ts";
-import { SharedDeadlines, TimeoutError } from "./timeout.ts";
 
 const DEFAULT_TIMEOUT_MS = 10_000;
 const READS_PER_YIELD = 128;
@@ -189,7 +188,7 @@ export class Replicator {
    *
    * @throws {ReplicationError} `precondition-failed`, `quorum-unavailable`, `not-ready`, `timeout`,
    * `invalid-argument`, `storage-full` or `storage-failed`, each with the `outcome` of the write
-   * @throws {StoreError} if the entry is invalid, or this node is its only replica and fails
+   * @throws {DndError} if the entry is invalid, or this node is its only replica and fails
    */
   write(entry: NewEntry, options: WriteOptions = {}): Promise<WriteResult> {
     if (options.ifMatch !== undefined || options.ifNoneMatch !== undefined) {

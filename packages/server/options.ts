@@ -1,7 +1,6 @@
 // Turns the options that a user gives into complete, validated settings.
 import process from "node:process";
-import type { DndError } from "@dnd/client";
-import { invalidArgument } from "@dnd/client/internal";
+import { type DndError, invalidArgument } from "@dnd/api";
 import type { z } from "zod";
 import { type OptionName, optionsSchema } from "./options_schema.ts";
 

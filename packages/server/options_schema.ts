@@ -1,7 +1,7 @@
 // The single definition of a node's options. The command-line flags and their help text, the
 // environment variables, the options of `createNode()` and the reference page all derive from it.
 import { isIP } from "node:net";
-import { parseDuration } from "@dnd/client/internal";
+import { parseDuration } from "@dnd/api";
 import { z } from "zod";
 
 const HOST_PATTERN = String.raw`(\[[\da-fA-F:.]+\]|\w([\w.-]*\w)?)`;

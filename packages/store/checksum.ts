@@ -7,7 +7,7 @@ const CHECKSUM_BYTES = 4;
  *
  * @example
  * ```ts
- * import { prependChecksum, verifyChecksum } from "@dnd/store/internal";
+ * import { prependChecksum, verifyChecksum } from "@dnd/store/replica";
  *
  * console.log(verifyChecksum(prependChecksum(Buffer.from("Jack")))?.toString()); // Jack
  * ```

@@ -58,7 +58,7 @@ export interface LocalReplica {
    * Reads a key's entry or tombstone without blocking the event loop. An expired value is returned
    * as it is stored, so that one replica's clock does not decide for all: see `applyExpiry`.
    *
-   * @throws {StoreError} `too-many-requests` if the read queue is full
+   * @throws {DndError} `too-many-requests` if the read queue is full
    */
   getRecord(key: string, options?: RecordOptions): Promise<Entry | undefined>;
 
@@ -72,7 +72,7 @@ export interface LocalReplica {
    * Creates an entry without storing it, to be merged into this or another replica. Content without
    * a value creates a tombstone.
    *
-   * @throws {StoreError} `invalid-key`, `key-too-large` or `invalid-value`
+   * @throws {DndError} `invalid-key`, `key-too-large` or `invalid-value`
    */
   newEntry(content: EntryContent, options?: NewEntryOptions): Entry;
 

@@ -19,6 +19,7 @@
  *
  * @module
  */
+export { DndError } from "@dnd/api";
 export type { Entry } from "@dnd/protocol";
 export type { Level } from "./leveldb/level.ts";
 export type {
@@ -32,5 +33,4 @@ export type {
 export type { LiveEntry } from "./model/entry.ts";
 export type { DataLoss, WitnessStorage } from "./recovery/witness.ts";
 export type { BackgroundTask, CommitEvent, MapEvents } from "./storage/map_events.ts";
-export { StoreError, type StoreErrorCode } from "./store_error.ts";
 export { VersionedMap } from "./versioned_map.ts";

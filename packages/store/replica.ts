@@ -19,6 +19,7 @@
  *
  * @module
  */
+export { prependChecksum, verifyChecksum } from "./checksum.ts";
 export type { LocalReplica } from "./local_replica.ts";
 export { Clock, type ClockEvents, type ClockOptions } from "./model/clock.ts";
 export { type KeyVersion, type NewEntryOptions, supersedes } from "./model/entry.ts";
@@ -26,4 +27,4 @@ export type { RecordOptions } from "./storage/record_reader.ts";
 export { applyExpiry, TOMBSTONE_GRACE_MS } from "./model/tombstone.ts";
 export { checkKey } from "./model/validation.ts";
 export { baseVersionTime, nextVersion, versionTime } from "./model/version.ts";
-export type { StorePosition } from "./recovery/witness.ts";
+export { isSameOrLaterId, type StorePosition } from "./recovery/witness.ts";

@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
+import { contentTypeOf, decodeValue, DndError, isWellFormed } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
-import { contentTypeOf, decodeValue, isWellFormed } from "@dnd/protocol/value";
 import type { Database } from "./leveldb/database.ts";
 import type { Level } from "./leveldb/level.ts";
 import { openDatabase } from "./leveldb/open_database.ts";
@@ -23,7 +23,6 @@ import type { MapEvents } from "./storage/map_events.ts";
 import { valueRange } from "./storage/row_layout.ts";
 import { StorageEngine } from "./storage/storage_engine.ts";
 import type { Decision } from "./storage/write_group.ts";
-import { StoreError } from "./store_error.ts";
 
 /**
  * A persistent last-write-wins map. Every write has a version, and the greater version of a key
@@ -33,7 +32,7 @@ import { StoreError } from "./store_error.ts";
  * Reads of a single key are synchronous, and see only committed writes. Concurrent writes are
  * committed together and share one fsync.
  *
- * Besides the errors listed with each method, any operation can fail with a {@linkcode StoreError}
+ * Besides the errors listed with each method, any operation can fail with a {@linkcode DndError}
  * whose code is `storage-failed` or `closed`. A write fails with `too-many-requests` if 100,000
  * writes or 256 MiB of values are already waiting for the disk.
  *
@@ -66,7 +65,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    * @param location a directory, which is created if necessary, or an abstract-level database,
    *   which is closed with the map. Default: a temporary directory that `close()` deletes. If
    *   the process dies first, the next temporary map that the same user opens deletes it.
-   * @throws {StoreError} `in-use` if the directory is already open; `unsupported-format` if it is
+   * @throws {DndError} `in-use` if the directory is already open; `unsupported-format` if it is
    *   neither empty nor in this release's format. In both cases it is left unmodified. Also
    *   `storage-full`. Damaged files are salvaged: see {@linkcode VersionedMap.dataLoss}.
    */
@@ -133,7 +132,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    * Stores text, bytes or a JSON-serializable value of up to 16 MiB. Resolves once it is durable.
    *
    * @returns the new entry, which other replicas can merge
-   * @throws {StoreError} `invalid-key`, `key-too-large`, `invalid-value`, `precondition-failed` or
+   * @throws {DndError} `invalid-key`, `key-too-large`, `invalid-value`, `precondition-failed` or
    *   `storage-full`
    */
   async set(key: string, value: unknown, options: SetOptions = {}): Promise<LiveEntry> {
@@ -146,7 +145,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    * arrives later is ignored.
    *
    * @returns the tombstone, which other replicas can merge
-   * @throws {StoreError} `invalid-key`, `key-too-large` or `precondition-failed`
+   * @throws {DndError} `invalid-key`, `key-too-large` or `precondition-failed`
    */
   async delete(key: string, options: WriteOptions = {}): Promise<Entry> {
     return this.#write({ key }, options);
@@ -158,7 +157,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    *
    * @param modify receives the current entry or tombstone; returns undefined to change nothing
    * @returns the new entry, or undefined if nothing was changed
-   * @throws {StoreError} if the result cannot be stored; also whatever `modify` throws
+   * @throws {DndError} if the result cannot be stored; also whatever `modify` throws
    */
   async readModifyWrite(
     key: string,
@@ -193,7 +192,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    * Merges entries and tombstones from other replicas. For each key, the greater version wins.
    *
    * @returns the entries that won
-   * @throws {StoreError} `invalid-entry`, `invalid-key`, `key-too-large` or `invalid-value` if any
+   * @throws {DndError} `invalid-entry`, `invalid-key`, `key-too-large` or `invalid-value` if any
    *   entry is invalid, in which case none is merged; `storage-full` or `too-many-requests`, in
    *   which case some may be
    */
@@ -252,7 +251,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
       const liveVersion = current?.value === undefined ? undefined : current.version;
       if (condition !== undefined && !condition(liveVersion)) {
         const message = `Cannot write ${JSON.stringify(key)}: the precondition failed`;
-        throw new StoreError("precondition-failed", message);
+        throw new DndError("precondition-failed", message);
       }
 
       const isReadModifyWrite = condition !== undefined;

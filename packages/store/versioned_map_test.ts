@@ -1,4 +1,5 @@
 import { rejects } from "node:assert/strict";
+import type { DndError } from "@dnd/api";
 import { expect } from "chai";
 import {
   collectKeys,
@@ -7,7 +8,6 @@ import {
   InstrumentedLevel,
   numberedKeys,
 } from "./_test_utils.ts";
-import type { StoreError } from "./store_error.ts";
 import { VersionedMap } from "./versioned_map.ts";
 
 describe("VersionedMap", () => {
@@ -63,7 +63,7 @@ describe("VersionedMap", () => {
       const attempts = [1, 2, 3].map((writer) =>
         map.set("lock", writer, ifAbsent).then(
           () => "written",
-          (error: StoreError) => error.code,
+          (error: DndError) => error.code,
         ),
       );
 

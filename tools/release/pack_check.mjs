@@ -24,7 +24,7 @@ import { pack, publicPackages, withDependencies } from "./tarballs.mjs";
 const DEVELOPMENT_FILE = /_test|\.tsbuildinfo$|(^|\/)(e2e\/|testdata\/|bench[./]|fake_)/;
 
 /** Exports that can be imported only inside a mocha run. */
-const MOCHA_ONLY_EXPORTS = new Set(["@dnd/client/contract"]);
+const MOCHA_ONLY_EXPORTS = new Set(["@dnd/api/contract"]);
 
 /** Lists the published files behind one entry of `exports`, expanding a `*` in its subpath. */
 function expandExport([subpath, target], publishedFiles) {

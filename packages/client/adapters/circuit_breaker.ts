@@ -1,5 +1,5 @@
 import { setTimeout } from "node:timers/promises";
-import { DndError } from "../errors.ts";
+import { DndError } from "@dnd/api";
 
 const PROBE_INTERVAL_MS = 250;
 

@@ -4,8 +4,7 @@
  * @module
  */
 import { EventEmitter } from "node:events";
-import type { KeyValue } from "../api/key_value.ts";
-import type { ConsistencyLevel } from "../api/options.ts";
+import type { ConsistencyLevel, KeyValue } from "@dnd/api";
 import { hashedKey, isHashedKey, storageKey } from "./storage_key.ts";
 
 /** A longer TTL, such as `Infinity`, is not passed on to dnd. */

@@ -6,8 +6,7 @@
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setTimeout } from "node:timers/promises";
-import type { KeyValue } from "../api/key_value.ts";
-import { type BytesAsText, bytesToText, textToBytes } from "../api/value.ts";
+import { type BytesAsText, bytesToText, type KeyValue, textToBytes } from "@dnd/api";
 import { CircuitBreaker } from "./circuit_breaker.ts";
 import { MAX_TTL_MS, TagRevalidations } from "./next_tags.ts";
 import { hashedKey } from "./storage_key.ts";

@@ -3,9 +3,7 @@
 //
 // A tag has one key for each kind of revalidation, so that marking its entries as stale cannot
 // bring back entries that had already expired.
-import type { KeyValue } from "../api/key_value.ts";
-import type { CallOptions } from "../api/options.ts";
-import { DndError } from "../errors.ts";
+import { type CallOptions, DndError, type KeyValue } from "@dnd/api";
 import { hashedKey } from "./storage_key.ts";
 
 /** Next.js represents "never expires" as more than a century, so TTLs are capped at a year. */

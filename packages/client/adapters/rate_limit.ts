@@ -3,9 +3,7 @@
  *
  * @module
  */
-import type { KeyValue } from "../api/key_value.ts";
-import type { ConsistencyLevel } from "../api/options.ts";
-import { invalidArgument } from "../errors.ts";
+import { type ConsistencyLevel, invalidArgument, type KeyValue } from "@dnd/api";
 import { storageKey } from "./storage_key.ts";
 
 const DEFAULT_PREFIX = "rate-limit/";

@@ -1,5 +1,4 @@
-import type { KeyValue } from "../api/key_value.ts";
-import type { ConsistencyLevel } from "../api/options.ts";
+import type { ConsistencyLevel, KeyValue } from "@dnd/api";
 import { storageKey } from "./storage_key.ts";
 
 const DEFAULT_PREFIX = "session/";

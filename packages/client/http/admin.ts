@@ -1,7 +1,10 @@
-import type { AdminApi } from "../api/admin.ts";
-import type { Readiness } from "../api/cluster.ts";
-import type { CallOptions } from "../api/options.ts";
-import { DndError, invalidArgument } from "../errors.ts";
+import {
+  type AdminApi,
+  type CallOptions,
+  DndError,
+  invalidArgument,
+  type Readiness,
+} from "@dnd/api";
 import { exportEntries, importEntries } from "./backup.ts";
 import { decodeJson } from "./decode.ts";
 import { hasDotSegment, keyPath, withQuery } from "./paths.ts";

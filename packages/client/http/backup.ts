@@ -1,11 +1,15 @@
-import type { ExportOptions, ImportResult } from "../api/admin.ts";
-import { Backoff } from "../api/backoff.ts";
-import { BulkWrite } from "../api/bulk_write.ts";
-import { type ExportLine, ExportVerifier } from "../api/export_format.ts";
-import { addImportFailure } from "../api/import_failures.ts";
-import type { CallOptions } from "../api/options.ts";
-import { splitLines } from "../api/split_lines.ts";
-import { DndError } from "../errors.ts";
+import {
+  addImportFailure,
+  BulkWrite,
+  type CallOptions,
+  DndError,
+  type ExportLine,
+  type ExportOptions,
+  ExportVerifier,
+  type ImportResult,
+  splitLines,
+} from "@dnd/api";
+import { Backoff } from "@dnd/async";
 import { decodeJson } from "./decode.ts";
 import { withQuery } from "./paths.ts";
 import { bulkOptions } from "./request.ts";

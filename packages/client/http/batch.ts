@@ -1,11 +1,17 @@
-import { Backoff } from "../api/backoff.ts";
-import { formatDuration } from "../api/duration.ts";
-import { checkAmount } from "../api/increment.ts";
-import type { BatchOperation } from "../api/key_value.ts";
-import type { ReadOptions, WriteOptions } from "../api/options.ts";
-import { bytesToText, encodePatch, encodeValue } from "../api/value.ts";
-import type { WireOperation, WireResult } from "../api/wire.ts";
-import { DndError } from "../errors.ts";
+import {
+  type BatchOperation,
+  bytesToText,
+  checkAmount,
+  DndError,
+  encodePatch,
+  encodeValue,
+  formatDuration,
+  type ReadOptions,
+  type WireOperation,
+  type WireResult,
+  type WriteOptions,
+} from "@dnd/api";
+import { Backoff } from "@dnd/async";
 import { consistencyQuery } from "./consistency.ts";
 import { decodeJson } from "./decode.ts";
 import { withQuery } from "./paths.ts";

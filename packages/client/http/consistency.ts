@@ -1,5 +1,9 @@
-import { formatDuration } from "../api/duration.ts";
-import type { ConsistencyLevel, ReadOptions, WriteOptions } from "../api/options.ts";
+import {
+  type ConsistencyLevel,
+  formatDuration,
+  type ReadOptions,
+  type WriteOptions,
+} from "@dnd/api";
 import type { Query } from "./paths.ts";
 
 /** The timeout that a node applies to a request without the `timeout` parameter. */

@@ -1,9 +1,17 @@
 // Converts responses of the HTTP API into the public result types.
-import { decodeValue } from "@dnd/protocol/value";
-import type { BatchResult, Item, Page, UpdateResult, WriteResult } from "../api/results.ts";
-import { textToBytes } from "../api/value.ts";
-import { readEtag, type WireItem, type WireResult } from "../api/wire.ts";
-import { DndError } from "../errors.ts";
+import {
+  type BatchResult,
+  decodeValue,
+  DndError,
+  type Item,
+  type Page,
+  readEtag,
+  textToBytes,
+  type UpdateResult,
+  type WireItem,
+  type WireResult,
+  type WriteResult,
+} from "@dnd/api";
 import type { ApiResponse } from "./request.ts";
 
 // The layout of a version, as defined by `@dnd/store`.

@@ -1,24 +1,29 @@
 // Single-key operations normally use `/kv/{key}`. They fall back to a batch of one where that route
 // cannot express them: for `touch` and `update`, for keys with dot segments, and for
 // form-encoded values.
-import { isFormType } from "@dnd/protocol/value";
-import { formatDuration } from "../api/duration.ts";
-import type { BatchOperation, KeyValue, Updater } from "../api/key_value.ts";
-import type {
-  CallOptions,
-  EntriesOptions,
-  PatchOptions,
-  PutOptions,
-  ReadOptions,
-  UpdateOptions,
-  WriteOptions,
-} from "../api/options.ts";
-import { checkIncrementOptions } from "../api/increment.ts";
-import type { Item } from "../api/results.ts";
-import { runUpdate } from "../api/update.ts";
-import { encodePatch, encodeValue, textToBytes } from "../api/value.ts";
-import { type WireItem, writeEtag } from "../api/wire.ts";
-import { DndError } from "../errors.ts";
+import {
+  type BatchOperation,
+  type CallOptions,
+  checkIncrementOptions,
+  DndError,
+  encodePatch,
+  encodeValue,
+  type EntriesOptions,
+  formatDuration,
+  isFormType,
+  type Item,
+  type KeyValue,
+  type PatchOptions,
+  type PutOptions,
+  type ReadOptions,
+  textToBytes,
+  type UpdateOptions,
+  type Updater,
+  type WireItem,
+  writeEtag,
+  type WriteOptions,
+} from "@dnd/api";
+import { runUpdate } from "@dnd/async";
 import { encodeOperation, sendAsBatch, sendBatch } from "./batch.ts";
 import { consistencyQuery } from "./consistency.ts";
 import {

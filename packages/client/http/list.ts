@@ -1,8 +1,12 @@
-import { BulkWrite } from "../api/bulk_write.ts";
-import type { DeletePrefixOptions, EntriesOptions, ListOptions } from "../api/options.ts";
-import type { Page } from "../api/results.ts";
-import type { WireOperation } from "../api/wire.ts";
-import { invalidArgument } from "../errors.ts";
+import {
+  BulkWrite,
+  type DeletePrefixOptions,
+  type EntriesOptions,
+  invalidArgument,
+  type ListOptions,
+  type Page,
+  type WireOperation,
+} from "@dnd/api";
 import { sendBatch, throwIfFailed } from "./batch.ts";
 import { consistencyQuery } from "./consistency.ts";
 import { decodePage } from "./decode.ts";

@@ -1,6 +1,6 @@
+import type { WireOperation } from "@dnd/api";
 import { expect } from "chai";
 import { rejectionOf } from "../_test_utils.ts";
-import type { WireOperation } from "../api/wire.ts";
 import { type Client, createClient } from "../create_client.ts";
 
 const REJECTED = { status: 429, code: "too-many-requests", detail: "", outcome: "not-applied" };

@@ -1,4 +1,4 @@
-import { DndError, invalidArgument } from "../errors.ts";
+import { DndError, invalidArgument } from "@dnd/api";
 
 /** Query parameters. Those that are undefined are omitted. */
 export type Query = Record<string, string | number | boolean | undefined>;

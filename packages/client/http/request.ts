@@ -1,4 +1,4 @@
-import type { CallOptions } from "../api/options.ts";
+import type { CallOptions } from "@dnd/api";
 
 /** A request to the HTTP API, independent of the node that it is sent to. */
 export interface ApiRequest extends CallOptions {

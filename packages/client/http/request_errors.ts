@@ -2,7 +2,7 @@
 // the transport retries only writes that were `not-applied`. Retrying a write that did succeed
 // would give it a new version, which could overwrite a later write by another client. Whenever
 // there is doubt, the outcome is therefore `unknown`.
-import { DndError, type DndErrorCode, type WriteOutcome } from "../errors.ts";
+import { DndError, type DndErrorCode, type WriteOutcome } from "@dnd/api";
 import type { ApiRequest, FetchResponse } from "./request.ts";
 
 /** Node.js and Bun use these codes only before a connection is established. */

@@ -2,8 +2,8 @@
 // until that node fails, then moves to the next URL. It tries the URLs in rounds, with exponential
 // backoff and jitter between rounds, and all attempts of a request share one deadline. Failures end
 // a request after a few rounds. Overload (429) is expected to pass, so only the deadline ends it.
-import { Backoff } from "../api/backoff.ts";
-import { DndError } from "../errors.ts";
+import { DndError } from "@dnd/api";
+import { Backoff } from "@dnd/async";
 import { AbortScope } from "./abort_scope.ts";
 import type { ApiRequest, ApiResponse, Fetch, FetchResponse } from "./request.ts";
 import { requestError, responseError, unreachableError } from "./request_errors.ts";

@@ -1,8 +1,11 @@
-import type { WatchOptions } from "../api/options.ts";
-import type { Change } from "../api/results.ts";
-import { splitLines } from "../api/split_lines.ts";
-import { readEtag, type WireItem } from "../api/wire.ts";
-import { DndError } from "../errors.ts";
+import {
+  type Change,
+  DndError,
+  readEtag,
+  splitLines,
+  type WatchOptions,
+  type WireItem,
+} from "@dnd/api";
 import { decodeItem } from "./decode.ts";
 import { withQuery } from "./paths.ts";
 import type { ApiRequest } from "./request.ts";

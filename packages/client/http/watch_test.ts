@@ -1,7 +1,7 @@
+import type { Change } from "@dnd/api";
 import { expect } from "chai";
 import type { ServerResponse } from "node:http";
 import { fetchIgnoringSignal } from "../_test_utils.ts";
-import type { Change } from "../api/results.ts";
 import { FakeNode } from "../testing/fake_node.ts";
 import { Transport } from "./transport.ts";
 import { watchChanges } from "./watch.ts";

@@ -2,9 +2,7 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { buffer, json } from "node:stream/consumers";
-import { bytesToText } from "../api/value.ts";
-import type { WireOperation } from "../api/wire.ts";
-import type { DndErrorCode } from "../errors.ts";
+import { bytesToText, type DndErrorCode, type WireOperation } from "@dnd/api";
 import { hasDotSegment } from "../http/paths.ts";
 import { FakeStore, toWireItem } from "./fake_store.ts";
 

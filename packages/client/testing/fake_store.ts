@@ -1,9 +1,18 @@
 import { EventEmitter } from "node:events";
-import { applyMergePatch, isJsonType, isTextType } from "@dnd/protocol/value";
-import { parseDuration } from "../api/duration.ts";
-import { type BytesAsText, bytesToText, textToBytes } from "../api/value.ts";
-import { type WireItem, type WireOperation, type WireResult, writeEtag } from "../api/wire.ts";
-import type { DndErrorCode } from "../errors.ts";
+import {
+  applyMergePatch,
+  type BytesAsText,
+  bytesToText,
+  type DndErrorCode,
+  isJsonType,
+  isTextType,
+  parseDuration,
+  textToBytes,
+  type WireItem,
+  type WireOperation,
+  type WireResult,
+  writeEtag,
+} from "@dnd/api";
 
 const MAX_KEY_BYTES = 1024;
 /** `setTimeout` fires at once if its delay is longer than this. */

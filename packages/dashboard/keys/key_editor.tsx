@@ -1,5 +1,5 @@
+import { isJsonType, isTextType } from "@dnd/api";
 import type { Client } from "@dnd/client";
-import { isJsonType, isTextType } from "@dnd/protocol/value";
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { findJsonError } from "./format_json.ts";

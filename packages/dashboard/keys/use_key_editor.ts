@@ -1,7 +1,7 @@
 // The state of the key editor. It uses optimistic concurrency control: every write is conditional
 // on the version that the editor shows, and a conflict asks the user before overwriting.
+import { isJsonType, isTextType } from "@dnd/api";
 import { type Client, DndError, type Item, type KeyDiagnostics } from "@dnd/client";
-import { isJsonType, isTextType } from "@dnd/protocol/value";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { usePolling } from "../shared/polling.ts";
 import { compactJson, formatJson } from "./format_json.ts";

@@ -17,7 +17,16 @@ const PACKAGES_ROOT = resolve(import.meta.dirname, "../../..");
 const API_DIRECTORY = join(PACKAGES_ROOT, "docs/api");
 
 /** The packages whose entry points are documented, apart from those named `internal`. */
-const PACKAGE_NAMES = ["client", "server", "store", "gossip", "replication", "protocol"];
+const PACKAGE_NAMES = [
+  "client",
+  "server",
+  "api",
+  "async",
+  "store",
+  "gossip",
+  "replication",
+  "protocol",
+];
 
 interface Manifest {
   name: string;

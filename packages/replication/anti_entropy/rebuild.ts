@@ -1,4 +1,4 @@
-import { StoreError } from "@dnd/store";
+import { DndError } from "@dnd/api";
 import type { NodeContext } from "../context.ts";
 import { fetchInSyncPartitions } from "../diagnostics.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
@@ -29,7 +29,7 @@ export async function rebuildFromReplicas(
       await syncWithPeer(context, peer, { ...PUSH_EVERYTHING, signal });
     } catch (error) {
       // Entries that cannot be read any more cannot be saved either.
-      if (!(error instanceof StoreError)) {
+      if (!(error instanceof DndError)) {
         throw error;
       }
     }

@@ -6,6 +6,7 @@
 // Its cost therefore depends on the size of the difference, not on the size of the store. Each page
 // is repaired before the next is requested, so a session that fails keeps its progress. The same
 // session serves bootstrap and handoff, which are only larger differences.
+import { withTimeout } from "@dnd/async";
 import {
   bucketOf,
   BUCKETS_PER_PARTITION,
@@ -20,7 +21,6 @@ import { ALL_PARTITIONS, type PartitionSet } from "../placement/partition_set.ts
 import { inSyncPartitionsOf } from "../rpc/peer_channel.ts";
 import { readBatch } from "../rpc/read_batch.ts";
 import { MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
-import { withTimeout } from "../timeout.ts";
 import { decodeDigests, EMPTY_DIGEST } from "./digests.ts";
 import { isAfter, MAX_BUCKETS_PER_PAGE, scanBuckets } from "./version_pages.ts";
 

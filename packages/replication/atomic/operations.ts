@@ -1,12 +1,6 @@
 // What each kind of read-modify-write makes of a key's current value.
+import { applyMergePatch, contentTypeOf, decodeUtf8, hasInexactNumber, isJsonType } from "@dnd/api";
 import { type Entry, ModifyStatus, type ReadModifyWrite } from "@dnd/protocol";
-import {
-  applyMergePatch,
-  contentTypeOf,
-  decodeUtf8,
-  hasInexactNumber,
-  isJsonType,
-} from "@dnd/protocol/value";
 import type { Modification } from "@dnd/store";
 
 /** A JSON number (RFC 8259, section 6), with optional whitespace around it. */

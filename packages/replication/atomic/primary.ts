@@ -1,5 +1,6 @@
 // The primary replica's side of a read-modify-write. Operations run inside the store's group
 // commit, so they need no lock and no retry, and all waiting updates of a hot key share one fsync.
+import { DndError } from "@dnd/api";
 import {
   type Entry,
   type ModifyResult,
@@ -7,7 +8,7 @@ import {
   partitionOf,
   type ReadModifyWrite,
 } from "@dnd/protocol";
-import { type Modification, StoreError } from "@dnd/store";
+import type { Modification } from "@dnd/store";
 import { baseVersionTime, versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
@@ -59,7 +60,7 @@ async function apply(
   try {
     return await commit(context, operation, options);
   } catch (error) {
-    if (!(error instanceof StoreError)) {
+    if (!(error instanceof DndError)) {
       throw error;
     }
     if (error.code === "too-many-requests") {

@@ -7,7 +7,7 @@
 //
 // A coordinator waits only while a quorum may still form: for a response, for a transfer, or to
 // learn the state of a member. Once too many replicas are known to have failed, it gives up.
-import { offAbort, onAbort } from "@dnd/store/internal";
+import { offAbort, onAbort } from "@dnd/async";
 import { sleep } from "../_async.ts";
 import type { NodeContext } from "../context.ts";
 import { ReplicationError } from "../errors.ts";

@@ -1,5 +1,6 @@
 // The read path (Dynamo, section 4.5). A plain read uses one replica, the local one if possible. A
 // quorum read compares several, and returns the newest version.
+import { withTimeout } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { applyExpiry, type RecordOptions, supersedes } from "@dnd/store/replica";
 import { gatherResponses, resultWithin } from "../_async.ts";
@@ -7,7 +8,6 @@ import type { NodeContext } from "../context.ts";
 import { ReplicationError } from "../errors.ts";
 import type { Member } from "../member.ts";
 import type { ReplicaResponse } from "../rpc/peer_channel.ts";
-import { withTimeout } from "../timeout.ts";
 import {
   awaitQuorum,
   type ConsistencyLevel,

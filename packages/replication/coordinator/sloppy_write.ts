@@ -4,8 +4,8 @@
 // it. If none is reachable, a fallback member stores it. Unlike Dynamo, the fallback keeps no hint:
 // it has data of a partition that is not assigned to it, which the rebalancer hands off like any
 // other (rebalance/rebalancer.ts).
+import { DndError } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
-import { StoreError } from "@dnd/store";
 import { gatherResponses, resultWithin } from "../_async.ts";
 import { applyLocal, isDiskError, type NodeContext } from "../context.ts";
 import { ReplicationError } from "../errors.ts";
@@ -125,5 +125,5 @@ function withUnknownOutcome(cause: unknown): ReplicationError {
 }
 
 function isStorageFull(error: unknown): boolean {
-  return error instanceof StoreError && error.code === "storage-full";
+  return error instanceof DndError && error.code === "storage-full";
 }

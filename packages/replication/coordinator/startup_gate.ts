@@ -1,4 +1,4 @@
-import { offAbort, onAbort } from "@dnd/store/internal";
+import { offAbort, onAbort } from "@dnd/async";
 import { ReplicationError } from "../errors.ts";
 import type { Placement } from "../placement/placement.ts";
 

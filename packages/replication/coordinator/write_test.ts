@@ -1,5 +1,5 @@
+import { DndError } from "@dnd/api";
 import { partitionOf } from "@dnd/protocol";
-import { StoreError } from "@dnd/store";
 import { expect } from "chai";
 import {
   blackhole,
@@ -71,7 +71,7 @@ describe("write", () => {
 
     it("is acknowledged by another replica if the coordinator's disk fails", async () => {
       const { first } = roles;
-      first.map.merge = () => Promise.reject(new StoreError("storage-failed", "I/O error"));
+      first.map.merge = () => Promise.reject(new DndError("storage-failed", "I/O error"));
 
       await write(first, entry, patiently());
 

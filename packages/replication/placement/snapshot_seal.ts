@@ -4,7 +4,7 @@
 // records the seal's sequence number. An older copy of either one is therefore recognized.
 import { decode, encode, type PlacementSnapshot, type SealedSnapshot } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { isSameOrLaterId, prependChecksum, verifyChecksum } from "@dnd/store/internal";
+import { isSameOrLaterId, prependChecksum, verifyChecksum } from "@dnd/store/replica";
 import { ALL_PARTITIONS, PartitionSet } from "./partition_set.ts";
 import type { PlacementOptions } from "./placement.ts";
 

@@ -5,6 +5,7 @@
 // behind in a share of all partitions, and a few such nodes would make quorums impossible. So the
 // node pushes what it has accepted to the other replicas, and removes itself from the routing
 // table. Its data stays on its disk, and is merged if it returns.
+import { withTimeout } from "@dnd/async";
 import { EMPTY_DIGEST } from "../anti_entropy/digests.ts";
 import { type SyncResult, syncWithPeer } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
@@ -12,7 +13,6 @@ import { fetchInSyncPartitions } from "../diagnostics.ts";
 import type { Member } from "../member.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
-import { withTimeout } from "../timeout.ts";
 import {
   beginTransfer,
   hasSyncedWithMajority,

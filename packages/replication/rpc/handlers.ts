@@ -1,4 +1,5 @@
 // The server side of the peer RPCs. `peer.proto` in @dnd/protocol specifies each of them.
+import { withTimeout } from "@dnd/async";
 import {
   encode,
   type MessageInput,
@@ -16,7 +17,6 @@ import { applyOnPrimary } from "../atomic/primary.ts";
 import { replicateAsync } from "../coordinator/replicate.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
-import { withTimeout } from "../timeout.ts";
 import { readBatch } from "./read_batch.ts";
 import { decodeRequest } from "./request_limits.ts";
 import { isOverload, MAX_MESSAGE_ENTRIES, PeerError } from "./transport.ts";

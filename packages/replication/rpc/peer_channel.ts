@@ -1,3 +1,4 @@
+import { batched, DEFERRED, type ItemResult, withTimeout } from "@dnd/async";
 import {
   decode,
   encode,
@@ -10,12 +11,10 @@ import {
   type RpcRequest,
   type RpcResponse,
 } from "@dnd/protocol";
-import { batched, type BatchResult, DEFERRED } from "@dnd/store/internal";
 import type { ReplicationEmitter } from "../events.ts";
 import { displayName, type Member } from "../member.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
-import { withTimeout } from "../timeout.ts";
 import { CircuitBreaker } from "./circuit_breaker.ts";
 import { drainingError, NotDeliveredError, type Transport } from "./transport.ts";
 
@@ -253,7 +252,7 @@ export class PeerChannel {
    * operation is queued.
    *
    * @throws {NotDeliveredError} if it was not sent
-   * @throws {StoreError} `too-many-requests` if the queue is full
+   * @throws {DndError} `too-many-requests` if the queue is full
    * @throws {PeerError} `overloaded` if the peer refused it; after any other error it may have been
    *   applied
    */
@@ -285,7 +284,7 @@ export class PeerChannel {
   async #sendReads(
     requests: KeyRequest[],
     { requireCaughtUp }: { requireCaughtUp: boolean },
-  ): Promise<BatchResult<ReplicaResponse>[]> {
+  ): Promise<ItemResult<ReplicaResponse>[]> {
     const omitValues = requests.every(({ omitValue }) => omitValue);
     const keys = [...new Set(requests.map(({ key }) => key))];
     const response = await this.call("Read", { keys, omitValues, requireCaughtUp });

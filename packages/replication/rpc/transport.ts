@@ -1,5 +1,5 @@
+import { DndError } from "@dnd/api";
 import type { RpcErrorCode, RpcName } from "@dnd/protocol";
-import { StoreError } from "@dnd/store";
 import type { Member } from "../member.ts";
 
 /** The approximate size limit of one RPC message. A single entry may exceed it. */
@@ -52,7 +52,7 @@ export class PeerError extends Error {
 /** Whether an error means that a queue was full, on this node or on a peer. */
 export function isOverload(error: unknown): boolean {
   return (
-    (error instanceof StoreError && error.code === "too-many-requests") ||
+    (error instanceof DndError && error.code === "too-many-requests") ||
     (error instanceof PeerError && error.code === "overloaded")
   );
 }

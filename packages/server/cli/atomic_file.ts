@@ -4,7 +4,7 @@ import { link, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import process from "node:process";
 import { pipeline } from "node:stream/promises";
-import { syncDirectory } from "@dnd/store/internal";
+import { syncDirectory } from "@dnd/store/directory";
 
 const TERMINATION_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 

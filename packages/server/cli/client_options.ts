@@ -1,7 +1,7 @@
 // The options shared by every command that sends requests to a running node.
 import { readFileSync } from "node:fs";
-import { type Client, type ConsistencyLevel, createClient } from "@dnd/client";
-import { parseDuration } from "@dnd/client/internal";
+import { type ConsistencyLevel, parseDuration } from "@dnd/api";
+import { type Client, createClient } from "@dnd/client";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { createHttpFetch } from "./http_fetch.ts";
 

@@ -1,4 +1,4 @@
-import type { Member } from "@dnd/client";
+import type { Member } from "@dnd/api";
 
 /**
  * The largest clock skew that is not reported. Versions are timestamps, so with a larger skew

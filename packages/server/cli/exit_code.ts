@@ -1,4 +1,4 @@
-import { DndError } from "@dnd/client";
+import { DndError } from "@dnd/api";
 
 /** The exit codes of the `dnd` command. Scripts depend on these values. */
 export const ExitCode = {

@@ -1,5 +1,5 @@
 // How `dnd status` and `dnd ring` describe the health of a cluster and the issues of its members.
-import type { Issue, Ring } from "@dnd/client";
+import type { Issue, Ring } from "@dnd/api";
 
 /** With more reporters than this, only the first is named. */
 const MAX_NAMED_REPORTERS = 2;

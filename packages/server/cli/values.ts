@@ -1,7 +1,6 @@
 // Conversions between stored values and what the command line reads and prints.
 import { isUtf8 } from "node:buffer";
-import { isJsonType } from "@dnd/client/internal";
-import { decodeValue, hasInexactNumber } from "@dnd/protocol/value";
+import { decodeValue, hasInexactNumber, isJsonType } from "@dnd/api";
 import { escapeControls, formatCount } from "./output.ts";
 
 /** A value in `--json` output. With `encoding`, `value` is a string that holds the stored bytes. */

@@ -1,6 +1,6 @@
 import type { RequestListener } from "node:http";
 import type { SecureContextOptions } from "node:tls";
-import { invalidArgument } from "@dnd/client/internal";
+import { invalidArgument } from "@dnd/api";
 import type { NodeSettings } from "../options.ts";
 import { apiError } from "../services/errors.ts";
 import type { ApiContext } from "./api_context.ts";

@@ -1,8 +1,7 @@
 // Reads request bodies. Values are stored byte for byte, so the routes need the raw body rather
 // than the output of a body parser.
 import { isUtf8 } from "node:buffer";
-import type { DndError } from "@dnd/client";
-import { isFormType, isJsonType } from "@dnd/protocol/value";
+import { type DndError, isFormType, isJsonType } from "@dnd/api";
 import type { z } from "zod";
 import { apiError } from "../services/errors.ts";
 import { parseJson, validate } from "../services/validation.ts";

@@ -1,4 +1,4 @@
-import type { DndError } from "@dnd/client";
+import type { DndError } from "@dnd/api";
 import type { RouterContext, RouterMiddleware } from "@koa/router";
 import type { Lease } from "./limits/byte_budget.ts";
 import type { Role } from "./tokens.ts";

@@ -1,8 +1,8 @@
 // Every read path must be able to return whatever any write path accepts.
 import assert from "node:assert/strict";
 import process from "node:process";
-import { type Client, createClient, DndError, type DndErrorCode } from "@dnd/client";
-import type { WireItem, WireResult } from "@dnd/client/internal";
+import { DndError, type DndErrorCode, type WireItem, type WireResult } from "@dnd/api";
+import { type Client, createClient } from "@dnd/client";
 import fc from "fast-check";
 import { DEADLINE_MS, TEST_TIMEOUT_MS } from "../_test_utils.ts";
 import type { DndNode } from "../node/dnd_node.ts";

@@ -1,9 +1,8 @@
 // Schemas that several routes share. Their descriptions appear in the OpenAPI document.
 //
 // `z.toZod<T>()` makes the compiler check that a schema matches the client's type `T` exactly.
-import type { DndErrorCode, Issue } from "@dnd/client";
-import { parseDuration, type WireItem } from "@dnd/client/internal";
-import { MAX_TIMEOUT_MS } from "@dnd/replication/timeout";
+import { type DndErrorCode, type Issue, parseDuration, type WireItem } from "@dnd/api";
+import { MAX_TIMEOUT_MS } from "@dnd/async";
 import { z } from "zod";
 
 /** A decimal without leading zeros, short enough to be a safe integer. */

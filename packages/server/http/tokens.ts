@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { invalidArgument } from "@dnd/client/internal";
+import { invalidArgument } from "@dnd/api";
 
 /** The roles in order of privilege. Each includes the permissions of those before it. */
 export const ROLES = ["read", "write", "admin"] as const;

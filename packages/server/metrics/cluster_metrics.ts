@@ -1,5 +1,5 @@
 // The members and the health of the cluster, as this node sees them.
-import type { Health } from "@dnd/client";
+import type { Health } from "@dnd/api";
 import { Gauge, type Registry } from "prom-client";
 import type { Core } from "../node/core.ts";
 import { createSampler, registerGauge } from "./instruments.ts";

@@ -1,5 +1,5 @@
 // Building blocks for metrics whose values are read during a scrape.
-import { withTimeout } from "@dnd/replication/timeout";
+import { withTimeout } from "@dnd/async";
 import { Counter, type CounterConfiguration, Gauge, type Registry } from "prom-client";
 
 export const LATENCY_BUCKETS_SECONDS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10];

@@ -1,6 +1,7 @@
 import { open, rename } from "node:fs/promises";
 import { dirname } from "node:path";
-import { batched, syncDirectory } from "@dnd/store/internal";
+import { batched } from "@dnd/async";
+import { syncDirectory } from "@dnd/store/directory";
 
 type Content = string | Uint8Array;
 

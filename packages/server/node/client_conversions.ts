@@ -1,7 +1,7 @@
 // Converts between the types of the services and the public types of `@dnd/client`, so that an
 // embedded node returns exactly what the HTTP client returns.
-import type * as client from "@dnd/client";
-import { encodePatch, encodeValue } from "@dnd/client/internal";
+import type * as client from "@dnd/api";
+import { encodePatch, encodeValue } from "@dnd/api";
 import type { ListedEntry, WriteResult } from "@dnd/replication";
 import type { Operation, OperationResult } from "../services/batch.ts";
 import type { WatchEvent } from "../services/watch_event.ts";

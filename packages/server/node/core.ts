@@ -1,4 +1,4 @@
-import type { Readiness } from "@dnd/client";
+import type { Readiness } from "@dnd/api";
 import type { GossipNode } from "@dnd/gossip";
 import type { Replicator } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";

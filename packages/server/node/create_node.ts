@@ -30,7 +30,7 @@ const SILENT_LOGGER: Logger = {
  *
  * @throws {DndError} `invalid-argument` for invalid options or an unusable data directory;
  *   `EADDRINUSE` if a port is in use
- * @throws {StoreError} `in-use` if another node has locked the data directory
+ * @throws {DndError} `in-use` if another node has locked the data directory
  *
  * @example
  * ```ts

@@ -9,8 +9,7 @@
 // A lock file ensures that only one node uses the directory at a time.
 import { readdir, readFile, rm, rmdir } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { DndError } from "@dnd/client";
-import { invalidArgument } from "@dnd/client/internal";
+import { DndError, invalidArgument } from "@dnd/api";
 import {
   createDirectories,
   type DirectoryLock,
@@ -18,7 +17,7 @@ import {
   lockDirectory,
   readIfExists,
   syncDirectory,
-} from "@dnd/store/internal";
+} from "@dnd/store/directory";
 import { createAtomicWriter } from "./atomic_file.ts";
 import { newNodeState, type NodeState, parseNodeState, serializeNodeState } from "./node_state.ts";
 
@@ -55,7 +54,7 @@ export class DataDirectory {
    *
    * @throws {DndError} `invalid-argument` if node.json is corrupted or has an unsupported format,
    *   or if the node was decommissioned and `rejoin` is not set. Nothing is modified in that case.
-   * @throws {StoreError} `in-use` or `storage-failed`
+   * @throws {DndError} `in-use` or `storage-failed`
    */
   static async open(path: string, { rejoin = false } = {}): Promise<DataDirectory> {
     await checkNodeState(path, { rejoin });

@@ -1,7 +1,7 @@
 import type { RequestListener } from "node:http";
-import type * as client from "@dnd/client";
-import { DndError } from "@dnd/client";
-import { checkIncrementOptions, encodePatch, encodeValue, runUpdate } from "@dnd/client/internal";
+import type * as client from "@dnd/api";
+import { checkIncrementOptions, DndError, encodePatch, encodeValue } from "@dnd/api";
+import { runUpdate } from "@dnd/async";
 import pLimit from "p-limit";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
 import { incrementKey, patchKey } from "../services/atomic.ts";

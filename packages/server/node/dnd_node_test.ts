@@ -1,6 +1,6 @@
 // An embedded node and an HTTP client must be interchangeable, so both run the same test suite.
+import { keyValueContract } from "@dnd/api/contract";
 import { createClient } from "@dnd/client";
-import { keyValueContract } from "@dnd/client/contract";
 import { createNode } from "./create_node.ts";
 import type { DndNode } from "./dnd_node.ts";
 

@@ -1,6 +1,7 @@
 import { rejects } from "node:assert/strict";
-import { type BatchOperation, createClient, type KeyValue } from "@dnd/client";
-import { keyValueContract } from "@dnd/client/contract";
+import type { BatchOperation, KeyValue } from "@dnd/api";
+import { keyValueContract } from "@dnd/api/contract";
+import { createClient } from "@dnd/client";
 import { expect } from "chai";
 import { DEADLINE_MS, generateKeys, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "../_test_utils.ts";
 import { createTestCluster, type TestCluster } from "../testing.ts";

@@ -1,8 +1,7 @@
 // The format of node.json, in which a node keeps its identity and its view of the membership.
 import { randomBytes } from "node:crypto";
 import { crc32 } from "node:zlib";
-import type { DndError } from "@dnd/client";
-import { invalidArgument } from "@dnd/client/internal";
+import { type DndError, invalidArgument } from "@dnd/api";
 import type { MembershipSnapshot } from "@dnd/gossip";
 
 /** The version of the data directory's format. Increment it with any incompatible change. */

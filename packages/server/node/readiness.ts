@@ -2,7 +2,7 @@
 // cannot make it unready, or one failure would take every node out of its load balancer. A node
 // serves requests before it is ready, too: readiness is a signal for routing and rolling restarts.
 import { setTimeout } from "node:timers/promises";
-import type { Issue, IssueCode, Readiness } from "@dnd/client";
+import type { Issue, IssueCode, Readiness } from "@dnd/api";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import type { Replicator } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";

@@ -1,5 +1,5 @@
 // Atomic updates of a single key, shared by the HTTP API and the embedded API.
-import { checkAmount } from "@dnd/client/internal";
+import { checkAmount } from "@dnd/api";
 import type { WriteOptions, WriteResult } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
 import { apiError } from "./errors.ts";

@@ -1,13 +1,16 @@
 // Export and import of entries as NDJSON.
 import { setImmediate } from "node:timers/promises";
-import { type CallOptions, DndError, type ExportLine, type ImportResult } from "@dnd/client";
 import {
   addImportFailure,
   bytesToText,
+  type CallOptions,
+  DndError,
   encodeValue,
+  type ExportLine,
   ExportVerifier,
+  type ImportResult,
   writeEtag,
-} from "@dnd/client/internal";
+} from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { z } from "zod";
 import type { Core } from "../node/core.ts";

@@ -1,9 +1,8 @@
 import { setImmediate } from "node:timers/promises";
-import { DndError } from "@dnd/client";
-import type { EncodedValue } from "@dnd/client/internal";
+import { DndError, type EncodedValue } from "@dnd/api";
+import { TimeoutError } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import type { ReadOptions, WriteOptions, WriteResult } from "@dnd/replication";
-import { TimeoutError } from "@dnd/replication/timeout";
 import { checkKey } from "@dnd/store/replica";
 import pLimit from "p-limit";
 import type { Core } from "../node/core.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { BatchOperation } from "@dnd/client";
+import type { BatchOperation } from "@dnd/api";
 import { createNode } from "../node/create_node.ts";
 
 describe("DndNode.batch", () => {

@@ -1,6 +1,6 @@
 import { setTimeout } from "node:timers/promises";
-import type { CallOptions } from "@dnd/client";
-import { Backoff } from "@dnd/client/internal";
+import type { CallOptions } from "@dnd/api";
+import { Backoff } from "@dnd/async";
 import type { WriteOptions } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
 import { type Operation, type OperationResult, runBatch } from "./batch.ts";

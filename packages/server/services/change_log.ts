@@ -8,7 +8,7 @@
 // An event id is `<epoch>-<position>`. Every start of a node has a new epoch, because each node
 // numbers the changes in the order in which it happens to receive them.
 import { randomBytes } from "node:crypto";
-import type { Item } from "@dnd/client";
+import type { Item } from "@dnd/api";
 import { type Change, ChangeType } from "@dnd/protocol";
 import type { ChangeFeed } from "@dnd/replication";
 import { versionTime } from "@dnd/store/replica";

@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
 import { setImmediate } from "node:timers/promises";
-import type { DndError } from "@dnd/client";
+import type { DndError } from "@dnd/api";
 import { type Change, ChangeType } from "@dnd/protocol";
 import type { ChangeFeed } from "@dnd/replication";
 import { nextVersion } from "@dnd/store/replica";

@@ -1,9 +1,9 @@
 // Administrative operations on the membership of the cluster.
 import { createHash } from "node:crypto";
-import type { ClusterInfo, ForgetOptions, Member as MemberInfo } from "@dnd/client";
+import type { ClusterInfo, ForgetOptions, Member as MemberInfo } from "@dnd/api";
+import { TimeoutError, withTimeout } from "@dnd/async";
 import type { Member } from "@dnd/gossip";
 import { PARTITION_COUNT } from "@dnd/protocol";
-import { TimeoutError, withTimeout } from "@dnd/replication/timeout";
 import type { VersionedMap } from "@dnd/store";
 import type { Core } from "../node/core.ts";
 import { checkSeeds } from "../node/membership/check_seeds.ts";

@@ -1,5 +1,5 @@
-import type { CallOptions } from "@dnd/client";
-import { SharedDeadlines, TimeoutError, withTimeout } from "@dnd/replication/timeout";
+import type { CallOptions } from "@dnd/api";
+import { SharedDeadlines, TimeoutError, withTimeout } from "@dnd/async";
 import { apiError, toDndError } from "./errors.ts";
 
 export const DEFAULT_TIMEOUT_MS = 10_000;

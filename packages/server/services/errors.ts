@@ -1,6 +1,5 @@
-import { DndError, type DndErrorCode, type HttpErrorCode } from "@dnd/client";
+import { DndError, type DndErrorCode, type HttpErrorCode } from "@dnd/api";
 import { ReplicationError } from "@dnd/replication";
-import { StoreError } from "@dnd/store";
 
 /** The HTTP status of each error code of the API. */
 export const HTTP_STATUS_BY_CODE: Readonly<Record<HttpErrorCode, number>> = {
@@ -70,14 +69,15 @@ export function keyNotFoundError(key: string): DndError {
 /** Converts any thrown value to an API error. An unexpected error gets the code `internal`. */
 export function toDndError(error: unknown): DndError {
   if (error instanceof DndError) {
-    const hasHttpStatus = error.status !== 0;
-    return hasHttpStatus ? error : apiError(error.code, error.message, error);
+    if (error.status !== 0) {
+      return error;
+    }
+    return error.outcome === undefined
+      ? fromDndError(error)
+      : apiError(error.code, error.message, error);
   }
   if (error instanceof ReplicationError) {
     return apiError(error.code, error.message, error);
-  }
-  if (error instanceof StoreError) {
-    return fromStoreError(error);
   }
   return apiError("internal", "Internal error", { outcome: "unknown", cause: error });
 }
@@ -86,7 +86,7 @@ function isHttpErrorCode(code: string): code is HttpErrorCode {
   return Object.hasOwn(HTTP_STATUS_BY_CODE, code);
 }
 
-function fromStoreError(error: StoreError): DndError {
+function fromDndError(error: DndError): DndError {
   const { code, message } = error;
 
   switch (code) {

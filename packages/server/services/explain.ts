@@ -1,5 +1,4 @@
-import type { KeyDiagnostics, ReplicaVersion } from "@dnd/client";
-import { writeEtag } from "@dnd/client/internal";
+import { type KeyDiagnostics, type ReplicaVersion, writeEtag } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { ReplicaReport } from "@dnd/replication";
 import type { Core } from "../node/core.ts";

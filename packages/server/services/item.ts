@@ -1,18 +1,19 @@
 // Conversions between the three forms of a stored key: `Entry` in storage and replication, `Item`
 // in the JavaScript API, and `WireItem` in the JSON of the HTTP API.
-import type { Item } from "@dnd/client";
 import {
   type BytesAsText,
   bytesToText,
+  contentTypeOf,
   decodeValue,
+  hasInexactNumber,
   isJsonType,
   isTextType,
+  type Item,
   textToBytes,
   type WireItem,
   writeEtag,
-} from "@dnd/client/internal";
+} from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
-import { contentTypeOf, hasInexactNumber } from "@dnd/protocol/value";
 import type { ListedEntry } from "@dnd/replication";
 import { versionTime } from "@dnd/store/replica";
 import { apiError } from "./errors.ts";

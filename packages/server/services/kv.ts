@@ -1,5 +1,5 @@
 // Operations on a single key, shared by the HTTP API and the embedded API.
-import type { EncodedValue } from "@dnd/client/internal";
+import type { EncodedValue } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import {
   type ReadOptions,

@@ -3,8 +3,7 @@
 //
 // Replicas know nothing about delimiters. The coordinator therefore reads keys in order, and when a
 // fetch ends inside a common prefix, the next fetch starts after all keys that share that prefix.
-import type { CallOptions, DeletePrefixOptions } from "@dnd/client";
-import { BulkWrite } from "@dnd/client/internal";
+import { BulkWrite, type CallOptions, type DeletePrefixOptions } from "@dnd/api";
 import type { ListedEntry } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
 import type { Operation } from "./batch.ts";

@@ -1,6 +1,6 @@
 // Administrative operations on placement. The API calls it the "ring", as Dynamo does, although
 // dnd assigns partitions by rendezvous hashing.
-import type { Ring, RingMember } from "@dnd/client";
+import type { Ring, RingMember } from "@dnd/api";
 import type { Member } from "@dnd/gossip";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import type { MemberStatus } from "@dnd/replication";

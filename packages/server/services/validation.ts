@@ -1,4 +1,4 @@
-import { checkJsonDepth, scanJson } from "@dnd/protocol/value";
+import { checkJsonDepth, scanJson } from "@dnd/api";
 import type { z } from "zod";
 import { apiError } from "./errors.ts";
 

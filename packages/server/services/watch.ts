@@ -1,4 +1,4 @@
-import type { WatchOptions } from "@dnd/client";
+import type { WatchOptions } from "@dnd/api";
 import type { ChangeLog, HeartbeatEvent } from "./change_log.ts";
 import type { WatchEvent } from "./watch_event.ts";
 import type { EventHolder, SharedEvent } from "./event_cache.ts";

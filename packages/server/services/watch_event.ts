@@ -1,4 +1,4 @@
-import type { Item } from "@dnd/client";
+import type { Item } from "@dnd/api";
 
 /** A key was written or deleted, or has expired. */
 export interface KeyEvent {

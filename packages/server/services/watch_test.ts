@@ -1,4 +1,4 @@
-import type { Change } from "@dnd/client";
+import type { Change } from "@dnd/api";
 import { expect } from "chai";
 import { createNode } from "../node/create_node.ts";
 import type { DndNode } from "../node/dnd_node.ts";

@@ -34,11 +34,11 @@ interface FileLocks {
 /**
  * Locks a directory, creating it if necessary. A refused attempt changes nothing.
  *
- * @throws {StoreError} `in-use` if the directory is locked; `storage-failed` if it is unusable
+ * @throws {DndError} `in-use` if the directory is locked; `storage-failed` if it is unusable
  *
  * @example
  * ```ts
- * import { lockDirectory } from "@dnd/store/internal";
+ * import { lockDirectory } from "@dnd/store/directory";
  *
  * const lock = await lockDirectory("./locked");
  * lock.release();

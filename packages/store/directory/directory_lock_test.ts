@@ -5,9 +5,9 @@ import { readdirSync, readFileSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { Worker } from "node:worker_threads";
+import type { DndError } from "@dnd/api";
 import { expect } from "chai";
 import { createDirectory, MODULE_URL } from "../_test_utils.ts";
-import type { StoreError } from "../store_error.ts";
 import { VersionedMap } from "../versioned_map.ts";
 import { trySocketLock } from "./directory_lock.ts";
 
@@ -32,7 +32,7 @@ async function openInThisThread(directory: string): Promise<OpenResult> {
     await map.close();
     return "opened";
   } catch (error) {
-    return (error as StoreError).code;
+    return (error as DndError).code;
   }
 }
 

@@ -8,7 +8,7 @@ import process from "node:process";
  *
  * @example
  * ```ts
- * import { syncDirectory } from "@dnd/store/internal";
+ * import { syncDirectory } from "@dnd/store/directory";
  *
  * await syncDirectory(".");
  * ```

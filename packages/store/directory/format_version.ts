@@ -7,7 +7,8 @@
 // written by this release.
 import { readdir, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { openFailedError, StoreError } from "../store_error.ts";
+import { DndError } from "@dnd/api";
+import { openFailedError } from "../store_error.ts";
 import { LOCK_FILE } from "./directory_lock.ts";
 import { readIfExists, syncDirectory } from "./durable_files.ts";
 
@@ -24,7 +25,7 @@ const FILES_OF_NEW_DIRECTORY = [LOCK_FILE, TEMPORARY_FORMAT_FILE, "lost+found"];
 /**
  * Checks that a directory is either new or in the supported format. Modifies nothing.
  *
- * @throws {StoreError} `unsupported-format` if it is neither; `storage-failed` if it is unreadable
+ * @throws {DndError} `unsupported-format` if it is neither; `storage-failed` if it is unreadable
  */
 export async function checkFormat(directory: string): Promise<{ isNew: boolean }> {
   const names = await listDirectory(directory);
@@ -49,7 +50,7 @@ export async function checkFormat(directory: string): Promise<{ isNew: boolean }
 /**
  * Durably marks a new, locked directory as having the current format.
  *
- * @throws {StoreError} `storage-full` or `storage-failed`
+ * @throws {DndError} `storage-full` or `storage-failed`
  */
 export async function writeFormatFile(directory: string): Promise<void> {
   const temporaryFile = join(directory, TEMPORARY_FORMAT_FILE);
@@ -61,7 +62,7 @@ export async function writeFormatFile(directory: string): Promise<void> {
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === "ENOSPC") {
       const message = `Cannot create a store in ${directory}: the disk is full`;
-      throw new StoreError("storage-full", message, { cause });
+      throw new DndError("storage-full", message, { cause });
     }
     throw openFailedError(directory, cause);
   }
@@ -89,8 +90,8 @@ async function readFormatVersion(directory: string): Promise<number | undefined>
   }
 }
 
-function unsupportedFormatError(directory: string, reason: string): StoreError {
-  return new StoreError(
+function unsupportedFormatError(directory: string, reason: string): DndError {
+  return new DndError(
     "unsupported-format",
     `Cannot open ${directory}: ${reason}, and this release supports only format version ` +
       `${FORMAT_VERSION}. Open it with the release that wrote it, or choose an empty directory. ` +

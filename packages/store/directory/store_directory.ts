@@ -8,7 +8,8 @@
 //     *.log.held  the logs, while it is being opened  ../recovery/held_logs.ts
 //     lost/       the originals of damaged files      ../recovery/file_check.ts
 import { type FileHandle, open } from "node:fs/promises";
-import { openFailedError, StoreError } from "../store_error.ts";
+import { DndError } from "@dnd/api";
+import { openFailedError } from "../store_error.ts";
 import { type DirectoryLock, lockDirectory } from "./directory_lock.ts";
 import { checkFormat, writeFormatFile } from "./format_version.ts";
 import { WitnessFile } from "./witness_file.ts";
@@ -35,7 +36,7 @@ export class StoreDirectory {
   /**
    * Creates the directory if necessary, locks it and checks its format.
    *
-   * @throws {StoreError} `unsupported-format`, `in-use`, `storage-full` or `storage-failed`
+   * @throws {DndError} `unsupported-format`, `in-use`, `storage-full` or `storage-failed`
    */
   static async open(path: string): Promise<StoreDirectory> {
     // Locking creates a file, so a directory that must stay untouched has to be refused first.
@@ -54,7 +55,7 @@ export class StoreDirectory {
     } catch (error) {
       lock.release();
       await handle?.close();
-      throw error instanceof StoreError ? error : openFailedError(path, error);
+      throw error instanceof DndError ? error : openFailedError(path, error);
     }
   }
 

@@ -27,7 +27,7 @@ export class TemporaryDirectory {
     this.path = lock.directory;
   }
 
-  /** @throws {StoreError} `storage-failed` */
+  /** @throws {DndError} `storage-failed` */
   static async create(parent: string): Promise<TemporaryDirectory> {
     let lock: DirectoryLock | undefined;
     try {

@@ -1,5 +1,6 @@
 // Row-level access to LevelDB. Every failure passes through `#fail`, which records corruption for
-// `recovery/database_recovery.ts` and converts the error into a StoreError.
+// `recovery/database_recovery.ts` and converts the error into a DndError.
+import { DndError } from "@dnd/api";
 import { ClassicLevel } from "classic-level";
 import { consumeCheckpoint, saveCheckpoint } from "../directory/checkpoint.ts";
 import { directorySize } from "../directory/directory_size.ts";
@@ -8,7 +9,7 @@ import type { TemporaryDirectory } from "../directory/temporary_directory.ts";
 import { DatabaseRecovery } from "../recovery/database_recovery.ts";
 import { verifyTables } from "../recovery/file_check.ts";
 import { Witness, type WitnessStorage } from "../recovery/witness.ts";
-import { closedError, StoreError } from "../store_error.ts";
+import { closedError } from "../store_error.ts";
 import { compact, type CompactionOptions } from "./compactor.ts";
 import { DiskSpace } from "./disk_space.ts";
 import {
@@ -61,7 +62,7 @@ export interface DatabaseOptions {
 export class Database {
   readonly recovery: DatabaseRecovery;
   /** Called with every I/O error, before it is thrown. */
-  onError: ((error: StoreError) => void) | undefined;
+  onError: ((error: DndError) => void) | undefined;
   readonly witness: Witness;
   readonly #level: Level;
   readonly #location: DatabaseLocation;
@@ -176,7 +177,7 @@ export class Database {
    * Reopens, repairs or resets the database if that is pending. No write may be in flight.
    *
    * @returns whether the database was reopened
-   * @throws {StoreError} `storage-full` if there is no space to reopen it; `storage-failed`
+   * @throws {DndError} `storage-full` if there is no space to reopen it; `storage-failed`
    */
   async recoverIfNeeded(): Promise<boolean> {
     this.#assertOpen();
@@ -345,7 +346,7 @@ export class Database {
 
   /** These errors reach remote clients, so file paths appear only in the `cause`. */
   #fail(cause: unknown): never {
-    if (cause instanceof StoreError) {
+    if (cause instanceof DndError) {
       throw cause;
     }
     this.#assertOpen();
@@ -353,7 +354,7 @@ export class Database {
     if (isCorruptionError(cause)) {
       this.recovery.recordCorruption();
     }
-    const error = new StoreError("storage-failed", "Cannot access the store: I/O error", { cause });
+    const error = new DndError("storage-failed", "Cannot access the store: I/O error", { cause });
     this.onError?.(error);
     throw error;
   }

@@ -8,7 +8,7 @@
 import { randomBytes } from "node:crypto";
 import { rm, stat, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { StoreError } from "../store_error.ts";
+import { DndError } from "@dnd/api";
 
 const MIB = 1024 * 1024;
 const RESERVE_FILE = "reserve";
@@ -72,11 +72,11 @@ export class DiskSpace {
   /**
    * Deletes the reserve file, so that the database can be opened on a full disk.
    *
-   * @throws {StoreError} `storage-full` if there is still too little space
+   * @throws {DndError} `storage-full` if there is still too little space
    */
   async freeSpaceForOpen(): Promise<void> {
     if (!(await this.#releaseReserve())) {
-      throw new StoreError("storage-full", "Cannot write to the store: the disk is full");
+      throw new DndError("storage-full", "Cannot write to the store: the disk is full");
     }
   }
 

@@ -6,9 +6,9 @@ import { once } from "node:events";
 import { appendFileSync, cpSync, rmSync, statfsSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { DndError } from "@dnd/api";
 import { expect } from "chai";
 import { collectKeys, createDirectory, numberedKeys } from "../_test_utils.ts";
-import { StoreError } from "../store_error.ts";
 import { VersionedMap } from "../versioned_map.ts";
 
 const LARGE_VALUE_BYTES = 100_000;
@@ -16,9 +16,7 @@ const LARGE_VALUE_BYTES = 100_000;
 let nextKeyNumber = 0;
 
 /** Writes large values until the map rejects one. Returns the keys written, and the error. */
-async function writeUntilRejected(
-  map: VersionedMap,
-): Promise<{ keys: string[]; error: StoreError }> {
+async function writeUntilRejected(map: VersionedMap): Promise<{ keys: string[]; error: DndError }> {
   const keys: string[] = [];
 
   while (true) {
@@ -26,7 +24,7 @@ async function writeUntilRejected(
     try {
       await Promise.all(batchKeys.map((key) => map.set(key, randomBytes(LARGE_VALUE_BYTES))));
     } catch (error) {
-      if (error instanceof StoreError) {
+      if (error instanceof DndError) {
         return { keys, error };
       }
       throw error;

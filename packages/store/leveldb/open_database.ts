@@ -1,4 +1,5 @@
 import { tmpdir } from "node:os";
+import { DndError } from "@dnd/api";
 import { ClassicLevel } from "classic-level";
 import { StoreDirectory } from "../directory/store_directory.ts";
 import {
@@ -6,7 +7,7 @@ import {
   TemporaryDirectory,
 } from "../directory/temporary_directory.ts";
 import type { WitnessStorage } from "../recovery/witness.ts";
-import { inUseError, openFailedError, StoreError } from "../store_error.ts";
+import { inUseError, openFailedError } from "../store_error.ts";
 import { Database, type DatabaseOptions } from "./database.ts";
 import { type Level, rootCause, ROW_ENCODING } from "./level.ts";
 
@@ -53,7 +54,7 @@ async function openOrCleanUp(level: Level, options: DatabaseOptions): Promise<Da
     return database;
   } catch (error) {
     await database.close();
-    if (error instanceof StoreError) {
+    if (error instanceof DndError) {
       throw error;
     }
 

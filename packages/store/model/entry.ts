@@ -38,7 +38,7 @@ export interface NewEntryOptions {
 /**
  * Validates content and assigns it a version.
  *
- * @throws {StoreError} `invalid-key`, `key-too-large` or `invalid-value`
+ * @throws {DndError} `invalid-key`, `key-too-large` or `invalid-value`
  */
 export function createEntry(
   content: EntryContent,

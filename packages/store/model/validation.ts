@@ -1,9 +1,8 @@
 // The limits on keys, values and entries. Everything is checked before it is written, because a
 // stored entry is replicated to every replica and must remain readable there.
 import { isUint8Array } from "node:util/types";
+import { DndError, encodeValue, isWellFormed } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
-import { encodeValue, isWellFormed, ValueError } from "@dnd/protocol/value";
-import { StoreError } from "../store_error.ts";
 import { isVersion } from "./version.ts";
 
 export const MAX_KEY_BYTES = 1024;
@@ -23,7 +22,7 @@ export type EntryContent = Pick<Entry, "key" | "value" | "contentType">;
 /**
  * Checks that a key is well-formed text of 1 to 1,024 bytes in UTF-8.
  *
- * @throws {StoreError} `invalid-key` or `key-too-large`
+ * @throws {DndError} `invalid-key` or `key-too-large`
  */
 export function checkKey(key: string): void {
   const isText = typeof key === "string" && key !== "" && isWellFormed(key);
@@ -32,7 +31,7 @@ export function checkKey(key: string): void {
   }
 
   const quotedKey = String(key).slice(0, MAX_QUOTED_KEY_LENGTH);
-  throw new StoreError(
+  throw new DndError(
     isText ? "key-too-large" : "invalid-key",
     `Invalid key "${quotedKey}": expected well-formed text of 1 to 1,024 bytes`,
   );
@@ -41,7 +40,7 @@ export function checkKey(key: string): void {
 /** Checks that a time to live yields a valid expiry time. */
 export function checkTtl(ttlMs: number): void {
   if (!Number.isFinite(ttlMs) || ttlMs <= 0 || ttlMs > MAX_TTL_MS) {
-    throw new StoreError(
+    throw new DndError(
       "invalid-value",
       `Invalid TTL of ${ttlMs} ms: expected a positive number up to ${MAX_TTL_MS} (317 years)`,
     );
@@ -72,14 +71,14 @@ export function checkEntry(entry: Entry): void {
   const { key, version, expiresAt, receivedAt } = entry;
 
   if (typeof version !== "string" || !isVersion(version)) {
-    throw new StoreError(
+    throw new DndError(
       "invalid-entry",
       `Cannot store "${key}": version "${version}" is malformed or too far in the future`,
     );
   }
   for (const time of [expiresAt, receivedAt]) {
     if (time !== undefined && !isValidTime(time)) {
-      throw new StoreError(
+      throw new DndError(
         "invalid-entry",
         `Cannot store "${key}": the time ${time} is not an integer in 0..${MAX_EXPIRES_AT}`,
       );
@@ -96,8 +95,8 @@ export function encodeContent(
     const encoded = encodeValue(value, contentType);
     return { value: encoded.bytes, contentType: encoded.contentType };
   } catch (cause) {
-    if (cause instanceof ValueError) {
-      throw new StoreError("invalid-value", cause.message, { cause });
+    if (cause instanceof DndError) {
+      throw new DndError("invalid-value", cause.message, { cause });
     }
     throw cause;
   }
@@ -107,6 +106,6 @@ function isValidTime(time: number): boolean {
   return Number.isInteger(time) && time >= 0 && time <= MAX_EXPIRES_AT;
 }
 
-function invalidValueError(key: string, reason: string): StoreError {
-  return new StoreError("invalid-value", `Cannot store "${key}": ${reason}`);
+function invalidValueError(key: string, reason: string): DndError {
+  return new DndError("invalid-value", `Cannot store "${key}": ${reason}`);
 }

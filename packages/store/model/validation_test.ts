@@ -1,8 +1,8 @@
 import { rejects } from "node:assert/strict";
+import { DndError } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { expect } from "chai";
 import fc from "fast-check";
-import { StoreError } from "../store_error.ts";
 import { VersionedMap } from "../versioned_map.ts";
 import { nextVersion } from "./version.ts";
 
@@ -117,8 +117,8 @@ describe("Validation", () => {
         try {
           await map.merge([{ key, version, ...fields } as Entry]);
         } catch (error) {
-          expect(error).to.be.instanceOf(StoreError);
-          expect((error as StoreError).code).to.match(/^invalid-/);
+          expect(error).to.be.instanceOf(DndError);
+          expect((error as DndError).code).to.match(/^invalid-/);
           return;
         }
 

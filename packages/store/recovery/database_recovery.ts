@@ -119,7 +119,7 @@ export class DatabaseRecovery {
   /**
    * Closes the database, carries out the pending action, and reopens it.
    *
-   * @throws {StoreError} `storage-full` if there is no space to reopen it; also LevelDB's errors
+   * @throws {DndError} `storage-full` if there is no space to reopen it; also LevelDB's errors
    */
   async recover(): Promise<void> {
     const { directory, diskSpace } = this.#options;

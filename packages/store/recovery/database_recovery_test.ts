@@ -2,10 +2,10 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, readdirSync, rmSync, statSync, truncateSync } from "node:fs";
 import { basename, join } from "node:path";
+import { DndError } from "@dnd/api";
 import { expect } from "chai";
 import { collectKeys } from "../_test_utils.ts";
 import { indexRow, valueRow } from "../storage/row_layout.ts";
-import { StoreError } from "../store_error.ts";
 import { VersionedMap } from "../versioned_map.ts";
 import {
   corruptManifestPointer,
@@ -110,7 +110,7 @@ describe("Database recovery", () => {
     };
 
     await using map = await VersionedMap.open(level);
-    expect(() => map.get("key0")).to.throw(StoreError, "I/O error");
+    expect(() => map.get("key0")).to.throw(DndError, "I/O error");
 
     await expectRestoredByMerge(map, store.entries);
   });

@@ -10,11 +10,12 @@
 //  3. Decide the mutations in arrival order (`write_group.ts`).
 //  4. Write the rows, the new size and the amount of garbage.
 //  5. Update the digests, announce the changes, and only then acknowledge the callers.
+import { DndError } from "@dnd/api";
+import { batched, DEFERRED, type ItemResult } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
-import { batched, type BatchResult, DEFERRED } from "../batched.ts";
 import type { Database } from "../leveldb/database.ts";
 import type { Clock } from "../model/clock.ts";
-import { closedError, StoreError } from "../store_error.ts";
+import { closedError } from "../store_error.ts";
 import type { CompactionScheduler } from "./compaction_scheduler.ts";
 import type { DigestTracker } from "./digest_tracker.ts";
 import type { KeyCounter } from "./key_counter.ts";
@@ -42,7 +43,7 @@ const MAX_QUEUED_BYTES = 256 * 1024 * 1024;
 /** How many bytes of current values one group reads, unless its first mutation needs more. */
 const MAX_READ_BYTES = 16 * 1024 * 1024;
 
-type CommitResults = BatchResult<Entry | undefined>[];
+type CommitResults = ItemResult<Entry | undefined>[];
 
 /** Changes nothing, and completes after every mutation that was queued before it. */
 const BARRIER: Mutation = { key: "", decide: () => ({ action: "skip" }) };
@@ -104,7 +105,7 @@ export class GroupCommit {
   /**
    * Queues a mutation. Resolves once it is durable, with the entry that was accepted, if any.
    *
-   * @throws {StoreError} `too-many-requests` if the queue is full
+   * @throws {DndError} `too-many-requests` if the queue is full
    */
   apply(mutation: Mutation): Promise<Entry | undefined> {
     if (this.#isClosed) {
@@ -175,7 +176,7 @@ export class GroupCommit {
       // An unreadable value is irrelevant if an earlier mutation in the group has replaced it.
       if (readsValue && unreadableKeys.has(key) && !group.hasChanged(key)) {
         void repairKey(key);
-        return new StoreError("storage-failed", `Cannot update "${key}": its value is corrupted`);
+        return new DndError("storage-failed", `Cannot update "${key}": its value is corrupted`);
       }
 
       try {
@@ -296,12 +297,12 @@ export class GroupCommit {
 }
 
 /** `storage-full` promises that nothing was written, which is not known after a failed batch. */
-function rethrowAsUncertain(cause: StoreError): never {
+function rethrowAsUncertain(cause: DndError): never {
   if (cause.code !== "storage-full") {
     throw cause;
   }
   const message = "Cannot confirm the write: the disk became full while it was being stored";
-  throw new StoreError("storage-failed", message, { cause });
+  throw new DndError("storage-failed", message, { cause });
 }
 
 /** Counts the leading mutations whose current values can be held in memory together. */

@@ -2,8 +2,8 @@
 //
 // Reads bypass the write queue and never return corrupted data. When the rows of a key look
 // inconsistent, the reader requests a repair, which checks them again inside the write queue.
+import { batched, DEFERRED, type ItemResult } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
-import { batched, type BatchResult, DEFERRED } from "../batched.ts";
 import type { Database } from "../leveldb/database.ts";
 import type { RowRange } from "../leveldb/level.ts";
 import type { CacheHit, RecordCache, RowKind } from "./record_cache.ts";
@@ -139,7 +139,7 @@ export class RecordReader {
     });
   }
 
-  async #readRows(rowNames: string[]): Promise<BatchResult<Buffer | undefined>[]> {
+  async #readRows(rowNames: string[]): Promise<ItemResult<Buffer | undefined>[]> {
     const rows = await this.#database.getMany(rowNames.slice(0, this.#rowsPerTrip));
 
     const bytes = rows.reduce((sum, row) => sum + (row?.length ?? 0), 0);

@@ -1,8 +1,8 @@
 // The in-memory half of a group commit: deciding what a sequence of mutations changes. No I/O
 // happens here, so no other write can come between a mutation's decision and its effect.
+import { DndError } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { applyExpiry, isDueForGc } from "../model/tombstone.ts";
-import { StoreError } from "../store_error.ts";
 import type { KeyChange } from "./row_layout.ts";
 
 /** What a mutation does with its key. A purge removes the key without leaving a tombstone. */
@@ -58,7 +58,7 @@ export class WriteGroup {
    * Decides a mutation and records its effect.
    *
    * @returns the entry that was accepted, if any
-   * @throws {StoreError} `storage-full`; also whatever `decide` throws
+   * @throws {DndError} `storage-full`; also whatever `decide` throws
    */
   apply(mutation: Mutation): Entry | undefined {
     const { key } = mutation;
@@ -82,7 +82,7 @@ export class WriteGroup {
 
     const entry = applyExpiry(proposed, confirmedTime);
     if (entry.value !== undefined && isDiskFull) {
-      throw new StoreError("storage-full", `Cannot store "${key}": the disk is full`);
+      throw new DndError("storage-full", `Cannot store "${key}": the disk is full`);
     }
 
     // A tombstone whose grace period has ended is not stored: replicas that have purged it would

@@ -1,7 +1,14 @@
 import { createReadStream, existsSync, statSync } from "node:fs";
 import process from "node:process";
-import { type Client, DndError, type ExportLine, serializeExport } from "@dnd/client";
-import { ExportVerifier, invalidArgument, splitLines } from "@dnd/client/internal";
+import {
+  DndError,
+  type ExportLine,
+  ExportVerifier,
+  invalidArgument,
+  serializeExport,
+  splitLines,
+} from "@dnd/api";
+import type { Client } from "@dnd/client";
 import type { Command } from "commander";
 import { createFileAtomically } from "../atomic_file.ts";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";

@@ -1,8 +1,7 @@
 import { readFileSync } from "node:fs";
 import process from "node:process";
 import { buffer } from "node:stream/consumers";
-import { type ConsistencyLevel, DndError } from "@dnd/client";
-import { isJsonType, isTextType } from "@dnd/client/internal";
+import { type ConsistencyLevel, DndError, isJsonType, isTextType } from "@dnd/api";
 import { type Command, InvalidArgumentError } from "commander";
 import {
   addClientCommand,

@@ -1,4 +1,4 @@
-import { DndError, type Member } from "@dnd/client";
+import { DndError, type Member } from "@dnd/api";
 import type { Command } from "commander";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
 import { type Cell, printJson, printTable } from "../output.ts";

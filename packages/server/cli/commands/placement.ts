@@ -1,4 +1,4 @@
-import type { ReplicaVersion, Ring } from "@dnd/client";
+import type { ReplicaVersion, Ring } from "@dnd/api";
 import { type Command, InvalidArgumentError } from "commander";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
 import { describeHealth, describeIssues } from "../health.ts";

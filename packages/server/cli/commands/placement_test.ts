@@ -1,5 +1,5 @@
 import { text } from "node:stream/consumers";
-import type { KeyDiagnostics, Ring, RingMember } from "@dnd/client";
+import type { KeyDiagnostics, Ring, RingMember } from "@dnd/api";
 import { expect } from "chai";
 import { runDnd, runInProcess, startStubNode, startStubServer } from "../_test_utils.ts";
 

@@ -1,4 +1,5 @@
-import { type Client, DndError, type Readiness, type Ring, type RingMember } from "@dnd/client";
+import { DndError, type Readiness, type Ring, type RingMember } from "@dnd/api";
+import type { Client } from "@dnd/client";
 import type { Command } from "commander";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
 import { describeClockSkew, MAX_CLOCK_SKEW_MS } from "../clock_skew.ts";

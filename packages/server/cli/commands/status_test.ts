@@ -1,4 +1,4 @@
-import type { Issue } from "@dnd/client";
+import type { Issue } from "@dnd/api";
 import { expect } from "chai";
 import { runDnd, runInProcess, startStubNode, type StubServer } from "../_test_utils.ts";
 

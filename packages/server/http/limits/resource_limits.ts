@@ -1,7 +1,7 @@
 // Applies the byte budget, admission control and the pipelining limit to HTTP requests.
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import type { DndError } from "@dnd/client";
+import type { DndError } from "@dnd/api";
 import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
 import { apiError } from "../../services/errors.ts";
 import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import type { Socket } from "node:net";
-import type { WireResult } from "@dnd/client/internal";
+import type { WireResult } from "@dnd/api";
 import { expect } from "chai";
 import { eventually } from "../../_test_utils.ts";
 import { openSocket, sendRaw, useNode } from "../_test_utils.ts";

@@ -4,7 +4,7 @@
 // may start, and is applied again to every request in progress whenever its answer may have
 // changed: after a reload, and as certificates expire.
 import type { Socket } from "node:net";
-import { DndError } from "@dnd/client";
+import { DndError } from "@dnd/api";
 import { apiError } from "../../services/errors.ts";
 import type { ClientCa } from "../client_ca.ts";
 import type { Middleware, RequestContext } from "../request_context.ts";

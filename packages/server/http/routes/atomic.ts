@@ -1,5 +1,5 @@
 // `POST /increment/{key}` and `PATCH /kv/{key}`: updates that the key's primary replica applies.
-import { encodePatch, isJsonType } from "@dnd/client/internal";
+import { encodePatch, isJsonType } from "@dnd/api";
 import type { WriteResult } from "@dnd/replication";
 import { z } from "zod";
 import type { Core } from "../../node/core.ts";

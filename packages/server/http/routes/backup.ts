@@ -1,5 +1,5 @@
 // `/export` and `/import`: streaming backup and restore, as newline-delimited JSON.
-import { type ExportLine, type ImportResult, serializeExport } from "@dnd/client";
+import { type ExportLine, type ImportResult, serializeExport } from "@dnd/api";
 import { z } from "zod";
 import type { Core } from "../../node/core.ts";
 import { exportLineSchema, importLines, toExportLine } from "../../services/backup.ts";

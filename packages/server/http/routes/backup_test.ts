@@ -1,4 +1,4 @@
-import type { ImportResult } from "@dnd/client";
+import type { ImportResult } from "@dnd/api";
 import { expect } from "chai";
 import { useNode } from "../_test_utils.ts";
 

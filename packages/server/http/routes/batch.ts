@@ -1,11 +1,5 @@
 // `POST /batch`: many independent operations in one request.
-import {
-  type EncodedValue,
-  encodeValue,
-  isJsonType,
-  type WireResult,
-  writeEtag,
-} from "@dnd/client/internal";
+import { type EncodedValue, encodeValue, isJsonType, type WireResult, writeEtag } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { z } from "zod";
 import type { Core } from "../../node/core.ts";

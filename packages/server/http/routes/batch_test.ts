@@ -1,4 +1,4 @@
-import type { WireResult } from "@dnd/client/internal";
+import type { WireResult } from "@dnd/api";
 import { expect } from "chai";
 import { useNode } from "../_test_utils.ts";
 

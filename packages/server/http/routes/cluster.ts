@@ -1,5 +1,5 @@
 // `/cluster`: inspecting and changing the membership.
-import type { ClusterInfo } from "@dnd/client";
+import type { ClusterInfo } from "@dnd/api";
 import { z } from "zod";
 import { hostPortSchema } from "../../options_schema.ts";
 import { describeCluster, forgetMember, joinCluster } from "../../services/cluster.ts";

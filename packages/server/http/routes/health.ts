@@ -1,5 +1,5 @@
 // Liveness and readiness probes, and Prometheus metrics.
-import type { Readiness } from "@dnd/client";
+import type { Readiness } from "@dnd/api";
 import { z } from "zod";
 import { withDeadline } from "../../services/deadline.ts";
 import type { ApiContext } from "../api_context.ts";

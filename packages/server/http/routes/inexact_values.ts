@@ -1,7 +1,7 @@
 // A batch embeds its values in one JSON document, and `JSON.parse` rounds numbers that do not fit a
 // double, such as 64-bit ids. To store such a value unchanged, the batch route needs its source
 // text. Node.js 20 does not pass the source text to a reviver, so this module scans for it.
-import { hasInexactNumber, scanJson } from "@dnd/protocol/value";
+import { hasInexactNumber, scanJson } from "@dnd/api";
 
 /** Nesting depths in `{"ops": [{"value": ...}]}`: inside the array, and inside one operation. */
 const ARRAY_DEPTH = 2;

@@ -1,5 +1,5 @@
 // `/kv/{key}`: reads, writes and deletes of a single key.
-import { encodeValue, writeEtag } from "@dnd/client/internal";
+import { encodeValue, writeEtag } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import type { WriteOptions, WriteResult } from "@dnd/replication";
 import { z } from "zod";

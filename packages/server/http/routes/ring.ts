@@ -1,5 +1,5 @@
 // `/ring` and `/explain`: where partitions and individual keys are placed.
-import type { KeyDiagnostics, Ring } from "@dnd/client";
+import type { KeyDiagnostics, Ring } from "@dnd/api";
 import { z } from "zod";
 import { replicationFactorSchema } from "../../options_schema.ts";
 import { withDeadline } from "../../services/deadline.ts";

@@ -1,6 +1,6 @@
 // `GET /watch`: the change feed as server-sent events. The format is specified at
 // https://html.spec.whatwg.org/multipage/server-sent-events.html.
-import { writeEtag } from "@dnd/client/internal";
+import { writeEtag } from "@dnd/api";
 import { z } from "zod";
 import type { ChangeLog } from "../../services/change_log.ts";
 import type { WatchEvent } from "../../services/watch_event.ts";

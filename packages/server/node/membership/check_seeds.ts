@@ -1,9 +1,9 @@
 import { lookup } from "node:dns/promises";
 import { BlockList, isIPv6 } from "node:net";
 import { networkInterfaces } from "node:os";
-import { invalidArgument } from "@dnd/client/internal";
+import { invalidArgument } from "@dnd/api";
+import { withTimeout } from "@dnd/async";
 import { parseHostPort } from "@dnd/gossip";
-import { withTimeout } from "@dnd/replication/timeout";
 
 /** An unresponsive name server must not block startup. */
 const LOOKUP_TIMEOUT_MS = 2_000;

@@ -1,8 +1,7 @@
 // The peer port carries all traffic between nodes: gossip over UDP and RPCs over TCP. Both use the
 // same port number, so one address identifies a node.
 import { readFile } from "node:fs/promises";
-import { DndError, type DndErrorCode } from "@dnd/client";
-import { invalidArgument } from "@dnd/client/internal";
+import { DndError, type DndErrorCode, invalidArgument } from "@dnd/api";
 import { GossipNode, type GossipOptions } from "@dnd/gossip";
 import { Keyring } from "@dnd/protocol";
 import type { PeerClient, PeerServer } from "@dnd/replication";

@@ -1,6 +1,6 @@
+import { batched } from "@dnd/async";
 import type { GossipNode } from "@dnd/gossip";
 import type { VersionedMap } from "@dnd/store";
-import { batched } from "@dnd/store/internal";
 import { foreignClusterIssue } from "../membership/cluster_id.ts";
 import { logMemberChanges } from "../membership/member_log.ts";
 import { createLastReplicaGuard } from "../membership/membership.ts";

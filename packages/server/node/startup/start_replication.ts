@@ -1,4 +1,4 @@
-import { parseDuration } from "@dnd/client/internal";
+import { parseDuration } from "@dnd/api";
 import {
   PeerClient,
   PeerServer,

@@ -1,0 +1,93 @@
+import type { DndErrorCode, WriteOutcome } from "./errors.ts";
+import type { ClusterInfo, KeyDiagnostics, Readiness, Ring } from "./cluster.ts";
+import type { ExportLine } from "./wire/export_format.ts";
+import type { CallOptions } from "./options.ts";
+
+/** Monitoring, membership and backup operations. Results have the same shape as over HTTP. */
+export interface AdminApi {
+  /** Describes the responding node and its view of the cluster's membership. */
+  cluster(options?: CallOptions): Promise<ClusterInfo>;
+
+  /** Reports whether the node is ready and, if it is not, why. */
+  readiness(options?: CallOptions): Promise<Readiness>;
+
+  /** Reports the version of a key on each of its replicas, and which version wins. */
+  explain(key: string, options?: CallOptions): Promise<KeyDiagnostics>;
+
+  /** Reports partition assignment, rebalancing progress and the load on each member. */
+  ring(options?: CallOptions): Promise<Ring>;
+
+  /** Changes the replication factor. The cluster rebalances in the background. */
+  setRing(change: { replicas: number | "all" }, options?: CallOptions): Promise<void>;
+
+  /**
+   * Streams entries in key order, and throws if the stream is interrupted. `timeoutMs` limits each
+   * wait for data, not the whole export. Use `serializeExport()` to write a file whose truncation
+   * can be detected.
+   */
+  export(options?: ExportOptions): AsyncIterableIterator<ExportLine>;
+
+  /**
+   * Stores the lines of an export as new writes, and lists invalid lines in the result.
+   * `timeoutMs` applies to each chunk of up to 1,000 lines. The import slows down while the
+   * cluster is overloaded, so the HTTP client allows a chunk at least two minutes by default.
+   *
+   * @throws {DndError} `invalid-argument` for a truncated export; earlier lines may be stored
+   */
+  import(
+    lines: Iterable<ExportLine | string> | AsyncIterable<ExportLine | string>,
+    options?: CallOptions,
+  ): Promise<ImportResult>;
+
+  /**
+   * Makes the node join a cluster through these seeds, each a gossip address as `host:port`.
+   *
+   * @throws {DndError} `foreign-cluster` if the node and a seed are already in different clusters
+   */
+  join(peers: readonly string[], options?: CallOptions): Promise<void>;
+
+  /**
+   * Decommissions the node: it hands off its partitions, leaves the cluster and stops.
+   *
+   * @throws {DndError} `invalid-argument` if the client has several URLs, because failover could
+   * decommission the wrong node
+   */
+  leave(options?: CallOptions): Promise<void>;
+
+  /**
+   * Removes a dead or stopped member, given its id, and reassigns its partitions. If the member
+   * returns within the tombstone grace period of a week, it rejoins and merges its data.
+   *
+   * @throws {DndError} `last-replica` if one of its partitions has no live replica and `force` is
+   * not set; `not-found` for an unknown id; `invalid-argument` if the member is running
+   */
+  forget(node: string, options?: ForgetOptions): Promise<void>;
+
+  /** Returns the node's metrics in the Prometheus text format. */
+  metrics(options?: CallOptions): Promise<string>;
+}
+
+/** Options for {@linkcode AdminApi.export}. */
+export interface ExportOptions extends CallOptions {
+  /** Exports only keys with this prefix. Default: all keys. */
+  prefix?: string;
+}
+
+/** Options for {@linkcode AdminApi.forget}. */
+export interface ForgetOptions extends CallOptions {
+  /** Removes the member even if keys may be lost with it. Default: false. */
+  force?: boolean | undefined;
+}
+
+/** The result of {@linkcode AdminApi.import}. */
+export interface ImportResult {
+  /** The number of entries that were stored. */
+  imported: number;
+  /**
+   * The first 1,000 lines that failed, numbered from 1. `outcome` tells whether a line may be
+   * stored.
+   */
+  failed: { line: number; code: DndErrorCode; detail: string; outcome?: WriteOutcome }[];
+  /** The number of further lines that failed. Absent if `failed` lists them all. */
+  omittedFailures?: number;
+}

@@ -1,0 +1,117 @@
+import assert from "node:assert/strict";
+import type { KeyValue } from "../key_value.ts";
+import { assertRejectsWith } from "./assertions.ts";
+
+/** Keys that a URL parser, a router or a plain JavaScript object might alter or confuse. */
+const SPECIAL_KEYS: readonly string[] = Object.values({
+  pathSegments: ["/", "//", "a/", "/a", "a//b", ".", "..", "a/./b", "a/../b", "...", "../../kv/x"],
+  escapes: ["%", "%2e", "%2f", "%00", "%ff", "a%20b", "a+b", "\\"],
+  whitespace: ["a b", " ", "\u0000", "\r\n", "\t"],
+  punctuation: ["?", "a?b=c", "#", "&", "=", ";", ":", "@", "{}", '"', "'", "*", ",", "<script>"],
+  javaScript: ["__proto__", "constructor", "toString", "null", "undefined", "0"],
+  unicode: ["Key", "key", "é", "e\u0301", "鍵", "🔑", "\ufeff", "\ufffd", "\uffff"],
+}).flat();
+
+/** Both are exactly 1,024 bytes long. */
+const LONGEST_KEYS = ["x".repeat(1024), "🔑".repeat(256)];
+
+/** Registers the tests of key handling. */
+export function describeKeys(subject: () => KeyValue): void {
+  describe("keys", () => {
+    it("writes, reads and deletes special keys without confusing them", async () => {
+      const dnd = subject();
+      const keys = [...SPECIAL_KEYS, ...LONGEST_KEYS];
+
+      for (const key of keys) {
+        await dnd.put(key, { key });
+      }
+      for (const key of keys) {
+        assert.deepEqual(await dnd.get(key), { key });
+      }
+      for (const key of keys) {
+        assert.equal((await dnd.delete(key)).existed, true, key);
+      }
+      for (const key of keys) {
+        assert.equal(await dnd.entry(key), undefined);
+      }
+    });
+
+    for (const { description, key, code } of [
+      { description: "an empty key", key: "", code: "invalid-key" },
+      { description: "a key over 1,024 bytes", key: "é".repeat(513), code: "key-too-large" },
+    ] as const) {
+      it(`rejects ${description}`, async () => {
+        const dnd = subject();
+
+        await assertRejectsWith(dnd.put(key, 1), code);
+        await assertRejectsWith(dnd.get(key), code);
+        await assertRejectsWith(dnd.delete(key), code);
+      });
+    }
+  });
+}
+
+/** Registers the tests of `list()`, `entries()` and `deletePrefix()`. */
+export function describeListing(subject: () => KeyValue): void {
+  /** Stores the prefix itself and each special key under it, and returns those keys. */
+  async function putSpecialKeys(prefix: string): Promise<string[]> {
+    const keys = [prefix, ...SPECIAL_KEYS.map((key) => prefix + key)];
+    for (const key of keys) {
+      await subject().put(key, { key });
+    }
+
+    return keys;
+  }
+
+  describe("listing", () => {
+    it("lists keys in the order of their UTF-8 bytes", async () => {
+      const dnd = subject();
+      const keys = await putSpecialKeys("sorted");
+
+      const listedKeys: string[] = [];
+      for await (const { key } of dnd.entries({ prefix: "sorted" })) {
+        listedKeys.push(key);
+        assert.deepEqual(await dnd.get(key), { key });
+      }
+
+      keys.sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
+      assert.deepEqual(listedKeys, keys);
+    });
+
+    it("paginates values and common prefixes", async () => {
+      const dnd = subject();
+      for (const name of ["a", "b/1", "b/2", "c", "d/1"]) {
+        await dnd.put(`list/${name}`, name);
+      }
+
+      const options = { prefix: "list/", delimiter: "/", values: true, limit: 2 };
+      const values: unknown[] = [];
+      const prefixes: string[] = [];
+      let cursor: string | undefined;
+      do {
+        const page = await dnd.list({ ...options, cursor });
+        assert.ok(page.items.length + page.prefixes.length <= options.limit);
+        values.push(...page.items.map(({ value }) => value));
+        prefixes.push(...page.prefixes);
+        cursor = page.cursor;
+      } while (cursor !== undefined);
+
+      assert.deepEqual(values, ["a", "c"]);
+      assert.deepEqual(prefixes, ["list/b/", "list/d/"]);
+    });
+  });
+
+  describe("deletePrefix()", () => {
+    it("returns the number of deleted keys", async () => {
+      const keys = await putSpecialKeys("obsolete");
+
+      assert.equal(await subject().deletePrefix("obsolete"), keys.length);
+    });
+
+    it("rejects an empty or missing prefix", async () => {
+      for (const prefix of ["", undefined]) {
+        await assertRejectsWith(subject().deletePrefix(prefix as string), "invalid-argument");
+      }
+    });
+  });
+}

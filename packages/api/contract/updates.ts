@@ -1,0 +1,179 @@
+import assert from "node:assert/strict";
+import type { KeyValue } from "../key_value.ts";
+import { assertRejectsWith } from "./assertions.ts";
+
+const JSON_TEXT = { contentType: "application/json" };
+const MINUTE_MS = 60_000;
+
+/** Registers the tests of `increment()`. */
+export function describeIncrement(subject: () => KeyValue): void {
+  describe("increment()", () => {
+    it("rejects an amount in place of the options", async () => {
+      const incremented = subject().increment("increment/positional", 5 as never);
+
+      await assert.rejects(incremented, { code: "invalid-argument" });
+    });
+
+    for (const key of ["count/plain", "count/../dotted"]) {
+      it(`starts ${key} at 0, and applies the TTL only then`, async () => {
+        const first = await subject().increment(key, { ttlMs: MINUTE_MS });
+        const second = await subject().increment(key, { by: -5, ttlMs: 2 * MINUTE_MS });
+
+        assert.deepEqual([first.value, second.value, await subject().get(key)], [1, -4, -4]);
+        assert.equal(typeof first.expiresAt, "number");
+        assert.equal(second.expiresAt, first.expiresAt);
+      });
+    }
+
+    it("starts again once the key has expired", async () => {
+      await subject().increment("count/expired", { by: 7, ttlMs: 1 });
+      while ((await subject().get("count/expired")) !== undefined) {
+        await new Promise((resolve) => setTimeout(resolve, 1));
+      }
+
+      const { value, expiresAt } = await subject().increment("count/expired");
+      assert.deepEqual([value, expiresAt], [1, undefined]);
+    });
+
+    it("accepts an integer in any JSON notation", async () => {
+      for (const [text, sum] of Object.entries({ "1e3": 1001, "-0": 1, "2.0": 3, " 4\n": 5 })) {
+        await subject().put("count/notation", text, JSON_TEXT);
+        assert.equal((await subject().increment("count/notation")).value, sum, text);
+      }
+    });
+
+    it("changes nothing if the value is not an integer", async () => {
+      for (const value of [1.5, "1", null, [1], { n: 1 }]) {
+        const { version } = await subject().put("count/other", value);
+
+        await assertRejectsWith(subject().increment("count/other"), "wrong-type");
+        assert.equal((await subject().entry("count/other"))?.version, version);
+      }
+    });
+
+    it("stays within the safe integers", async () => {
+      const by = Number.MIN_SAFE_INTEGER;
+      assert.equal((await subject().increment("count/large", { by })).value, by);
+      await assertRejectsWith(subject().increment("count/large", { by: -1 }), "overflow");
+
+      await subject().put("count/large", "9007199254740993", JSON_TEXT);
+      await assertRejectsWith(subject().increment("count/large", { by: -9 }), "overflow");
+    });
+
+    it("rejects an amount that is not a safe integer", async () => {
+      for (const by of [0.5, NaN, 2 ** 53]) {
+        await assertRejectsWith(subject().increment("count/invalid", { by }), "invalid-argument");
+      }
+    });
+  });
+}
+
+/** Registers the tests of `patch()`. */
+export function describePatch(subject: () => KeyValue): void {
+  describe("patch()", () => {
+    for (const key of ["patch/plain", "patch/../dotted"]) {
+      it(`creates and merges ${key}, and keeps its TTL`, async () => {
+        const first = await subject().patch(key, { a: 1, b: { c: 2 } }, { ttlMs: MINUTE_MS });
+        const second = await subject().patch(key, { a: null, b: { d: 3 } });
+
+        assert.deepEqual(second.value, { b: { c: 2, d: 3 } });
+        assert.equal(typeof first.expiresAt, "number");
+        assert.equal(second.expiresAt, first.expiresAt);
+      });
+    }
+
+    it("keeps large numbers and a field named __proto__", async () => {
+      await subject().put("patch/exact", '{"id":9007199254740993}', JSON_TEXT);
+      const patch = new TextEncoder().encode('{"__proto__":{"n":1e400}}');
+
+      const { value } = await subject().patch<Uint8Array>("patch/exact", patch, { raw: true });
+
+      const expected = '{"id":9007199254740993,"__proto__":{"n":1e400}}';
+      assert.equal(new TextDecoder().decode(value), expected);
+    });
+
+    it("replaces the document with a patch that is not an object", async () => {
+      for (const patch of ["text", null, [1]]) {
+        assert.deepEqual((await subject().patch("patch/scalar", patch)).value, patch);
+      }
+    });
+
+    it("does not create a key if ifMatch is given", async () => {
+      const patched = subject().patch("patch/absent", {}, { ifMatch: "*" });
+      await assertRejectsWith(patched, "precondition-failed");
+    });
+
+    it("rejects a value that is not JSON", async () => {
+      await subject().put("patch/text", "{}");
+      await assertRejectsWith(subject().patch("patch/text", { a: 1 }), "wrong-type");
+    });
+
+    it("runs in a batch, as do increments", async () => {
+      const results = await subject().batch([
+        { op: "patch", key: "patch/batch", value: { a: 1 } },
+        { op: "increment", key: "patch/batch" },
+        { op: "increment", key: "count/batch", by: 2, ttlMs: MINUTE_MS },
+      ]);
+
+      const outcomes = results.map(({ value, error }) => error?.code ?? value);
+      assert.deepEqual(outcomes, [{ a: 1 }, "wrong-type", 2]);
+      assert.equal(typeof results[2]?.expiresAt, "number");
+    });
+  });
+}
+
+/** Registers the tests of `update()`. */
+export function describeUpdate(subject: () => KeyValue): void {
+  describe("update()", () => {
+    it("applies each of several concurrent updates once", async () => {
+      const items = [1, 2, 3, 4, 5];
+      const append = (item: number) =>
+        subject().update<number[]>("update/list", (list = []) => [...list, item]);
+
+      await Promise.all(items.map(append));
+
+      assert.deepEqual((await subject().get<number[]>("update/list"))?.sort(), items);
+    });
+
+    it("keeps the TTL unless a new one is given", async () => {
+      const first = await subject().update("update/ttl", () => 1, { ttlMs: MINUTE_MS });
+      const second = await subject().update("update/ttl", async () => 2);
+
+      assert.equal(typeof first.expiresAt, "number");
+      assert.deepEqual([second.value, second.expiresAt], [2, first.expiresAt]);
+    });
+
+    it("keeps the media type", async () => {
+      const samples: [value: unknown, contentType: string][] = [
+        ["<p>", "text/html"],
+        [new Uint8Array([1]), "image/png"],
+        ['"text"', "application/json"],
+      ];
+      for (const [value, contentType] of samples) {
+        await subject().put("update/type", value, { contentType });
+        const before = await subject().entry("update/type");
+        await subject().update("update/type", (current) => current);
+
+        const after = await subject().entry("update/type");
+        assert.deepEqual([after?.value, after?.contentType], [before?.value, contentType]);
+      }
+    });
+
+    it("times out while the function is still running", async () => {
+      const updated = subject().update("update/slow", () => new Promise(() => {}), {
+        timeoutMs: 200,
+      });
+
+      await assert.rejects(updated, { code: "timeout", outcome: "not-applied" });
+    });
+
+    it("writes nothing if the function throws", async () => {
+      const updated = subject().update("update/throws", () => {
+        throw new RangeError("Out of stock");
+      });
+
+      await assert.rejects(updated, RangeError);
+      assert.equal(await subject().get("update/throws"), undefined);
+    });
+  });
+}

@@ -1,0 +1,100 @@
+import assert from "node:assert/strict";
+import type { KeyValue } from "../key_value.ts";
+import { assertRejectsWith } from "./assertions.ts";
+
+const JSON_TYPE = "application/json";
+const TEXT_TYPE = "text/plain; charset=utf-8";
+const BINARY_TYPE = "application/octet-stream";
+
+const SAMPLES: readonly { value: unknown; contentType: string }[] = [
+  {
+    value: { name: "Jack", tags: ["a", 1, null, ""], é: { nested: true } },
+    contentType: JSON_TYPE,
+  },
+  { value: null, contentType: JSON_TYPE },
+  { value: 0, contentType: JSON_TYPE },
+  { value: "\ufeffgrüße 👋\r\n", contentType: TEXT_TYPE },
+  { value: '{"a":1}', contentType: TEXT_TYPE },
+  { value: "", contentType: TEXT_TYPE },
+  { value: Uint8Array.from([0, 255, 128, 10, 13]), contentType: BINARY_TYPE },
+  { value: new Uint8Array(0), contentType: BINARY_TYPE },
+];
+
+/** The HTTP client sends the second key in a batch, because a URL cannot contain `..`. */
+const KEYS = ["value", "value/../value"];
+
+/** Registers the tests of value encoding. */
+export function describeValues(subject: () => KeyValue): void {
+  describe("values", () => {
+    it("returns each value unchanged, with its metadata", async () => {
+      const dnd = subject();
+
+      for (const { value, contentType } of SAMPLES) {
+        for (const key of KEYS) {
+          const { version } = await dnd.put(key, value);
+
+          const entry = await dnd.entry(key);
+          assert.ok(entry !== undefined);
+          assert.deepEqual(entry.value, value);
+          assert.equal(entry.key, key);
+          assert.equal(entry.version, version);
+          assert.equal(entry.contentType, contentType);
+          assert.ok(Math.abs(entry.modifiedAt - Date.now()) < 60_000);
+        }
+      }
+    });
+
+    it("stores an explicit content type", async () => {
+      const dnd = subject();
+
+      await dnd.put("value", "a;b", { contentType: "text/csv" });
+
+      assert.equal((await dnd.entry("value"))?.contentType, "text/csv");
+    });
+
+    it("stores JSON text verbatim and parses it on read", async () => {
+      const dnd = subject();
+      const text = ' {"a" : 1}';
+
+      await dnd.put("value", text, { contentType: JSON_TYPE });
+
+      assert.deepEqual(await dnd.get("value"), { a: 1 });
+      assert.equal((await dnd.entry("value"))?.size, text.length);
+    });
+
+    it("returns the stored bytes for a raw read", async () => {
+      const dnd = subject();
+
+      for (const key of KEYS) {
+        for (const text of [' {"a" : 1}', '"5"']) {
+          await dnd.put(key, text, { contentType: JSON_TYPE });
+
+          const bytes = await dnd.get<Uint8Array>(key, { raw: true });
+          assert.equal(new TextDecoder().decode(bytes), text);
+        }
+      }
+    });
+
+    it("rejects a value that cannot be encoded without loss", async () => {
+      const dnd = subject();
+      const cycle: unknown[] = [];
+      cycle.push(cycle);
+      const values = [undefined, NaN, [undefined], { a: 1n }, new Map([[1, 2]]), cycle, "\ud83d"];
+
+      for (const value of values) {
+        await assertRejectsWith(dnd.put("lossy", value), "invalid-argument");
+      }
+
+      assert.equal(await dnd.get("lossy"), undefined);
+    });
+
+    it("rejects malformed JSON under a JSON content type", async () => {
+      const dnd = subject();
+
+      const write = dnd.put("malformed", "{oops", { contentType: JSON_TYPE });
+
+      await assertRejectsWith(write, "invalid-json");
+      assert.equal(await dnd.get("malformed"), undefined);
+    });
+  });
+}

@@ -1,0 +1,159 @@
+import assert from "node:assert/strict";
+import type { KeyValue } from "../key_value.ts";
+import { assertRejectsWith } from "./assertions.ts";
+
+/** Registers the tests of what a write returns. */
+export function describeWrites(subject: () => KeyValue): void {
+  describe("write results", () => {
+    it("assigns each write a greater version", async () => {
+      const dnd = subject();
+
+      const first = await dnd.put("write/version", 1);
+      const second = await dnd.put("write/version", 2);
+      const deletion = await dnd.delete("write/version");
+
+      assert.ok(second.version > first.version);
+      assert.ok(deletion.version > second.version);
+    });
+
+    it("reports replica counts, and requires one acknowledgement by default", async () => {
+      const { acked, required, replicas } = await subject().put("write/counts", 1);
+
+      assert.equal(required, 1);
+      assert.ok(acked >= 1);
+      assert.ok(replicas >= 1);
+    });
+
+    it("reports whether a deleted key existed", async () => {
+      const dnd = subject();
+      await dnd.put("write/existed", 1);
+
+      assert.equal((await dnd.delete("write/existed")).existed, true);
+      assert.equal((await dnd.delete("write/existed")).existed, false);
+    });
+  });
+}
+
+/** Registers the tests of `ifMatch` and `ifNoneMatch`. */
+export function describeConditionalWrites(subject: () => KeyValue): void {
+  describe("conditional writes", () => {
+    it("rejects `ifMatch: *` for a deleted key", async () => {
+      const dnd = subject();
+      const key = "conditional/deleted";
+      await dnd.delete(key);
+
+      await assertRejectsWith(dnd.put(key, 1, { ifMatch: "*" }), "precondition-failed");
+    });
+
+    it("applies `ifNoneMatch: *` only while the key is absent", async () => {
+      const dnd = subject();
+      const key = "conditional/create";
+      await dnd.delete(key);
+
+      await dnd.put(key, 1, { ifNoneMatch: "*" });
+
+      await assertRejectsWith(dnd.put(key, 2, { ifNoneMatch: "*" }), "precondition-failed");
+    });
+
+    it("replaces the version that `ifMatch` names", async () => {
+      const dnd = subject();
+      const key = "conditional/put";
+      await dnd.delete(key);
+      const first = await dnd.put(key, 1, { ifNoneMatch: "*" });
+
+      const second = await dnd.put(key, 2, { ifMatch: first.version });
+
+      assert.ok(second.version > first.version);
+      assert.ok(second.acked >= 1 && second.required === 1 && second.replicas >= 1);
+      assert.equal(await dnd.get(key), 2);
+    });
+
+    it("deletes a key only if `ifMatch` names its current version", async () => {
+      const dnd = subject();
+      const key = "conditional/delete";
+      await dnd.delete(key);
+      const stale = await dnd.put(key, 1, { ifNoneMatch: "*" });
+      const current = await dnd.put(key, 2, { ifMatch: stale.version });
+
+      await assertRejectsWith(dnd.delete(key, { ifMatch: stale.version }), "precondition-failed");
+      assert.equal(await dnd.get(key), 2);
+
+      const deletion = await dnd.delete(key, { ifMatch: current.version });
+      assert.equal(deletion.existed, true);
+      assert.ok(deletion.version > current.version);
+      assert.equal((await dnd.delete(key)).existed, false);
+    });
+  });
+}
+
+/** Registers the tests of expiry and `touch()`. */
+export function describeTtl(subject: () => KeyValue): void {
+  /** Writes a key with a short TTL and waits for its `expire` event. */
+  async function putAndAwaitExpiry(key: string): Promise<void> {
+    const dnd = subject();
+    const { watchCursor } = await dnd.list();
+    // A fractional TTL must be accepted too.
+    await dnd.put(key, 1, { ttlMs: 99.5 });
+
+    for await (const change of dnd.watch({ prefix: key, after: watchCursor })) {
+      if (change.type === "expire") {
+        assert.equal(change.key, key);
+        return;
+      }
+    }
+    assert.fail(`The watch ended before ${key} expired`);
+  }
+
+  describe("TTL", () => {
+    it("sets the expiry time relative to the write", async () => {
+      const dnd = subject();
+      const ttlMs = 60_000;
+      const startedAt = Date.now();
+
+      await dnd.put("ttl/long", 1, { ttlMs });
+
+      const expiresAt = (await dnd.entry("ttl/long"))?.expiresAt;
+      assert.ok(expiresAt !== undefined);
+      assert.ok(expiresAt >= startedAt + ttlMs && expiresAt <= Date.now() + ttlMs);
+    });
+
+    it("notifies watchers and removes a key when it expires", async () => {
+      await putAndAwaitExpiry("ttl/short");
+
+      assert.equal(await subject().get("ttl/short"), undefined);
+    });
+
+    it("does not revive an expired key on touch", async () => {
+      await putAndAwaitExpiry("ttl/expired");
+
+      assert.equal(await subject().touch("ttl/expired", { ttlMs: 60_000 }), undefined);
+    });
+
+    it("removes the TTL on a touch without one", async () => {
+      const dnd = subject();
+      await dnd.put("ttl/touched", 1, { ttlMs: 60_000 });
+
+      await dnd.touch("ttl/touched");
+
+      const entry = await dnd.entry("ttl/touched");
+      assert.equal(entry?.value, 1);
+      assert.equal(entry.expiresAt, undefined);
+    });
+
+    it("reports a touch to watchers as a put", async () => {
+      const dnd = subject();
+      await dnd.put("ttl/watched", 1, { ttlMs: 60_000 });
+      const { watchCursor } = await dnd.list();
+
+      const touched = await dnd.touch("ttl/watched");
+
+      for await (const change of dnd.watch({ key: "ttl/watched", after: watchCursor })) {
+        if (change.type !== "reset" && change.version === touched?.version) {
+          assert.equal(change.type, "put");
+          return;
+        }
+      }
+      assert.fail("The watch ended before it reported the touch");
+    });
+  });
+}

@@ -1,0 +1,99 @@
+/**
+ * The definitions that dnd's client and server share: the `KeyValue` interface, the error class,
+ * the value codec and the JSON formats of the HTTP API. It has no dependencies and runs in browsers.
+ *
+ * @example
+ * ```ts
+ * import { decodeValue, DndError, encodeValue } from "@dnd/api";
+ *
+ * const { bytes, contentType } = encodeValue({ name: "Jack" });
+ * console.log(decodeValue(bytes, contentType)); // { name: "Jack" }
+ *
+ * try {
+ *   encodeValue(new Map());
+ * } catch (error) {
+ *   console.log(error instanceof DndError && error.code); // invalid-argument
+ * }
+ * ```
+ *
+ * @module
+ */
+
+// The interfaces, and the rules that all their implementations follow.
+export type { AdminApi, ExportOptions, ForgetOptions, ImportResult } from "./admin.ts";
+export type {
+  ClusterInfo,
+  Health,
+  Issue,
+  IssueCode,
+  KeyDiagnostics,
+  Member,
+  Readiness,
+  ReplicaVersion,
+  Ring,
+  RingMember,
+} from "./cluster.ts";
+export type { BatchOperation, KeyValue, Updater } from "./key_value.ts";
+export type {
+  CallOptions,
+  ConsistencyLevel,
+  DeletePrefixOptions,
+  EntriesOptions,
+  IncrementOptions,
+  ListOptions,
+  PatchOptions,
+  Preconditions,
+  PutOptions,
+  ReadOptions,
+  TouchOptions,
+  UpdateOptions,
+  WatchOptions,
+  WriteOptions,
+} from "./options.ts";
+export type {
+  BatchResult,
+  Change,
+  DeleteResult,
+  Item,
+  Page,
+  UpdateResult,
+  WriteResult,
+} from "./results.ts";
+export {
+  DndError,
+  type DndErrorCode,
+  type DndErrorOptions,
+  type HttpErrorCode,
+  invalidArgument,
+  type WriteOutcome,
+} from "./errors.ts";
+export { BulkWrite } from "./bulk_write.ts";
+export { addImportFailure } from "./import_failures.ts";
+export { checkAmount, checkIncrementOptions } from "./increment.ts";
+
+// The value codec.
+export {
+  decodeUtf8,
+  decodeValue,
+  type EncodedValue,
+  encodePatch,
+  encodeValue,
+  isWellFormed,
+} from "./value/codec.ts";
+export { checkJsonDepth, hasInexactNumber, MAX_JSON_DEPTH, scanJson } from "./value/json.ts";
+export { contentTypeOf, isFormType, isJsonType, isTextType } from "./value/media_type.ts";
+export { applyMergePatch } from "./value/merge_patch.ts";
+
+// The formats of the HTTP API.
+export { type BytesAsText, bytesToText, textToBytes } from "./wire/bytes_as_text.ts";
+export { formatDuration, parseDuration } from "./wire/duration.ts";
+export { type ExportLine, ExportVerifier, serializeExport } from "./wire/export_format.ts";
+export {
+  readEtag,
+  type WireEncoding,
+  type WireItem,
+  type WireOperation,
+  type WireResult,
+  writeEtag,
+} from "./wire/messages.ts";
+export { splitLines } from "./wire/split_lines.ts";

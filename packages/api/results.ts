@@ -1,0 +1,84 @@
+import type { DndErrorCode, WriteOutcome } from "./errors.ts";
+
+/** The result of a successful write. */
+export interface WriteResult {
+  /** The key's new version. Pass it as `ifMatch` to make the next write conditional on this one. */
+  version: string;
+  /** The number of replicas that had the write on disk when the coordinator responded. */
+  acked: number;
+  /** The number of acknowledgements that the consistency level `w` required. */
+  required: number;
+  /** The number of replicas assigned to the key. */
+  replicas: number;
+}
+
+/** The result of a successful delete. `version` is the version of the tombstone. */
+export interface DeleteResult extends WriteResult {
+  /** Whether the key had a value before the delete. */
+  existed: boolean;
+}
+
+/** The result of a successful `increment()`, `patch()` or `update()`. */
+export interface UpdateResult<T = unknown> extends WriteResult {
+  /** The key's new value. */
+  value: T;
+  /** When the key expires, in milliseconds since the Unix epoch. Absent if it has no TTL. */
+  expiresAt?: number;
+}
+
+/** A key with its metadata and, if requested, its value. */
+export interface Item<T = unknown> {
+  key: string;
+  /** Versions of a key compare as strings, and the greatest one wins. */
+  version: string;
+  contentType: string;
+  /** The size of the stored value in bytes. */
+  size: number;
+  /** When the key was written, in milliseconds since the Unix epoch. */
+  modifiedAt: number;
+  /** When the key expires, in milliseconds since the Unix epoch. Absent if it has no TTL. */
+  expiresAt?: number;
+  /** The decoded value. Lists and watches include it only with the option `values`. */
+  value?: T;
+}
+
+/** One page of a listing. */
+export interface Page<T = unknown> {
+  items: Item<T>[];
+  /** With the option `delimiter`, the common prefixes on this page. Each ends in the delimiter. */
+  prefixes: string[];
+  /** Pass it as `cursor` to fetch the next page. Absent on the last page. */
+  cursor?: string;
+  /** Pass it to `watch()` as `after` to receive every change since this page was read. */
+  watchCursor: string;
+}
+
+/** The result of one operation in a batch. */
+export interface BatchResult<T = unknown> {
+  /** The HTTP status that the operation would have had as a separate request. */
+  status: number;
+  /** For a successful write, the key's new version. */
+  version?: string;
+  /** For a successful `get`, the item that was read. */
+  item?: Item<T>;
+  /**
+   * For a successful `increment` or `patch`, the new value. A patched document is left out if the
+   * values of the batch would exceed 16 MiB.
+   */
+  value?: T;
+  /** With `value`: when the key expires, in milliseconds since the Unix epoch. */
+  expiresAt?: number;
+  /** For a successful `delete`, whether the key had a value. */
+  existed?: boolean;
+  /** Why the operation failed and, for a write, whether it may have been applied. */
+  error?: { code: DndErrorCode; detail: string; outcome?: WriteOutcome };
+}
+
+/**
+ * An event from `watch()`. Pass its `id` as `after` to resume from it. A `reset` means that changes
+ * may have been missed, so the caller should list the keys again.
+ */
+export type Change<T = unknown> =
+  | ({ type: "put"; id: string } & Item<T>)
+  | { type: "delete" | "expire"; id: string; key: string; version: string }
+  | { type: "reset"; id: string; reason: string };

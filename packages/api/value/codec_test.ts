@@ -1,0 +1,56 @@
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import { decodeValue, encodeValue, hasInexactNumber, isTextType, MAX_JSON_DEPTH } from "../mod.ts";
+
+const STRING_WITH_BRACKETS = JSON.stringify('"[[');
+const DEEPEST_JSON = "[".repeat(MAX_JSON_DEPTH) + STRING_WITH_BRACKETS + "]".repeat(MAX_JSON_DEPTH);
+
+describe("the value codec", () => {
+  it("decodes every JSON value, string and byte array that it encodes", () => {
+    const json = fc.json().map((text): unknown => JSON.parse(text));
+    const values = fc.oneof(json, fc.string({ unit: "binary" }), fc.uint8Array());
+    fc.assert(
+      fc.property(values, (value) => {
+        const { bytes, contentType } = encodeValue(value);
+        assert.deepEqual(decodeValue(bytes, contentType), value);
+      }),
+    );
+  });
+
+  it("rejects what JSON cannot express, at any depth", () => {
+    const objects = [new Map(), new Set(), /a/, new Error(), new Date(NaN), new Float32Array(1)];
+    for (const lossy of [...objects, NaN, Infinity, 1n, Symbol(), () => 1, [undefined]]) {
+      for (const value of [lossy, [lossy], { a: { "": lossy } }]) {
+        assert.throws(() => encodeValue(value), { code: "invalid-argument" });
+      }
+    }
+  });
+
+  it("accepts the maximum nesting, without counting brackets in strings", () => {
+    assert.doesNotThrow(() => encodeValue(DEEPEST_JSON, "application/json"));
+  });
+
+  it("rejects JSON text that is nested too deeply", () => {
+    assert.throws(() => encodeValue(`[${DEEPEST_JSON}]`, "application/json"), /nested more than/);
+  });
+
+  it("rejects a value that is nested too deeply", () => {
+    assert.throws(() => encodeValue([JSON.parse(DEEPEST_JSON)]), /nested more than/);
+  });
+
+  it("returns bytes that do not match their media type unchanged", () => {
+    const bytes = Uint8Array.of(0xff);
+    assert.equal(decodeValue(bytes, "text/plain"), bytes);
+    assert.equal(decodeValue(bytes, "application/json"), bytes);
+  });
+
+  it("ignores a charset inside another parameter", () => {
+    assert.ok(isTextType('text/plain; note="; charset=latin1"'));
+  });
+
+  it("detects the numbers that a double cannot hold", () => {
+    const inexact = ["9007199254740993", "1e999", "1e-999", "-0", "[0.10000000000000000001]"];
+    const exact = ["9007199254740992", "1.50E+3", "0e5", '"1e999"', "[true,0.30000000000000004]"];
+    assert.deepEqual([...inexact, ...exact].filter(hasInexactNumber), inexact);
+  });
+});

@@ -1,0 +1,201 @@
+// JSON.parse and JSON.stringify are not inverses. The parser accepts any depth, while the
+// serializer overflows the stack. The parser rounds numbers, and the serializer silently writes a
+// Map as {} and NaN as null. This file detects each of these cases.
+import { DndError } from "../errors.ts";
+
+/** The maximum nesting of arrays and objects in a value. RFC 8259, section 9 permits a limit. */
+export const MAX_JSON_DEPTH = 512;
+
+/** A double preserves every decimal number with this many significant digits. */
+const EXACT_DIGITS = 15;
+
+/**
+ * Visits the tokens of valid JSON text in order, without recursion. `depth` counts the arrays and
+ * objects around the token; a bracket belongs to the container that it opens or closes.
+ *
+ * @param visit receives each token as the range `text.slice(start, end)`
+ */
+export function scanJson(
+  text: string,
+  visit: (start: number, end: number, depth: number) => void,
+): void {
+  let depth = 0;
+  let end: number;
+
+  for (let start = 0; start < text.length; start = end) {
+    end = start + 1;
+    switch (text[start]) {
+      case " ":
+      case "\t":
+      case "\r":
+      case "\n":
+        break;
+      case "[":
+      case "{":
+        visit(start, end, ++depth);
+        break;
+      case "]":
+      case "}":
+        visit(start, end, depth--);
+        break;
+      case ",":
+      case ":":
+        visit(start, end, depth);
+        break;
+      case '"':
+        end = endOfString(text, start);
+        visit(start, end, depth);
+        break;
+      default:
+        while (end < text.length && !",]} \t\r\n".includes(text.charAt(end))) {
+          end++;
+        }
+        visit(start, end, depth);
+    }
+  }
+}
+
+/** Returns the index after the string that starts at `start`. */
+function endOfString(text: string, start: number): number {
+  let quote = text.indexOf('"', start + 1);
+  while (quote !== -1) {
+    let backslashes = 0;
+    while (text[quote - backslashes - 1] === "\\") {
+      backslashes++;
+    }
+    if (backslashes % 2 === 0) {
+      return quote + 1;
+    }
+    quote = text.indexOf('"', quote + 1);
+  }
+  return text.length;
+}
+
+/** Whether parsing and serializing this valid JSON text would change the value of a number. */
+export function hasInexactNumber(text: string): boolean {
+  let found = false;
+  scanJson(text, (start, end) => {
+    const first = text.charAt(start);
+    const isNumber = first === "-" || (first >= "0" && first <= "9");
+    found ||= isNumber && !isExact(text.slice(start, end));
+  });
+  return found;
+}
+
+/** Whether a JSON number keeps its value when it is parsed as a double and printed again. */
+function isExact(literal: string): boolean {
+  const parsed = Number(literal);
+  if (!Number.isFinite(parsed) || Object.is(parsed, -0)) {
+    return false;
+  }
+
+  const isShort = literal.length <= EXACT_DIGITS && !/e/i.test(literal);
+  return isShort || significantDigits(literal) === significantDigits(String(parsed));
+}
+
+/** Strips the sign, decimal point, exponent, and leading and trailing zeros from a number. */
+function significantDigits(literal: string): string {
+  const digits = literal.replace(/e.*|[-.]/gi, "");
+  return /[1-9](\d*[1-9])?/.exec(digits)?.[0] ?? "0";
+}
+
+/** Parses JSON text, and throws if it is malformed or too deep to be serialized again. */
+export function parseJson(text: string): unknown {
+  checkJsonDepth(text);
+  return JSON.parse(text);
+}
+
+/**
+ * Throws a `RangeError` if JSON text is nested too deeply. The text may be malformed, so this can
+ * run before `JSON.parse`, for which deep nesting is very expensive.
+ */
+export function checkJsonDepth(text: string, maxDepth: number = MAX_JSON_DEPTH): void {
+  // Each level takes two brackets, so short documents need no scan.
+  if (text.length <= 2 * maxDepth) {
+    return;
+  }
+
+  scanJson(text, (_start, _end, depth) => {
+    if (depth > maxDepth) {
+      throw new RangeError(`it is nested more than ${maxDepth} levels deep`);
+    }
+  });
+}
+
+/** Serializes a value, and throws a {@linkcode DndError} if that would lose data. */
+export function stringifyJson(value: unknown): string {
+  let isRoot = true;
+
+  function rejectLoss(this: Record<string, unknown>, key: string, item: unknown): unknown {
+    // An omitted property still reads as undefined, whereas an array element would become null.
+    const isOmitted = item === undefined && !isRoot && !Array.isArray(this);
+    const loss = isOmitted ? undefined : describeLoss(item, this[key]);
+    if (loss !== undefined) {
+      const location = isRoot ? "" : ` at ${JSON.stringify(key)}`;
+      throw new TypeError(`JSON cannot express ${loss}${location}`);
+    }
+
+    isRoot = false;
+    return item;
+  }
+
+  try {
+    const text = JSON.stringify(value, rejectLoss);
+    checkJsonDepth(text);
+    return text;
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    const remedy = `Use a string, a Uint8Array, or plain data of up to ${MAX_JSON_DEPTH} levels`;
+    throw new DndError("invalid-argument", `Cannot store the value: ${reason}. ${remedy}`, {
+      status: 400,
+      outcome: "not-applied",
+      cause,
+    });
+  }
+}
+
+/**
+ * Names what serializing `item` would lose, if anything. `original` is the item before toJSON().
+ */
+function describeLoss(item: unknown, original: unknown): string | undefined {
+  if (original instanceof Date && Number.isNaN(original.getTime())) {
+    return "an invalid date";
+  }
+  if (ArrayBuffer.isView(original)) {
+    return `binary data (${tagOf(original)})`;
+  }
+
+  switch (typeof item) {
+    case "string":
+    case "boolean":
+      return undefined;
+    case "number":
+      return Number.isFinite(item) ? undefined : String(item);
+    case "undefined":
+      return "undefined";
+    case "object":
+      return item === null || Array.isArray(item) ? undefined : describeObjectLoss(item);
+    default:
+      return `a ${typeof item}`;
+  }
+}
+
+function describeObjectLoss(object: object): string | undefined {
+  const tag = tagOf(object);
+  if (tag !== "Object") {
+    return `an instance of ${tag}`;
+  }
+
+  // Class instances, such as sessions, are stored by their public fields. An instance without any
+  // keeps its state where JSON cannot see it.
+  const prototype: unknown = Object.getPrototypeOf(object);
+  const isPlain = prototype === null || Object.getPrototypeOf(prototype) === null;
+  return isPlain || Object.keys(object).length > 0
+    ? undefined
+    : "an instance without public fields";
+}
+
+/** The name of a value's built-in type. Unlike instanceof, this works across realms. */
+export function tagOf(value: unknown): string {
+  return Object.prototype.toString.call(value).slice("[object ".length, -1);
+}

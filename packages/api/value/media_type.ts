@@ -1,0 +1,84 @@
+// Media types follow RFC 9110, section 8.3.1, restricted to ASCII. A stored type is returned in a
+// Content-Type header, where other characters are either illegal or decoded inconsistently.
+import { DndError } from "../errors.ts";
+
+export const JSON_TYPE = "application/json";
+export const TEXT_TYPE = "text/plain; charset=utf-8";
+export const BINARY_TYPE = "application/octet-stream";
+
+const MAX_LENGTH = 256;
+const TOKEN = String.raw`[\w!#$&^.+-]+`;
+const QUOTED_TEXT = String.raw`[\t !#-\[\]-~]*`;
+const PARAMETER = String.raw`[ \t]*;[ \t]*(${TOKEN})=(?:(${TOKEN})|"(${QUOTED_TEXT})")`;
+const PARAMETERS = new RegExp(PARAMETER, "g");
+const MEDIA_TYPE = new RegExp(`^${TOKEN}/${TOKEN}(?:${PARAMETER})*$`);
+
+/** Whether a media type is `application/json` or `text/json`, or has the suffix `+json`. */
+export function isJsonType(contentType: string): boolean {
+  const essence = essenceOf(contentType);
+  return essence === JSON_TYPE || essence === "text/json" || essence.endsWith("+json");
+}
+
+/** Whether a media type is `text/*` in UTF-8 (the default) or its subset ASCII. */
+export function isTextType(contentType: string): boolean {
+  const isText = essenceOf(contentType).startsWith("text/");
+  return isText && /^(utf-?8|us-ascii)$/i.test(charsetOf(contentType));
+}
+
+/** Whether a media type is the default of `curl -d`, which the HTTP API interprets as JSON. */
+export function isFormType(contentType: string): boolean {
+  return essenceOf(contentType) === "application/x-www-form-urlencoded";
+}
+
+/**
+ * The media type that readers see for a stored entry, always valid as a header. An absent type
+ * means JSON. A malformed one, which only a merge can introduce, means opaque bytes.
+ */
+export function contentTypeOf({
+  contentType = JSON_TYPE,
+}: {
+  contentType?: string | undefined;
+}): string {
+  return isMediaType(contentType) ? contentType : BINARY_TYPE;
+}
+
+/** Throws unless a new value may be stored under this media type. */
+export function checkMediaType(contentType: string): void {
+  const invalidType = (remedy: string) => {
+    const shown = JSON.stringify(String(contentType).slice(0, MAX_LENGTH));
+    return new DndError("unsupported-media-type", `Cannot store the type ${shown}: ${remedy}`, {
+      status: 415,
+      outcome: "not-applied",
+    });
+  };
+
+  if (!isMediaType(contentType)) {
+    throw invalidType(
+      `use a media type like text/plain, in at most ${MAX_LENGTH} ASCII characters`,
+    );
+  }
+  if (isJsonType(contentType) && !/^utf-?8$/i.test(charsetOf(contentType))) {
+    throw invalidType("JSON must be encoded in UTF-8");
+  }
+}
+
+function isMediaType(text: unknown): boolean {
+  return typeof text === "string" && text.length <= MAX_LENGTH && MEDIA_TYPE.test(text);
+}
+
+/** The type and subtype in lower case, without parameters. */
+function essenceOf(contentType: string): string {
+  const [essence = ""] = contentType.split(";", 1);
+  return essence.trim().toLowerCase();
+}
+
+function charsetOf(contentType: string): string {
+  // The search is quadratic in a run of spaces, and a valid media type is never longer than this.
+  const parameters = contentType.slice(0, MAX_LENGTH).matchAll(PARAMETERS);
+  for (const [, name = "", token, quoted = ""] of parameters) {
+    if (name.toLowerCase() === "charset") {
+      return token ?? quoted;
+    }
+  }
+  return "utf-8";
+}

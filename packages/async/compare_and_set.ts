@@ -1,0 +1,150 @@
+// The compare-and-set loop behind `update()`, shared by the HTTP client and the embedded node.
+import {
+  DndError,
+  isJsonType,
+  type Item,
+  type KeyValue,
+  type PutOptions,
+  type UpdateOptions,
+  type Updater,
+  type UpdateResult,
+} from "@dnd/api";
+
+// A conflict clears within a round trip, so these are far shorter than the delays after a failure.
+const INITIAL_WINDOW_MS = 10;
+const MAX_WINDOW_MS = 500;
+
+/** A retry starts only if this share of the timeout is left, since a timeout hides its outcome. */
+const RESERVED_SHARE = 0.1;
+
+const MAX_TIMER_MS = 2 ** 31 - 1;
+
+/** The key that {@linkcode runUpdate} reads and writes. */
+export interface UpdateTarget {
+  key: string;
+  store: Pick<KeyValue, "entry">;
+  /** Writes conditionally, and keeps the expiry time unless `ttlMs` is given. */
+  write: (value: unknown, options: PutOptions) => Promise<Omit<UpdateResult, "value">>;
+}
+
+/**
+ * Repeats a read and a conditional write, with exponential backoff and jitter. Only a failed
+ * precondition is retried: after any other error the write may have been applied.
+ */
+export async function runUpdate<T>(
+  { key, store, write }: UpdateTarget,
+  fn: Updater<T>,
+  options: UpdateOptions & { timeoutMs: number },
+): Promise<UpdateResult<T>> {
+  const { w, r = w, raw, ttlMs, contentType, signal, timeoutMs } = options;
+  const deadline = performance.now() + timeoutMs;
+
+  const callOptions = () => {
+    const remainingMs = Math.ceil(deadline - performance.now());
+    if (remainingMs <= 0) {
+      const message = `Cannot update ${JSON.stringify(key)}: timed out after ${timeoutMs} ms`;
+      throw new DndError("timeout", message, { status: 504, outcome: "not-applied" });
+    }
+    return { signal, timeoutMs: remainingMs };
+  };
+
+  for (let windowMs = INITIAL_WINDOW_MS; ; windowMs = Math.min(2 * windowMs, MAX_WINDOW_MS)) {
+    const current = await store.entry<T>(key, { r, raw, ...callOptions() }).catch(rethrowUnapplied);
+    const value = await runUpdater(() => fn(current?.value), { key, ...callOptions() });
+    const typed = withContentType(value, { current, contentType });
+    const condition = current === undefined ? { ifNoneMatch: "*" } : { ifMatch: current.version };
+
+    try {
+      const result = await write(typed.value, {
+        w,
+        ttlMs,
+        contentType: typed.contentType,
+        ...condition,
+        ...callOptions(),
+      });
+      return { ...result, value };
+    } catch (error) {
+      const isConflict = error instanceof DndError && error.code === "precondition-failed";
+      const delayMs = Math.random() * windowMs;
+      if (!isConflict || performance.now() + delayMs > deadline - timeoutMs * RESERVED_SHARE) {
+        throw error;
+      }
+      await sleep(delayMs, signal);
+    }
+  }
+}
+
+/** Waits for the caller's function, but not beyond the timeout or the signal. */
+async function runUpdater<T>(
+  compute: () => T | Promise<T>,
+  { key, timeoutMs, signal }: { key: string; timeoutMs: number; signal: AbortSignal | undefined },
+): Promise<T> {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  let onAbort = () => {};
+  try {
+    return await new Promise<T>((resolve, reject) => {
+      signal?.throwIfAborted();
+      onAbort = () => reject(signal?.reason as Error);
+      signal?.addEventListener("abort", onAbort);
+
+      const message = `Cannot update ${JSON.stringify(key)}: timed out computing the new value`;
+      timer = setTimeout(
+        () => reject(new DndError("timeout", message, { status: 504, outcome: "not-applied" })),
+        Math.min(timeoutMs, MAX_TIMER_MS),
+      );
+      Promise.resolve(compute()).then(resolve, reject);
+    });
+  } finally {
+    clearTimeout(timer);
+    signal?.removeEventListener("abort", onAbort);
+  }
+}
+
+/**
+ * Keeps the key's media type, unless the caller has chosen one, or has changed the kind of the
+ * value: bytes, text or JSON.
+ */
+function withContentType(
+  value: unknown,
+  { current, contentType }: { current: Item<unknown> | undefined; contentType: string | undefined },
+): { value: unknown; contentType: string | undefined } {
+  if (contentType !== undefined || current === undefined) {
+    return { value, contentType };
+  }
+
+  const isBytes = value instanceof Uint8Array;
+  const wasBytes = current.value instanceof Uint8Array;
+  if (isJsonType(current.contentType) && !isBytes && !wasBytes) {
+    // With a JSON media type, a bare string would be taken as JSON that is already serialized.
+    const json = typeof value === "string" ? JSON.stringify(value) : value;
+    return { value: json, contentType: current.contentType };
+  }
+
+  const isSameKind = isBytes ? wasBytes : typeof value === "string" && !wasBytes;
+  return { value, contentType: isSameKind ? current.contentType : undefined };
+}
+
+/** The error of a read has no outcome, but the caller of an update needs one. */
+function rethrowUnapplied(error: unknown): never {
+  if (error instanceof DndError) {
+    throw new DndError(error.code, error.message, {
+      ...error,
+      outcome: "not-applied",
+      cause: error,
+    });
+  }
+  throw error;
+}
+
+/** Resolves early if the signal aborts, which the next read then reports. */
+function sleep(delayMs: number, signal: AbortSignal | undefined): Promise<void> {
+  return new Promise((resolve) => {
+    const finish = () => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", finish);
+      resolve();
+    };
+    const timer = setTimeout(finish, delayMs);
+    signal?.addEventListener("abort", finish);
+  });
+}

@@ -1,0 +1,35 @@
+/**
+ * The asynchronous building blocks of dnd: a batching queue, deadlines, abort helpers and retries.
+ *
+ * @example
+ * ```ts
+ * import { batched, withTimeout } from "@dnd/async";
+ *
+ * // Concurrent callers share one call of the function.
+ * const double = batched(async (numbers: number[]) => numbers.map((number) => 2 * number));
+ *
+ * const results = Promise.all([double(1), double(2)]);
+ * console.log(await withTimeout(results, { timeoutMs: 1000 })); // [2, 4]
+ * ```
+ *
+ * @module
+ */
+export { offAbort, onAbort } from "./abort.ts";
+export { Backoff } from "./backoff.ts";
+export {
+  batched,
+  type BatchedOptions,
+  type BatchQueue,
+  DEFERRED,
+  type EnqueueOptions,
+  type ItemResult,
+  MAX_QUEUED_ITEMS,
+} from "./batched.ts";
+export { runUpdate, type UpdateTarget } from "./compare_and_set.ts";
+export {
+  MAX_TIMEOUT_MS,
+  SharedDeadlines,
+  TimeoutError,
+  type TimeoutOptions,
+  withTimeout,
+} from "./timeout.ts";

@@ -1,0 +1,17 @@
+/**
+ * The file operations that make the store's directory safe, for programs that keep files of their
+ * own beside it: an exclusive lock, and changes that survive a power failure.
+ *
+ * @example
+ * ```ts
+ * import { createDirectories, lockDirectory } from "@dnd/store/directory";
+ *
+ * await createDirectories("data");
+ * const lock = await lockDirectory("data");
+ * lock.release();
+ * ```
+ *
+ * @module
+ */
+export { type DirectoryLock, LOCK_FILE, lockDirectory } from "./directory_lock.ts";
+export { createDirectories, readIfExists, syncDirectory } from "./durable_files.ts";
