@@ -1,39 +1,46 @@
-/** The `code` of an error response from the HTTP API. An embedded node uses the same codes. */
-export type HttpErrorCode =
-  | "invalid-key"
-  | "key-too-large"
-  | "invalid-json"
-  | "invalid-argument"
-  | "unauthorized"
-  | "forbidden"
-  | "origin-not-allowed"
-  | "not-found"
-  | "no-such-route"
-  | "method-not-allowed"
-  | "foreign-cluster"
-  | "last-replica"
-  | "wrong-type"
-  | "overflow"
-  | "precondition-failed"
-  | "value-too-large"
-  | "body-too-large"
-  | "unsupported-media-type"
-  | "host-not-allowed"
-  | "too-many-requests"
-  | "headers-too-large"
-  | "internal"
-  | "not-ready"
-  | "quorum-unavailable"
-  | "storage-failed"
-  | "closed"
-  | "timeout"
-  | "storage-full";
+// The one error class of dnd. An error is created where the failure happens, and keeps its code
+// from the store through replication and the HTTP API to the client.
+
+/** The error codes of the HTTP API, each with its status. An embedded node uses the same codes. */
+export const HTTP_STATUS_BY_CODE = {
+  "invalid-key": 400,
+  "key-too-large": 400,
+  "invalid-json": 400,
+  "invalid-argument": 400,
+  unauthorized: 401,
+  forbidden: 403,
+  "origin-not-allowed": 403,
+  "not-found": 404,
+  "no-such-route": 404,
+  "method-not-allowed": 405,
+  "foreign-cluster": 409,
+  "last-replica": 409,
+  "wrong-type": 409,
+  overflow: 409,
+  "precondition-failed": 412,
+  "value-too-large": 413,
+  "body-too-large": 413,
+  "unsupported-media-type": 415,
+  "host-not-allowed": 421,
+  "too-many-requests": 429,
+  "headers-too-large": 431,
+  internal: 500,
+  "not-ready": 503,
+  "quorum-unavailable": 503,
+  "storage-failed": 503,
+  closed: 503,
+  timeout: 504,
+  "storage-full": 507,
+} as const;
+
+/** The `code` of an error response from the HTTP API. */
+export type HttpErrorCode = keyof typeof HTTP_STATUS_BY_CODE;
 
 /**
- * Codes that only the HTTP client produces: `unreachable` if the connection failed, and
+ * Codes for a request without a usable response: `unreachable` if the connection failed, and
  * `invalid-response` if the response is malformed or did not come from a dnd node.
  */
-type ClientErrorCode = "unreachable" | "invalid-response";
+type ConnectionErrorCode = "unreachable" | "invalid-response";
 
 /**
  * Codes for a node that cannot use its data directory or bind a port. A failure to bind keeps the
@@ -47,8 +54,20 @@ type NodeErrorCode = "data-directory-in-use" | "in-use" | "unsupported-format" |
  */
 type StorageErrorCode = "invalid-value" | "invalid-entry";
 
+/** Codes with which a node refuses a peer's RPC, besides `internal`. See `@dnd/protocol`. */
+type PeerErrorCode =
+  | "unknown-rpc"
+  | "unsupported-version"
+  | "browser-request"
+  | "wrong-cluster"
+  | "wrong-node"
+  | "invalid-request"
+  | "overloaded"
+  | "unavailable";
+
 /** Every `code` that a {@linkcode DndError} can have. */
-export type DndErrorCode = HttpErrorCode | ClientErrorCode | NodeErrorCode | StorageErrorCode;
+export type DndErrorCode =
+  HttpErrorCode | ConnectionErrorCode | NodeErrorCode | StorageErrorCode | PeerErrorCode;
 
 /**
  * The effect of a failed write:
@@ -60,7 +79,29 @@ export type DndErrorCode = HttpErrorCode | ClientErrorCode | NodeErrorCode | Sto
  */
 export type WriteOutcome = "not-applied" | "partial" | "unknown";
 
-/** The details of a {@linkcode DndError}. Each one is described on the property of that name. */
+/** These failures can interrupt a write that is in the log, or on its way to other replicas. */
+const INTERRUPTING_CODES: readonly DndErrorCode[] = [
+  "internal",
+  "storage-failed",
+  "closed",
+  "timeout",
+];
+
+/** Statuses of transient errors, which tell the caller when to retry. */
+const RETRYABLE_STATUSES = [429, 503];
+const RETRY_AFTER_MS = 1000;
+
+/** Messages quote their input, which may be as large as a request body. */
+const MAX_MESSAGE_LENGTH = 2048;
+
+/**
+ * The details of a {@linkcode DndError}. Each one is described on the property of that name.
+ *
+ * With a `status`, they describe a response and are taken as they are. Otherwise, a code of the
+ * HTTP API implies `status`, `retryAfterMs` and a default for `outcome`: `unknown` for `internal`,
+ * `storage-failed`, `closed` and `timeout`, and `not-applied` for the rest. Code that fails after
+ * it has started to write must therefore state the outcome.
+ */
 export interface DndErrorOptions {
   status?: number;
   outcome?: WriteOutcome;
@@ -68,12 +109,13 @@ export interface DndErrorOptions {
   required?: number;
   requestId?: string;
   retryAfterMs?: number;
+  peer?: { cluster: string; nodeId: string };
   cause?: unknown;
 }
 
 /**
- * The error thrown by the HTTP client and by an embedded node. Branch on `code`, which is stable;
- * the message may change between releases.
+ * The error thrown by the HTTP client, an embedded node and the store. Branch on `code`, which is
+ * stable; the message may change between releases.
  *
  * @example
  * ```ts
@@ -99,20 +141,52 @@ export class DndError extends Error {
   readonly requestId: string | undefined;
   /** How long the node asks the caller to wait before retrying, in milliseconds. */
   readonly retryAfterMs: number | undefined;
+  /** For a refused RPC, the node that responded. */
+  readonly peer: DndErrorOptions["peer"];
 
   constructor(code: DndErrorCode, message: string, options: DndErrorOptions = {}) {
-    super(message, { cause: options.cause });
+    super(shorten(message), { cause: options.cause });
+    const implied = options.status === undefined ? impliedBy(code) : {};
+
     this.code = code;
-    this.status = options.status ?? 0;
-    this.outcome = options.outcome;
+    this.status = options.status ?? implied.status ?? 0;
+    this.outcome = options.outcome ?? implied.outcome;
     this.acked = options.acked;
     this.required = options.required;
     this.requestId = options.requestId;
-    this.retryAfterMs = options.retryAfterMs;
+    this.retryAfterMs = options.retryAfterMs ?? implied.retryAfterMs;
+    this.peer = options.peer;
   }
 }
 
 /** Creates the error for an argument that was rejected before anything was written. */
 export function invalidArgument(message: string, cause?: unknown): DndError {
-  return new DndError("invalid-argument", message, { status: 400, outcome: "not-applied", cause });
+  return new DndError("invalid-argument", message, { cause });
+}
+
+/** Whether a value is a {@linkcode DndError} with one of the given codes. */
+export function hasCode(error: unknown, ...codes: DndErrorCode[]): boolean {
+  return error instanceof DndError && codes.includes(error.code);
+}
+
+function impliedBy(code: DndErrorCode): DndErrorOptions {
+  if (!Object.hasOwn(HTTP_STATUS_BY_CODE, code)) {
+    return {};
+  }
+
+  const status = HTTP_STATUS_BY_CODE[code as HttpErrorCode];
+  return {
+    status,
+    outcome: INTERRUPTING_CODES.includes(code) ? "unknown" : "not-applied",
+    retryAfterMs: RETRYABLE_STATUSES.includes(status) ? RETRY_AFTER_MS : undefined,
+  };
+}
+
+function shorten(message: string): string {
+  if (message.length <= MAX_MESSAGE_LENGTH) {
+    return message;
+  }
+  // The text is copied, because a slice would keep the whole message in memory.
+  const start = new TextEncoder().encode(message.slice(0, MAX_MESSAGE_LENGTH));
+  return `${new TextDecoder().decode(start)}...`;
 }

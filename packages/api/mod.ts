@@ -63,6 +63,8 @@ export {
   DndError,
   type DndErrorCode,
   type DndErrorOptions,
+  hasCode,
+  HTTP_STATUS_BY_CODE,
   type HttpErrorCode,
   invalidArgument,
   type WriteOutcome,

@@ -43,7 +43,7 @@ export async function runUpdate<T>(
     const remainingMs = Math.ceil(deadline - performance.now());
     if (remainingMs <= 0) {
       const message = `Cannot update ${JSON.stringify(key)}: timed out after ${timeoutMs} ms`;
-      throw new DndError("timeout", message, { status: 504, outcome: "not-applied" });
+      throw new DndError("timeout", message, { outcome: "not-applied" });
     }
     return { signal, timeoutMs: remainingMs };
   };
@@ -89,7 +89,7 @@ async function runUpdater<T>(
 
       const message = `Cannot update ${JSON.stringify(key)}: timed out computing the new value`;
       timer = setTimeout(
-        () => reject(new DndError("timeout", message, { status: 504, outcome: "not-applied" })),
+        () => reject(new DndError("timeout", message, { outcome: "not-applied" })),
         Math.min(timeoutMs, MAX_TIMER_MS),
       );
       Promise.resolve(compute()).then(resolve, reject);

@@ -26,10 +26,4 @@ export {
   MAX_QUEUED_ITEMS,
 } from "./batched.ts";
 export { runUpdate, type UpdateTarget } from "./compare_and_set.ts";
-export {
-  MAX_TIMEOUT_MS,
-  SharedDeadlines,
-  TimeoutError,
-  type TimeoutOptions,
-  withTimeout,
-} from "./timeout.ts";
+export { MAX_TIMEOUT_MS, SharedDeadlines, type TimeoutOptions, withTimeout } from "./timeout.ts";

@@ -1,15 +1,12 @@
+import { DndError } from "@dnd/api";
 import { createSharedController, offAbort, onAbort } from "./abort.ts";
 
 /** The longest delay that a Node.js timer supports, about 24.8 days. */
 export const MAX_TIMEOUT_MS: number = 2 ** 31 - 1;
 
-/** An operation did not finish within its timeout. It may still be running. */
-export class TimeoutError extends Error {
-  override readonly name: string = "TimeoutError";
-
-  constructor(timeoutMs: number) {
-    super(`Timed out after ${timeoutMs} ms`);
-  }
+/** The operation may still be running, so the outcome is `unknown`. */
+function timeoutError(timeoutMs: number): DndError {
+  return new DndError("timeout", `Timed out after ${timeoutMs} ms`);
 }
 
 /** Options of {@linkcode withTimeout}. */
@@ -29,7 +26,7 @@ export interface TimeoutOptions {
  * Waits for an operation, but no longer than a timeout.
  *
  * @param operation a promise, or a function that receives a signal which aborts when the wait ends
- * @throws {TimeoutError} at the timeout; the reason of `options.signal` if that aborts first
+ * @throws {DndError} `timeout` at the timeout; the reason of `options.signal` if that aborts first
  * @example
  * ```ts
  * import { setTimeout } from "node:timers/promises";
@@ -63,7 +60,7 @@ export async function withTimeout<T>(
         reject(signal?.reason as Error);
         controller?.abort(signal?.reason);
       };
-      const onTimeout = (error: TimeoutError) => {
+      const onTimeout = (error: DndError) => {
         if (graceMs > 0) {
           timer = setTimeout(() => reject(error), graceMs);
         } else {
@@ -79,7 +76,7 @@ export async function withTimeout<T>(
       onAbort(signal, abandon);
       if (timeoutMs !== undefined) {
         const delayMs = Math.min(timeoutMs, MAX_TIMEOUT_MS);
-        timer = setTimeout(() => onTimeout(new TimeoutError(timeoutMs)), delayMs);
+        timer = setTimeout(() => onTimeout(timeoutError(timeoutMs)), delayMs);
       }
     });
   } finally {
@@ -115,7 +112,7 @@ export class SharedDeadlines {
     this.#graceMs = graceMs;
   }
 
-  /** @throws {TimeoutError} if the operation has not settled by the end of the grace period */
+  /** @throws {DndError} `timeout` if the operation has not settled by the end of the grace period */
   async run<T>(operation: (signal: AbortSignal) => Promise<T>): Promise<T> {
     if (this.#current === undefined || performance.now() >= this.#current.closesAt) {
       this.#current = this.#createCohort();
@@ -142,7 +139,7 @@ export class SharedDeadlines {
     const controller = createSharedController();
 
     const onTimeout = () => {
-      const error = new TimeoutError(this.#timeoutMs);
+      const error = timeoutError(this.#timeoutMs);
       if (cohort.pending.size > 0) {
         const failAll = () => cohort.pending.forEach((fail) => fail(error));
         cohort.timer = setTimeout(failAll, this.#graceMs);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { expect } from "chai";
-import { SharedDeadlines, TimeoutError, withTimeout } from "./timeout.ts";
+import { SharedDeadlines, withTimeout } from "./timeout.ts";
 
 const never = new Promise<never>(() => {});
 
@@ -17,7 +17,7 @@ describe("withTimeout", () => {
       return never;
     };
 
-    await assert.rejects(withTimeout(operation, { timeoutMs: 1 }), TimeoutError);
+    await assert.rejects(withTimeout(operation, { timeoutMs: 1 }), { code: "timeout" });
     expect(received?.aborted).to.equal(true);
   });
 
@@ -56,7 +56,7 @@ describe("SharedDeadlines", () => {
 
     const stuck = deadlines.run(() => never);
     expect(await deadlines.run(() => Promise.resolve(1))).to.equal(1);
-    await assert.rejects(stuck, TimeoutError);
+    await assert.rejects(stuck, { code: "timeout" });
   });
 
   it("gives a later operation a deadline of its own", async () => {

@@ -5,12 +5,12 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { DndError } from "@dnd/api";
 import { type Entry, partitionOf, type RpcName } from "@dnd/protocol";
 import { VersionedMap } from "@dnd/store";
 import { Claims } from "./atomic/claims.ts";
 import { ChangeFeed } from "./change_feed.ts";
 import type { NodeContext } from "./context.ts";
-import { ReplicationError } from "./errors.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import type { Member } from "./member.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
@@ -19,7 +19,7 @@ import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
 import { Replicator } from "./replicator.ts";
 import { RpcClient } from "./rpc/client.ts";
 import { handleRpc } from "./rpc/handlers.ts";
-import { NotDeliveredError, type Transport, type TransportRequest } from "./rpc/transport.ts";
+import { notDeliveredError, type Transport, type TransportRequest } from "./rpc/transport.ts";
 
 const DEADLINE_MS = 60_000;
 const POLL_INTERVAL_MS = 20;
@@ -75,7 +75,7 @@ export class TestNetwork {
 
       const endpoint = this.#endpoints.get(to);
       if (endpoint?.member.isAlive !== true) {
-        throw new NotDeliveredError(`${to} refused the connection`);
+        throw notDeliveredError(`${to} refused the connection`);
       }
       return endpoint.handleRpc(request.name, request.body);
     };
@@ -321,12 +321,12 @@ export function briefly(): { signal: AbortSignal } {
 }
 
 /** Resolves to the error of a request that must fail. */
-export async function failureOf(request: Promise<unknown>): Promise<ReplicationError> {
+export async function failureOf(request: Promise<unknown>): Promise<DndError> {
   const error: unknown = await request.then(
     () => assert.fail("The request succeeded"),
     (reason: unknown) => reason,
   );
-  assert(error instanceof ReplicationError, error as Error);
+  assert(error instanceof DndError, error as Error);
   return error;
 }
 

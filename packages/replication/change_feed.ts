@@ -5,7 +5,8 @@
 // replica reports the same write. Repairs by anti-entropy are not reported.
 import { randomUUID } from "node:crypto";
 import { EventEmitter, once } from "node:events";
-import { TimeoutError, withTimeout } from "@dnd/async";
+import { hasCode } from "@dnd/api";
+import { withTimeout } from "@dnd/async";
 import {
   type Change,
   ChangeType,
@@ -231,7 +232,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
         this.#emitNew(response.changes);
       } catch (error) {
         // A peer that refuses connections is not running. One that times out may still be.
-        hasTimedOut ||= error instanceof TimeoutError;
+        hasTimedOut ||= hasCode(error, "timeout");
         await sleep(RETRY_DELAY_MS);
       }
       onPolled();

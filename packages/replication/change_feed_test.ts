@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { TimeoutError } from "@dnd/async";
+import { DndError } from "@dnd/api";
 import { ChangeType } from "@dnd/protocol";
 import { expect } from "chai";
 import { StaticCluster, type TestNode, textEntry, textOf, until } from "./_test_utils.ts";
@@ -83,7 +83,7 @@ describe("ChangeFeed", () => {
   it("reports a gap if a peer timed out and then has an unknown epoch", async () => {
     cluster.network.intercept = () => {
       cluster.network.intercept = () => {};
-      throw new TimeoutError(5_000);
+      throw new DndError("timeout", "Timed out");
     };
     await watcher.changeFeed.subscribe();
 

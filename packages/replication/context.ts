@@ -1,4 +1,4 @@
-import { DndError } from "@dnd/api";
+import { hasCode } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import type { ChangeFeed } from "./change_feed.ts";
@@ -46,7 +46,5 @@ export async function mergeReplicated(
 
 /** Whether the local disk is full or has failed. */
 export function isDiskError(error: unknown): boolean {
-  return (
-    error instanceof DndError && (error.code === "storage-full" || error.code === "storage-failed")
-  );
+  return hasCode(error, "storage-full", "storage-failed");
 }

@@ -43,13 +43,13 @@
  *
  * @module
  */
+export { DndError } from "@dnd/api";
 export type { ChangeFeed } from "./change_feed.ts";
 export type { ListedEntry, ListRequest, ListResult } from "./coordinator/list.ts";
 export { type ConsistencyLevel, needsQuorum } from "./coordinator/quorum.ts";
 export type { ReadOptions } from "./coordinator/read.ts";
 export type { NewEntry, WriteOptions, WriteResult } from "./coordinator/write.ts";
 export type { ClusterStatus, MemberStatus, ReplicaReport } from "./diagnostics.ts";
-export { ReplicationError, type ReplicationErrorCode, type WriteOutcome } from "./errors.ts";
 export { REJECTION_REASONS, type RejectionReason, type ReplicationEvents } from "./events.ts";
 export type { ClusterHealth, Health } from "./health.ts";
 export type { Issue, IssueCode } from "./issue.ts";
@@ -67,4 +67,4 @@ export { PeerClient } from "./rpc/http_client.ts";
 export type { ConnectionLimits } from "./rpc/connection_table.ts";
 export { PeerServer, type PeerServerOptions, type RpcHandler } from "./rpc/http_server.ts";
 export { readBatch } from "./rpc/read_batch.ts";
-export { PeerError, type Transport, type TransportRequest } from "./rpc/transport.ts";
+export { isRpcError, type Transport, type TransportRequest } from "./rpc/transport.ts";

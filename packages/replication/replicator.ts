@@ -1,5 +1,6 @@
 import { EventEmitter } from "node:events";
-import { MAX_QUEUED_ITEMS, SharedDeadlines, TimeoutError } from "@dnd/async";
+import { DndError } from "@dnd/api";
+import { MAX_QUEUED_ITEMS, SharedDeadlines } from "@dnd/async";
 import { type Entry, partitionOf, type RpcName, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { Claims } from "./atomic/claims.ts";
@@ -20,7 +21,6 @@ import {
   type ReplicaReport,
 } from "./diagnostics.ts";
 import { DiskSampler } from "./disk_sampler.ts";
-import { ReplicationError } from "./errors.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import type { Issue } from "./issue.ts";
 import { MaintenanceLoop, type MaintenanceOptions } from "./maintenance.ts";
@@ -174,7 +174,7 @@ export class Replicator {
    * Reads a key.
    *
    * @returns undefined if the key is absent, deleted or expired
-   * @throws {ReplicationError} `not-ready`, `quorum-unavailable`, `timeout`, `invalid-argument`
+   * @throws {DndError} `not-ready`, `quorum-unavailable`, `timeout`, `invalid-argument`
    */
   read(key: string, options: ReadOptions = {}): Promise<Entry | undefined> {
     this.#readRate.record();
@@ -186,7 +186,7 @@ export class Replicator {
   /**
    * Stores a value, or deletes the key if the entry has none.
    *
-   * @throws {ReplicationError} `precondition-failed`, `quorum-unavailable`, `not-ready`, `timeout`,
+   * @throws {DndError} `precondition-failed`, `quorum-unavailable`, `not-ready`, `timeout`,
    * `invalid-argument`, `storage-full` or `storage-failed`, each with the `outcome` of the write
    * @throws {DndError} if the entry is invalid, or this node is its only replica and fails
    */
@@ -208,7 +208,7 @@ export class Replicator {
    * Replaces the time to live of a key, or removes it if `ttlMs` is absent. The value is kept, and
    * a concurrent write or delete is never undone.
    *
-   * @throws {ReplicationError} `not-found` if the key is absent; otherwise as {@linkcode write}
+   * @throws {DndError} `not-found` if the key is absent; otherwise as {@linkcode write}
    */
   touch(key: string, options: WriteOptions = {}): Promise<WriteResult> {
     return this.#modify({ key, touch: {} }, options);
@@ -217,7 +217,7 @@ export class Replicator {
   /**
    * Adds a safe integer to a JSON integer. An absent key starts at 0, and only then gets `ttlMs`.
    *
-   * @throws {ReplicationError} `wrong-type` or `overflow`; otherwise as {@linkcode write}
+   * @throws {DndError} `wrong-type` or `overflow`; otherwise as {@linkcode write}
    */
   increment(
     { key, by }: { key: string; by: number },
@@ -230,7 +230,7 @@ export class Replicator {
    * Applies a JSON Merge Patch (RFC 7396), which must be valid JSON in UTF-8. Creates an absent
    * key, and keeps the expiry time unless `ttlMs` is given.
    *
-   * @throws {ReplicationError} `wrong-type`; `value-too-large` if the result exceeds
+   * @throws {DndError} `wrong-type`; `value-too-large` if the result exceeds
    * `maxValueBytes`; otherwise as {@linkcode write}
    */
   patch(
@@ -244,7 +244,7 @@ export class Replicator {
    * Lists one page of keys. A page may be shorter than the limit even if more keys follow; only
    * `nextCursor` indicates that.
    *
-   * @throws {ReplicationError} `not-ready` if some partition has no reachable in-sync replica
+   * @throws {DndError} `not-ready` if some partition has no reachable in-sync replica
    */
   list(request: ListRequest, signal?: AbortSignal): Promise<ListResult> {
     this.#readRate.record();
@@ -290,13 +290,13 @@ export class Replicator {
   /**
    * Changes the replication factor of the whole cluster. Rebalancing follows in the background.
    *
-   * @throws {ReplicationError} `not-ready` if this node has not reached its seeds yet
+   * @throws {DndError} `not-ready` if this node has not reached its seeds yet
    */
   async setReplicationFactor(replicationFactor: ReplicationFactor): Promise<void> {
     const { map, placement } = this.#context;
     if (placement.awaitsFirstPeer && !placement.isInitialized) {
       const message = "Cannot set the replication factor: this node has not reached its seeds yet";
-      throw new ReplicationError("not-ready", message);
+      throw new DndError("not-ready", message);
     }
 
     placement.setReplicationFactor(replicationFactor, map.replica.clock.now());
@@ -307,7 +307,7 @@ export class Replicator {
    * Hands off all partitions, so that this node can leave the cluster. The peers must also see it
    * as `isLeaving`.
    *
-   * @throws {ReplicationError} `timeout` if the signal aborts first
+   * @throws {DndError} `timeout` if the signal aborts first
    */
   decommission(signal?: AbortSignal): Promise<void> {
     return decommission(this.#context, { progress: this.#maintenance, signal });
@@ -396,7 +396,7 @@ export class Replicator {
     // This bounds everything that waits for the startup gate or for a quorum.
     if (this.#requestsInFlight >= MAX_QUEUED_ITEMS) {
       const message = `Overloaded: ${MAX_QUEUED_ITEMS} requests are in progress. Retry later`;
-      throw new ReplicationError("too-many-requests", message);
+      throw new DndError("too-many-requests", message);
     }
 
     this.#requestsInFlight++;
@@ -411,10 +411,7 @@ export class Replicator {
       }
       return await this.#defaultDeadlines.run(run);
     } catch (cause) {
-      if (cause instanceof TimeoutError) {
-        throw new ReplicationError("timeout", cause.message, { outcome: "unknown", cause });
-      }
-      if (cause instanceof ReplicationError && cause.code === "quorum-unavailable") {
+      if (cause instanceof DndError && cause.code === "quorum-unavailable") {
         this.events.emit("quorumFailure", writesTo === undefined ? "read" : "write");
       }
       throw cause;

@@ -72,7 +72,7 @@ export function encodePatch(patch: unknown): Uint8Array<ArrayBuffer> {
     }
     // The original message suggests another media type, which a patch cannot have.
     const message = 'Invalid patch: expected JSON, such as {"name": "Jack"}';
-    throw new DndError(cause.code, message, { status: 400, outcome: "not-applied", cause });
+    throw new DndError(cause.code, message, { cause });
   }
 }
 
@@ -134,6 +134,6 @@ function checkJson(bytes: Uint8Array, contentType: string): void {
     const reason = cause instanceof RangeError ? cause.message : "it is not valid JSON";
     const remedy = "Correct it, or declare another type, such as Content-Type: text/plain";
     const message = `Cannot store the value as ${contentType}: ${reason}. ${remedy}`;
-    throw new DndError("invalid-json", message, { status: 400, outcome: "not-applied", cause });
+    throw new DndError("invalid-json", message, { cause });
   }
 }

@@ -147,8 +147,6 @@ export function stringifyJson(value: unknown): string {
     const reason = cause instanceof Error ? cause.message : String(cause);
     const remedy = `Use a string, a Uint8Array, or plain data of up to ${MAX_JSON_DEPTH} levels`;
     throw new DndError("invalid-argument", `Cannot store the value: ${reason}. ${remedy}`, {
-      status: 400,
-      outcome: "not-applied",
       cause,
     });
   }

@@ -46,10 +46,7 @@ export function contentTypeOf({
 export function checkMediaType(contentType: string): void {
   const invalidType = (remedy: string) => {
     const shown = JSON.stringify(String(contentType).slice(0, MAX_LENGTH));
-    return new DndError("unsupported-media-type", `Cannot store the type ${shown}: ${remedy}`, {
-      status: 415,
-      outcome: "not-applied",
-    });
+    return new DndError("unsupported-media-type", `Cannot store the type ${shown}: ${remedy}`);
   };
 
   if (!isMediaType(contentType)) {

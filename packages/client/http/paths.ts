@@ -6,10 +6,7 @@ export type Query = Record<string, string | number | boolean | undefined>;
 /** Builds the path for a key, percent-encoding everything except its slashes. */
 export function keyPath(route: "/kv" | "/increment" | "/explain", key: string): string {
   if (key === "") {
-    throw new DndError("invalid-key", "A key must not be empty", {
-      status: 400,
-      outcome: "not-applied",
-    });
+    throw new DndError("invalid-key", "A key must not be empty");
   }
   if (hasDotSegment(key)) {
     throw invalidArgument(

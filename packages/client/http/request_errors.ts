@@ -38,6 +38,7 @@ interface Failure {
 /** Creates the error for a request that ended without a complete response. */
 export function requestError(request: ApiRequest, failure: Failure): DndError {
   return new DndError(failure.code, `Cannot ${request.action}: ${failure.reason}`, {
+    status: 0,
     outcome: request.isWrite === true ? failure.outcome : undefined,
     cause: failure.cause,
   });

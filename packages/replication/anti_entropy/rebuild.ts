@@ -1,5 +1,4 @@
-import { DndError } from "@dnd/api";
-import type { NodeContext } from "../context.ts";
+import { isDiskError, type NodeContext } from "../context.ts";
 import { fetchInSyncPartitions } from "../diagnostics.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { syncWithPeer, type SyncOptions } from "./sync.ts";
@@ -29,7 +28,7 @@ export async function rebuildFromReplicas(
       await syncWithPeer(context, peer, { ...PUSH_EVERYTHING, signal });
     } catch (error) {
       // Entries that cannot be read any more cannot be saved either.
-      if (!(error instanceof DndError)) {
+      if (!isDiskError(error)) {
         throw error;
       }
     }

@@ -9,16 +9,16 @@
 // a deadline with the primary's clock would turn clock skew into an outage. Instead the primary
 // reports that a later write has superseded the request, and only a coordinator whose client is
 // still waiting sends it again.
+import { DndError } from "@dnd/api";
 import { type Entry, ModifyStatus, partitionOf, type ReadModifyWrite } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
 import { needsQuorum, requiredResponses } from "../coordinator/quorum.ts";
 import { queryQuorum } from "../coordinator/read.ts";
 import { replicateAsync } from "../coordinator/replicate.ts";
 import { quorumWrite, type WriteOptions, type WriteResult } from "../coordinator/write.ts";
-import { ReplicationError } from "../errors.ts";
 import { displayName } from "../member.ts";
 import type { PlacementMember } from "../placement/consistent_hashing.ts";
-import { isOverload, NotDeliveredError } from "../rpc/transport.ts";
+import { isNotDelivered, isOverload } from "../rpc/transport.ts";
 import { findNewestKnown } from "./newest_known.ts";
 import { applyOnPrimary, type PrimaryResult } from "./primary.ts";
 
@@ -88,7 +88,7 @@ export async function readModifyWrite(
 /**
  * Has the key's primary replica apply an operation, at most once.
  *
- * @throws {ReplicationError} with the outcome `unknown` if the primary may have applied it
+ * @throws {DndError} with the outcome `unknown` if the primary may have applied it
  */
 async function sendToPrimary(
   context: NodeContext,
@@ -117,36 +117,36 @@ async function sendToPrimary(
         sawFullDisk = true;
         continue;
       case ModifyStatus.preconditionFailed:
-        throw new ReplicationError("precondition-failed", describe("the precondition failed"));
+        throw new DndError("precondition-failed", describe("the precondition failed"));
       case ModifyStatus.notFound:
-        throw new ReplicationError("not-found", describe("the key does not exist"));
+        throw new DndError("not-found", describe("the key does not exist"));
       case ModifyStatus.wrongType: {
         const expected = request.increment === undefined ? "JSON" : "a JSON integer";
-        throw new ReplicationError("wrong-type", describe(`its value is not ${expected}`));
+        throw new DndError("wrong-type", describe(`its value is not ${expected}`));
       }
       case ModifyStatus.overflow: {
         const limit = Number.MAX_SAFE_INTEGER;
         const reason = `its value and the sum must be between -${limit} and ${limit}`;
-        throw new ReplicationError("overflow", describe(reason));
+        throw new DndError("overflow", describe(reason));
       }
       case ModifyStatus.tooLarge: {
         const reason = `the result exceeds the limit of ${request.mergePatch?.maxValueBytes} bytes`;
-        throw new ReplicationError("value-too-large", describe(reason));
+        throw new DndError("value-too-large", describe(reason));
       }
       case ModifyStatus.overloaded:
-        throw new ReplicationError("too-many-requests", describe("its primary is overloaded"));
+        throw new DndError("too-many-requests", describe("its primary is overloaded"));
       default: {
         const message = describe("storage failed on its primary replica");
-        throw new ReplicationError("storage-failed", message, { outcome: "unknown" });
+        throw new DndError("storage-failed", message, { outcome: "unknown" });
       }
     }
   }
 
   if (sawFullDisk) {
-    throw new ReplicationError("storage-full", describe("the disk is full"));
+    throw new DndError("storage-full", describe("the disk is full"));
   }
   const reason = `no in-sync replica of partition ${partition} is reachable`;
-  throw new ReplicationError("not-ready", describe(reason));
+  throw new DndError("not-ready", describe(reason));
 }
 
 /** Sends the request to one member, and again whenever the member explicitly allows that. */
@@ -177,7 +177,7 @@ async function sendToMember(
   }
 
   const message = describeFailure(request, "timed out before it was applied");
-  throw new ReplicationError("timeout", message);
+  throw new DndError("timeout", message, { outcome: "not-applied" });
 }
 
 async function deliver(
@@ -193,7 +193,7 @@ async function deliver(
   try {
     return await context.rpc.to(member).modify(operation, signal);
   } catch (cause) {
-    if (cause instanceof NotDeliveredError) {
+    if (isNotDelivered(cause)) {
       return "unreachable";
     }
     if (isOverload(cause)) {
@@ -202,7 +202,7 @@ async function deliver(
     }
     const reason = `its primary replica ${displayName(member)} did not respond`;
     const message = describeFailure(operation, reason);
-    throw new ReplicationError("timeout", message, { outcome: "unknown", cause });
+    throw new DndError("timeout", message, { outcome: "unknown", cause });
   }
 }
 

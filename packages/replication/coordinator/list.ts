@@ -1,9 +1,9 @@
 // Listing keys in order. Keys are partitioned by hash, so every page needs every partition. The
 // coordinator starts with its own replicas and then queries as few peers as cover the rest.
+import { DndError } from "@dnd/api";
 import { type Entry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { resultWithin } from "../_async.ts";
 import type { NodeContext } from "../context.ts";
-import { ReplicationError } from "../errors.ts";
 import type { Member } from "../member.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import { inSyncPartitionsOf } from "../rpc/peer_channel.ts";
@@ -56,7 +56,7 @@ interface PartialList extends ListResult {
 /**
  * Lists one page of the cluster's keys.
  *
- * @throws {ReplicationError} `not-ready` if some partition has no reachable in-sync replica
+ * @throws {DndError} `not-ready` if some partition has no reachable in-sync replica
  */
 export async function list(context: NodeContext, request: ListRequest): Promise<ListResult> {
   const { placement } = context;
@@ -99,7 +99,7 @@ export async function list(context: NodeContext, request: ListRequest): Promise<
   }
   if (uncovered.length > 0) {
     const count = `${uncovered.length} of ${PARTITION_COUNT} partitions`;
-    throw new ReplicationError("not-ready", `Cannot list: ${count} have no reachable replica`);
+    throw new DndError("not-ready", `Cannot list: ${count} have no reachable replica`);
   }
   return toPage(entries, { upTo, limit: request.limit });
 }

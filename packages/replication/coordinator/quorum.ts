@@ -7,14 +7,14 @@
 //
 // A coordinator waits only while a quorum may still form: for a response, for a transfer, or to
 // learn the state of a member. Once too many replicas are known to have failed, it gives up.
+import { DndError } from "@dnd/api";
 import { offAbort, onAbort } from "@dnd/async";
 import { sleep } from "../_async.ts";
 import type { NodeContext } from "../context.ts";
-import { ReplicationError } from "../errors.ts";
 import { displayName, type Member } from "../member.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { ReplicaResponse } from "../rpc/peer_channel.ts";
-import { isOverload, PeerError } from "../rpc/transport.ts";
+import { isOverload, isRpcError } from "../rpc/transport.ts";
 
 /**
  * How many replicas must respond to a request (Dynamo's R and W): `one`, a majority (`quorum`),
@@ -82,7 +82,7 @@ export function needsQuorum(level: ConsistencyLevel): boolean {
  * Converts a consistency level to a number of replicas. A new node first waits until it has learned
  * the replication factor.
  *
- * @throws {ReplicationError} `invalid-argument`; `quorum-unavailable` if the node has not joined
+ * @throws {DndError} `invalid-argument`; `quorum-unavailable` if the node has not joined
  */
 export async function requiredResponses(
   placement: Placement,
@@ -96,7 +96,7 @@ export async function requiredResponses(
   if (level !== "quorum" && level !== "all" && !isPositiveInteger) {
     const remedy = "use one, quorum, all, or an integer from 1";
     const message = `Cannot use the consistency level ${String(level)}: ${remedy}`;
-    throw new ReplicationError("invalid-argument", message);
+    throw new DndError("invalid-argument", message);
   }
 
   await awaitJoined(placement, signal);
@@ -110,7 +110,7 @@ export async function requiredResponses(
   }
   if (Number(level) > replicaCount) {
     const message = `Cannot require ${level} replicas: the key has only ${replicaCount}`;
-    throw new ReplicationError("invalid-argument", message);
+    throw new DndError("invalid-argument", message);
   }
   return Number(level);
 }
@@ -308,7 +308,7 @@ function hasFailed({ placement, rpc }: NodeContext, id: string, tally: Tally): b
   }
 
   const error = tally.errors.get(id);
-  if (error instanceof PeerError) {
+  if (isRpcError(error)) {
     return error.code === "internal";
   }
   return id === placement.self.id && error !== undefined && !isOverload(error);
@@ -340,6 +340,6 @@ async function awaitJoined(placement: Placement, signal: AbortSignal): Promise<v
 
   if (!hasJoined()) {
     const message = "Cannot reach a quorum: this node has not joined its cluster. Check its seeds";
-    throw new ReplicationError("quorum-unavailable", message);
+    throw new DndError("quorum-unavailable", message);
   }
 }

@@ -1,11 +1,11 @@
 // The read path (Dynamo, section 4.5). A plain read uses one replica, the local one if possible. A
 // quorum read compares several, and returns the newest version.
+import { DndError } from "@dnd/api";
 import { withTimeout } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { applyExpiry, type RecordOptions, supersedes } from "@dnd/store/replica";
 import { gatherResponses, resultWithin } from "../_async.ts";
 import type { NodeContext } from "../context.ts";
-import { ReplicationError } from "../errors.ts";
 import type { Member } from "../member.ts";
 import type { ReplicaResponse } from "../rpc/peer_channel.ts";
 import {
@@ -62,7 +62,7 @@ export async function read(
   const live = liveEntry(context, entry);
   if (!isInSync && live === undefined) {
     const reason = `no in-sync replica of partition ${partition} is reachable`;
-    throw new ReplicationError("not-ready", `Cannot read ${JSON.stringify(key)}: ${reason}`);
+    throw new DndError("not-ready", `Cannot read ${JSON.stringify(key)}: ${reason}`);
   }
   return live;
 }
@@ -90,7 +90,7 @@ export async function queryQuorum(
   if (!reachedQuorum) {
     const reason = `${countInSync(responses)} of ${required} required replicas responded`;
     const message = `No quorum for ${JSON.stringify(key)}: ${reason} (${shortfall})`;
-    throw new ReplicationError("quorum-unavailable", message);
+    throw new DndError("quorum-unavailable", message);
   }
 
   const newest = newestEntry(responses);
@@ -216,7 +216,9 @@ async function awaitDisk<T>(localRead: Promise<T>, signal: AbortSignal): Promise
     return await withTimeout(localRead, { signal });
   } catch (error) {
     if (signal.aborted && error === signal.reason) {
-      throw new ReplicationError("timeout", "Cannot read: timed out waiting for the local disk");
+      throw new DndError("timeout", "Cannot read: timed out waiting for the local disk", {
+        outcome: "not-applied",
+      });
     }
     throw error;
   }

@@ -5,16 +5,16 @@
 // by one quorum read and missed by the next. This is the write-back phase of Attiya, Bar-Noy and
 // Dolev, "Sharing Memory Robustly in Message-Passing Systems", 1995, which Cassandra calls blocking
 // read repair. It makes quorum operations linearizable per key.
+import { DndError } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
-import { ReplicationError } from "../errors.ts";
 import { requiredResponses } from "./quorum.ts";
 import { replicateToQuorum } from "./replicate.ts";
 
 /**
  * Writes the newest entry or tombstone of a quorum read back to a majority of the replicas.
  *
- * @throws {ReplicationError} `quorum-unavailable`
+ * @throws {DndError} `quorum-unavailable`
  */
 export async function readRepair(
   context: NodeContext,
@@ -36,6 +36,6 @@ export async function readRepair(
   if (!reachedQuorum) {
     const reason = `read repair did not reach a majority of replicas (${shortfall})`;
     const message = `Cannot read ${JSON.stringify(newest.key)}: ${reason}`;
-    throw new ReplicationError("quorum-unavailable", message);
+    throw new DndError("quorum-unavailable", message);
   }
 }

@@ -4,11 +4,10 @@
 // it. If none is reachable, a fallback member stores it. Unlike Dynamo, the fallback keeps no hint:
 // it has data of a partition that is not assigned to it, which the rebalancer hands off like any
 // other (rebalance/rebalancer.ts).
-import { DndError } from "@dnd/api";
+import { DndError, hasCode } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { gatherResponses, resultWithin } from "../_async.ts";
 import { applyLocal, isDiskError, type NodeContext } from "../context.ts";
-import { ReplicationError } from "../errors.ts";
 import { HEDGE_DELAY_MS } from "./read.ts";
 
 /** Sends an entry to every replica, and waits until one node, ideally this one, has stored it. */
@@ -34,7 +33,7 @@ export async function sloppyWrite(
       peers.some((peer) => rpc.to(peer).hasRoomFor(entry) || !rpc.to(peer).isResponsive);
   if (!hasRoom) {
     const message = `Cannot write ${JSON.stringify(entry.key)}: too many writes are queued`;
-    throw new ReplicationError("too-many-requests", message);
+    throw new DndError("too-many-requests", message);
   }
 
   const remoteWrites = peers.map((peer) => rpc.to(peer).replicate(entry));
@@ -115,15 +114,11 @@ async function writeToFallback(
 
   const reason = `no reachable node accepts partition ${partition}`;
   const message = `Cannot write ${JSON.stringify(entry.key)}: ${reason}`;
-  throw new ReplicationError("not-ready", message, { outcome: "unknown" });
+  throw new DndError("not-ready", message, { outcome: "unknown" });
 }
 
 /** Once a write was sent to a peer, a local storage error does not prove that it had no effect. */
-function withUnknownOutcome(cause: unknown): ReplicationError {
-  const code = isStorageFull(cause) ? "storage-full" : "storage-failed";
-  return new ReplicationError(code, (cause as Error).message, { outcome: "unknown", cause });
-}
-
-function isStorageFull(error: unknown): boolean {
-  return error instanceof DndError && error.code === "storage-full";
+function withUnknownOutcome(cause: unknown): DndError {
+  const code = hasCode(cause, "storage-full") ? "storage-full" : "storage-failed";
+  return new DndError(code, (cause as Error).message, { outcome: "unknown", cause });
 }

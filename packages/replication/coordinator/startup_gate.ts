@@ -1,5 +1,5 @@
+import { DndError } from "@dnd/api";
 import { offAbort, onAbort } from "@dnd/async";
-import { ReplicationError } from "../errors.ts";
 import type { Placement } from "../placement/placement.ts";
 
 const POLL_INTERVAL_MS = 50;
@@ -51,7 +51,7 @@ export class StartupGate {
    * Runs a request. During startup, it is retried until the signal aborts, as long as it fails
    * for lack of replicas and has had no effect.
    *
-   * @throws {ReplicationError} `not-ready` at the deadline, `closed` after {@linkcode close}
+   * @throws {DndError} `not-ready` at the deadline, `closed` after {@linkcode close}
    */
   async run<T>(request: () => Promise<T>, { signal, writesTo }: RequestOptions): Promise<T> {
     let cause: unknown;
@@ -71,16 +71,16 @@ export class StartupGate {
 
       await this.#nextPoll(signal);
       if (signal.aborted) {
-        if (cause instanceof ReplicationError && cause.code === "quorum-unavailable") {
+        if (cause instanceof DndError && cause.code === "quorum-unavailable") {
           throw cause;
         }
         const message = "The node is starting and has not reached an in-sync replica: try again";
-        throw new ReplicationError("not-ready", message, { cause });
+        throw new DndError("not-ready", message, { cause });
       }
     }
 
     if (this.#state === "closed") {
-      throw new ReplicationError("closed", "The node is closed");
+      throw new DndError("closed", "The node is closed", { outcome: "not-applied" });
     }
     return request();
   }
@@ -98,7 +98,7 @@ export class StartupGate {
 
   /** Until this node has caught up, the peers that seem to be down may be starting as well. */
   #isRetryable(error: unknown): boolean {
-    if (!(error instanceof ReplicationError) || error.outcome !== "not-applied") {
+    if (!(error instanceof DndError) || error.outcome !== "not-applied") {
       return false;
     }
     const mayGetQuorum = error.code === "quorum-unavailable" && !this.#progress.isCaughtUp();

@@ -3,9 +3,9 @@
 //
 // The version is fixed before the entry is sent to any replica. A request that is delayed in the
 // network is therefore still the same, old write when it arrives.
+import { DndError } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
-import { ReplicationError } from "../errors.ts";
 import {
   type ConsistencyLevel,
   countInSync,
@@ -69,7 +69,7 @@ export async function write(
   if (signal.aborted) {
     // `replaces` may be a write that the client made after it gave up on this one.
     const message = `Cannot write ${JSON.stringify(key)}: timed out reading its current version`;
-    throw new ReplicationError("timeout", message);
+    throw new DndError("timeout", message, { outcome: "not-applied" });
   }
   const entry = map.replica.newEntry(newEntry, { ttlMs, replaces, requestedAt });
 
@@ -101,5 +101,5 @@ export async function quorumWrite(
   const message =
     `No quorum for ${JSON.stringify(entry.key)}: ${acked} of ${required} required replicas ` +
     `acknowledged the write (${shortfall}). It is not rolled back`;
-  throw new ReplicationError("quorum-unavailable", message, { outcome, acked, required });
+  throw new DndError("quorum-unavailable", message, { outcome, acked, required });
 }

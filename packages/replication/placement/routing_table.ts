@@ -11,9 +11,9 @@
 // only the latest tombstones are kept, and they are no part of the digest. A route that outlives
 // all its tombstones belongs to no member, and rebalance/replacement.ts clears it again.
 import { hash } from "node:crypto";
+import { DndError } from "@dnd/api";
 import type { RoutingTable as RoutingTableMessage } from "@dnd/protocol";
 import { nextVersion } from "@dnd/store/replica";
-import { PeerError } from "../rpc/transport.ts";
 import { PartitionSet } from "./partition_set.ts";
 import type { ReplicationFactor } from "./consistent_hashing.ts";
 
@@ -108,18 +108,18 @@ export class RoutingTable {
    * Checks that a peer's table can be merged. It is refused as a whole, because a quorum that is
    * formed from a part of the routes may miss replicas.
    *
-   * @throws {PeerError} `invalid-request` if the table exceeds a limit
+   * @throws {DndError} `invalid-request` if the table exceeds a limit
    */
   checkLimits({ routes, replicationFactorVersion }: RoutingTableMessage): void {
     const newIds = routes
       .filter(({ memberId, partitions }) => !this.#routes.has(memberId) && !isEmpty(partitions))
       .map(({ memberId }) => memberId);
     if (newIds.length > 0 && this.#routes.size + newIds.length > MAX_ROUTES) {
-      throw new PeerError("invalid-request", `A routing table is limited to ${MAX_ROUTES} routes`);
+      throw new DndError("invalid-request", `A routing table is limited to ${MAX_ROUTES} routes`);
     }
     if ([...newIds, replicationFactorVersion].some(({ length }) => length > MAX_ID_LENGTH)) {
       const message = `A member id or a version exceeds ${MAX_ID_LENGTH} characters`;
-      throw new PeerError("invalid-request", message);
+      throw new DndError("invalid-request", message);
     }
   }
 

@@ -1,9 +1,9 @@
 // Removing a running node (Dynamo, section 4.9). The node takes itself out of the assignment, and
 // ordinary rebalancing then hands all its partitions off.
+import { DndError } from "@dnd/api";
 import { sleep } from "../_async.ts";
 import type { NodeContext } from "../context.ts";
 import { fetchInSyncPartitions } from "../diagnostics.ts";
-import { ReplicationError } from "../errors.ts";
 import type { Member } from "../member.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { preferenceList } from "../placement/consistent_hashing.ts";
@@ -44,7 +44,7 @@ export async function handoffShares(context: NodeContext): Promise<Map<string, n
 /**
  * Hands off all partitions. Resolves when this node has no data left and accepts no more writes.
  *
- * @throws {ReplicationError} `timeout` if the signal aborts; the node then stays in the cluster
+ * @throws {DndError} `timeout` if the signal aborts; the node then stays in the cluster
  */
 export async function decommission(
   context: NodeContext,
@@ -63,7 +63,9 @@ export async function decommission(
       const reason = `${progress.pendingPartitions} partitions have not been handed off yet`;
       placement.setLeaving(false);
       progress.wakeUp();
-      throw new ReplicationError("timeout", `Cannot leave the cluster: ${reason}`);
+      throw new DndError("timeout", `Cannot leave the cluster: ${reason}`, {
+        outcome: "not-applied",
+      });
     }
     await sleep(POLL_INTERVAL_MS);
   }

@@ -1,7 +1,7 @@
+import { DndError } from "@dnd/api";
 import { decode, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import { blackhole, fill, LiveCluster, type LiveNode, textEntry, until } from "../_test_utils.ts";
-import { PeerError } from "../rpc/transport.ts";
 
 /** The ids of the nodes whose stores have a key. */
 function nodesWith({ nodes }: LiveCluster, key: string): string[] {
@@ -107,7 +107,7 @@ describe("Rebalancing", () => {
     const founder = await cluster.add();
     cluster.network.intercept = ({ name }) => {
       if (name === "GetDigests") {
-        throw new PeerError("internal", "I/O error");
+        throw new DndError("internal", "I/O error");
       }
     };
     const { replicator } = await cluster.add();

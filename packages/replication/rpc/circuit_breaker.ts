@@ -8,7 +8,7 @@
 //
 // Both stages depend on silence, not on latency. A busy peer is slow, but it keeps responding.
 import { sleep } from "../_async.ts";
-import { NotDeliveredError, PeerError } from "./transport.ts";
+import { isRpcError, notDeliveredError } from "./transport.ts";
 
 const SILENCE_THRESHOLD_MS = 250;
 const PROBE_INTERVAL_MS = 250;
@@ -57,11 +57,11 @@ export class CircuitBreaker {
   /**
    * Sends a request, and records its result.
    *
-   * @throws {NotDeliveredError} without sending it, if the circuit is open
+   * @throws {DndError} `unreachable` without sending it, if the circuit is open
    */
   async run<T>(send: () => Promise<T>, { isFast, signal }: RunOptions): Promise<T> {
     if (this.#failure !== undefined) {
-      throw new NotDeliveredError(this.#failure.message, { cause: this.#failure });
+      throw notDeliveredError(this.#failure.message, this.#failure);
     }
 
     const responseCount = this.#responseCount;
@@ -123,7 +123,5 @@ export class CircuitBreaker {
 
 /** An error response proves that the peer is reachable, unless another node has its address. */
 function isResponseFromPeer(error: unknown): boolean {
-  return (
-    error instanceof PeerError && error.code !== "wrong-node" && error.code !== "wrong-cluster"
-  );
+  return isRpcError(error) && error.code !== "wrong-node" && error.code !== "wrong-cluster";
 }

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
+import { DndError } from "@dnd/api";
 import { expect } from "chai";
 import { blackhole, until } from "../_test_utils.ts";
 import { CircuitBreaker } from "./circuit_breaker.ts";
-import { NotDeliveredError, PeerError } from "./transport.ts";
 
 describe("CircuitBreaker", () => {
   const options = { isFast: true, signal: undefined };
@@ -22,7 +22,7 @@ describe("CircuitBreaker", () => {
     await fail(new Error("Connection refused"));
     await assert.rejects(
       breaker.run(() => assert.fail("sent"), options),
-      NotDeliveredError,
+      { code: "unreachable", outcome: "not-applied" },
     );
   });
 
@@ -34,13 +34,13 @@ describe("CircuitBreaker", () => {
   });
 
   it("stays closed if the peer responds with an error", async () => {
-    await fail(new PeerError("internal", "The disk is full"));
+    await fail(new DndError("internal", "The disk is full"));
     expect(breaker.failure).to.equal(undefined);
   });
 
   it("opens if another node responds at the peer's address", async () => {
-    await fail(new PeerError("wrong-node", "This is another node"));
-    expect(breaker.failure).to.be.instanceOf(PeerError);
+    await fail(new DndError("wrong-node", "This is another node"));
+    expect(breaker.failure).to.include({ code: "wrong-node" });
   });
 
   it("stays closed if the caller abandons a request", async () => {

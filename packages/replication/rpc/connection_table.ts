@@ -5,8 +5,8 @@
 // reconnects if an idle connection was closed. Connections that have not sent a valid RPC yet are
 // on probation. They have a limit of their own, so they never displace an established connection.
 import type { Socket } from "node:net";
+import { DndError } from "@dnd/api";
 import type { RejectionReason } from "../events.ts";
-import { PeerError } from "./transport.ts";
 
 export interface ConnectionLimits {
   /** How many connections may be on probation. */
@@ -137,7 +137,7 @@ export class ConnectionTable {
   /**
    * Runs the handler of a complete and valid request, which ends its connection's probation.
    *
-   * @throws {PeerError} `overloaded` if the budget is exhausted; also whatever the handler throws
+   * @throws {DndError} `overloaded` if the budget is exhausted; also whatever the handler throws
    */
   async execute<T>(exchange: Exchange, handler: () => Promise<T>): Promise<T> {
     const { connection } = exchange;
@@ -221,8 +221,8 @@ export class ConnectionTable {
   }
 }
 
-export function overloadedError(): PeerError {
-  return new PeerError("overloaded", "This node has too many RPCs in progress: retry later");
+export function overloadedError(): DndError {
+  return new DndError("overloaded", "This node has too many RPCs in progress: retry later");
 }
 
 /** A TLS socket does not expose the TCP socket that it wraps, but has the same addresses. */

@@ -1,4 +1,5 @@
 // The server side of the peer RPCs. `peer.proto` in @dnd/protocol specifies each of them.
+import { DndError } from "@dnd/api";
 import { withTimeout } from "@dnd/async";
 import {
   encode,
@@ -19,7 +20,7 @@ import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import { readBatch } from "./read_batch.ts";
 import { decodeRequest } from "./request_limits.ts";
-import { isOverload, MAX_MESSAGE_ENTRIES, PeerError } from "./transport.ts";
+import { isOverload, MAX_MESSAGE_ENTRIES } from "./transport.ts";
 
 /** After a crash, rebuilding the digests of a large store takes longer than any RPC may. */
 const DIGESTS_TIMEOUT_MS = 1_000;
@@ -111,7 +112,7 @@ const handlers: Handlers = {
     try {
       await withTimeout(replica.digestsReady, { timeoutMs: DIGESTS_TIMEOUT_MS });
     } catch (cause) {
-      throw new PeerError("unavailable", "This node is still rebuilding its digests", { cause });
+      throw new DndError("unavailable", "This node is still rebuilding its digests", { cause });
     }
 
     const digests =
@@ -137,7 +138,7 @@ const handlers: Handlers = {
 /**
  * Decodes a request, runs its handler and encodes the response.
  *
- * @throws {PeerError} `invalid-request` if the body is malformed or exceeds a limit; `overloaded`
+ * @throws {DndError} `invalid-request` if the body is malformed or exceeds a limit; `overloaded`
  *   if a queue of the store is full; also whatever the handler throws
  */
 export async function handleRpc(
@@ -155,7 +156,7 @@ export async function handleRpc(
     return encode(`${name}Response`, await handler(context, request));
   } catch (cause) {
     throw isOverload(cause)
-      ? new PeerError("overloaded", (cause as Error).message, { cause })
+      ? new DndError("overloaded", (cause as Error).message, { cause })
       : cause;
   }
 }

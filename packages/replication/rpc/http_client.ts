@@ -2,6 +2,7 @@
 // pre-shared key instead of certificates: knowing the key is what makes a node a member.
 import http, { type IncomingMessage } from "node:http";
 import https from "node:https";
+import { DndError } from "@dnd/api";
 import {
   decode,
   RPC_CONTENT_TYPE,
@@ -13,12 +14,7 @@ import {
 } from "@dnd/protocol";
 import { displayName, type Member } from "../member.ts";
 import { type PeerIdentity, readResponseBody, TLS_OPTIONS } from "./http.ts";
-import {
-  NotDeliveredError,
-  PeerError,
-  type Transport,
-  type TransportRequest,
-} from "./transport.ts";
+import { notDeliveredError, type Transport, type TransportRequest } from "./transport.ts";
 
 /** Shorter than the server's timeout, so that it never closes a connection about to be reused. */
 const IDLE_TIMEOUT_MS = 30_000;
@@ -40,7 +36,7 @@ export class PeerClient {
   /**
    * The {@linkcode Transport} for a `Replicator`.
    *
-   * @throws {PeerError} if a dnd node refused the request; other errors come from the network
+   * @throws {DndError} if a dnd node refused the request; other errors come from the network
    */
   readonly send: Transport = async (peer, request) => {
     const response = await this.#post(peer, request);
@@ -121,7 +117,7 @@ export class PeerClient {
     } catch (error) {
       const { code, syscall, message } = error as NodeJS.ErrnoException;
       if (syscall === "connect") {
-        throw new NotDeliveredError(message, { cause: error });
+        throw notDeliveredError(message, error);
       }
 
       // The peer probably closed an idle connection, but it may have executed the request first.
@@ -155,7 +151,7 @@ function createAgent(key: Psk | undefined): http.Agent {
 function destroyAgent(agent: http.Agent): void {
   // `destroy()` alone would open new connections for the requests that are waiting for one.
   for (const request of Object.values(agent.requests).flat()) {
-    request?.destroy(new NotDeliveredError("Cannot send an RPC: its connection pool was closed"));
+    request?.destroy(notDeliveredError("Cannot send an RPC: its connection pool was closed"));
   }
   agent.destroy();
 }
@@ -171,5 +167,7 @@ function decodeError(
 
   const { code, message, cluster, nodeId } = decode("RpcError", body);
   const knownCode = Object.hasOwn(RPC_ERROR_STATUS, code) ? (code as RpcErrorCode) : "internal";
-  return new PeerError(knownCode, `${peerName} refused the RPC: ${message}`, { cluster, nodeId });
+  return new DndError(knownCode, `${peerName} refused the RPC: ${message}`, {
+    peer: { cluster, nodeId },
+  });
 }

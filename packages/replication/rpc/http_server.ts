@@ -3,6 +3,7 @@ import { once } from "node:events";
 import http, { type IncomingMessage, type ServerResponse } from "node:http";
 import https from "node:https";
 import type { AddressInfo, Socket } from "node:net";
+import { DndError } from "@dnd/api";
 import {
   encode,
   PROTOCOL_VERSION,
@@ -26,7 +27,7 @@ import {
 } from "./connection_table.ts";
 import { type PeerIdentity, TLS_OPTIONS } from "./http.ts";
 import { maxRequestBytes } from "./request_limits.ts";
-import { PeerError } from "./transport.ts";
+import { isRpcError } from "./transport.ts";
 
 /** A small request for one of these can take megabytes to answer, so only a few of each run. */
 const EXPENSIVE_RPCS: readonly RpcName[] = ["Read", "FetchPartitions", "List", "ListVersions"];
@@ -162,7 +163,7 @@ export class PeerServer {
       respond(response, { status: 200, body });
     } catch (error) {
       const { cluster, id: nodeId } = this.#identity;
-      const code = error instanceof PeerError ? error.code : "internal";
+      const code = isRpcError(error) ? error.code : "internal";
       const body = encode("RpcError", { code, message: (error as Error).message, cluster, nodeId });
 
       if (code === "internal") {
@@ -193,7 +194,7 @@ export class PeerServer {
         resolve,
         (cause: unknown) => {
           const message = `The ${name} request is truncated or exceeds ${limit} bytes`;
-          reject(new PeerError("invalid-request", message, { cause }));
+          reject(new DndError("invalid-request", message, { cause }));
         },
       );
 
@@ -212,7 +213,7 @@ export class PeerServer {
   ): Promise<Uint8Array> {
     const run = async () => {
       if (request.socket.destroyed) {
-        throw new PeerError("unavailable", "The caller has disconnected");
+        throw new DndError("unavailable", "The caller has disconnected");
       }
       return this.#handler(name, body, headerOf(request, RPC_HEADERS.from));
     };
@@ -229,20 +230,20 @@ export class PeerServer {
     // A web page cannot set the headers below on a cross-origin request. With DNS rebinding it can
     // make a same-origin request, but the browser then adds this header.
     if (request.headers.origin !== undefined) {
-      throw new PeerError("browser-request", "The peer port does not accept browser requests");
+      throw new DndError("browser-request", "The peer port does not accept browser requests");
     }
     if (headerOf(request, RPC_HEADERS.cluster) !== encodeURIComponent(cluster)) {
       const message = `This node belongs to the cluster ${JSON.stringify(cluster)}`;
-      throw new PeerError("wrong-cluster", `${message}: check the ${RPC_HEADERS.cluster} header`);
+      throw new DndError("wrong-cluster", `${message}: check the ${RPC_HEADERS.cluster} header`);
     }
 
     const ownClusterId = this.#identity.clusterId?.();
     const callerClusterId = headerOf(request, RPC_HEADERS.clusterId) ?? ownClusterId;
     if (ownClusterId !== undefined && callerClusterId !== ownClusterId) {
-      throw new PeerError("wrong-cluster", `This node is in another cluster (id ${ownClusterId})`);
+      throw new DndError("wrong-cluster", `This node is in another cluster (id ${ownClusterId})`);
     }
     if (headerOf(request, RPC_HEADERS.to) !== id) {
-      throw new PeerError("wrong-node", `This is node ${id}: check the ${RPC_HEADERS.to} header`);
+      throw new DndError("wrong-node", `This is node ${id}: check the ${RPC_HEADERS.to} header`);
     }
   }
 }
@@ -255,18 +256,15 @@ function parseRpcName({ method, url = "" }: IncomingMessage): RpcName {
 
   const version = /^\/dnd\.v(\d{1,9})\./.exec(url)?.[1];
   if (version !== undefined && Number(version) !== PROTOCOL_VERSION) {
-    throw new PeerError(
+    throw new DndError(
       "unsupported-version",
       `Protocol version ${version} is not supported: this node uses version ${PROTOCOL_VERSION}`,
     );
   }
   if (version !== undefined) {
-    throw new PeerError(
-      "unknown-rpc",
-      `Expected a POST to one of the RPCs ${RPC_NAMES.join(", ")}`,
-    );
+    throw new DndError("unknown-rpc", `Expected a POST to one of the RPCs ${RPC_NAMES.join(", ")}`);
   }
-  throw new PeerError(
+  throw new DndError(
     "unknown-rpc",
     "This port serves RPCs between nodes. The REST API is on another port (--server-port)",
   );

@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { connect } from "node:tls";
+import type { DndError } from "@dnd/api";
 import { decode, Keyring, type Psk, rpcPath } from "@dnd/protocol";
 import { expect } from "chai";
 import { patiently } from "../_test_utils.ts";
@@ -87,7 +88,10 @@ describe("PeerServer", () => {
       const peer = { id: "a", address: `${HOST}:${port}`, isAlive: true };
       const sent = client.send(peer, { name: "Read", body: Buffer.of(), ...patiently() });
 
-      await assert.rejects(sent, { name: "PeerError", code: "wrong-cluster", cluster: "dnd" });
+      await assert.rejects(
+        sent,
+        (error: DndError) => error.code === "wrong-cluster" && error.peer?.cluster === "dnd",
+      );
       client.close();
     });
   });

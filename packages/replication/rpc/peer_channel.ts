@@ -16,7 +16,7 @@ import { displayName, type Member } from "../member.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import { CircuitBreaker } from "./circuit_breaker.ts";
-import { drainingError, NotDeliveredError, type Transport } from "./transport.ts";
+import { drainingError, notDeliveredError, type Transport } from "./transport.ts";
 
 export const RPC_TIMEOUT_MS = 5_000;
 
@@ -161,8 +161,8 @@ export class PeerChannel {
    * merged before the response is returned: the peer may know of replicas that a quorum must
    * include.
    *
-   * @throws {NotDeliveredError} at once while the circuit breaker is open
-   * @throws {TimeoutError} after 5 s; otherwise whatever the transport throws
+   * @throws {DndError} `unreachable` at once while the circuit breaker is open
+   * @throws {DndError} `timeout` after 5 s; otherwise whatever the transport throws
    */
   async call<Name extends RpcName>(
     name: Name,
@@ -251,9 +251,9 @@ export class PeerChannel {
    * Sends a read-modify-write to the peer as primary replica, unless the signal aborts while the
    * operation is queued.
    *
-   * @throws {NotDeliveredError} if it was not sent
+   * @throws {DndError} `unreachable` if it was not sent
    * @throws {DndError} `too-many-requests` if the queue is full
-   * @throws {PeerError} `overloaded` if the peer refused it; after any other error it may have been
+   * @throws {DndError} `overloaded` if the peer refused it; after any other error it may have been
    *   applied
    */
   async modify(operation: ReadModifyWrite, signal: AbortSignal): Promise<ModifyResult> {
@@ -262,7 +262,7 @@ export class PeerChannel {
       return await this.#enqueueOperation(operation, { signal });
     } catch (error) {
       const wasDropped = signal.aborted && error === signal.reason;
-      throw wasDropped ? new NotDeliveredError("Timed out in the send queue") : error;
+      throw wasDropped ? notDeliveredError("Timed out in the send queue") : error;
     }
   }
 

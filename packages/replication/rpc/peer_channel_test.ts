@@ -1,3 +1,4 @@
+import { DndError } from "@dnd/api";
 import { decode } from "@dnd/protocol";
 import { expect } from "chai";
 import { failureOf, patiently, StaticCluster, textEntry, textOf, until } from "../_test_utils.ts";
@@ -5,7 +6,6 @@ import { readModifyWrite } from "../atomic/read_modify_write.ts";
 import { read } from "../coordinator/read.ts";
 import { write } from "../coordinator/write.ts";
 import type { Member } from "../member.ts";
-import { PeerError } from "./transport.ts";
 
 describe("PeerChannel", () => {
   let cluster: StaticCluster;
@@ -57,7 +57,7 @@ describe("PeerChannel", () => {
   it("reports an overloaded primary, and does not try another replica", async () => {
     const { second, outsider } = cluster.rolesFor("key");
     cluster.network.intercept = () => {
-      throw new PeerError("overloaded", "Too many RPCs");
+      throw new DndError("overloaded", "Too many RPCs");
     };
 
     const options = { ifNoneMatch: "*", ...patiently() };

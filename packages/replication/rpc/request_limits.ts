@@ -1,5 +1,6 @@
 // The limits on one RPC request, which "Limits" in the protocol's SPEC.md documents. A node never
 // exceeds them, so they only stop a faulty or hostile caller.
+import { DndError } from "@dnd/api";
 import {
   BUCKETS_PER_PARTITION,
   countFields,
@@ -10,7 +11,7 @@ import {
   type RpcName,
 } from "@dnd/protocol";
 import { MAX_BUCKETS_PER_PAGE } from "../anti_entropy/version_pages.ts";
-import { MAX_MESSAGE_ENTRIES, PeerError } from "./transport.ts";
+import { isRpcError, MAX_MESSAGE_ENTRIES } from "./transport.ts";
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -74,36 +75,36 @@ export function maxRequestBytes(name: RpcName): number {
 /**
  * Decodes an untrusted request.
  *
- * @throws {PeerError} `invalid-request` if it is malformed or exceeds a limit
+ * @throws {DndError} `invalid-request` if it is malformed or exceeds a limit
  */
 export function decodeRequest(name: RpcName, body: Uint8Array): unknown {
   const limits = LIMITS[name] as RequestLimits<RpcName>;
 
   try {
     if (countFields(body, { shape: limits.shape, upTo: MAX_FIELDS + 1 }) > MAX_FIELDS) {
-      throw new PeerError("invalid-request", `The request has more than ${MAX_FIELDS} fields`);
+      throw new DndError("invalid-request", `The request has more than ${MAX_FIELDS} fields`);
     }
     const request = decode(`${name}Request`, body);
     limits.check?.(request);
     return request;
   } catch (cause) {
-    if (cause instanceof PeerError) {
+    if (isRpcError(cause)) {
       throw cause;
     }
-    throw new PeerError("invalid-request", `The body is not a valid ${name}Request`, { cause });
+    throw new DndError("invalid-request", `The body is not a valid ${name}Request`, { cause });
   }
 }
 
 function checkCount(items: readonly unknown[], noun: string, limit = MAX_MESSAGE_ENTRIES): void {
   if (items.length > limit) {
     const message = `The request has ${items.length} ${noun}, but the limit is ${limit}`;
-    throw new PeerError("invalid-request", message);
+    throw new DndError("invalid-request", message);
   }
 }
 
 function checkRange(indexes: readonly number[], count: number): void {
   const invalid = indexes.find((index) => index >= count);
   if (invalid !== undefined) {
-    throw new PeerError("invalid-request", `Expected 0 to ${count - 1}, but got ${invalid}`);
+    throw new DndError("invalid-request", `Expected 0 to ${count - 1}, but got ${invalid}`);
   }
 }

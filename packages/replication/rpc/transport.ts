@@ -1,5 +1,5 @@
-import { DndError } from "@dnd/api";
-import type { RpcErrorCode, RpcName } from "@dnd/protocol";
+import { DndError, hasCode } from "@dnd/api";
+import { RPC_ERROR_STATUS, type RpcErrorCode, type RpcName } from "@dnd/protocol";
 import type { Member } from "../member.ts";
 
 /** The approximate size limit of one RPC message. A single entry may exceed it. */
@@ -22,42 +22,28 @@ export interface TransportRequest {
  */
 export type Transport = (peer: Member, request: TransportRequest) => Promise<Uint8Array>;
 
-/** An RPC failed before its request reached the peer, so it certainly had no effect. */
-export class NotDeliveredError extends Error {
-  override readonly name: string = "NotDeliveredError";
+/** The error for an RPC that failed before its request reached the peer, and so had no effect. */
+export function notDeliveredError(message: string, cause?: unknown): DndError {
+  return new DndError("unreachable", message, { outcome: "not-applied", cause });
 }
 
-interface PeerErrorOptions extends ErrorOptions {
-  cluster?: string;
-  nodeId?: string;
+export function isNotDelivered(error: unknown): boolean {
+  return (
+    error instanceof DndError && error.code === "unreachable" && error.outcome === "not-applied"
+  );
 }
 
-/** A peer refused an RPC. An RPC handler throws it to choose the code of its error response. */
-export class PeerError extends Error {
-  override readonly name: string = "PeerError";
-  readonly code: RpcErrorCode;
-  /** The cluster of the node that responded. */
-  readonly cluster: string | undefined;
-  /** The id of the node that responded. */
-  readonly nodeId: string | undefined;
-
-  constructor(code: RpcErrorCode, message: string, options: PeerErrorOptions = {}) {
-    super(message, options);
-    this.code = code;
-    this.cluster = options.cluster;
-    this.nodeId = options.nodeId;
-  }
+/** Whether an error has the code of an RPC's error response, which a handler chooses by throwing. */
+export function isRpcError(error: unknown): error is DndError & { code: RpcErrorCode } {
+  return error instanceof DndError && Object.hasOwn(RPC_ERROR_STATUS, error.code);
 }
 
 /** Whether an error means that a queue was full, on this node or on a peer. */
 export function isOverload(error: unknown): boolean {
-  return (
-    (error instanceof DndError && error.code === "too-many-requests") ||
-    (error instanceof PeerError && error.code === "overloaded")
-  );
+  return hasCode(error, "too-many-requests", "overloaded");
 }
 
 /** The error for a write that a replica refuses because it is handing the partition off. */
-export function drainingError(partition: number): PeerError {
-  return new PeerError("unavailable", `Partition ${partition} is draining`);
+export function drainingError(partition: number): DndError {
+  return new DndError("unavailable", `Partition ${partition} is draining`);
 }

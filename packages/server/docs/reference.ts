@@ -1,9 +1,9 @@
 // Renders the reference page of @dnd/docs from the definitions that the server itself uses, so that
 // the page cannot drift from the implementation.
 import { STATUS_CODES } from "node:http";
+import { HTTP_STATUS_BY_CODE } from "@dnd/api";
 import { createNode } from "../node/create_node.ts";
 import { describeOptions, type OptionInfo } from "../options_schema.ts";
-import { HTTP_STATUS_BY_CODE } from "../services/errors.ts";
 import { renderCommands } from "./cli_reference.ts";
 import { type OpenApiDocument, renderHttpApi } from "./http_reference.ts";
 import { inlineCode, joinBlocks, table } from "./markdown.ts";

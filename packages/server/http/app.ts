@@ -7,10 +7,10 @@
 // The API runs either as a standalone Koa app or mounted in the app of a program that embeds the
 // node. A mounted API must leave that program's requests alone, so it runs the first stage per
 // route instead of for the whole app.
+import { DndError } from "@dnd/api";
 import Router from "@koa/router";
 import Koa from "koa";
 import compose from "koa-compose";
-import { apiError } from "../services/errors.ts";
 import type { ApiContext } from "./api_context.ts";
 import { cors } from "./middleware/cors.ts";
 import { handleErrors } from "./middleware/errors.ts";
@@ -137,12 +137,15 @@ function respondToOptions(ctx: RequestContext): void {
 function rejectUnmatched(ctx: RequestContext): never {
   const methods = allowedMethods(ctx);
   if (methods.length === 0) {
-    throw apiError("no-such-route", `No route matches ${ctx.path}; see /openapi.json`);
+    throw new DndError("no-such-route", `No route matches ${ctx.path}; see /openapi.json`);
   }
 
   const allow = methods.join(", ");
   ctx.set("Allow", allow);
-  throw apiError("method-not-allowed", `${ctx.path} does not support ${ctx.method}; use ${allow}`);
+  throw new DndError(
+    "method-not-allowed",
+    `${ctx.path} does not support ${ctx.method}; use ${allow}`,
+  );
 }
 
 /** Returns the methods of all routes that match the path of the request. */

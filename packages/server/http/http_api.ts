@@ -1,8 +1,7 @@
 import type { RequestListener } from "node:http";
 import type { SecureContextOptions } from "node:tls";
-import { invalidArgument } from "@dnd/api";
+import { DndError, invalidArgument } from "@dnd/api";
 import type { NodeSettings } from "../options.ts";
-import { apiError } from "../services/errors.ts";
 import type { ApiContext } from "./api_context.ts";
 import { createApp, createMountableApi } from "./app.ts";
 import { AccessControl } from "./middleware/auth.ts";
@@ -137,5 +136,8 @@ export class HttpApi {
 }
 
 const rejectWhileStarting: RequestListener = ({ socket }) => {
-  rejectConnection(socket, rawProblemResponse(apiError("not-ready", "The node is still starting")));
+  rejectConnection(
+    socket,
+    rawProblemResponse(new DndError("not-ready", "The node is still starting")),
+  );
 };

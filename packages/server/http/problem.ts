@@ -1,9 +1,8 @@
 // Error responses, in the format of RFC 9457, "Problem Details for HTTP APIs".
 import { randomUUID } from "node:crypto";
 import { STATUS_CODES } from "node:http";
-import type { DndError } from "@dnd/api";
+import { type DndError, HTTP_STATUS_BY_CODE } from "@dnd/api";
 import { z } from "zod";
-import { HTTP_STATUS_BY_CODE } from "../services/errors.ts";
 import { ackedSchema, outcomeSchema, requiredSchema } from "./schemas.ts";
 
 export const PROBLEM_CONTENT_TYPE = "application/problem+json";

@@ -1,9 +1,8 @@
 // Reads request bodies. Values are stored byte for byte, so the routes need the raw body rather
 // than the output of a body parser.
 import { isUtf8 } from "node:buffer";
-import { type DndError, isFormType, isJsonType } from "@dnd/api";
+import { DndError, isFormType, isJsonType } from "@dnd/api";
 import type { z } from "zod";
-import { apiError } from "../services/errors.ts";
 import { parseJson, validate } from "../services/validation.ts";
 import type { Lease } from "./limits/byte_budget.ts";
 import { charge, type RequestContext } from "./request_context.ts";
@@ -30,8 +29,11 @@ const PREPAID_LINE_BYTES = 2 * 1024 * 1024;
 /** A line is in memory both as bytes and as text. */
 const LINE_COPIES = 2;
 
-const LINE_TOO_LONG = apiError("invalid-json", `The line is longer than ${MAX_LINE_BYTES} bytes`);
-const LINE_NOT_UTF8 = apiError("invalid-json", "The line is not valid UTF-8");
+const LINE_TOO_LONG = new DndError(
+  "invalid-json",
+  `The line is longer than ${MAX_LINE_BYTES} bytes`,
+);
+const LINE_NOT_UTF8 = new DndError("invalid-json", "The line is not valid UTF-8");
 
 /** The size limit of a body, and the error code for exceeding it. */
 export interface BodyLimit {
@@ -56,12 +58,12 @@ export async function readJson<T>(
   const contentType = bodyContentType(ctx);
   if (!isJsonType(contentType)) {
     const message = `Unsupported Content-Type ${contentType}: expected application/json`;
-    throw apiError("unsupported-media-type", message);
+    throw new DndError("unsupported-media-type", message);
   }
 
   const body = await readBody(ctx, { maxBytes, errorCode: "body-too-large" });
   if (!isUtf8(body)) {
-    throw apiError("invalid-json", "Invalid JSON: the request body is not valid UTF-8");
+    throw new DndError("invalid-json", "Invalid JSON: the request body is not valid UTF-8");
   }
 
   const text = body.toString();
@@ -196,7 +198,7 @@ function rejectContentEncoding(ctx: RequestContext): void {
   const encoding = ctx.get("content-encoding");
   if (encoding !== "" && encoding !== "identity") {
     const message = `Unsupported Content-Encoding ${encoding}: send the body uncompressed`;
-    throw apiError("unsupported-media-type", message);
+    throw new DndError("unsupported-media-type", message);
   }
 }
 
@@ -213,14 +215,16 @@ function bodyFromUpstreamParser({ req, request }: RequestContext): Buffer | unde
   if (rawBody === undefined) {
     if (req.readableDidRead) {
       const message = `A body parser consumed the request without keeping rawBody; ${remedy}`;
-      throw apiError("internal", message);
+      throw new DndError("internal", message, { outcome: "not-applied" });
     }
     return undefined;
   }
 
   const body = Buffer.from(rawBody);
   if (request.length !== undefined && request.length !== body.length) {
-    throw apiError("internal", `A body parser altered the request body; ${remedy}`);
+    throw new DndError("internal", `A body parser altered the request body; ${remedy}`, {
+      outcome: "not-applied",
+    });
   }
   return body;
 }
@@ -232,7 +236,11 @@ function receiveBody({ req: request, state }: RequestContext, limit: BodyLimit):
     let receivedBytes = 0;
 
     const timer = setTimeout(() => {
-      fail(apiError("timeout", `Timed out after ${BODY_TIMEOUT_MS} ms reading the request body`));
+      fail(
+        new DndError("timeout", `Timed out after ${BODY_TIMEOUT_MS} ms reading the request body`, {
+          outcome: "not-applied",
+        }),
+      );
     }, BODY_TIMEOUT_MS);
     state.lease.startWaiting({ onReclaim: failForLackOfMemory });
     request.on("data", onData).on("end", onEnd).on("close", onClose);
@@ -282,9 +290,9 @@ function receiveBody({ req: request, state }: RequestContext, limit: BodyLimit):
 }
 
 function connectionClosedError(): DndError {
-  return apiError("invalid-argument", "The connection closed before the request body ended");
+  return new DndError("invalid-argument", "The connection closed before the request body ended");
 }
 
 function tooLargeError(bytes: number, { maxBytes, errorCode }: BodyLimit): DndError {
-  return apiError(errorCode, `Request body of ${bytes} bytes exceeds the limit of ${maxBytes}`);
+  return new DndError(errorCode, `Request body of ${bytes} bytes exceeds the limit of ${maxBytes}`);
 }

@@ -1,8 +1,8 @@
 // A route is declared as data: its schemas validate requests here, and generate the OpenAPI
 // document in openapi.ts, so the documentation cannot disagree with the implementation.
+import { DndError } from "@dnd/api";
 import { LRUCache } from "lru-cache";
 import { z } from "zod";
-import { apiError } from "../services/errors.ts";
 import { validate } from "../services/validation.ts";
 import { awaitedReplicas, type Workload } from "./limits/lanes.ts";
 import type { ResourceLimits } from "./limits/resource_limits.ts";
@@ -106,7 +106,7 @@ export function toMiddleware(route: Route, limits: ResourceLimits): Middleware {
     for (const name of unsupportedPreconditions) {
       if (ctx.get(name) !== "") {
         const message = `${ctx.method} ${route.path} does not support the ${name} header`;
-        throw apiError("invalid-argument", message);
+        throw new DndError("invalid-argument", message);
       }
     }
 
@@ -159,13 +159,13 @@ function parseQuery(queryString: string): Record<string, string> {
   try {
     decodeURIComponent(queryString);
   } catch {
-    throw apiError("invalid-argument", "Invalid query string: expected percent-encoded UTF-8");
+    throw new DndError("invalid-argument", "Invalid query string: expected percent-encoded UTF-8");
   }
 
   const parameters = new Map<string, string>();
   for (const [name, value] of new URLSearchParams(queryString)) {
     if (parameters.has(name)) {
-      throw apiError("invalid-argument", `Duplicate query parameter ${JSON.stringify(name)}`);
+      throw new DndError("invalid-argument", `Duplicate query parameter ${JSON.stringify(name)}`);
     }
     parameters.set(name, value);
   }
@@ -187,11 +187,11 @@ export function keyFromPath(ctx: RequestContext): string {
   try {
     key = decodeURIComponent(encodedKey);
   } catch {
-    throw apiError("invalid-key", "Invalid key in the path: expected percent-encoded UTF-8");
+    throw new DndError("invalid-key", "Invalid key in the path: expected percent-encoded UTF-8");
   }
 
   if (DOT_SEGMENT.test(key)) {
-    throw apiError(
+    throw new DndError(
       "invalid-key",
       `Cannot use the key ${JSON.stringify(key)} in a path, because HTTP clients remove "." and ` +
         '".." segments; use POST /batch instead',

@@ -10,7 +10,6 @@ import { createSecureContext, type SecureContextOptions } from "node:tls";
 import { DndError, type DndErrorCode, invalidArgument } from "@dnd/api";
 import { formatHostPort } from "@dnd/gossip";
 import type { NodeSettings } from "../options.ts";
-import { apiError } from "../services/errors.ts";
 import { ClientCa } from "./client_ca.ts";
 import { STALL_TIMEOUT_MS } from "./limits/resource_limits.ts";
 import { rawProblemResponse } from "./problem.ts";
@@ -20,7 +19,7 @@ const HEADERS_TIMEOUT_MS = 10_000;
 const MAX_HEADER_BYTES = 16 * 1024;
 const MAX_CONNECTIONS = 16_384;
 
-const TOO_MANY_CONNECTIONS = apiError(
+const TOO_MANY_CONNECTIONS = new DndError(
   "too-many-requests",
   `The port has reached its limit of ${MAX_CONNECTIONS} connections`,
 );
@@ -261,10 +260,14 @@ function createServer(
 function translateClientError({ code }: NodeJS.ErrnoException): DndError {
   switch (code) {
     case "HPE_HEADER_OVERFLOW":
-      return apiError("headers-too-large", `Request headers exceed ${MAX_HEADER_BYTES} bytes`);
+      return new DndError("headers-too-large", `Request headers exceed ${MAX_HEADER_BYTES} bytes`);
     case "ERR_HTTP_REQUEST_TIMEOUT":
-      return apiError("timeout", `Timed out after ${HEADERS_TIMEOUT_MS} ms reading the headers`);
+      return new DndError(
+        "timeout",
+        `Timed out after ${HEADERS_TIMEOUT_MS} ms reading the headers`,
+        { outcome: "not-applied" },
+      );
     default:
-      return apiError("invalid-argument", `Malformed HTTP request (${code})`);
+      return new DndError("invalid-argument", `Malformed HTTP request (${code})`);
   }
 }

@@ -10,7 +10,6 @@ import { runBatch } from "../services/batch.ts";
 import type { ChangeLog } from "../services/change_log.ts";
 import { describeCluster, forgetMember, joinCluster } from "../services/cluster.ts";
 import { DEFAULT_TIMEOUT_MS, withDeadline } from "../services/deadline.ts";
-import { apiError } from "../services/errors.ts";
 import { explainKey } from "../services/explain.ts";
 import { toDecodedItem } from "../services/item.ts";
 import { deleteKey, getEntry, putValue, touchKey } from "../services/kv.ts";
@@ -338,6 +337,6 @@ export class DndNode implements client.KeyValue, client.AdminApi {
 /** Guards against JavaScript callers, whose arguments no compiler has checked. */
 function checkKeyType(key: unknown): void {
   if (typeof key !== "string") {
-    throw apiError("invalid-key", `Invalid key ${String(key)}: expected a string`);
+    throw new DndError("invalid-key", `Invalid key ${String(key)}: expected a string`);
   }
 }

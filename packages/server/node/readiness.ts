@@ -2,11 +2,10 @@
 // cannot make it unready, or one failure would take every node out of its load balancer. A node
 // serves requests before it is ready, too: readiness is a signal for routing and rolling restarts.
 import { setTimeout } from "node:timers/promises";
-import type { Issue, IssueCode, Readiness } from "@dnd/api";
+import { DndError, type Issue, type IssueCode, type Readiness } from "@dnd/api";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import type { Replicator } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
-import { apiError } from "../services/errors.ts";
 import type { Core } from "./core.ts";
 import type { Lifecycle } from "./startup/lifecycle.ts";
 import type { Membership } from "./membership/membership.ts";
@@ -66,11 +65,11 @@ export async function waitUntilReady(core: Core, signal: AbortSignal): Promise<v
       const reason = replicator.awaitsFirstPeer
         ? describeFailedJoin(core)
         : joinMessages(remaining);
-      throw apiError("not-ready", `The node is not ready: ${reason}`);
+      throw new DndError("not-ready", `The node is not ready: ${reason}`);
     }
     await setTimeout(POLL_INTERVAL_MS);
   }
-  throw apiError("closed", "The node is closed");
+  throw new DndError("closed", "The node is closed", { outcome: "not-applied" });
 }
 
 /** Logs the issues periodically while the node is not ready, and logs once when it recovers. */

@@ -1,8 +1,7 @@
 // Atomic updates of a single key, shared by the HTTP API and the embedded API.
-import { checkAmount } from "@dnd/api";
+import { checkAmount, DndError } from "@dnd/api";
 import type { WriteOptions, WriteResult } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
-import { apiError } from "./errors.ts";
 
 /**
  * Adds `by` (default: 1) to a JSON integer.
@@ -29,7 +28,7 @@ export async function patchKey(
   options: WriteOptions = {},
 ): Promise<WriteResult> {
   if (patch.length > maxValueBytes) {
-    throw apiError(
+    throw new DndError(
       "value-too-large",
       `Cannot apply a patch of ${patch.length} bytes: the limit is ${maxValueBytes} bytes`,
     );

@@ -1,13 +1,12 @@
 import { setImmediate } from "node:timers/promises";
-import { DndError, type EncodedValue } from "@dnd/api";
-import { TimeoutError } from "@dnd/async";
+import { DndError, type EncodedValue, hasCode } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import type { ReadOptions, WriteOptions, WriteResult } from "@dnd/replication";
 import { checkKey } from "@dnd/store/replica";
 import pLimit from "p-limit";
 import type { Core } from "../node/core.ts";
 import { incrementKey, patchKey } from "./atomic.ts";
-import { apiError, keyNotFoundError, toDndError } from "./errors.ts";
+import { keyNotFoundError, toDndError } from "./errors.ts";
 import { deleteKey, getEntry, putValue, touchKey } from "./kv.ts";
 
 export const MAX_OPERATIONS = 1000;
@@ -85,7 +84,7 @@ export async function runBatch(
   options: BatchOptions = {},
 ): Promise<OperationResult[]> {
   if (operations.length > MAX_OPERATIONS) {
-    throw apiError(
+    throw new DndError(
       "invalid-argument",
       `Cannot run a batch of ${operations.length} operations: the limit is ${MAX_OPERATIONS}`,
     );
@@ -94,7 +93,7 @@ export async function runBatch(
   let remainingBytes = MAX_RESPONSE_BYTES;
   const checkResponseSize = () => {
     if (remainingBytes < 0) {
-      throw apiError(
+      throw new DndError(
         "body-too-large",
         `The batch response would exceed ${MAX_RESPONSE_BYTES} bytes: read this key separately`,
       );
@@ -162,7 +161,7 @@ export async function runBatch(
 }
 
 function isCancelled(signal: AbortSignal | undefined): boolean {
-  return signal?.aborted === true && !(signal.reason instanceof TimeoutError);
+  return signal?.aborted === true && !hasCode(signal.reason, "timeout");
 }
 
 /** Returns the most values that a batch may read at a time. */
@@ -190,7 +189,9 @@ async function runOperation(
   { r, w, signal }: BatchOptions,
 ): Promise<OperationResult> {
   if (signal?.aborted === true) {
-    throw apiError("timeout", "The batch timed out before this operation started");
+    throw new DndError("timeout", "The batch timed out before this operation started", {
+      outcome: "not-applied",
+    });
   }
 
   const { key, ttlMs, ifMatch, ifNoneMatch } = operation;
@@ -231,7 +232,7 @@ async function runOperation(
     }
     default: {
       const name = JSON.stringify((operation as Operation).op);
-      throw apiError(
+      throw new DndError(
         "invalid-argument",
         `Unknown operation ${name}: expected get, put, delete, touch, increment or patch`,
       );

@@ -1,7 +1,7 @@
+import { DndError } from "@dnd/api";
 import { expect } from "chai";
 import type { Core } from "../node/core.ts";
 import { importLines } from "./backup.ts";
-import { apiError } from "./errors.ts";
 
 describe("an import on an overloaded node", () => {
   it("retries rejected lines, and keeps the order of each key", async () => {
@@ -9,7 +9,7 @@ describe("an import on an overloaded node", () => {
     let rejectionsLeft = 2;
     const write = ({ key, value }: { key: string; value: Uint8Array }) => {
       if (key === "a" && rejectionsLeft-- > 0) {
-        throw apiError("too-many-requests", "Overloaded");
+        throw new DndError("too-many-requests", "Overloaded");
       }
       stored.push(key + Buffer.from(value).toString());
       return Promise.resolve({});

@@ -8,11 +8,10 @@
 // An event id is `<epoch>-<position>`. Every start of a node has a new epoch, because each node
 // numbers the changes in the order in which it happens to receive them.
 import { randomBytes } from "node:crypto";
-import type { Item } from "@dnd/api";
+import { DndError, type Item } from "@dnd/api";
 import { type Change, ChangeType } from "@dnd/protocol";
 import type { ChangeFeed } from "@dnd/replication";
 import { versionTime } from "@dnd/store/replica";
-import { apiError } from "./errors.ts";
 import { EventCache } from "./event_cache.ts";
 import { RunQueue } from "./run_queue.ts";
 import type { KeyEvent, WatchEvent } from "./watch_event.ts";
@@ -101,7 +100,7 @@ export class ChangeLog {
     const selector = { key, prefix };
     if (this.watcherCount >= MAX_WATCHERS) {
       const message = `Cannot watch: this node has reached its limit of ${MAX_WATCHERS} watchers`;
-      throw apiError("too-many-requests", message);
+      throw new DndError("too-many-requests", message);
     }
 
     // Subscribing after a lapse reports a gap synchronously. The start position is taken after

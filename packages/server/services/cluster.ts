@@ -1,7 +1,13 @@
 // Administrative operations on the membership of the cluster.
 import { createHash } from "node:crypto";
-import type { ClusterInfo, ForgetOptions, Member as MemberInfo } from "@dnd/api";
-import { TimeoutError, withTimeout } from "@dnd/async";
+import {
+  type ClusterInfo,
+  DndError,
+  type ForgetOptions,
+  hasCode,
+  type Member as MemberInfo,
+} from "@dnd/api";
+import { withTimeout } from "@dnd/async";
 import type { Member } from "@dnd/gossip";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
@@ -9,7 +15,6 @@ import type { Core } from "../node/core.ts";
 import { checkSeeds } from "../node/membership/check_seeds.ts";
 import { readMetadata } from "../node/membership/metadata.ts";
 import { VERSION } from "../version.ts";
-import { apiError } from "./errors.ts";
 
 const DIGESTS_TIMEOUT_MS = 500;
 
@@ -47,7 +52,7 @@ async function waitBrieflyForDigests(map: VersionedMap): Promise<void> {
   } catch (error) {
     // After a restart, a large store takes a while to compute its digests and its key count. An
     // operator is better served by provisional figures than by no status at all.
-    if (!(error instanceof TimeoutError)) {
+    if (!hasCode(error, "timeout")) {
       throw error;
     }
   }
@@ -86,7 +91,7 @@ export async function joinCluster(
     const remedy =
       "To merge a node's data into another cluster, restart it with a seed of that cluster and " +
       "--move-to <id>, where the id is the one that `dnd status` shows there";
-    throw apiError("foreign-cluster", `${error.message}. ${remedy}`, { cause: error });
+    throw new DndError("foreign-cluster", `${error.message}. ${remedy}`, { cause: error });
   });
 }
 
@@ -103,10 +108,10 @@ export async function forgetMember(
 ): Promise<void> {
   const member = gossip.members().find((candidate) => candidate.id === id);
   if (member === undefined) {
-    throw apiError("not-found", `Member ${JSON.stringify(id)} not found`);
+    throw new DndError("not-found", `Member ${JSON.stringify(id)} not found`);
   }
   if (member.state !== "dead" && member.state !== "stopped") {
-    throw apiError(
+    throw new DndError(
       "invalid-argument",
       `Cannot forget ${member.name}: it is ${member.state}, not dead or stopped. ` +
         "Use `dnd leave` to remove a running node",
@@ -117,7 +122,7 @@ export async function forgetMember(
   if (force !== true && !member.ephemeral) {
     const atRisk = await replicator.partitionsAtRisk(id);
     if (atRisk.length > 0) {
-      throw apiError(
+      throw new DndError(
         "last-replica",
         `Cannot forget ${member.name}: it may be the last replica of ${atRisk.length} of ` +
           `${PARTITION_COUNT} partitions, for which no reachable node is in sync. Restart it or ` +
@@ -131,5 +136,5 @@ export async function forgetMember(
 }
 
 function rethrowAsInvalidArgument(error: Error): never {
-  throw apiError("invalid-argument", error.message, { cause: error });
+  throw new DndError("invalid-argument", error.message, { cause: error });
 }

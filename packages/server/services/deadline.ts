@@ -1,6 +1,6 @@
 import type { CallOptions } from "@dnd/api";
-import { SharedDeadlines, TimeoutError, withTimeout } from "@dnd/async";
-import { apiError, toDndError } from "./errors.ts";
+import { SharedDeadlines, withTimeout } from "@dnd/async";
+import { toDndError } from "./errors.ts";
 
 export const DEFAULT_TIMEOUT_MS = 10_000;
 
@@ -30,10 +30,6 @@ export async function withDeadline<T>(
     return await withTimeout(run, { timeoutMs, signal, graceMs: GRACE_MS });
   } catch (error) {
     signal?.throwIfAborted();
-
-    if (error instanceof TimeoutError) {
-      throw apiError("timeout", `Timed out after ${timeoutMs} ms`, { outcome: "unknown" });
-    }
     throw toDndError(error);
   }
 }

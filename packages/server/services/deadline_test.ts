@@ -1,7 +1,7 @@
 import { rejects } from "node:assert/strict";
 import { once } from "node:events";
+import { DndError } from "@dnd/api";
 import { withDeadline } from "./deadline.ts";
-import { apiError } from "./errors.ts";
 
 const hang = () => new Promise<never>(() => undefined);
 
@@ -13,7 +13,7 @@ describe("withDeadline", () => {
   it("prefers the error with which the operation reacts to the timeout", async () => {
     const write = async (signal: AbortSignal) => {
       await once(signal, "abort");
-      throw apiError("timeout", "Too few acknowledgements", { outcome: "partial", acked: 1 });
+      throw new DndError("timeout", "Too few acknowledgements", { outcome: "partial", acked: 1 });
     };
 
     await rejects(withDeadline(write, { timeoutMs: 1 }), { outcome: "partial", acked: 1 });

@@ -1,8 +1,7 @@
-import { type KeyDiagnostics, type ReplicaVersion, writeEtag } from "@dnd/api";
+import { DndError, type KeyDiagnostics, type ReplicaVersion, writeEtag } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { ReplicaReport } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
-import { apiError } from "./errors.ts";
 
 /**
  * Reports which version of a key each replica has, and which one wins under last-write-wins.
@@ -14,7 +13,7 @@ export async function explainKey(
   key: string,
 ): Promise<KeyDiagnostics> {
   if (key === "") {
-    throw apiError("invalid-key", "A key must not be empty");
+    throw new DndError("invalid-key", "A key must not be empty");
   }
 
   const nameById = new Map(gossip.members().map(({ id, name }) => [id, name]));

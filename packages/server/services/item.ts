@@ -5,6 +5,7 @@ import {
   bytesToText,
   contentTypeOf,
   decodeValue,
+  DndError,
   hasInexactNumber,
   isJsonType,
   isTextType,
@@ -16,7 +17,6 @@ import {
 import type { Entry } from "@dnd/protocol";
 import type { ListedEntry } from "@dnd/replication";
 import { versionTime } from "@dnd/store/replica";
-import { apiError } from "./errors.ts";
 
 /** Returns the metadata of an entry, without its value. */
 export function toItem(entry: ListedEntry): Item {
@@ -98,6 +98,8 @@ export function decodeBytes(text: BytesAsText): Uint8Array<ArrayBuffer> {
   try {
     return textToBytes(text);
   } catch (cause) {
-    throw apiError("invalid-argument", `Invalid value: expected ${text.encoding} text`, { cause });
+    throw new DndError("invalid-argument", `Invalid value: expected ${text.encoding} text`, {
+      cause,
+    });
   }
 }

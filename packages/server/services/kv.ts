@@ -1,15 +1,9 @@
 // Operations on a single key, shared by the HTTP API and the embedded API.
-import type { EncodedValue } from "@dnd/api";
+import { DndError, type EncodedValue } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
-import {
-  type ReadOptions,
-  ReplicationError,
-  type WriteOptions,
-  type WriteResult,
-} from "@dnd/replication";
+import type { ReadOptions, WriteOptions, WriteResult } from "@dnd/replication";
 import { checkKey } from "@dnd/store/replica";
 import type { Core } from "../node/core.ts";
-import { apiError } from "./errors.ts";
 
 /** Reads the entry of a key. Resolves to undefined if the key is absent, deleted or expired. */
 export async function getEntry(
@@ -42,7 +36,7 @@ export async function putValue(
  */
 export function checkValueSize(bytes: Uint8Array, { maxValueBytes }: Core["settings"]): void {
   if (bytes.length > maxValueBytes) {
-    throw apiError(
+    throw new DndError(
       "value-too-large",
       `Cannot store a value of ${bytes.length} bytes: the limit is ${maxValueBytes} bytes`,
     );
@@ -71,7 +65,7 @@ export async function touchKey(
   try {
     return await replicator.touch(key, options);
   } catch (error) {
-    if (error instanceof ReplicationError && error.code === "not-found") {
+    if (error instanceof DndError && error.code === "not-found") {
       return undefined;
     }
     throw error;

@@ -3,13 +3,12 @@
 //
 // Replicas know nothing about delimiters. The coordinator therefore reads keys in order, and when a
 // fetch ends inside a common prefix, the next fetch starts after all keys that share that prefix.
-import { BulkWrite, type CallOptions, type DeletePrefixOptions } from "@dnd/api";
+import { BulkWrite, type CallOptions, type DeletePrefixOptions, DndError } from "@dnd/api";
 import type { ListedEntry } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
 import type { Operation } from "./batch.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
 import { withDeadline } from "./deadline.ts";
-import { apiError } from "./errors.ts";
 import { valueSize } from "./item.ts";
 
 const DEFAULT_PAGE_SIZE = 100;
@@ -62,7 +61,7 @@ export interface EntryPage {
 export async function listPage({ replicator }: Core, query: ListQuery): Promise<EntryPage> {
   const { prefix = "", delimiter = "", limit = DEFAULT_PAGE_SIZE, values = false, signal } = query;
   if (!Number.isInteger(limit) || limit < 1 || limit > MAX_PAGE_SIZE) {
-    throw apiError(
+    throw new DndError(
       "invalid-argument",
       `Invalid limit ${limit}: expected an integer from 1 to ${MAX_PAGE_SIZE}`,
     );
@@ -183,7 +182,7 @@ export async function deletePrefix(
 ): Promise<number> {
   // A JavaScript caller may pass undefined by mistake, which must not delete every key.
   if (typeof prefix !== "string" || prefix === "") {
-    throw apiError("invalid-argument", "Cannot delete by prefix: the prefix must not be empty");
+    throw new DndError("invalid-argument", "Cannot delete by prefix: the prefix must not be empty");
   }
 
   const bulkWrite = new BulkWrite();

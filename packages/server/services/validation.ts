@@ -1,6 +1,5 @@
-import { checkJsonDepth, scanJson } from "@dnd/api";
+import { checkJsonDepth, DndError, scanJson } from "@dnd/api";
 import type { z } from "zod";
-import { apiError } from "./errors.ts";
 
 /** Longer values are left out of error messages. */
 const MAX_QUOTED_LENGTH = 80;
@@ -25,7 +24,7 @@ export function validate<T>(schema: z.ZodType<T>, input: unknown): T {
 
   const [issue] = result.error.issues;
   const message = issue === undefined ? result.error.message : describeIssue(issue, input);
-  throw apiError("invalid-argument", message);
+  throw new DndError("invalid-argument", message);
 }
 
 /** The limit on the cost of parsing a JSON text. */
@@ -49,7 +48,7 @@ export function parseJson(text: string, { maxTokens, remedy, beforeParse }: Json
   scanJson(text, (start) => {
     if (text[start] !== "," && text[start] !== ":" && ++tokenCount > maxTokens) {
       const message = `The JSON has more than ${maxTokens} brackets, names and values: ${remedy}`;
-      throw apiError("body-too-large", message);
+      throw new DndError("body-too-large", message);
     }
   });
   beforeParse?.(tokenCount);
@@ -58,7 +57,7 @@ export function parseJson(text: string, { maxTokens, remedy, beforeParse }: Json
     checkJsonDepth(text, MAX_DOCUMENT_DEPTH);
     return JSON.parse(text);
   } catch (error) {
-    throw apiError("invalid-json", `Invalid JSON: ${(error as Error).message}`);
+    throw new DndError("invalid-json", `Invalid JSON: ${(error as Error).message}`);
   }
 }
 

@@ -1,7 +1,8 @@
 import { randomUUID } from "node:crypto";
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { setImmediate, setTimeout } from "node:timers/promises";
-import { type Member, PeerError, Replicator } from "@dnd/replication";
+import { DndError } from "@dnd/api";
+import { type Member, Replicator } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
 
 const MEMBER_COUNT = 100;
@@ -25,7 +26,7 @@ export async function measurePlacementStall(): Promise<void> {
     async transport() {
       // Like a real RPC, this one takes at least one turn of the event loop.
       await setImmediate();
-      throw new PeerError("unavailable", "The peer does not exist");
+      throw new DndError("unavailable", "The peer does not exist");
     },
   });
   await setTimeout(CHANGE_INTERVAL_MS);

@@ -1,5 +1,6 @@
+import { DndError } from "@dnd/api";
 import type { RpcName } from "@dnd/protocol";
-import { type Member, PeerError, type ReplicationFactor, Replicator } from "@dnd/replication";
+import { type Member, type ReplicationFactor, Replicator } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
 import { Clock } from "@dnd/store/replica";
 import { randomInt } from "../prng.ts";
@@ -142,7 +143,7 @@ export class SimulatedNode {
     request: { name: RpcName; body: Uint8Array },
   ): Promise<Uint8Array> {
     if (request.name !== "GetTime" && this.members.isRemoved(senderId)) {
-      throw new PeerError("unavailable", `${senderId} must rejoin before it replicates`);
+      throw new DndError("unavailable", `${senderId} must rejoin before it replicates`);
     }
     return this.replicator.handleRpc(request.name, request.body);
   }

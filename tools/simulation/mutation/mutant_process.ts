@@ -9,7 +9,7 @@ const mutant = JSON.parse(process.argv[2] ?? "") as Mutant;
 register("./mutation_loader.js", import.meta.url, { data: mutant });
 
 // Static imports would be loaded before the hooks are registered.
-const { ReplicationError } = await import("@dnd/replication");
+const { DndError } = await import("@dnd/api");
 const { createSuite } = await import("../suite.ts");
 
 async function runUntilCaught(): Promise<MutantResult> {
@@ -22,7 +22,7 @@ async function runUntilCaught(): Promise<MutantResult> {
       await simulation.run();
     } catch (error) {
       // A wrong result or a refused request is a detection. A TypeError, for example, is not.
-      if (error instanceof InvariantViolation || error instanceof ReplicationError) {
+      if (error instanceof InvariantViolation || error instanceof DndError) {
         return { status: "caught", caughtBy: simulation.name, message: error.message };
       }
       throw error;

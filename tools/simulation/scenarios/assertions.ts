@@ -1,6 +1,7 @@
 // The checks that the scenarios share. Each throws an `InvariantViolation` if it fails.
+import { DndError, type DndErrorCode } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
-import { type Health, ReplicationError, type ReplicationErrorCode } from "@dnd/replication";
+import type { Health } from "@dnd/replication";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
@@ -82,8 +83,8 @@ export async function assertHealth(node: SimulatedNode, expected: Health): Promi
   invariant(health === expected, `${node.id} reports the cluster as ${health}, not ${expected}`);
 }
 
-function rethrowUnless(allowedCode: ReplicationErrorCode, error: unknown): void {
-  const isAllowed = error instanceof ReplicationError && error.code === allowedCode;
+function rethrowUnless(allowedCode: DndErrorCode, error: unknown): void {
+  const isAllowed = error instanceof DndError && error.code === allowedCode;
   if (!isAllowed) {
     throw error;
   }

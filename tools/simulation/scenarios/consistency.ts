@@ -1,5 +1,5 @@
 // What a client reads after a write, and what stays available during a network partition.
-import { ReplicationError } from "@dnd/replication";
+import { DndError } from "@dnd/api";
 import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertNotReportedAbsent, assertQuorumReads, assertReads } from "./assertions.ts";
@@ -46,7 +46,7 @@ export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
         for (const result of results) {
           const error: unknown = result.status === "rejected" && result.reason;
           const isExplained =
-            error instanceof ReplicationError &&
+            error instanceof DndError &&
             error.outcome === "not-applied" &&
             !error.message.includes("no response") &&
             [first, second].every(({ id }) => error.message.includes(`${id}: down`));

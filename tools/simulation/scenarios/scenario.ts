@@ -42,7 +42,7 @@ export interface Scenario {
  *
  * @param seed determines the latencies of the network and the disks
  * @throws {InvariantViolation} if the cluster returns or stores a wrong result
- * @throws {ReplicationError} if a request fails that should have succeeded
+ * @throws {DndError} if a request fails that should have succeeded
  */
 export function runScenario(scenario: Scenario, seed: number): Promise<void> {
   const { replicationFactor = "all", isColdStart = false } = scenario;

@@ -246,5 +246,5 @@ async function watch(prefix: string | undefined, flags: ClientFlags): Promise<vo
 }
 
 function keyNotFound(key: string): DndError {
-  return new DndError("not-found", `Key ${JSON.stringify(key)} not found`);
+  return new DndError("not-found", `Key ${JSON.stringify(key)} not found`, { status: 404 });
 }

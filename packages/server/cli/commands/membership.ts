@@ -106,11 +106,11 @@ function findMember(members: readonly Member[], query: string): Member {
   const [member] = candidates;
   if (member === undefined) {
     const message = `No member matches "${query}". The members are ${formatMembers(members)}`;
-    throw new DndError("not-found", message);
+    throw new DndError("not-found", message, { status: 404 });
   }
   if (candidates.length > 1) {
     const message = `"${query}" is ambiguous: it matches ${formatMembers(candidates)}. Use an id`;
-    throw new DndError("not-found", message);
+    throw new DndError("not-found", message, { status: 404 });
   }
   return member;
 }

@@ -1,5 +1,5 @@
 import { decode } from "@dnd/protocol";
-import { PeerClient, PeerError } from "@dnd/replication";
+import { isRpcError, PeerClient } from "@dnd/replication";
 import { CHECK_TIMEOUT_MS, type CheckOptions, type CheckResult, failed } from "./check.ts";
 
 /** Returns a failed check for each join that fails because the two nodes' cluster ids differ. */
@@ -15,7 +15,7 @@ export async function checkClusterId(
   try {
     // The refusal of the first request states the node's id.
     const response = await getStatus("no-such-node").catch((error: unknown) =>
-      getStatus(error instanceof PeerError ? (error.nodeId ?? "") : ""),
+      getStatus(isRpcError(error) ? (error.peer?.nodeId ?? "") : ""),
     );
     return decode("GetStatusResponse", response)
       .issues.filter(({ code }) => code === "foreign-cluster")

@@ -6,7 +6,8 @@
 // The second step is an RPC addressed to a node id that does not exist. A node verifies the key,
 // the protocol version and the cluster name before the id, so the error `wrong-node` proves that
 // all three match, and no handler ever runs.
-import { PeerClient, PeerError } from "@dnd/replication";
+import type { DndError } from "@dnd/api";
+import { isRpcError, PeerClient } from "@dnd/replication";
 import { createHttpFetch } from "../http_fetch.ts";
 import {
   CHECK_TIMEOUT_MS,
@@ -76,7 +77,7 @@ async function sendProbeRpc(address: string, options: CheckOptions): Promise<Che
     await client.send(recipient, { name: "Read", body: new Uint8Array(), signal });
     return failed("TCP", NOT_A_NODE);
   } catch (error) {
-    if (error instanceof PeerError) {
+    if (isRpcError(error)) {
       return interpretRejection(error, options);
     }
     // Without a well-formed response, either the TLS handshake failed or this is another server.
@@ -88,7 +89,7 @@ async function sendProbeRpc(address: string, options: CheckOptions): Promise<Che
   }
 }
 
-function interpretRejection(error: PeerError, { keyring }: CheckOptions): CheckResult {
+function interpretRejection(error: DndError, { keyring }: CheckOptions): CheckResult {
   switch (error.code) {
     case "wrong-node":
       return passed(
@@ -96,7 +97,10 @@ function interpretRejection(error: PeerError, { keyring }: CheckOptions): CheckR
         keyring === undefined ? "The node accepts RPCs" : "The node accepts RPCs with this key",
       );
     case "wrong-cluster":
-      return failed("TCP", `The node is in cluster "${error.cluster}". Pass it with --cluster`);
+      return failed(
+        "TCP",
+        `The node is in cluster "${error.peer?.cluster}". Pass it with --cluster`,
+      );
     case "unsupported-version":
       return failed("TCP", UNSUPPORTED_VERSION);
     default:

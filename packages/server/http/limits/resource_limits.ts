@@ -1,9 +1,8 @@
 // Applies the byte budget, admission control and the pipelining limit to HTTP requests.
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import type { DndError } from "@dnd/api";
+import { DndError } from "@dnd/api";
 import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
-import { apiError } from "../../services/errors.ts";
 import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";
 import type { Middleware, RequestContext } from "../request_context.ts";
 import { Admission, type RejectionReason } from "./admission.ts";
@@ -19,15 +18,15 @@ export const STALL_TIMEOUT_MS = 30_000;
 
 /** Rejections share their errors, because creating one would cost more than the rejection. */
 const REJECTIONS = {
-  overloaded: apiError(
+  overloaded: new DndError(
     "too-many-requests",
     "The node is overloaded; retry later, or use another node",
   ),
-  "queue-timeout": apiError(
+  "queue-timeout": new DndError(
     "too-many-requests",
     "The node is too busy to start the request in time; retry later",
   ),
-  memory: apiError(
+  memory: new DndError(
     "too-many-requests",
     "The node has no memory to spare for a request of this size; retry later",
   ),

@@ -5,7 +5,6 @@
 // changed: after a reload, and as certificates expire.
 import type { Socket } from "node:net";
 import { DndError } from "@dnd/api";
-import { apiError } from "../../services/errors.ts";
 import type { ClientCa } from "../client_ca.ts";
 import type { Middleware, RequestContext } from "../request_context.ts";
 import { hasRole, type Role, type Tokens } from "../tokens.ts";
@@ -83,20 +82,20 @@ export class AccessControl {
   #decide(ctx: RequestContext): Role | DndError {
     if (!this.#acceptsConnection(ctx.socket)) {
       const message = "An unexpired client certificate signed by this node's client CA is required";
-      return apiError("unauthorized", message);
+      return new DndError("unauthorized", message);
     }
 
     const { tokens } = this.#policy;
     const granted = tokens === undefined ? "admin" : roleFromBearerToken(ctx, tokens);
     if (granted === undefined) {
       const message = 'Missing or invalid token: send "Authorization: Bearer <token>"';
-      return apiError("unauthorized", message);
+      return new DndError("unauthorized", message);
     }
 
     const required = ctx.state.requiredRole;
     if (!hasRole(granted, required)) {
       const message = `This request requires the ${required} role, but the token grants ${granted}`;
-      return apiError("forbidden", message);
+      return new DndError("forbidden", message);
     }
     return granted;
   }

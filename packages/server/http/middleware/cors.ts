@@ -1,5 +1,5 @@
+import { DndError } from "@dnd/api";
 import type { NodeSettings } from "../../options.ts";
-import { apiError } from "../../services/errors.ts";
 import type { Middleware, RequestContext } from "../request_context.ts";
 
 const ALLOWED_METHODS = "GET, HEAD, PUT, POST, PATCH, DELETE";
@@ -42,7 +42,7 @@ export function cors({ allowOrigin }: NodeSettings): Middleware {
     const origin = ctx.get("origin");
     if (!allowOrigin.includes(origin)) {
       const source = origin === "" ? "other sites" : `the origin ${JSON.stringify(origin)}`;
-      throw apiError(
+      throw new DndError(
         "origin-not-allowed",
         `Requests from ${source} are not allowed; add the origin to --allow-origin (allowOrigin)`,
       );

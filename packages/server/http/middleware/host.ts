@@ -1,7 +1,7 @@
 // Checks on the address of a request: its target and its Host header.
 import { isIP } from "node:net";
+import { DndError } from "@dnd/api";
 import type { NodeSettings } from "../../options.ts";
-import { apiError } from "../../services/errors.ts";
 import type { Middleware } from "../request_context.ts";
 
 /** A path with an optional query, but no authority or fragment (RFC 9112, section 3.2.1). */
@@ -17,12 +17,12 @@ export const checkRequestTarget: Middleware = (ctx, next) => {
     (text, index) => index % 2 === 0 && text.toLowerCase() === "host",
   );
   if (hostHeaders.length > 1) {
-    throw apiError("invalid-argument", "The request has more than one Host header");
+    throw new DndError("invalid-argument", "The request has more than one Host header");
   }
 
   if (!ORIGIN_FORM_TARGET.test(ctx.originalUrl)) {
     const message = "Invalid request target: expected a path, without a host or a fragment";
-    throw apiError("invalid-argument", message);
+    throw new DndError("invalid-argument", message);
   }
   return next();
 };
@@ -51,11 +51,11 @@ export function checkHost({ serverAddress, advertise = "", allowHost }: NodeSett
   return (ctx, next) => {
     const hostname = parseHostname(ctx.get("host"));
     if (hostname === undefined) {
-      throw apiError("host-not-allowed", "The Host header is missing or malformed");
+      throw new DndError("host-not-allowed", "The Host header is missing or malformed");
     }
     if (!isAllowed(hostname)) {
       const message = `The host "${hostname}" is not allowed; add it to --allow-host (allowHost)`;
-      throw apiError("host-not-allowed", message);
+      throw new DndError("host-not-allowed", message);
     }
     return next();
   };

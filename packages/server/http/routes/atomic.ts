@@ -1,11 +1,10 @@
 // `POST /increment/{key}` and `PATCH /kv/{key}`: updates that the key's primary replica applies.
-import { encodePatch, isJsonType } from "@dnd/api";
+import { DndError, encodePatch, isJsonType } from "@dnd/api";
 import type { WriteResult } from "@dnd/replication";
 import { z } from "zod";
 import type { Core } from "../../node/core.ts";
 import { incrementKey, patchKey } from "../../services/atomic.ts";
 import { withDeadline } from "../../services/deadline.ts";
-import { apiError } from "../../services/errors.ts";
 import type { ApiContext } from "../api_context.ts";
 import { bodyContentType } from "../request_body.ts";
 import type { RequestContext } from "../request_context.ts";
@@ -63,7 +62,7 @@ function incrementRoute(core: Core): Route {
       const key = keyFromPath(ctx);
       // Ignoring a body such as {"by": 5} would silently add the wrong amount.
       if (value.length > 0) {
-        throw apiError("invalid-argument", "An increment has no body: pass the amount as ?by=");
+        throw new DndError("invalid-argument", "An increment has no body: pass the amount as ?by=");
       }
 
       const options = { ttlMs: query.ttl, w: query.w };
@@ -123,7 +122,7 @@ function checkPatchType(ctx: RequestContext): void {
   if (!isJsonType(contentType) || JSON_PATCH_TYPE.test(contentType)) {
     ctx.set("Accept-Patch", MERGE_PATCH_TYPE);
     const message = `Unsupported Content-Type ${contentType}: expected ${MERGE_PATCH_TYPE}`;
-    throw apiError("unsupported-media-type", message);
+    throw new DndError("unsupported-media-type", message);
   }
 }
 

@@ -1,5 +1,12 @@
 // `POST /batch`: many independent operations in one request.
-import { type EncodedValue, encodeValue, isJsonType, type WireResult, writeEtag } from "@dnd/api";
+import {
+  DndError,
+  type EncodedValue,
+  encodeValue,
+  isJsonType,
+  type WireResult,
+  writeEtag,
+} from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { z } from "zod";
 import type { Core } from "../../node/core.ts";
@@ -12,7 +19,6 @@ import {
   runBatch,
 } from "../../services/batch.ts";
 import { withDeadline } from "../../services/deadline.ts";
-import { apiError } from "../../services/errors.ts";
 import { decodeBytes, toItem, toWireItem, toWireValue } from "../../services/item.ts";
 import { checkValueSize } from "../../services/kv.ts";
 import type { ApiContext } from "../api_context.ts";
@@ -230,12 +236,15 @@ function encodePutValue(
   const { encoding, value, contentType = DEFAULT_CONTENT_TYPE[encoding] } = put;
 
   if (put.keepTtl === true && put.ifMatch === undefined && put.ifNoneMatch === undefined) {
-    throw apiError("invalid-argument", "Invalid keepTtl: it requires ifMatch or ifNoneMatch");
+    throw new DndError("invalid-argument", "Invalid keepTtl: it requires ifMatch or ifNoneMatch");
   }
 
   if (encoding !== "json") {
     if (typeof value !== "string") {
-      throw apiError("invalid-argument", `Invalid value: encoding ${encoding} requires a string`);
+      throw new DndError(
+        "invalid-argument",
+        `Invalid value: encoding ${encoding} requires a string`,
+      );
     }
     const bytes = decodeBytes({ encoding, value });
     checkValueSize(bytes, core.settings);
@@ -244,7 +253,7 @@ function encodePutValue(
 
   if (!isJsonType(contentType)) {
     const message = `Cannot store a JSON value as ${contentType}: set encoding to utf8 or base64`;
-    throw apiError("invalid-argument", message);
+    throw new DndError("invalid-argument", message);
   }
 
   // `encodeValue` would treat a bare string as JSON that is already serialized.

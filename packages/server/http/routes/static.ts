@@ -1,7 +1,7 @@
 // The documentation and the dashboard. Their files contain no secrets, so the routes are public and
 // can be linked from other sites. The dashboard gets its data from the API, like any other client.
+import { DndError } from "@dnd/api";
 import { type Dashboard, readDashboard, type WebFile } from "@dnd/dashboard";
-import { apiError } from "../../services/errors.ts";
 import type { RequestContext } from "../request_context.ts";
 import { defineRoute, keyFromPath, type Route } from "../route.ts";
 
@@ -54,7 +54,10 @@ export function docsRoutes(): Route[] {
         const { readDocs } = await import("@dnd/docs");
         const file = readDocs(name);
         if (file === undefined) {
-          throw apiError("no-such-route", `Documentation page ${JSON.stringify(name)} not found`);
+          throw new DndError(
+            "no-such-route",
+            `Documentation page ${JSON.stringify(name)} not found`,
+          );
         }
 
         ctx.set({
@@ -96,7 +99,7 @@ export function dashboardRoutes(): Route[] {
         const name = keyFromPath(ctx);
         const file = getDashboard().files.get(name);
         if (file === undefined) {
-          throw apiError("no-such-route", `Dashboard asset ${JSON.stringify(name)} not found`);
+          throw new DndError("no-such-route", `Dashboard asset ${JSON.stringify(name)} not found`);
         }
         sendFile(ctx, file);
       },

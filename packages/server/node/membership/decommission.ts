@@ -1,9 +1,9 @@
 // Decommissioning removes a running node from its cluster without losing data. The node gossips
 // that it is leaving, which reassigns its partitions. It hands them off to their new replicas, and
 // only then leaves the membership. Nodes are decommissioned one at a time.
+import { DndError } from "@dnd/api";
 import type { GossipNode, Member } from "@dnd/gossip";
 import type { Replicator } from "@dnd/replication";
-import { apiError } from "../../services/errors.ts";
 import { type MetadataPublisher, readMetadata } from "./metadata.ts";
 
 const RECHECK_INTERVAL_MS = 5_000;
@@ -66,7 +66,10 @@ async function checkPreconditions(
   const peers = members.filter((member) => !member.self);
   const livePeers = peers.filter(({ state }) => state === "alive");
   if (peers.length > 0 && livePeers.length === 0) {
-    throw apiError("not-ready", "Cannot leave: no other node is reachable to take over the data");
+    throw new DndError(
+      "not-ready",
+      "Cannot leave: no other node is reachable to take over the data",
+    );
   }
 
   // If two nodes started to leave at the same time, the one with the lower id continues.
@@ -74,7 +77,7 @@ async function checkPreconditions(
   const hasPrecedence = (peer: Member) => !isSelfLeaving || peer.id < self.id;
   const leavingPeer = livePeers.find((peer) => isLeaving(peer) && hasPrecedence(peer));
   if (leavingPeer !== undefined) {
-    throw apiError("not-ready", `Cannot leave until ${leavingPeer.name} has finished leaving`);
+    throw new DndError("not-ready", `Cannot leave until ${leavingPeer.name} has finished leaving`);
   }
 
   const shareById = await replicator.handoffShares();
@@ -91,7 +94,7 @@ function checkDiskSpace(peer: Member, requiredBytes: number): void {
   const { availableBytes } = readMetadata(peer);
 
   if (availableBytes !== undefined && requiredBytes > availableBytes) {
-    throw apiError(
+    throw new DndError(
       "storage-full",
       `Cannot leave: ${peer.name} would receive about ${formatMegabytes(requiredBytes)}, ` +
         `but has only ${formatMegabytes(availableBytes)} of free disk space`,

@@ -1,4 +1,5 @@
 // Adapts gossip's view of the cluster to what replication needs.
+import { DndError } from "@dnd/api";
 import {
   type DepartedMember,
   type GossipNode,
@@ -6,7 +7,7 @@ import {
   type MembershipSnapshot,
   memberStates,
 } from "@dnd/gossip";
-import { type Issue, type Member as Peer, PeerError, type Replicator } from "@dnd/replication";
+import type { Issue, Member as Peer, Replicator } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
 import type { Logger } from "../../options.ts";
 import { foreignClusterIssue } from "./cluster_id.ts";
@@ -66,7 +67,7 @@ export class Membership {
     const isDeparted = (id: string) =>
       this.#gossip?.hasDeparted(id) ?? this.#saved?.departedIds.has(id);
     if (senderId !== undefined && isDeparted(senderId) === true) {
-      throw new PeerError(
+      throw new DndError(
         "unavailable",
         `Member ${senderId} was removed and must rejoin before it replicates`,
       );

@@ -8,8 +8,9 @@
 // A wrong clock would decide wrongly either way, so the absence is measured in confirmed time only.
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { DndError } from "@dnd/api";
 import { BUCKETS_PER_PARTITION, type KeyVersion, PARTITION_COUNT } from "@dnd/protocol";
-import { type Member, PeerError, readBatch } from "@dnd/replication";
+import { type Member, readBatch } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
 import { TOMBSTONE_GRACE_MS, versionTime } from "@dnd/store/replica";
 import type { Logger } from "../../options.ts";
@@ -86,7 +87,7 @@ export class Quarantine {
   /** Throws until a quarantine is decided and done. An RPC could spread outdated values. */
   assertMayReplicate(): void {
     if (this.#isInProgress) {
-      throw new PeerError(
+      throw new DndError(
         "unavailable",
         "Cannot replicate until this node has confirmed its time and checked for outdated data",
       );
