@@ -42,7 +42,7 @@ export async function runNode(settings: NodeSettings): Promise<void> {
   );
   if (webAddress !== undefined) {
     const scheme = settings.tlsCert === undefined ? "http" : "https";
-    logger.info({}, `dashboard at ${scheme}://${reachableAddress(webAddress, gossipAddress)}`);
+    announceUrl(`${scheme}://${reachableAddress(webAddress, gossipAddress)}`, logger);
   }
 
   const fatalError = await node.closed;
@@ -52,6 +52,22 @@ export async function runNode(settings: NodeSettings): Promise<void> {
 
   // Exit explicitly: a process manager's IPC channel would keep the event loop alive.
   process.exit(ExitCode.success);
+}
+
+/** Shows people the web port, because browsers and `fetch` refuse the default API port, 6000. */
+function announceUrl(url: string, logger: Logger): void {
+  const isInteractive = process.stderr.isTTY || process.env.NX_TASK_TARGET_TARGET === "serve";
+  if (!isInteractive) {
+    logger.info({}, `dashboard at ${url}`);
+    return;
+  }
+
+  process.stderr.write(`
+  Dashboard      ${url}/
+  Documentation  ${url}/docs
+  HTTP API       ${url}/kv
+
+`);
 }
 
 async function startNode(settings: NodeSettings, logger: Logger): Promise<DndNode> {
