@@ -19,7 +19,7 @@ export interface Dashboard {
   files: ReadonlyMap<string, WebFile>;
 }
 
-/** The output directory of `bundle.mjs`. */
+/** Where the build writes the output of `bundle.mjs`. */
 const BUNDLE_URL = new URL("bundle/", import.meta.url);
 
 /** Allows same-origin resources only, and forbids inline code and framing. */

@@ -1,5 +1,4 @@
 // Checks the .proto files, and that the code which depends on them is in step with them.
-import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
@@ -22,27 +21,9 @@ function loadSchema(): protobuf.Namespace {
   return root.lookup(`dnd.v${PROTOCOL_VERSION}`) as protobuf.Namespace;
 }
 
-function expectScriptToSucceed(script: string, args: string[]): void {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [script, ...args], {
-    cwd: PACKAGE_ROOT,
-    encoding: "utf8",
-  });
-  expect(status, stdout + stderr).to.equal(0);
-}
-
-describe("the protobuf schema", function () {
-  this.timeout(120_000);
-
+describe("the protobuf schema", () => {
   const schema = loadSchema();
   const service = schema.lookupService("PeerService");
-
-  it("passes buf lint", () => {
-    expectScriptToSucceed(require.resolve("@bufbuild/buf/bin/buf"), ["lint"]);
-  });
-
-  it("matches the generated code", () => {
-    expectScriptToSucceed("scripts/generate.mjs", ["--check"]);
-  });
 
   it("declares exactly the RPCs in RPC_NAMES", () => {
     expect(Object.keys(service.methods)).to.deep.equal(RPC_NAMES);

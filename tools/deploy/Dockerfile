@@ -5,7 +5,8 @@
 FROM node:24-slim AS build
 WORKDIR /dnd
 COPY . .
-RUN npm ci && npx nx run server:build && npm prune --omit=dev && rm -rf .nx
+RUN npm ci && npx nx run docs:api && npx nx run server:build && npm prune --omit=dev \
+    && rm -rf .nx tools
 
 FROM node:24-slim
 COPY --from=build /dnd /dnd

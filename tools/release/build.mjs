@@ -2,19 +2,25 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { ROOT, readManifest } from "../workspace.mjs";
+import { ROOT } from "../workspace.mjs";
+import { publicPackages } from "./tarballs.mjs";
 
-/** Builds a package and its dependencies. Exits the process if that fails. */
-export function buildOrExit(directory) {
-  const { name, nx } = readManifest(directory);
-  const nxDir = join(ROOT, "node_modules/nx");
-  if (!existsSync(nxDir)) {
-    console.error(`Cannot build ${name}: run "npm ci" in ${ROOT} first`);
+/** Builds packages as they are published. Exits the process if that fails. */
+export function buildOrExit(names) {
+  if (!existsSync(join(ROOT, "node_modules/nx"))) {
+    console.error(`Cannot build ${names.join(", ")}: run "npm ci" in ${ROOT} first`);
     process.exit(1);
   }
 
+  if (names.includes("@dnd/docs")) {
+    runOrExit("tools/on_demand/install.mjs", "typedoc");
+    runOrExit("tools/on_demand/typedoc/generate_api.mjs");
+  }
+  runOrExit("tools/build.mjs", ...names.map((name) => publicPackages.get(name).directory));
+}
+
+function runOrExit(...args) {
   // The log goes to standard error, because programs parse the output of `npm pack --json`.
-  const args = [join(nxDir, readManifest(nxDir).bin.nx), "run", `${nx.name}:build`];
   const { status } = spawnSync(process.execPath, args, {
     cwd: ROOT,
     stdio: ["ignore", process.stderr, process.stderr],

@@ -7,6 +7,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import process from "node:process";
+import { buildOrExit } from "./build.mjs";
 import {
   compilePrograms,
   createProject,
@@ -125,6 +126,8 @@ const TOOLS = {
 
 const toolNames = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(TOOLS);
 const tools = toolNames.map((name) => TOOLS[name] ?? assert.fail(`Unknown tool "${name}"`));
+
+buildOrExit([...publicPackages.keys()]);
 
 const node = await startNode();
 const tempDir = mkdtempSync(join(tmpdir(), "dnd-compat-"));

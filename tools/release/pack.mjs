@@ -16,7 +16,7 @@ if (!publicPackages.has(name) || directoryArg === undefined) {
   process.exit(2);
 }
 
-buildOrExit(publicPackages.get(name).directory);
+buildOrExit(withDependencies(name));
 
 // npm runs scripts in the repository's root, and INIT_CWD is where the user ran npm.
 const destination = resolve(process.env.INIT_CWD ?? ".", directoryArg);

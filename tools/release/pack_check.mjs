@@ -4,12 +4,13 @@
 //
 //     node tools/release/pack_check.mjs [packages/<name>...]
 //
-// Build the packages first. Examples that need a server use a node that this script starts.
+// It prints the size of each installation. Examples that need a server use a node that this script starts.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join, posix, resolve } from "node:path";
 import process from "node:process";
 import { ROOT } from "../workspace.mjs";
+import { buildOrExit } from "./build.mjs";
 import {
   createProject,
   readDocCommentExamples,
@@ -72,7 +73,7 @@ function lintTarball({ path, files }) {
     throw new Error(`The tarball contains ${unwanted}: exclude it in "files" of package.json`);
   }
 
-  const bin = join(ROOT, "node_modules/.bin");
+  const bin = join(ROOT, "tools/on_demand/pack_check/node_modules/.bin");
   run(join(bin, "publint"), ["run", path, "--strict"], { cwd: ROOT });
   run(join(bin, "attw"), [path, "--profile", "esm-only", "--no-definitely-typed"], { cwd: ROOT });
 }
@@ -103,11 +104,15 @@ const selected = [...publicPackages.values()].filter(
   ({ directory }) => requestedDirs.length === 0 || requestedDirs.includes(directory),
 );
 
+const names = [...new Set(selected.flatMap(({ manifest }) => withDependencies(manifest.name)))];
+
+run(process.execPath, ["tools/on_demand/install.mjs", "pack_check"], { cwd: ROOT });
+buildOrExit([...names, "@dnd/server"]);
+
 const node = await startNode();
 const tempDir = mkdtempSync(join(tmpdir(), "dnd-pack-"));
 try {
-  const names = new Set(selected.flatMap(({ manifest }) => withDependencies(manifest.name)));
-  const tarballs = pack([...names], tempDir);
+  const tarballs = pack(names, tempDir);
 
   for (const pkg of selected) {
     report(pkg.manifest.name, () => checkPackage(pkg, { tarballs, tempDir, nodeUrl: node.url }));

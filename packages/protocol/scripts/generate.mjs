@@ -1,16 +1,19 @@
 // Generates the files in generated/ from the .proto files, using protobufjs-cli.
 //
-//     node scripts/generate.mjs           writes the files
-//     node scripts/generate.mjs --check   exits with code 1 if they are out of date
+//     npx nx run protocol:generate       writes the files
+//     npx nx run protocol:schema-check   fails if they are out of date; part of `npm run lint`
 //
 // pbjs emits JavaScript and pbts emits a declaration file, but tsc copies neither to dist. Both are
 // therefore saved as TypeScript, so that building the package needs no step other than tsc.
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs, promisify } from "node:util";
-import cli from "protobufjs-cli";
+
+const require = createRequire(new URL("../../../tools/on_demand/protobuf/", import.meta.url));
+const cli = require("protobufjs-cli");
 
 const PROTO_ROOT = fileURLToPath(new URL("../proto", import.meta.url));
 const OUTPUT_DIRECTORY = fileURLToPath(new URL("../generated", import.meta.url));

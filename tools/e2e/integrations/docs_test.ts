@@ -35,13 +35,13 @@ describe("The documentation in a browser", function () {
     await page.getByText("No results for “<xyzzy>”").waitFor();
 
     await page.getByRole("searchbox").clear();
-    await page.getByRole("link", { name: "Production checklist" }).waitFor();
+    await page.getByRole("link", { name: "Guarantees" }).waitFor();
   });
 
-  it("finds a function in the API reference, and highlights its code in both themes", async () => {
-    await page.getByRole("searchbox").fill("createClient");
-    await page.getByRole("link", { name: "@dnd/client: createClient()" }).click();
-    await page.waitForURL(/#createclient$/);
+  it("finds a section, and highlights its code in both themes", async () => {
+    await page.getByRole("searchbox").fill("embedding");
+    await page.locator("li.section").getByRole("link", { name: "Embedding", exact: true }).click();
+    await page.waitForURL(/#embedding$/);
 
     const colors = new Set<string>();
     for (const colorScheme of ["light", "dark"] as const) {

@@ -2,6 +2,7 @@
 // can be linked from other sites. The dashboard gets its data from the API, like any other client.
 import { DndError } from "@dnd/api";
 import { type Dashboard, readDashboard, type WebFile } from "@dnd/dashboard";
+import { readDocs } from "@dnd/docs";
 import type { RequestContext } from "../request_context.ts";
 import { defineRoute, keyFromPath, type Route } from "../route.ts";
 
@@ -43,15 +44,13 @@ export function docsRoutes(): Route[] {
       role: "public",
       pathParameterDescription: "The file name, such as `guide.md`",
       responses: { 200: { description: "An HTML page or one of its assets", contentType: "*/*" } },
-      async handle(ctx) {
+      handle(ctx) {
         const name = keyFromPath(ctx);
         if (name === "") {
           ctx.redirect(DOCS_HOME_PAGE);
           return;
         }
 
-        // The package is slow to load, and most nodes never serve it.
-        const { readDocs } = await import("@dnd/docs");
         const file = readDocs(name);
         if (file === undefined) {
           throw new DndError(

@@ -1,6 +1,6 @@
-// Highlights code blocks on the server. The result has only class names, which style.css colours,
+// Highlights code blocks at build time. The result has only class names, which style.css colours,
 // so it needs neither a script nor the inline styles that the content security policy forbids.
-import core from "highlight.js/lib/core";
+import highlighter from "highlight.js/lib/core";
 import bash from "highlight.js/lib/languages/bash";
 import javascript from "highlight.js/lib/languages/javascript";
 import json from "highlight.js/lib/languages/json";
@@ -10,8 +10,6 @@ import { unescapeHtml } from "./html.ts";
 
 const CODE_BLOCK_PATTERN = /<pre><code class="language-(\w+)">(.*?)<\/code><\/pre>/gs;
 
-// The default instance is shared with the application that embeds a node.
-const highlighter = core.newInstance();
 for (const [name, language] of Object.entries({ bash, javascript, json, typescript, yaml })) {
   highlighter.registerLanguage(name, language);
 }

@@ -8,7 +8,11 @@ const MARKDOWN_FILES = readdirSync(PACKAGE_ROOT).filter(
   (name) => name.endsWith(".md") && name !== "CHANGELOG.md",
 );
 const PAGE_NAMES = MARKDOWN_FILES.filter((name) => name !== "README.md");
-const API_PAGE_NAMES = readdirSync(new URL("api", PACKAGE_ROOT)).map((name) => `api/${name}`);
+
+/** Only the index, unless `docs:api` has generated the API reference. */
+const API_PAGE_NAMES = readdirSync(new URL("dist/bundle/api", PACKAGE_ROOT)).map(
+  (name) => `api/${name.replace(/html$/, "md")}`,
+);
 
 /** The link from every page to the dashboard, which is not part of this site. */
 const DASHBOARD_LINK = "../";
