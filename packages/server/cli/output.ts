@@ -1,8 +1,11 @@
 import { once } from "node:events";
 import process from "node:process";
 import { styleText } from "node:util";
+import wrapAnsi from "wrap-ansi";
 import { ExitCode } from "./exit_code.ts";
-import { layOutTable } from "./table_layout.ts";
+import { COLUMN_GAP, formatTable } from "./table.ts";
+
+const LINE_WIDTH = 80;
 
 /** A table cell. `null` and `undefined` mean "unknown" and are printed as a dash. */
 export type Cell = string | number | null | undefined;
@@ -44,27 +47,36 @@ export async function printJson(value: unknown): Promise<void> {
   await print(`${JSON.stringify(value)}\n`);
 }
 
-/** Prints rows as left-aligned columns, under an optional header, within 80 columns. */
+/** Prints rows as left-aligned columns under a header. Each row stays on one line. */
 export async function printTable(
+  header: readonly string[],
   rows: readonly (readonly Cell[])[],
-  { header }: { header?: readonly string[] } = {},
 ): Promise<void> {
-  const body = rows.map((row) => row.map((cell) => escapeControls(String(cell ?? "-"))));
-  const lines = layOutTable(body, {
-    header,
-    decorate: (text, { isHeader }) => (isHeader ? style("bold", text) : colorByHealth(text)),
-  });
-  await print(lines.map((line) => `${line}\n`).join(""));
+  const titles = header.map((title) => style("bold", title));
+  await print(`${formatTable([titles, ...rows.map((row) => row.map(formatCell))])}\n`);
 }
 
-/** Prints each label beside its values, one per line. Long values are wrapped. */
+/** Prints rows of short labels that end with a text, which is wrapped at spaces. */
+export async function printLabelled(rows: readonly (readonly string[])[]): Promise<void> {
+  const indents = rows.map((row) => row.with(-1, "").join(COLUMN_GAP).length);
+  const textWidth = LINE_WIDTH - Math.max(...indents);
+  const wrapped = rows.map((row) => row.map((cell) => wrapAnsi(formatCell(cell), textWidth)));
+  await print(`${formatTable(wrapped)}\n`);
+}
+
+/** Prints each label beside its values, one below the other. */
 export async function printFields(
   fields: readonly (readonly [label: string, ...values: string[]])[],
 ): Promise<void> {
   const rows = fields.flatMap(([label, ...values]) =>
     values.map((value, index) => [index === 0 ? label : "", value]),
   );
-  await printTable(rows);
+  await printLabelled(rows);
+}
+
+/** Prints a text, wrapped at spaces. */
+export async function printParagraph(text: string): Promise<void> {
+  await print(`${wrapAnsi(escapeControls(text), LINE_WIDTH)}\n`);
 }
 
 /** Escapes control characters, so that stored data cannot move the cursor or forge a line. */
@@ -80,7 +92,8 @@ export function formatCount(count: number, singular: string, plural = `${singula
   return `${count} ${count === 1 ? singular : plural}`;
 }
 
-function colorByHealth(text: string): string {
+function formatCell(cell: Cell): string {
+  const text = escapeControls(String(cell ?? "-"));
   const match = HEALTH_COLORS.find(({ pattern }) => pattern.test(text));
   return match === undefined ? text : style(match.color, text);
 }

@@ -3,7 +3,7 @@ import process from "node:process";
 import { type Command, Option } from "commander";
 import type { CheckResult } from "../doctor/check.ts";
 import { ExitCode } from "../exit_code.ts";
-import { printJson, printTable } from "../output.ts";
+import { printJson, printLabelled } from "../output.ts";
 
 const DEFAULT_GOSSIP_PORT = 5000;
 
@@ -42,7 +42,9 @@ async function doctor(address: string, flags: DoctorFlags, command: Command): Pr
     await printJson(results);
     return;
   }
-  await printTable(results.map(({ check, isOk, detail }) => [isOk ? "ok" : "FAIL", check, detail]));
+  await printLabelled(
+    results.map(({ check, isOk, detail }) => [isOk ? "ok" : "FAIL", check, detail]),
+  );
 }
 
 async function runChecks(address: string, flags: DoctorFlags): Promise<CheckResult[]> {

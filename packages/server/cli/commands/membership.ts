@@ -41,9 +41,8 @@ async function listMembers(flags: ClientFlags): Promise<void> {
     await printJson(members);
     return;
   }
-  await printTable(members.map(memberRow), {
-    header: ["NAME", "ID", "STATE", "GOSSIP", "HTTP", "RTT", "CLOCK SKEW"],
-  });
+  const header = ["NAME", "ID", "STATE", "GOSSIP", "HTTP", "RTT", "CLOCK SKEW"];
+  await printTable(header, members.map(memberRow));
 }
 
 function memberRow(member: Member): Cell[] {

@@ -2,8 +2,7 @@ import type { ReplicaVersion, Ring } from "@dnd/api";
 import { type Command, InvalidArgumentError } from "commander";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
 import { describeHealth, describeIssues } from "../health.ts";
-import { type Cell, print, printFields, printJson, printTable } from "../output.ts";
-import { wrap } from "../table_layout.ts";
+import { type Cell, print, printFields, printJson, printParagraph, printTable } from "../output.ts";
 
 type ReplicationFactor = Ring["replicas"];
 
@@ -48,9 +47,8 @@ async function showRing(flags: ClientFlags): Promise<void> {
     member.readsPerSecond,
     member.writesPerSecond,
   ]);
-  await printTable(rows, {
-    header: ["NAME", "ZONE", "WEIGHT", "ASSIGNED", "IN SYNC", "KEYS", "READS/S", "WRITES/S"],
-  });
+  const header = ["NAME", "ZONE", "WEIGHT", "ASSIGNED", "IN SYNC", "KEYS", "READS/S", "WRITES/S"];
+  await printTable(header, rows);
 
   await print("\n");
   await printFields([
@@ -101,9 +99,9 @@ async function explain(key: string, flags: ClientFlags): Promise<void> {
     replica.error === undefined ? yesOrNo(inSyncReplicas.includes(replica.node)) : null,
     describeVersion(replica),
   ]);
-  await printTable(rows, { header: ["NAME", "ASSIGNED", "IN SYNC", "VERSION"] });
-  const sentence = reason.charAt(0).toUpperCase() + reason.slice(1);
-  await print(`\n${wrap(sentence).join("\n")}\n`);
+  await printTable(["NAME", "ASSIGNED", "IN SYNC", "VERSION"], rows);
+  await print("\n");
+  await printParagraph(reason.charAt(0).toUpperCase() + reason.slice(1));
 }
 
 function yesOrNo(condition: boolean): string {

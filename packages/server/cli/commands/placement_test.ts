@@ -72,7 +72,7 @@ describe("dnd ring", () => {
       "Health     degraded (768 of 1024 partitions under-replicated)",
       "Placement  replication factor 3, 1024 partitions",
       "Issues     db1 and 2 others: Cannot replace db4, which is down: 3 reachable",
-      "             members are too few",
+      "           members are too few",
     ]);
   });
 });
