@@ -22,3 +22,11 @@ describe("MUTANTS", () => {
     expect(simulationNames).to.include.members(referencedNames);
   });
 });
+
+describe("applyMutant", () => {
+  it("ignores line breaks and trailing commas", () => {
+    const mutant = { file: "a.ts", original: "f(a, b)", replacement: "0", caughtBy: "" };
+
+    expect(applyMutant("x = f(\n  a,\n  b,\n);", mutant)).to.equal("x = 0;");
+  });
+});

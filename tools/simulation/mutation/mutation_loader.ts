@@ -1,10 +1,12 @@
 /**
- * Node.js module hooks that apply one mutant while its file is being loaded. Files on disk are not
- * changed. Register the hooks before importing the code under test:
+ * Node.js module hooks that apply one mutant while its file is being loaded. They mutate and
+ * transpile the TypeScript source, so a mutant does not depend on what the compiler emits. Files on
+ * disk are not changed. Register the hooks before importing the code under test:
  * `register(import.meta.resolve("@dnd/simulation/mutation-loader"), { data: mutant })`.
  *
  * @module
  */
+import { readFile } from "node:fs/promises";
 import type { InitializeHook, LoadHook } from "node:module";
 import type { Mutant } from "./mutants.ts";
 
@@ -15,13 +17,13 @@ export const initialize: InitializeHook<Mutant> = (mutant) => {
 };
 
 export const load: LoadHook = async (url, context, nextLoad) => {
-  const loaded = await nextLoad(url, context);
-  if (!url.endsWith(`/${activeMutant.file}`)) {
-    return loaded;
+  const sourceUrl = url.replace(/^(.*)\/dist\/(.*)\.js$/, "$1/$2.ts");
+  if (!sourceUrl.endsWith(`/${activeMutant.file}`)) {
+    return nextLoad(url, context);
   }
 
-  const source = Buffer.from(loaded.source as Uint8Array).toString();
-  return { ...loaded, source: applyMutant(source, activeMutant) };
+  const source = applyMutant(await readFile(new URL(sourceUrl), "utf8"), activeMutant);
+  return { format: "module", source: await transpile(source), shortCircuit: true };
 };
 
 /**
@@ -30,7 +32,7 @@ export const load: LoadHook = async (url, context, nextLoad) => {
  * @throws {Error} unless the mutant's `original` occurs exactly once
  */
 export function applyMutant(source: string, { file, original, replacement }: Mutant): string {
-  const parts = source.split(original);
+  const parts = source.split(patternOf(original));
   const occurrences = parts.length - 1;
   if (occurrences !== 1) {
     throw new Error(
@@ -39,4 +41,36 @@ export function applyMutant(source: string, { file, original, replacement }: Mut
     );
   }
   return parts.join(replacement);
+}
+
+/** Matches code however it is wrapped and indented, with or without trailing commas. */
+function patternOf(code: string): RegExp {
+  const tokens = code.match(/\w+|\S/g) ?? [];
+  const patterns = tokens.map((token) => {
+    if (/\w/.test(token)) {
+      return `\\b${token}\\b`;
+    }
+    return ")]}".includes(token) ? `,?\\s*\\${token}` : `\\${token}`;
+  });
+  return new RegExp(patterns.join("\\s*"));
+}
+
+async function transpile(source: string): Promise<string> {
+  // Loading the compiler is slow, and most users of this module never get here.
+  const { default: ts } = await import("typescript");
+  const { outputText, diagnostics = [] } = ts.transpileModule(source, {
+    reportDiagnostics: true,
+    compilerOptions: {
+      target: ts.ScriptTarget.ES2023,
+      module: ts.ModuleKind.ESNext,
+      verbatimModuleSyntax: true,
+      rewriteRelativeImportExtensions: true,
+    },
+  });
+
+  // The compiler emits code even for a source that it could not parse.
+  if (diagnostics[0] !== undefined) {
+    throw new SyntaxError(ts.flattenDiagnosticMessageText(diagnostics[0].messageText, "\n"));
+  }
+  return outputText;
 }
