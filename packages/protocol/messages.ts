@@ -30,7 +30,9 @@ type PlainValue<T> = T extends string | boolean | Uint8Array
       ? PlainValue<Element>[]
       : T extends dnd.v1.Entry
         ? Entry
-        : PlainMessage<T>;
+        : T extends dnd.v1.EntryHeader
+          ? EntryHeader
+          : PlainMessage<T>;
 
 // In a generated class, only the properties that are not fields can be undefined.
 type PlainMessage<T> = Flatten<
@@ -58,7 +60,19 @@ type Flatten<T> = { [K in keyof T]: T[K] } & {};
  * One version of one key. An entry without a `value` is a tombstone. Applications construct entries
  * as well as decode them, so `shortTombstone` may be omitted.
  */
-export type Entry = WithOptional<PlainMessage<dnd.v1.Entry>, "shortTombstone">;
+export type Entry = WithOptional<PlainMessage<dnd.v1.Entry>, "shortTombstone"> & {
+  /**
+   * Never present. The types that may omit a value have a `size`, so the compiler rejects them as
+   * entries. Stored or replicated, they would delete their key.
+   */
+  size?: never;
+};
+
+/** An entry without its value and content type. */
+export type EntryHeader = Omit<Entry, "value" | "contentType" | "size"> & {
+  /** The size of the value in bytes, or undefined for a tombstone. */
+  size: number | undefined;
+};
 
 // entry.proto
 export type Update = Messages["Update"];
@@ -90,6 +104,7 @@ export type FetchPartitionsRequest = Messages["FetchPartitionsRequest"];
 export type FetchPartitionsResponse = Messages["FetchPartitionsResponse"];
 export type ListRequest = Messages["ListRequest"];
 export type ListResponse = Messages["ListResponse"];
+export type ListedEntry = Messages["ListedEntry"];
 export type PollChangesRequest = Messages["PollChangesRequest"];
 export type PollChangesResponse = Messages["PollChangesResponse"];
 export type Change = Messages["Change"];

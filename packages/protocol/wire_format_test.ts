@@ -112,13 +112,18 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
   },
   {
     name: "ReadRequest",
-    message: { keys: ["a", "b"], omitValues: true, requireCaughtUp: true },
-    hex: "0a01610a016210011801",
+    message: { keys: ["a", "b"], requireCaughtUp: true, headersOnly: true },
+    hex: "0a01610a016218012001",
   },
   {
     name: "ReadResponse",
-    message: { entries: [tombstone], remainingKeys: ["b"], status },
-    hex: "0a060a016b1201761201621a0c0a02018010ffffffffffff3f",
+    message: {
+      entries: [tombstone],
+      remainingKeys: ["b"],
+      status,
+      headers: [{ ...tombstone, size: 0 }],
+    },
+    hex: "0a060a016b1201761201621a0c0a02018010ffffffffffff3f22080a016b1201761800",
   },
   {
     name: "FetchPartitionsRequest",
@@ -144,8 +149,8 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
   },
   {
     name: "ListResponse",
-    message: { entries: [tombstone], valueSizes: [300], nextCursor: "k", status },
-    hex: "0a060a016b1201761202ac021a016b220c0a02018010ffffffffffff3f",
+    message: { entries: [{ key: "k", version: "v", size: 300 }], nextCursor: "k", status },
+    hex: "0a090a016b12017640ac021a016b220c0a02018010ffffffffffff3f",
   },
   {
     name: "PollChangesRequest",

@@ -93,7 +93,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
     // Expirations are not replicated: each replica observes them in its own store. Those from
     // before this process started have already been reported.
     map.on("change", (entries) => {
-      const startedAt = map.replica.clock.now() - (performance.now() - this.#startedAt);
+      const startedAt = map.clock.now() - (performance.now() - this.#startedAt);
       const isNewExpiration = ({ value, expiresAt = 0 }: Entry) =>
         value === undefined && expiresAt > startedAt;
       this.publish(entries.filter(isNewExpiration));
@@ -184,11 +184,11 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
   async fetchEntry({ key, version }: Pick<Change, "key" | "version">): Promise<Entry | undefined> {
     const isRecent = (entry?: Entry) => entry !== undefined && entry.version >= version;
     const fetchFrom = async (peers: Member[]) => {
-      const reads = peers.map(async (peer) => (await this.#rpc.to(peer).read(key)).entry);
+      const reads = peers.map(async (peer) => (await this.#rpc.to(peer).read(key, "entry")).record);
       return (await gatherResponses(reads, { isSufficient: isRecent })).find(isRecent);
     };
 
-    const local = await resultWithin(this.#map.replica.getRecord(key), LOCAL_READ_TIMEOUT_MS);
+    const local = await resultWithin(this.#map.reader.read(key, "entry"), LOCAL_READ_TIMEOUT_MS);
     if (isRecent(local)) {
       return local;
     }

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { DndError } from "@dnd/api";
 import { ChangeType } from "@dnd/protocol";
+import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import { StaticCluster, type TestNode, textEntry, textOf, until } from "./_test_utils.ts";
 import { applyLocal } from "./context.ts";
@@ -26,7 +27,7 @@ describe("ChangeFeed", () => {
   afterEach(() => cluster[Symbol.asyncDispose]());
 
   const put = (node: TestNode, key: string) =>
-    applyLocal(node, node.map.replica.newEntry(textEntry(key, "value")));
+    applyLocal(node, createEntry(textEntry(key, "value"), node.map.clock.now()));
   const untilEmitted = (key: string) => until(`${key} is emitted`, () => changedKeys.includes(key));
 
   it("emits a peer's changes from the subscription onwards", async () => {
@@ -40,7 +41,7 @@ describe("ChangeFeed", () => {
 
   it("emits a write once, however many replicas store it", async () => {
     await watcher.changeFeed.subscribe();
-    const entry = peer.map.replica.newEntry(textEntry("k", "value"));
+    const entry = createEntry(textEntry("k", "value"), peer.map.clock.now());
     await Promise.all([applyLocal(watcher, entry), applyLocal(peer, entry)]);
     await put(peer, "last");
 
@@ -92,7 +93,7 @@ describe("ChangeFeed", () => {
 
   it("emits expirations, except those from before its start", async () => {
     await watcher.changeFeed.subscribe();
-    const { version } = watcher.map.replica.newEntry({ key: "old" });
+    const { version } = createEntry({ key: "old" }, watcher.map.clock.now());
     await watcher.map.merge([{ key: "old", version, expiresAt: Date.now() - 60_000 }]);
     const change = once(watcher.changeFeed, "change");
     await watcher.map.set("short", 1, { ttlMs: 1 });

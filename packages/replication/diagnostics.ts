@@ -1,7 +1,7 @@
 // What operators see of replication: the status of each member, and the replicas of a key.
 import { withTimeout } from "@dnd/async";
-import { partitionOf, type RpcResponse } from "@dnd/protocol";
-import { applyExpiry } from "@dnd/store/replica";
+import { type EntryHeader, partitionOf, type RpcResponse } from "@dnd/protocol";
+import { headerOf, isLive } from "@dnd/store/replica";
 import type { NodeContext } from "./context.ts";
 import { readLocal } from "./coordinator/read.ts";
 import type { DiskSample } from "./disk_sampler.ts";
@@ -9,7 +9,7 @@ import { assessHealth, type ClusterHealth } from "./health.ts";
 import type { Issue } from "./issue.ts";
 import { displayName, type Member } from "./member.ts";
 import { PartitionSet } from "./placement/partition_set.ts";
-import { inSyncPartitionsOf, type ReplicaResponse } from "./rpc/peer_channel.ts";
+import { inSyncPartitionsOf } from "./rpc/peer_channel.ts";
 
 /** One slow member must not hold up the status of the whole cluster. */
 const STATUS_TIMEOUT_MS = 1_000;
@@ -39,10 +39,13 @@ export interface ClusterStatus extends ClusterHealth {
   members: Map<string, MemberStatus>;
 }
 
-/** One replica's entry or tombstone for a key, or the reason why it could not be read. */
-export interface ReplicaReport extends Partial<ReplicaResponse> {
+/** One replica's header for a key, or the reason why it could not be read. */
+export interface ReplicaReport {
   /** The member id. */
   id: string;
+  /** An expired value is shown as its tombstone. */
+  header?: EntryHeader | undefined;
+  isInSync?: boolean;
   error?: Error;
 }
 
@@ -73,9 +76,9 @@ export async function localIssues({ map, placement }: NodeContext): Promise<Issu
     issues.push({ code: "awaiting-replication-factor", message });
   }
 
-  if (map.replica.isWriteStalled) {
+  if (map.writer.isStalled) {
     issues.push({ code: "disk-stalled", message: "The disk is not responding" });
-  } else if ((await map.replica.availableBytes()) === 0) {
+  } else if ((await map.disk.availableBytes()) === 0) {
     issues.push({ code: "disk-full", message: "The disk is full" });
   }
   return issues;
@@ -121,7 +124,8 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
 
   const inspect = async (id: string): Promise<ReplicaReport> => {
     if (id === placement.self.id) {
-      return { id, ...(await readLocal(context, key)) };
+      const { record, isInSync } = await readLocal(context, key, "entry");
+      return { id, header: record && headerOf(record), isInSync };
     }
 
     const peer = placement.findPeer(id);
@@ -131,11 +135,11 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
 
     try {
       const response = await withTimeout(
-        (signal) => rpc.to(peer).call("Read", { keys: [key], omitValues: true }, { signal }),
+        (signal) => rpc.to(peer).call("Read", { keys: [key], headersOnly: true }, signal),
         { timeoutMs: STATUS_TIMEOUT_MS },
       );
       const isInSync = inSyncPartitionsOf(response).has(partition);
-      return { id, entry: response.entries[0], isInSync };
+      return { id, header: response.headers[0], isInSync };
     } catch (error) {
       return { id, error: error as Error };
     }
@@ -145,10 +149,10 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
   const routed = placement.routingTable.replicasOf(partition);
   const reports = await Promise.all([...new Set([...assigned, ...routed])].map(inspect));
 
-  const now = map.replica.clock.now();
-  return reports.map((report) => ({
+  const now = map.clock.now();
+  return reports.map(({ header, ...report }) => ({
     ...report,
-    entry: report.entry && applyExpiry(report.entry, now),
+    header: header && { ...header, size: isLive(header, now) ? header.size : undefined },
   }));
 }
 
@@ -159,7 +163,7 @@ export async function fetchStatus(
   { timeoutMs = STATUS_TIMEOUT_MS }: { timeoutMs?: number } = {},
 ): Promise<StatusResponse | undefined> {
   try {
-    return await withTimeout((signal) => rpc.to(peer).call("GetStatus", {}, { signal }), {
+    return await withTimeout((signal) => rpc.to(peer).call("GetStatus", {}, signal), {
       timeoutMs,
     });
   } catch {

@@ -172,7 +172,7 @@ export class MaintenanceLoop {
     await placement.computeAssignment();
     await this.#rebalancer.startBootstraps();
 
-    const canPull = (await map.replica.availableBytes()) > 0;
+    const canPull = (await map.disk.availableBytes()) > 0;
     const transfers = this.#rebalancer.planTransfers({ canPull });
     const { sessions, hasBacklog } = await this.#antiEntropy.runRound({
       transfers,
@@ -193,7 +193,7 @@ export class MaintenanceLoop {
       signal,
     });
 
-    if (map.replica.isUnrecoverable) {
+    if (map.isUnrecoverable) {
       await rebuildFromReplicas(this.#context, { signal });
     }
     await this.#replacement.replaceOverdueMember(signal);

@@ -44,8 +44,9 @@
  * @module
  */
 export { DndError } from "@dnd/api";
+export type { ListedEntry } from "@dnd/protocol";
 export type { ChangeFeed } from "./change_feed.ts";
-export type { ListedEntry, ListRequest, ListResult } from "./coordinator/list.ts";
+export type { ListRequest, ListResult } from "./coordinator/list.ts";
 export { type ConsistencyLevel, needsQuorum } from "./coordinator/quorum.ts";
 export type { ReadOptions } from "./coordinator/read.ts";
 export type { NewEntry, WriteOptions, WriteResult } from "./coordinator/write.ts";

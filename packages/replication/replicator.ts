@@ -98,9 +98,9 @@ export class Replicator {
     const claims = new Claims({ map, placement, rpc });
     this.#context = { map, placement, rpc, claims, events, changeFeed: this.changeFeed };
     this.#isNewcomer = placement.states.routed.size === 0 && this.#seal.problem !== "corrupted";
-    this.#clockSync = new ClockSync(map.replica.clock, { placement, rpc });
+    this.#clockSync = new ClockSync(map.clock, { placement, rpc });
     this.#maintenance = new MaintenanceLoop(this.#context, options);
-    this.#diskSampler = new DiskSampler(map.replica);
+    this.#diskSampler = new DiskSampler(map.disk);
     this.#startupGate = new StartupGate(placement, {
       isCaughtUp: () => this.hasCaughtUp,
       isClockSettled: () => this.#clockSync.isSettled,
@@ -299,7 +299,7 @@ export class Replicator {
       throw new DndError("not-ready", message);
     }
 
-    placement.setReplicationFactor(replicationFactor, map.replica.clock.now());
+    placement.setReplicationFactor(replicationFactor, map.clock.now());
     await this.#saveAndRebalance();
   }
 
@@ -339,7 +339,7 @@ export class Replicator {
     ];
   }
 
-  /** The version of a key on each of its replicas. Values from peers are empty. */
+  /** The version of a key on each of its replicas. */
   inspectKey(key: string): Promise<ReplicaReport[]> {
     return inspectKey(this.#context, key);
   }

@@ -37,7 +37,7 @@ export async function collectKeys(entries: AsyncIterable<{ key: string }>): Prom
 
 /** Returns the keys of all values and tombstones. */
 export function indexedKeys(map: VersionedMap): Promise<string[]> {
-  return collectKeys(map.replica.scanVersions(0, BUCKET_COUNT));
+  return collectKeys(map.reader.scanHeaders(0, BUCKET_COUNT));
 }
 
 /** Runs two-way anti-entropy, without the digests that would make it efficient. */
@@ -48,10 +48,10 @@ export async function synchronize(first: VersionedMap, second: VersionedMap): Pr
 
 async function sendNewerRecords(source: VersionedMap, target: VersionedMap): Promise<void> {
   const newerRecords = [];
-  for await (const { key, version } of source.replica.scanVersions(0, BUCKET_COUNT)) {
-    const targetRecord = await target.replica.getRecord(key);
+  for await (const { key, version } of source.reader.scanHeaders(0, BUCKET_COUNT)) {
+    const targetRecord = await target.reader.read(key, "entry");
     if (targetRecord === undefined || version > targetRecord.version) {
-      newerRecords.push(await source.replica.getRecord(key));
+      newerRecords.push(await source.reader.read(key, "entry"));
     }
   }
   await target.merge(newerRecords.filter((record) => record !== undefined));

@@ -31,7 +31,7 @@ class ModelledReplica {
   async restart(): Promise<void> {
     await this.map.close();
     this.map = await this.#openMap();
-    await this.map.replica.digestsReady;
+    await this.map.digestsReady;
   }
 
   updateModel(entries: readonly Entry[]): void {
@@ -52,7 +52,7 @@ class ModelledReplica {
     expect(listedEntries.map(formatEntry)).to.deep.equal(expectedEntries.map(formatEntry));
 
     for (const key of KEYS) {
-      const record = await this.map.replica.getRecord(key);
+      const record = await this.map.reader.read(key, "entry");
       expect(record?.version).to.equal(this.#model.get(key)?.version);
     }
 
@@ -65,14 +65,14 @@ class ModelledReplica {
   }
 
   hasSameDigestsAs(other: ModelledReplica): boolean {
-    const otherDigests = other.map.replica.partitionDigests;
-    return this.map.replica.partitionDigests.every(
+    const otherDigests = other.map.digests.partitions;
+    return this.map.digests.partitions.every(
       (digest, partition) => digest === otherDigests[partition],
     );
   }
 
   #liveModelEntries(): Entry[] {
-    const now = this.map.replica.clock.now();
+    const now = this.map.clock.now();
     return [...this.#model.values()]
       .filter(({ value, expiresAt = Infinity }) => value !== undefined && expiresAt > now)
       .sort((left, right) => Buffer.compare(Buffer.from(left.key), Buffer.from(right.key)));
@@ -142,9 +142,9 @@ describe("Replicas of a VersionedMap", () => {
         await replica.expectToMatchModel();
       }
 
-      const expectedDigests = replicas[0]?.map.replica.partitionDigests;
+      const expectedDigests = replicas[0]?.map.digests.partitions;
       for (const { map } of replicas) {
-        expect(map.replica.partitionDigests).to.deep.equal(expectedDigests);
+        expect(map.digests.partitions).to.deep.equal(expectedDigests);
         await map.close();
       }
     }));

@@ -1,6 +1,9 @@
 /**
- * The API for building a replication layer on top of `VersionedMap`: the type of `map.replica`, and
- * helpers for keys, versions and tombstones.
+ * Helpers for building a replication layer on top of `VersionedMap`.
+ *
+ * To find where two replicas differ, compare their `digests.partitions`, then `digests.bucketsOf`
+ * the partitions that differ, then `reader.scanHeaders` of the buckets that differ. Send the newer
+ * side's entry to the other side's `merge`.
  *
  * @example
  * ```ts
@@ -10,7 +13,7 @@
  * const map = await VersionedMap.open();
  * await map.delete("user/1");
  *
- * const tombstone = await map.replica.getRecord("user/1");
+ * const tombstone = await map.reader.read("user/1", "entry");
  * if (tombstone !== undefined) {
  *   console.log("Deleted at", new Date(versionTime(tombstone.version)));
  * }
@@ -20,11 +23,10 @@
  * @module
  */
 export { prependChecksum, verifyChecksum } from "./checksum.ts";
-export type { LocalReplica } from "./local_replica.ts";
 export { Clock, type ClockEvents, type ClockOptions } from "./model/clock.ts";
-export { type KeyVersion, type NewEntryOptions, supersedes } from "./model/entry.ts";
-export type { RecordOptions } from "./storage/record_reader.ts";
-export { applyExpiry, TOMBSTONE_GRACE_MS } from "./model/tombstone.ts";
+export { createEntry, type NewEntryOptions, supersedes } from "./model/entry.ts";
+export { hasValue, headerOf, type RecordForm, type Records } from "./model/header.ts";
+export { applyExpiry, isLive, TOMBSTONE_GRACE_MS } from "./model/tombstone.ts";
 export { checkKey } from "./model/validation.ts";
 export { baseVersionTime, nextVersion, versionTime } from "./model/version.ts";
 export { isSameOrLaterId, type StorePosition } from "./recovery/witness.ts";

@@ -1,10 +1,9 @@
 import { EventEmitter } from "node:events";
 import { contentTypeOf, decodeValue, DndError, isWellFormed } from "@dnd/api";
-import type { Entry } from "@dnd/protocol";
+import type { Entry, EntryHeader, KeyVersion } from "@dnd/protocol";
 import type { Database } from "./leveldb/database.ts";
 import type { Level } from "./leveldb/level.ts";
 import { openDatabase } from "./leveldb/open_database.ts";
-import { EngineReplica, type LocalReplica } from "./local_replica.ts";
 import type {
   EntriesOptions,
   MapOptions,
@@ -14,12 +13,16 @@ import type {
   WriteOptions,
 } from "./map_options.ts";
 import { Clock, RESOLUTION_MS } from "./model/clock.ts";
-import { type LiveEntry, mergeEntry } from "./model/entry.ts";
-import { applyExpiry } from "./model/tombstone.ts";
+import { createEntry, type LiveEntry, mergeEntry } from "./model/entry.ts";
+import { hasValue } from "./model/header.ts";
+import { applyExpiry, isLive } from "./model/tombstone.ts";
 import { checkEntry, checkKey, encodeContent, type EntryContent } from "./model/validation.ts";
-import type { DataLoss } from "./recovery/witness.ts";
 import { baseVersionTime } from "./model/version.ts";
+import type { DataLoss, Witness } from "./recovery/witness.ts";
+import type { Digests } from "./storage/digests.ts";
+import type { GroupCommit } from "./storage/group_commit.ts";
 import type { MapEvents } from "./storage/map_events.ts";
+import type { RecordReader } from "./storage/record_reader.ts";
 import { valueRange } from "./storage/row_layout.ts";
 import { StorageEngine } from "./storage/storage_engine.ts";
 import type { Decision } from "./storage/write_group.ts";
@@ -47,16 +50,28 @@ import type { Decision } from "./storage/write_group.ts";
  * ```
  */
 export class VersionedMap extends EventEmitter<MapEvents> {
-  /** The API for a replication layer: tombstones, digests and storage health. */
-  readonly replica: LocalReplica;
+  /** A replication layer supplies this clock with the times of the peers. */
+  readonly clock: Clock;
+  /** Reads entries and headers as they are stored, including tombstones and expired values. */
+  readonly reader: Pick<RecordReader, "read" | "peek" | "scanHeaders" | "keysInPartitions">;
+  /** The state of the write queue. */
+  readonly writer: Pick<GroupCommit, "isStalled" | "hasRoomFor" | "flush">;
+  /** What anti-entropy compares. They are incomplete until `digestsReady` resolves. */
+  readonly digests: Pick<Digests, "partitions" | "bucketsOf">;
+  readonly disk: Pick<Database, "availableBytes" | "diskUsage">;
+  /** Lets the caller tie a snapshot of its own state to the contents of this map. */
+  readonly witness: Pick<Witness, "position" | "recordSnapshot">;
   readonly #engine: StorageEngine;
-  readonly #clock: Clock;
 
   private constructor(database: Database, clock: Clock) {
     super();
-    this.#clock = clock;
-    this.#engine = new StorageEngine(database, { clock, events: this });
-    this.replica = new EngineReplica(this.#engine, clock);
+    this.#engine = new StorageEngine(database, clock, this);
+    this.clock = clock;
+    this.reader = this.#engine.reader;
+    this.writer = this.#engine.writer;
+    this.digests = this.#engine.digestTracker.digests;
+    this.disk = database;
+    this.witness = database.witness;
   }
 
   /**
@@ -91,6 +106,22 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     return this.#engine.database.recovery.dataLoss;
   }
 
+  /**
+   * Whether the files have corruption that cannot be repaired key by key. Reads may then fail and
+   * lists may omit keys, until `reset()` is called.
+   */
+  get isUnrecoverable(): boolean {
+    return this.#engine.database.recovery.isUnrecoverable;
+  }
+
+  /**
+   * Resolves when the digests cover every key: at once after a clean shutdown, otherwise after a
+   * scan. Corruption or a failed write starts a new scan, so do not cache it. Never rejects.
+   */
+  get digestsReady(): Promise<void> {
+    return this.#engine.digestTracker.ready;
+  }
+
   /** Returns a key's value, decoded according to its content type, or undefined if it has none. */
   get<T = unknown>(key: string): T | undefined {
     const entry = this.entry(key);
@@ -111,9 +142,10 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   /** Yields the live entries from a snapshot, ordered by the UTF-8 bytes of their keys. */
   async *entries(options: EntriesOptions = {}): AsyncGenerator<LiveEntry> {
     const { prefix, after, limit = Infinity } = options;
+    const range = valueRange({ prefix, after });
     let count = 0;
 
-    for await (const page of this.#engine.reader.scanRecords(valueRange({ prefix, after }))) {
+    for await (const page of this.#engine.reader.scanRecords(range, "entry")) {
       for (const entry of page) {
         if (!this.#isLive(entry)) {
           continue;
@@ -175,10 +207,12 @@ export class VersionedMap extends EventEmitter<MapEvents> {
       }
 
       const { value, contentType, ttlMs, keepTtl } = modification;
-      written = this.replica.newEntry(
-        { key, value, contentType },
-        { ttlMs, keepTtl, requestedAt, replaces: current, isReadModifyWrite: true },
-      );
+      written = createEntry({ key, value, contentType }, requestedAt ?? this.clock.now(), {
+        ttlMs,
+        keepTtl,
+        replaces: current,
+        isReadModifyWrite: true,
+      });
       // `requestedAt` may come from the network, and determines the version and the expiry.
       checkEntry(written);
       return { action: "put", entry: written };
@@ -201,8 +235,39 @@ export class VersionedMap extends EventEmitter<MapEvents> {
       checkEntry(entry);
     }
 
-    const results = await Promise.all(entries.map((entry) => this.#mergeOne(entry)));
-    return results.filter((entry) => entry !== undefined);
+    const merges = entries.map((incoming) => {
+      const decide = (current: EntryHeader | undefined): Decision => {
+        const entry = mergeEntry(incoming, current, this.clock);
+        return entry === undefined ? { action: "skip" } : { action: "put", entry };
+      };
+      const { key, value } = incoming;
+      return this.#engine.writer.apply({ key, valueBytes: value?.length, decide });
+    });
+    return (await Promise.all(merges)).filter((entry) => entry !== undefined);
+  }
+
+  /**
+   * Removes keys without leaving tombstones, for example after handing them off. A key that no
+   * longer has the given version is kept.
+   */
+  async purge(versions: readonly KeyVersion[]): Promise<void> {
+    const purges = versions.map(({ key, version }) => {
+      const decide = (current: EntryHeader | undefined): Decision => ({
+        action: current?.version === version ? "purge" : "skip",
+      });
+      return this.#engine.writer.apply({ key, decide });
+    });
+    await Promise.all(purges);
+  }
+
+  /**
+   * Moves the database files to `<directory>-corrupted` and continues with an empty map, which the
+   * caller refills from other replicas. A map that was not opened on a directory keeps its data.
+   */
+  async reset(): Promise<void> {
+    // The next commit performs the reset, so that it cannot overlap a write.
+    this.#engine.database.recovery.scheduleReset();
+    await this.writer.flush();
   }
 
   /**
@@ -224,21 +289,21 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   }
 
   #isLive(entry: Entry): entry is LiveEntry {
-    return applyExpiry(entry, this.#clock.now()).value !== undefined;
+    return isLive(entry, this.clock.now());
   }
 
   /**
    * Overwriting a value as expired cannot be undone, so it goes by the confirmed time. A value that
    * was written after that time got its TTL from an unconfirmed one, and is judged by the same.
    */
-  #stateForUpdate(stored: Entry | undefined): Entry | undefined {
+  #stateForUpdate<T extends Entry | EntryHeader>(stored: T | undefined): T | Entry | undefined {
     if (stored?.expiresAt === undefined) {
       return stored;
     }
 
-    const confirmedTime = this.#clock.confirmed();
+    const confirmedTime = this.clock.confirmed();
     const predatesDoubt = baseVersionTime(stored.version) <= confirmedTime + RESOLUTION_MS;
-    return applyExpiry(stored, predatesDoubt ? confirmedTime : this.#clock.earliest());
+    return applyExpiry(stored, predatesDoubt ? confirmedTime : this.clock.earliest());
   }
 
   async #write(content: EntryContent, { if: condition, ttlMs }: SetOptions): Promise<Entry> {
@@ -246,32 +311,20 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     // The commit looks up all its keys together, so an invalid one must not reach the queue.
     checkKey(key);
 
-    const decide = (stored: Entry | undefined): Decision => {
+    const decide = (stored: EntryHeader | undefined): Decision => {
       const current = this.#stateForUpdate(stored);
-      const liveVersion = current?.value === undefined ? undefined : current.version;
+      const liveVersion = hasValue(current) ? current?.version : undefined;
       if (condition !== undefined && !condition(liveVersion)) {
         const message = `Cannot write ${JSON.stringify(key)}: the precondition failed`;
         throw new DndError("precondition-failed", message);
       }
 
-      const isReadModifyWrite = condition !== undefined;
-      const entry = this.replica.newEntry(content, { ttlMs, replaces: current, isReadModifyWrite });
-      return { action: "put", entry };
+      const options = { ttlMs, replaces: current, isReadModifyWrite: condition !== undefined };
+      return { action: "put", entry: createEntry(content, this.clock.now(), options) };
     };
 
     // A new entry is never an obsolete tombstone, so the commit always returns it.
     return (await this.#engine.writer.apply({ key, valueBytes: value?.length, decide })) as Entry;
-  }
-
-  #mergeOne(incoming: Entry): Promise<Entry | undefined> {
-    return this.#engine.writer.apply({
-      key: incoming.key,
-      valueBytes: incoming.value?.length,
-      decide: (current) => {
-        const entry = mergeEntry(incoming, current, this.#clock);
-        return entry === undefined ? { action: "skip" } : { action: "put", entry };
-      },
-    });
   }
 }
 

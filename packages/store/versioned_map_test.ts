@@ -153,7 +153,7 @@ describe("VersionedMap", () => {
       await Promise.all(pendingWrites);
 
       await using reopened = await VersionedMap.open(directory);
-      await reopened.replica.digestsReady;
+      await reopened.digestsReady;
       expect(reopened.size).to.equal(3000);
     });
 

@@ -75,7 +75,7 @@ async function startReplica(
   { peerId, directory, network }: { peerId: string; directory: string; network: MeteredNetwork },
 ): Promise<Replica> {
   const map = await VersionedMap.open(storePath(join(directory, id)));
-  await map.replica.digestsReady;
+  await map.digestsReady;
 
   const peer: Member = { id: peerId, address: peerId, isAlive: true };
   const replicator = new Replicator({
@@ -94,6 +94,6 @@ async function startReplica(
 }
 
 function haveEqualDigests(a: VersionedMap, b: VersionedMap): boolean {
-  const otherDigests = b.replica.partitionDigests;
-  return a.replica.partitionDigests.every((digest, index) => digest === otherDigests[index]);
+  const otherDigests = b.digests.partitions;
+  return a.digests.partitions.every((digest, index) => digest === otherDigests[index]);
 }

@@ -28,7 +28,7 @@ async function benchmarkLargeStore(directory: string): Promise<void> {
   const startedAt = performance.now();
   await using map = await VersionedMap.open(directory);
   const openedAt = performance.now();
-  await map.replica.digestsReady;
+  await map.digestsReady;
   const digestsReadyAt = performance.now();
   const peakBeforeScan = peakMemoryMegabytes();
 

@@ -279,6 +279,246 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             return Entry;
         })();
 
+        v1.EntryHeader = (function() {
+
+            const EntryHeader = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            EntryHeader.prototype.key = "";
+            EntryHeader.prototype.version = "";
+            EntryHeader.prototype.size = null;
+            EntryHeader.prototype.expiresAt = null;
+            EntryHeader.prototype.shortTombstone = false;
+            EntryHeader.prototype.receivedAt = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(EntryHeader.prototype, "_size", {
+                get: $util.oneOfGetter($oneOfFields = ["size"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(EntryHeader.prototype, "_expiresAt", {
+                get: $util.oneOfGetter($oneOfFields = ["expiresAt"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(EntryHeader.prototype, "_receivedAt", {
+                get: $util.oneOfGetter($oneOfFields = ["receivedAt"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            EntryHeader.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key") && message.key !== "")
+                    writer.uint32(10).string(message.key);
+                if (message.version != null && $Object.hasOwnProperty.call(message, "version") && message.version !== "")
+                    writer.uint32(18).string(message.version);
+                if (message.size != null && $Object.hasOwnProperty.call(message, "size"))
+                    writer.uint32(24).uint32(message.size);
+                if (message.expiresAt != null && $Object.hasOwnProperty.call(message, "expiresAt"))
+                    writer.uint32(32).uint64(message.expiresAt);
+                if (message.shortTombstone != null && $Object.hasOwnProperty.call(message, "shortTombstone") && message.shortTombstone !== false)
+                    writer.uint32(40).bool(message.shortTombstone);
+                if (message.receivedAt != null && $Object.hasOwnProperty.call(message, "receivedAt"))
+                    writer.uint32(48).uint64(message.receivedAt);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            EntryHeader.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.EntryHeader();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.key = value;
+                            else
+                                delete message.key;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.version = value;
+                            else
+                                delete message.version;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            message.size = reader.uint32();
+                            message._size = "size";
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            message.expiresAt = reader.uint64();
+                            message._expiresAt = "expiresAt";
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.shortTombstone = value;
+                            else
+                                delete message.shortTombstone;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            message.receivedAt = reader.uint64();
+                            message._receivedAt = "receivedAt";
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            EntryHeader.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.EntryHeader)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.EntryHeader: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.EntryHeader();
+                if (object.key != null)
+                    if (typeof object.key !== "string" || object.key.length)
+                        message.key = $String(object.key);
+                if (object.version != null)
+                    if (typeof object.version !== "string" || object.version.length)
+                        message.version = $String(object.version);
+                if (object.size != null)
+                    message.size = object.size >>> 0;
+                if (object.expiresAt != null)
+                    if ($util.Long)
+                        message.expiresAt = $util.Long.fromValue(object.expiresAt, true);
+                    else if (typeof object.expiresAt === "string")
+                        message.expiresAt = $parseInt(object.expiresAt, 10);
+                    else if (typeof object.expiresAt === "number")
+                        message.expiresAt = object.expiresAt;
+                    else if (typeof object.expiresAt === "object")
+                        message.expiresAt = new $util.LongBits(object.expiresAt.low >>> 0, object.expiresAt.high >>> 0).toNumber(true);
+                if (object.shortTombstone != null)
+                    if (object.shortTombstone)
+                        message.shortTombstone = $Boolean(object.shortTombstone);
+                if (object.receivedAt != null)
+                    if ($util.Long)
+                        message.receivedAt = $util.Long.fromValue(object.receivedAt, true);
+                    else if (typeof object.receivedAt === "string")
+                        message.receivedAt = $parseInt(object.receivedAt, 10);
+                    else if (typeof object.receivedAt === "number")
+                        message.receivedAt = object.receivedAt;
+                    else if (typeof object.receivedAt === "object")
+                        message.receivedAt = new $util.LongBits(object.receivedAt.low >>> 0, object.receivedAt.high >>> 0).toNumber(true);
+                return message;
+            };
+
+            EntryHeader.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    object.key = "";
+                    object.version = "";
+                    object.shortTombstone = false;
+                }
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
+                    object.key = message.key;
+                if (message.version != null && $Object.hasOwnProperty.call(message, "version"))
+                    object.version = message.version;
+                if (message.size != null && $Object.hasOwnProperty.call(message, "size"))
+                    object.size = message.size;
+                if (message.expiresAt != null && $Object.hasOwnProperty.call(message, "expiresAt"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.expiresAt = typeof message.expiresAt === "number" ? $BigInt(message.expiresAt) : $util.Long.fromBits(message.expiresAt.low >>> 0, message.expiresAt.high >>> 0, true).toBigInt();
+                    else if (typeof message.expiresAt === "number")
+                        object.expiresAt = options.longs === $String ? $String(message.expiresAt) : message.expiresAt;
+                    else
+                        object.expiresAt = options.longs === $String ? $util.Long.prototype.toString.call(message.expiresAt) : options.longs === $Number ? new $util.LongBits(message.expiresAt.low >>> 0, message.expiresAt.high >>> 0).toNumber(true) : message.expiresAt;
+                if (message.shortTombstone != null && $Object.hasOwnProperty.call(message, "shortTombstone"))
+                    object.shortTombstone = message.shortTombstone;
+                if (message.receivedAt != null && $Object.hasOwnProperty.call(message, "receivedAt"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.receivedAt = typeof message.receivedAt === "number" ? $BigInt(message.receivedAt) : $util.Long.fromBits(message.receivedAt.low >>> 0, message.receivedAt.high >>> 0, true).toBigInt();
+                    else if (typeof message.receivedAt === "number")
+                        object.receivedAt = options.longs === $String ? $String(message.receivedAt) : message.receivedAt;
+                    else
+                        object.receivedAt = options.longs === $String ? $util.Long.prototype.toString.call(message.receivedAt) : options.longs === $Number ? new $util.LongBits(message.receivedAt.low >>> 0, message.receivedAt.high >>> 0).toNumber(true) : message.receivedAt;
+                return object;
+            };
+
+            EntryHeader.prototype.toJSON = function() {
+                return EntryHeader.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return EntryHeader;
+        })();
+
         v1.Update = (function() {
 
             const Update = function (properties) {
@@ -3587,8 +3827,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             ReadRequest.prototype.keys = $util.emptyArray;
-            ReadRequest.prototype.omitValues = false;
             ReadRequest.prototype.requireCaughtUp = false;
+            ReadRequest.prototype.headersOnly = false;
 
             ReadRequest.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -3600,10 +3840,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (message.keys != null && message.keys.length)
                     for (let i = 0; i < message.keys.length; ++i)
                         writer.uint32(10).string(message.keys[i]);
-                if (message.omitValues != null && $Object.hasOwnProperty.call(message, "omitValues") && message.omitValues !== false)
-                    writer.uint32(16).bool(message.omitValues);
                 if (message.requireCaughtUp != null && $Object.hasOwnProperty.call(message, "requireCaughtUp") && message.requireCaughtUp !== false)
                     writer.uint32(24).bool(message.requireCaughtUp);
+                if (message.headersOnly != null && $Object.hasOwnProperty.call(message, "headersOnly") && message.headersOnly !== false)
+                    writer.uint32(32).bool(message.headersOnly);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3645,15 +3885,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.keys.push(reader.stringVerify());
                             continue;
                         }
-                    case 2: {
-                            if (wireType !== 0)
-                                break;
-                            if (value = reader.bool())
-                                message.omitValues = value;
-                            else
-                                delete message.omitValues;
-                            continue;
-                        }
                     case 3: {
                             if (wireType !== 0)
                                 break;
@@ -3661,6 +3892,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 message.requireCaughtUp = value;
                             else
                                 delete message.requireCaughtUp;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.headersOnly = value;
+                            else
+                                delete message.headersOnly;
                             continue;
                         }
                     }
@@ -3697,12 +3937,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let i = 0; i < object.keys.length; ++i)
                         message.keys[i] = $String(object.keys[i]);
                 }
-                if (object.omitValues != null)
-                    if (object.omitValues)
-                        message.omitValues = $Boolean(object.omitValues);
                 if (object.requireCaughtUp != null)
                     if (object.requireCaughtUp)
                         message.requireCaughtUp = $Boolean(object.requireCaughtUp);
+                if (object.headersOnly != null)
+                    if (object.headersOnly)
+                        message.headersOnly = $Boolean(object.headersOnly);
                 return message;
             };
 
@@ -3717,18 +3957,18 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (options.arrays || options.defaults)
                     object.keys = [];
                 if (options.defaults) {
-                    object.omitValues = false;
                     object.requireCaughtUp = false;
+                    object.headersOnly = false;
                 }
                 if (message.keys && message.keys.length) {
                     object.keys = $Array(message.keys.length);
                     for (let j = 0; j < message.keys.length; ++j)
                         object.keys[j] = message.keys[j];
                 }
-                if (message.omitValues != null && $Object.hasOwnProperty.call(message, "omitValues"))
-                    object.omitValues = message.omitValues;
                 if (message.requireCaughtUp != null && $Object.hasOwnProperty.call(message, "requireCaughtUp"))
                     object.requireCaughtUp = message.requireCaughtUp;
+                if (message.headersOnly != null && $Object.hasOwnProperty.call(message, "headersOnly"))
+                    object.headersOnly = message.headersOnly;
                 return object;
             };
 
@@ -3744,6 +3984,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             const ReadResponse = function (properties) {
                 this.entries = [];
                 this.remainingKeys = [];
+                this.headers = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -3753,6 +3994,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReadResponse.prototype.entries = $util.emptyArray;
             ReadResponse.prototype.remainingKeys = $util.emptyArray;
             ReadResponse.prototype.status = null;
+            ReadResponse.prototype.headers = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -3777,6 +4019,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         writer.uint32(18).string(message.remainingKeys[i]);
                 if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
                     $root.dnd.v1.ReplicaStatus.encode(message.status, writer.uint32(26).fork(), _depth + 1).ldelim();
+                if (message.headers != null && message.headers.length)
+                    for (let i = 0; i < message.headers.length; ++i)
+                        $root.dnd.v1.EntryHeader.encode(message.headers[i], writer.uint32(34).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3833,6 +4078,14 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._status = "status";
                             continue;
                         }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.headers && message.headers.length))
+                                message.headers = [];
+                            message.headers.push($root.dnd.v1.EntryHeader.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -3882,6 +4135,16 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         throw $TypeError(".dnd.v1.ReadResponse.status: object expected");
                     message.status = $root.dnd.v1.ReplicaStatus.fromObject(object.status, _depth + 1);
                 }
+                if (object.headers) {
+                    if (!$Array.isArray(object.headers))
+                        throw $TypeError(".dnd.v1.ReadResponse.headers: array expected");
+                    message.headers = $Array(object.headers.length);
+                    for (let i = 0; i < object.headers.length; ++i) {
+                        if (!$util.isObject(object.headers[i]))
+                            throw $TypeError(".dnd.v1.ReadResponse.headers: object expected");
+                        message.headers[i] = $root.dnd.v1.EntryHeader.fromObject(object.headers[i], _depth + 1);
+                    }
+                }
                 return message;
             };
 
@@ -3896,6 +4159,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (options.arrays || options.defaults) {
                     object.entries = [];
                     object.remainingKeys = [];
+                    object.headers = [];
                 }
                 if (message.entries && message.entries.length) {
                     object.entries = $Array(message.entries.length);
@@ -3909,6 +4173,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
                     object.status = $root.dnd.v1.ReplicaStatus.toObject(message.status, options, _depth + 1);
+                if (message.headers && message.headers.length) {
+                    object.headers = $Array(message.headers.length);
+                    for (let j = 0; j < message.headers.length; ++j)
+                        object.headers[j] = $root.dnd.v1.EntryHeader.toObject(message.headers[j], options, _depth + 1);
+                }
                 return object;
             };
 
@@ -4469,7 +4738,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             const ListResponse = function (properties) {
                 this.entries = [];
-                this.valueSizes = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -4477,7 +4745,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             ListResponse.prototype.entries = $util.emptyArray;
-            ListResponse.prototype.valueSizes = $util.emptyArray;
             ListResponse.prototype.nextCursor = null;
             ListResponse.prototype.status = null;
 
@@ -4504,9 +4771,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     throw $Error("max depth exceeded");
                 if (message.entries != null && message.entries.length)
                     for (let i = 0; i < message.entries.length; ++i)
-                        $root.dnd.v1.Entry.encode(message.entries[i], writer.uint32(10).fork(), _depth + 1).ldelim();
-                if (message.valueSizes != null && message.valueSizes.length)
-                    writer.uint32(18).uint32s(message.valueSizes);
+                        $root.dnd.v1.ListedEntry.encode(message.entries[i], writer.uint32(10).fork(), _depth + 1).ldelim();
                 if (message.nextCursor != null && $Object.hasOwnProperty.call(message, "nextCursor"))
                     writer.uint32(26).string(message.nextCursor);
                 if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
@@ -4549,21 +4814,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 break;
                             if (!(message.entries && message.entries.length))
                                 message.entries = [];
-                            message.entries.push($root.dnd.v1.Entry.decode(reader, reader.size(), $undefined, _depth + 1));
-                            continue;
-                        }
-                    case 2: {
-                            if (wireType === 2) {
-                                if (!(message.valueSizes && message.valueSizes.length))
-                                    message.valueSizes = [];
-                                reader.uint32s(message.valueSizes);
-                                continue;
-                            }
-                            if (wireType !== 0)
-                                break;
-                            if (!(message.valueSizes && message.valueSizes.length))
-                                message.valueSizes = [];
-                            message.valueSizes.push(reader.uint32());
+                            message.entries.push($root.dnd.v1.ListedEntry.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
                     case 3: {
@@ -4614,15 +4865,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let i = 0; i < object.entries.length; ++i) {
                         if (!$util.isObject(object.entries[i]))
                             throw $TypeError(".dnd.v1.ListResponse.entries: object expected");
-                        message.entries[i] = $root.dnd.v1.Entry.fromObject(object.entries[i], _depth + 1);
+                        message.entries[i] = $root.dnd.v1.ListedEntry.fromObject(object.entries[i], _depth + 1);
                     }
-                }
-                if (object.valueSizes) {
-                    if (!$Array.isArray(object.valueSizes))
-                        throw $TypeError(".dnd.v1.ListResponse.valueSizes: array expected");
-                    message.valueSizes = $Array(object.valueSizes.length);
-                    for (let i = 0; i < object.valueSizes.length; ++i)
-                        message.valueSizes[i] = object.valueSizes[i] >>> 0;
                 }
                 if (object.nextCursor != null)
                     message.nextCursor = $String(object.nextCursor);
@@ -4642,19 +4886,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
-                if (options.arrays || options.defaults) {
+                if (options.arrays || options.defaults)
                     object.entries = [];
-                    object.valueSizes = [];
-                }
                 if (message.entries && message.entries.length) {
                     object.entries = $Array(message.entries.length);
                     for (let j = 0; j < message.entries.length; ++j)
-                        object.entries[j] = $root.dnd.v1.Entry.toObject(message.entries[j], options, _depth + 1);
-                }
-                if (message.valueSizes && message.valueSizes.length) {
-                    object.valueSizes = $Array(message.valueSizes.length);
-                    for (let j = 0; j < message.valueSizes.length; ++j)
-                        object.valueSizes[j] = message.valueSizes[j];
+                        object.entries[j] = $root.dnd.v1.ListedEntry.toObject(message.entries[j], options, _depth + 1);
                 }
                 if (message.nextCursor != null && $Object.hasOwnProperty.call(message, "nextCursor"))
                     object.nextCursor = message.nextCursor;
@@ -4668,6 +4905,237 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             return ListResponse;
+        })();
+
+        v1.ListedEntry = (function() {
+
+            const ListedEntry = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            ListedEntry.prototype.key = "";
+            ListedEntry.prototype.version = "";
+            ListedEntry.prototype.contentType = null;
+            ListedEntry.prototype.value = null;
+            ListedEntry.prototype.expiresAt = null;
+            ListedEntry.prototype.size = 0;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ListedEntry.prototype, "_contentType", {
+                get: $util.oneOfGetter($oneOfFields = ["contentType"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ListedEntry.prototype, "_value", {
+                get: $util.oneOfGetter($oneOfFields = ["value"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ListedEntry.prototype, "_expiresAt", {
+                get: $util.oneOfGetter($oneOfFields = ["expiresAt"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            ListedEntry.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key") && message.key !== "")
+                    writer.uint32(10).string(message.key);
+                if (message.version != null && $Object.hasOwnProperty.call(message, "version") && message.version !== "")
+                    writer.uint32(18).string(message.version);
+                if (message.contentType != null && $Object.hasOwnProperty.call(message, "contentType"))
+                    writer.uint32(26).string(message.contentType);
+                if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
+                    writer.uint32(34).bytes(message.value);
+                if (message.expiresAt != null && $Object.hasOwnProperty.call(message, "expiresAt"))
+                    writer.uint32(40).uint64(message.expiresAt);
+                if (message.size != null && $Object.hasOwnProperty.call(message, "size") && message.size !== 0)
+                    writer.uint32(64).uint32(message.size);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            ListedEntry.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.ListedEntry();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.key = value;
+                            else
+                                delete message.key;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.version = value;
+                            else
+                                delete message.version;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            message.contentType = reader.stringVerify();
+                            message._contentType = "contentType";
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.value = reader.bytes();
+                            message._value = "value";
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            message.expiresAt = reader.uint64();
+                            message._expiresAt = "expiresAt";
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.size = value;
+                            else
+                                delete message.size;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            ListedEntry.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.ListedEntry)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.ListedEntry: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.ListedEntry();
+                if (object.key != null)
+                    if (typeof object.key !== "string" || object.key.length)
+                        message.key = $String(object.key);
+                if (object.version != null)
+                    if (typeof object.version !== "string" || object.version.length)
+                        message.version = $String(object.version);
+                if (object.contentType != null)
+                    message.contentType = $String(object.contentType);
+                if (object.value != null)
+                    if (typeof object.value === "string")
+                        $util.base64.decode(object.value, message.value = $util.newBuffer($util.base64.length(object.value)), 0);
+                    else if (object.value.length >= 0)
+                        message.value = object.value;
+                if (object.expiresAt != null)
+                    if ($util.Long)
+                        message.expiresAt = $util.Long.fromValue(object.expiresAt, true);
+                    else if (typeof object.expiresAt === "string")
+                        message.expiresAt = $parseInt(object.expiresAt, 10);
+                    else if (typeof object.expiresAt === "number")
+                        message.expiresAt = object.expiresAt;
+                    else if (typeof object.expiresAt === "object")
+                        message.expiresAt = new $util.LongBits(object.expiresAt.low >>> 0, object.expiresAt.high >>> 0).toNumber(true);
+                if (object.size != null)
+                    if ($Number(object.size) !== 0)
+                        message.size = object.size >>> 0;
+                return message;
+            };
+
+            ListedEntry.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    object.key = "";
+                    object.version = "";
+                    object.size = 0;
+                }
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
+                    object.key = message.key;
+                if (message.version != null && $Object.hasOwnProperty.call(message, "version"))
+                    object.version = message.version;
+                if (message.contentType != null && $Object.hasOwnProperty.call(message, "contentType"))
+                    object.contentType = message.contentType;
+                if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
+                    object.value = options.bytes === $String ? $util.base64.encode(message.value, 0, message.value.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.value) : message.value;
+                if (message.expiresAt != null && $Object.hasOwnProperty.call(message, "expiresAt"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.expiresAt = typeof message.expiresAt === "number" ? $BigInt(message.expiresAt) : $util.Long.fromBits(message.expiresAt.low >>> 0, message.expiresAt.high >>> 0, true).toBigInt();
+                    else if (typeof message.expiresAt === "number")
+                        object.expiresAt = options.longs === $String ? $String(message.expiresAt) : message.expiresAt;
+                    else
+                        object.expiresAt = options.longs === $String ? $util.Long.prototype.toString.call(message.expiresAt) : options.longs === $Number ? new $util.LongBits(message.expiresAt.low >>> 0, message.expiresAt.high >>> 0).toNumber(true) : message.expiresAt;
+                if (message.size != null && $Object.hasOwnProperty.call(message, "size"))
+                    object.size = message.size;
+                return object;
+            };
+
+            ListedEntry.prototype.toJSON = function() {
+                return ListedEntry.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return ListedEntry;
         })();
 
         v1.PollChangesRequest = (function() {

@@ -116,6 +116,78 @@ export declare namespace dnd {
         }
 
         /**
+         * Properties of an EntryHeader.
+         * @deprecated Use dnd.v1.EntryHeader.$Properties instead.
+         */
+        interface IEntryHeader extends dnd.v1.EntryHeader.$Properties {
+        }
+
+        /**
+         * What a replica knows about an entry without reading its value. A header can be compared, but it
+         * cannot be stored or replicated.
+         */
+        class EntryHeader {
+
+            /**
+             * Constructs a new EntryHeader.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.EntryHeader.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** See Entry.key. */
+            key: string;
+
+            /** See Entry.version. */
+            version: string;
+
+            /** The size of the value in bytes. Absent for a tombstone. */
+            size: (number|null);
+
+            /** See Entry.expires_at. */
+            expiresAt: (number|null);
+
+            /** See Entry.short_tombstone. */
+            shortTombstone: boolean;
+
+            /** See Entry.received_at. */
+            receivedAt: (number|null);
+        }
+
+        namespace EntryHeader {
+
+            /** Properties of an EntryHeader. */
+            interface $Properties {
+
+                /** See Entry.key. */
+                key?: string;
+
+                /** See Entry.version. */
+                version?: string;
+
+                /** The size of the value in bytes. Absent for a tombstone. */
+                size?: (number|null);
+
+                /** See Entry.expires_at. */
+                expiresAt?: (number|null);
+
+                /** See Entry.short_tombstone. */
+                shortTombstone?: boolean;
+
+                /** See Entry.received_at. */
+                receivedAt?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an EntryHeader. */
+            type $Shape = dnd.v1.EntryHeader.$Properties;
+        }
+
+        /**
          * Properties of an Update.
          * @deprecated Use dnd.v1.Update.$Properties instead.
          */
@@ -1280,14 +1352,14 @@ export declare namespace dnd {
             /** The keys to read. An empty list is a valid way to check that a node is reachable. */
             keys: string[];
 
-            /** Replaces each value with an empty one. Tombstones still have no value. */
-            omitValues: boolean;
-
             /**
              * Leaves the partitions for which the receiver is stale out of `status.in_sync_partitions`. Set
              * this when reading for a client, because a stale replica may return an outdated result.
              */
             requireCaughtUp: boolean;
+
+            /** Requests `headers` instead of `entries`. */
+            headersOnly: boolean;
         }
 
         namespace ReadRequest {
@@ -1298,14 +1370,14 @@ export declare namespace dnd {
                 /** The keys to read. An empty list is a valid way to check that a node is reachable. */
                 keys?: string[];
 
-                /** Replaces each value with an empty one. Tombstones still have no value. */
-                omitValues?: boolean;
-
                 /**
                  * Leaves the partitions for which the receiver is stale out of `status.in_sync_partitions`. Set
                  * this when reading for a client, because a stale replica may return an outdated result.
                  */
                 requireCaughtUp?: boolean;
+
+                /** Requests `headers` instead of `entries`. */
+                headersOnly?: boolean;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1335,9 +1407,9 @@ export declare namespace dnd {
             $unknowns?: Uint8Array[];
 
             /**
-             * The entries that the receiver has, including tombstones. A requested key that is neither here
-             * nor in `remaining_keys` is unknown to the receiver. That proves the key absent only if its
-             * partition is in `status.in_sync_partitions`.
+             * The entries that the receiver has, including tombstones. A requested key that is nowhere in the
+             * response is unknown to the receiver. That proves the key absent only if its partition is in
+             * `status.in_sync_partitions`.
              */
             entries: dnd.v1.Entry[];
 
@@ -1346,6 +1418,9 @@ export declare namespace dnd {
 
             /** The state of the receiver. A partition is included only if it was in sync for the whole read. */
             status: (dnd.v1.ReplicaStatus|null);
+
+            /** Takes the place of `entries` if `headers_only` was set. */
+            headers: dnd.v1.EntryHeader[];
         }
 
         namespace ReadResponse {
@@ -1354,9 +1429,9 @@ export declare namespace dnd {
             interface $Properties {
 
                 /**
-                 * The entries that the receiver has, including tombstones. A requested key that is neither here
-                 * nor in `remaining_keys` is unknown to the receiver. That proves the key absent only if its
-                 * partition is in `status.in_sync_partitions`.
+                 * The entries that the receiver has, including tombstones. A requested key that is nowhere in the
+                 * response is unknown to the receiver. That proves the key absent only if its partition is in
+                 * `status.in_sync_partitions`.
                  */
                 entries?: dnd.v1.Entry.$Properties[];
 
@@ -1365,6 +1440,9 @@ export declare namespace dnd {
 
                 /** The state of the receiver. A partition is included only if it was in sync for the whole read. */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
+
+                /** Takes the place of `entries` if `headers_only` was set. */
+                headers?: dnd.v1.EntryHeader.$Properties[];
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1510,7 +1588,7 @@ export declare namespace dnd {
             /** A partition set. Selects keys in these partitions. */
             partitions: Uint8Array;
 
-            /** Whether to return the values. Otherwise each value is replaced with an empty one. */
+            /** Whether to return the values. */
             includeValues: boolean;
 
             /** Selects keys less than or equal to this one. */
@@ -1537,7 +1615,7 @@ export declare namespace dnd {
                 /** A partition set. Selects keys in these partitions. */
                 partitions?: Uint8Array;
 
-                /** Whether to return the values. Otherwise each value is replaced with an empty one. */
+                /** Whether to return the values. */
                 includeValues?: boolean;
 
                 /** Selects keys less than or equal to this one. */
@@ -1571,10 +1649,7 @@ export declare namespace dnd {
             $unknowns?: Uint8Array[];
 
             /** Live entries in key order. */
-            entries: dnd.v1.Entry[];
-
-            /** The size in bytes of each entry's value. Empty if `include_values` was set. */
-            valueSizes: number[];
+            entries: dnd.v1.ListedEntry[];
 
             /** The `after` of the next page. Absent on the last page. */
             nextCursor: (string|null);
@@ -1592,10 +1667,7 @@ export declare namespace dnd {
             interface $Properties {
 
                 /** Live entries in key order. */
-                entries?: dnd.v1.Entry.$Properties[];
-
-                /** The size in bytes of each entry's value. Empty if `include_values` was set. */
-                valueSizes?: number[];
+                entries?: dnd.v1.ListedEntry.$Properties[];
 
                 /** The `after` of the next page. Absent on the last page. */
                 nextCursor?: (string|null);
@@ -1612,6 +1684,75 @@ export declare namespace dnd {
 
             /** Shape of a ListResponse. */
             type $Shape = dnd.v1.ListResponse.$Properties;
+        }
+
+        /**
+         * Properties of a ListedEntry.
+         * @deprecated Use dnd.v1.ListedEntry.$Properties instead.
+         */
+        interface IListedEntry extends dnd.v1.ListedEntry.$Properties {
+        }
+
+        /** A key that has a value, as a list shows it. */
+        class ListedEntry {
+
+            /**
+             * Constructs a new ListedEntry.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.ListedEntry.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** See Entry.key. */
+            key: string;
+
+            /** See Entry.version. */
+            version: string;
+
+            /** See Entry.content_type. */
+            contentType: (string|null);
+
+            /** The value, if `include_values` was set. */
+            value: (Uint8Array|null);
+
+            /** See Entry.expires_at. */
+            expiresAt: (number|null);
+
+            /** The size of the value in bytes. */
+            size: number;
+        }
+
+        namespace ListedEntry {
+
+            /** Properties of a ListedEntry. */
+            interface $Properties {
+
+                /** See Entry.key. */
+                key?: string;
+
+                /** See Entry.version. */
+                version?: string;
+
+                /** See Entry.content_type. */
+                contentType?: (string|null);
+
+                /** The value, if `include_values` was set. */
+                value?: (Uint8Array|null);
+
+                /** See Entry.expires_at. */
+                expiresAt?: (number|null);
+
+                /** The size of the value in bytes. */
+                size?: number;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ListedEntry. */
+            type $Shape = dnd.v1.ListedEntry.$Properties;
         }
 
         /**

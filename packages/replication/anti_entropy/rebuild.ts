@@ -39,7 +39,7 @@ export async function rebuildFromReplicas(
 
   // Check again: another corrupted node may have relied on this one and emptied its own store.
   if (await peersHaveAllPartitions(context)) {
-    await map.replica.reset();
+    await map.reset();
   }
 }
 

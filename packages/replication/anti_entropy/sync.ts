@@ -85,9 +85,9 @@ export async function syncWithPeer(
   { shouldCompare, shouldRepair, shouldPull, shouldMerge, signal }: SyncOptions,
 ): Promise<SyncResult> {
   const { map, rpc } = context;
-  await withTimeout(map.replica.digestsReady, { signal });
+  await withTimeout(map.digestsReady, { signal });
 
-  const response = await rpc.to(peer).call("GetDigests", { partitions: [] }, { signal });
+  const response = await rpc.to(peer).call("GetDigests", { partitions: [] }, signal);
   const peerDigests = decodeDigests(response.digests);
   const peerInSync = inSyncPartitionsOf(response);
   const result: SyncResult = {
@@ -108,7 +108,7 @@ export async function syncWithPeer(
   const toRepair: number[] = [];
   for (const partition of compared) {
     const isInSync = peerInSync.has(partition);
-    if (map.replica.partitionDigests[partition] === peerDigests[partition]) {
+    if (map.digests.partitions[partition] === peerDigests[partition]) {
       (isInSync ? result.identical : result.merged).push(partition);
     } else if (!isInSync && shouldMerge?.(partition) !== true) {
       continue;
@@ -136,7 +136,7 @@ export async function syncWithPeer(
 
 async function repairPartitions(session: Session, partitions: number[]): Promise<void> {
   const { map, peerDigests, shouldPull, result } = session;
-  const { partitionDigests } = map.replica;
+  const partitionDigests = map.digests.partitions;
 
   // An empty partition has no versions to compare, so it is fetched whole.
   const empty = partitions.filter(
@@ -170,7 +170,7 @@ async function fetchPartitions(session: Session, partitions: number[]): Promise<
     const request = { partitions: remaining, after };
     const page: RpcResponse<"FetchPartitions"> = await rpc
       .to(peer)
-      .call("FetchPartitions", request, { signal });
+      .call("FetchPartitions", request, signal);
     await storePulled(session, page.entries);
 
     after = page.nextCursor;
@@ -201,13 +201,13 @@ async function findDifferingBuckets(session: Session, partitions: number[]): Pro
     return [];
   }
 
-  const response = await rpc.to(peer).call("GetDigests", { partitions }, { signal });
+  const response = await rpc.to(peer).call("GetDigests", { partitions }, signal);
   const peerDigests = decodeDigests(response.digests);
   const buckets: number[] = [];
 
   for (const [index, partition] of partitions.entries()) {
     const isPulling = shouldPull(partition);
-    for (const [offset, digest] of map.replica.bucketDigests(partition).entries()) {
+    for (const [offset, digest] of map.digests.bucketsOf(partition).entries()) {
       const differs = digest !== peerDigests[index * BUCKETS_PER_PARTITION + offset];
       // An empty bucket has nothing to push.
       if (differs && (isPulling || digest !== EMPTY_DIGEST)) {
@@ -224,9 +224,9 @@ async function repairBuckets(session: Session, buckets: number[]): Promise<void>
   let request: Page = { buckets };
 
   while (true) {
-    const response = await rpc.to(peer).call("ListVersions", request, { signal });
+    const response = await rpc.to(peer).call("ListVersions", request, signal);
     const { nextCursor } = response;
-    await repairPage(session, { request, response });
+    await repairPage(session, request, response);
     if (nextCursor === undefined) {
       return;
     }
@@ -242,7 +242,8 @@ async function repairBuckets(session: Session, buckets: number[]): Promise<void>
 /** Compares a page of the peer's versions with the same range of the local ones. */
 async function repairPage(
   session: Session,
-  { request, response }: { request: Page; response: RpcResponse<"ListVersions"> },
+  request: Page,
+  response: RpcResponse<"ListVersions">,
 ): Promise<void> {
   const { map, shouldPull, result } = session;
   const newerOnPeer = new Map(response.versions.map(({ key, version }) => [key, version]));
@@ -275,9 +276,7 @@ async function pullEntries(session: Session, keys: string[]): Promise<void> {
   let remaining = keys;
 
   while (remaining.length > 0) {
-    const { entries, remainingKeys } = await rpc
-      .to(peer)
-      .call("Read", { keys: remaining }, { signal });
+    const { entries, remainingKeys } = await rpc.to(peer).call("Read", { keys: remaining }, signal);
     await storePulled(session, entries);
     if (remainingKeys.length >= remaining.length) {
       throw new Error(`${displayName(peer)} read none of ${remaining.length} requested keys`);
@@ -288,7 +287,7 @@ async function pullEntries(session: Session, keys: string[]): Promise<void> {
 
 async function storePulled(session: Session, entries: Entry[]): Promise<void> {
   const stored = await mergeReplicated(session, entries);
-  recordRepair(session, { direction: "pulled", entries: stored, count: stored.length });
+  recordRepair(session, "pulled", stored, stored.length);
 }
 
 async function pushEntries(session: Session, keys: string[]): Promise<void> {
@@ -297,8 +296,8 @@ async function pushEntries(session: Session, keys: string[]): Promise<void> {
 
   while (remaining.length > 0) {
     const { entries, remainingKeys } = await readBatch(map, remaining);
-    const { storedCount } = await rpc.to(peer).call("Repair", { update: { entries } }, { signal });
-    recordRepair(session, { direction: "pushed", entries, count: storedCount });
+    const { storedCount } = await rpc.to(peer).call("Repair", { update: { entries } }, signal);
+    recordRepair(session, "pushed", entries, storedCount);
     remaining = remainingKeys;
   }
 }
@@ -306,11 +305,9 @@ async function pushEntries(session: Session, keys: string[]): Promise<void> {
 /** Records that `count` of the entries have changed a store. */
 function recordRepair(
   { result, events }: Session,
-  {
-    direction,
-    entries,
-    count,
-  }: { direction: "pulled" | "pushed"; entries: Entry[]; count: number },
+  direction: "pulled" | "pushed",
+  entries: Entry[],
+  count: number,
 ): void {
   if (count === 0) {
     return;

@@ -107,7 +107,7 @@ describe("syncWithPeer", () => {
       await sync();
 
       expect(requestedBuckets().length).to.be.above(1);
-      expect(local.map.replica.partitionDigests).to.deep.equal(remote.map.replica.partitionDigests);
+      expect(local.map.digests.partitions).to.deep.equal(remote.map.digests.partitions);
       expect(keys.filter((key) => local.map.get(key) !== "new")).to.deep.equal([]);
     });
 

@@ -54,7 +54,7 @@ export async function* scanBuckets(
   const ranges = toRanges(wanted, maxGapIn(map));
 
   for (const [index, { from, to }] of ranges.entries()) {
-    const scan = map.replica.scanVersions(from, to, { after: index === 0 ? after : undefined });
+    const scan = map.reader.scanHeaders(from, to, index === 0 ? after : undefined);
 
     for await (const keyVersion of scan) {
       const bucket = bucketOf(keyVersion.key);

@@ -196,8 +196,8 @@ export class Claims {
     }
 
     const send = async () => {
-      await map.replica.flush();
-      const entry = await map.replica.getRecord(key);
+      await map.writer.flush();
+      const entry = await map.reader.read(key, "entry");
       if (entry !== undefined) {
         await Promise.allSettled(peers.map((peer) => rpc.to(peer).replicate(entry)));
       }

@@ -6,7 +6,7 @@
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { gatherResponses, resultWithin } from "../_async.ts";
 import type { NodeContext } from "../context.ts";
-import { HEDGE_DELAY_MS, newestEntry } from "../coordinator/read.ts";
+import { HEDGE_DELAY_MS, newestRecord } from "../coordinator/read.ts";
 
 /**
  * Returns the entry or tombstone that the primary replica should merge before it applies an update
@@ -15,24 +15,24 @@ import { HEDGE_DELAY_MS, newestEntry } from "../coordinator/read.ts";
 export async function findNewestKnown(
   { map, placement, rpc }: NodeContext,
   key: string,
-  { signal }: { signal: AbortSignal },
+  signal: AbortSignal,
 ): Promise<Entry | undefined> {
   const replicas = placement.liveReplicas(partitionOf(key));
   const pending = new Set(replicas.filter((peer) => rpc.to(peer).isResponsive));
   const reads = [...pending].map((peer) =>
     rpc
       .to(peer)
-      .read(key, { signal })
+      .read(key, "entry", { signal })
       .finally(() => pending.delete(peer)),
   );
 
   const [local, responses] = await Promise.all([
-    resultWithin(map.replica.getRecord(key, { signal }), HEDGE_DELAY_MS),
+    resultWithin(map.reader.read(key, "entry", signal), HEDGE_DELAY_MS),
     gatherResponses(reads, {
       isSufficient: () => false,
       shouldGiveUp: () => rpc.areAllUnresponsive([...pending]),
       signal,
     }),
   ]);
-  return newestEntry([{ entry: local }, ...responses]);
+  return newestRecord([{ record: local }, ...responses]);
 }

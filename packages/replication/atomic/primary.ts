@@ -34,13 +34,13 @@ export function applyOnPrimary(
   operations: readonly ReadModifyWrite[],
 ): Promise<PrimaryResult[]> {
   const response = { bytes: 0 };
-  return Promise.all(operations.map((operation) => apply(context, operation, { response })));
+  return Promise.all(operations.map((operation) => apply(context, operation, response)));
 }
 
 async function apply(
   context: NodeContext,
   operation: ReadModifyWrite,
-  options: { response: ResponseSize },
+  response: ResponseSize,
 ): Promise<PrimaryResult> {
   const { placement, claims } = context;
   const { key, requiresClaim = false } = operation;
@@ -58,7 +58,7 @@ async function apply(
   }
 
   try {
-    return await commit(context, operation, options);
+    return await commit(context, operation, response);
   } catch (error) {
     if (!(error instanceof DndError)) {
       throw error;
@@ -76,7 +76,7 @@ async function apply(
 async function commit(
   { map, changeFeed }: NodeContext,
   operation: ReadModifyWrite,
-  { response }: { response: ResponseSize },
+  response: ResponseSize,
 ): Promise<PrimaryResult> {
   const { key, requestedAt, replace, mergePatch } = operation;
   const newestKnown = operation.newestKnown?.key === key ? operation.newestKnown : undefined;

@@ -11,11 +11,12 @@
 // still waiting sends it again.
 import { DndError } from "@dnd/api";
 import { type Entry, ModifyStatus, partitionOf, type ReadModifyWrite } from "@dnd/protocol";
+import { createEntry } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { needsQuorum, requiredResponses } from "../coordinator/quorum.ts";
 import { queryQuorum } from "../coordinator/read.ts";
-import { replicateAsync } from "../coordinator/replicate.ts";
-import { quorumWrite, type WriteOptions, type WriteResult } from "../coordinator/write.ts";
+import { replicateAsync, replicateToQuorum } from "../coordinator/replicate.ts";
+import { countAcks, type WriteOptions, type WriteResult } from "../coordinator/write.ts";
 import { displayName } from "../member.ts";
 import type { PlacementMember } from "../placement/consistent_hashing.ts";
 import { isNotDelivered, isOverload } from "../rpc/transport.ts";
@@ -40,11 +41,6 @@ interface Applied {
   primaryId: string;
 }
 
-interface SendOptions {
-  member: PlacementMember;
-  signal: AbortSignal;
-}
-
 /** Has the primary replica apply an operation, then replicates the result as an ordinary entry. */
 export async function readModifyWrite(
   context: NodeContext,
@@ -53,17 +49,17 @@ export async function readModifyWrite(
 ): Promise<WriteResult> {
   const { map, placement } = context;
   const { key } = operation;
-  const requestedAt = Math.floor(map.replica.clock.now());
+  const requestedAt = Math.floor(map.clock.now());
   const partition = partitionOf(key);
 
   // Reject invalid input here, where the client gets a precise error.
-  map.replica.newEntry({ key, ...operation.replace }, { ttlMs });
-  const required = await requiredResponses(placement, { level: w, partition, signal });
+  createEntry({ key, ...operation.replace }, requestedAt, { ttlMs });
+  const required = await requiredResponses(placement, w, partition, signal);
 
   // The primary may not yet have received a write that has been acknowledged.
   const newestKnown = needsQuorum(w)
-    ? (await queryQuorum(context, key, { required, signal })).newest
-    : await findNewestKnown(context, key, { signal });
+    ? (await queryQuorum(context, key, "entry", required, signal)).newest
+    : await findNewestKnown(context, key, signal);
 
   const request = {
     ...operation,
@@ -74,13 +70,14 @@ export async function readModifyWrite(
     newestKnown,
     requiresClaim: needsQuorum(w),
   };
-  const { entry, existed, primaryId } = await sendToPrimary(context, request, { signal });
+  const { entry, existed, primaryId } = await sendToPrimary(context, request, signal);
 
   let acked = 1;
   if (needsQuorum(w)) {
-    acked = await quorumWrite(context, entry, { required, signal });
+    const result = await replicateToQuorum(context, entry, required, signal);
+    acked = countAcks(key, result, required);
   } else {
-    await replicateAsync(context, entry, { storedOn: primaryId });
+    await replicateAsync(context, entry, primaryId);
   }
   return { entry, existed, acked, required, replicas: placement.preferenceList(partition).length };
 }
@@ -93,14 +90,14 @@ export async function readModifyWrite(
 async function sendToPrimary(
   context: NodeContext,
   request: Request,
-  { signal }: { signal: AbortSignal },
+  signal: AbortSignal,
 ): Promise<Applied> {
   const partition = partitionOf(request.key);
   const describe = (reason: string) => describeFailure(request, reason);
   let sawFullDisk = false;
 
   for (const member of context.placement.rankLiveMembers(partition)) {
-    const result = await sendToMember(context, request, { member, signal });
+    const result = await sendToMember(context, request, member, signal);
     if (result === "unreachable") {
       continue;
     }
@@ -153,16 +150,15 @@ async function sendToPrimary(
 async function sendToMember(
   context: NodeContext,
   request: Request,
-  options: SendOptions,
+  member: PlacementMember,
+  signal: AbortSignal,
 ): Promise<PrimaryResult | "unreachable"> {
   let windowMs = CONCURRENCY_WINDOW_MS;
   let modifiedAt = 0;
 
-  while (!options.signal.aborted) {
-    const supersededAfter = Math.ceil(
-      Math.max(context.map.replica.clock.now(), modifiedAt) + windowMs,
-    );
-    const result = await deliver(context, { ...request, supersededAfter }, options);
+  while (!signal.aborted) {
+    const supersededAfter = Math.ceil(Math.max(context.map.clock.now(), modifiedAt) + windowMs);
+    const result = await deliver(context, { ...request, supersededAfter }, member, signal);
     if (result === "unreachable") {
       return result;
     }
@@ -183,7 +179,8 @@ async function sendToMember(
 async function deliver(
   context: NodeContext,
   operation: ReadModifyWrite,
-  { member, signal }: SendOptions,
+  member: PlacementMember,
+  signal: AbortSignal,
 ): Promise<PrimaryResult | "unreachable"> {
   if (!context.placement.isPeer(member)) {
     const [result] = await applyOnPrimary(context, [operation]);

@@ -1,7 +1,7 @@
 // Listing keys in order. Keys are partitioned by hash, so every page needs every partition. The
 // coordinator starts with its own replicas and then queries as few peers as cover the rest.
 import { DndError } from "@dnd/api";
-import { type Entry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
+import { type ListedEntry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { resultWithin } from "../_async.ts";
 import type { NodeContext } from "../context.ts";
 import type { Member } from "../member.ts";
@@ -20,8 +20,6 @@ const MAX_SCANNED_ENTRIES = 50_000;
 /** How long the coordinator waits for one peer before it also queries the next. */
 const LIST_HEDGE_DELAY_MS = 1_000;
 
-const EMPTY_VALUE = new Uint8Array();
-
 /** The range and size of one page of `Replicator.list`. */
 export interface ListRequest {
   /** Only keys with this prefix. */
@@ -30,15 +28,10 @@ export interface ListRequest {
   after: string;
   /** The maximum number of entries. */
   limit: number;
-  /** If false, each entry has an empty value and a `size`. */
+  /** If false, each entry has only the `size` of its value. */
   includeValues: boolean;
   /** Only keys up to and including this one. Default: no upper bound. */
   upTo?: string | undefined;
-}
-
-export interface ListedEntry extends Entry {
-  /** The size of the value in bytes, if the value was omitted. */
-  size?: number;
 }
 
 /** One page of live entries, sorted by the UTF-8 bytes of their keys. */
@@ -77,19 +70,19 @@ export async function list(context: NodeContext, request: ListRequest): Promise<
     }
   };
 
-  merge(await listLocal(context, { ...request, partitions: PartitionSet.of(uncovered) }));
+  merge(await listLocal(context, request, PartitionSet.of(uncovered)));
 
   const candidates = new Set(placement.livePeers);
   const requests: Promise<void>[] = [];
   while (uncovered.length > 0) {
-    const peer = bestPeerFor(uncovered, { context, candidates });
+    const peer = bestPeerFor(context, uncovered, candidates);
     if (peer === undefined) {
       break;
     }
     candidates.delete(peer);
 
     const partitions = PartitionSet.of(uncovered);
-    const merged = listRemote(context, { ...request, peer, partitions, upTo }).then(merge);
+    const merged = listRemote(context, peer, { ...request, upTo }, partitions).then(merge);
     requests.push(merged);
     await resultWithin(merged, LIST_HEDGE_DELAY_MS);
   }
@@ -101,16 +94,17 @@ export async function list(context: NodeContext, request: ListRequest): Promise<
     const count = `${uncovered.length} of ${PARTITION_COUNT} partitions`;
     throw new DndError("not-ready", `Cannot list: ${count} have no reachable replica`);
   }
-  return toPage(entries, { upTo, limit: request.limit });
+  return toPage(entries, upTo, request.limit);
 }
 
 /** Lists the local entries of those of the given partitions that this node can serve. */
 export async function listLocal(
   { map, placement }: NodeContext,
-  request: ListRequest & { partitions: PartitionSet },
+  request: ListRequest,
+  requested: PartitionSet,
 ): Promise<PartialList> {
   const { prefix, after, includeValues, upTo } = request;
-  const partitions = request.partitions.intersection(placement.states.readable);
+  const partitions = requested.intersection(placement.states.readable);
   const maxEntries = Math.min(request.limit, MAX_PAGE_ENTRIES);
   const maxBytes = includeValues ? MAX_MESSAGE_BYTES : Infinity;
   if (partitions.size === 0) {
@@ -143,7 +137,7 @@ export async function listLocal(
     }
 
     const size = entry.value.length;
-    entries.push(includeValues ? entry : { ...entry, value: EMPTY_VALUE, size });
+    entries.push({ ...entry, size, value: includeValues ? entry.value : undefined });
     bytes += size;
   }
 
@@ -155,24 +149,24 @@ export async function listLocal(
 
 async function listRemote(
   { rpc }: NodeContext,
-  { peer, partitions, ...request }: ListRequest & { peer: Member; partitions: PartitionSet },
+  peer: Member,
+  request: ListRequest,
+  partitions: PartitionSet,
 ): Promise<PartialList> {
   await rpc.to(peer).awaitPendingWrites();
   const response = await rpc
     .to(peer)
     .call("List", { ...request, partitions: partitions.toBytes() });
 
-  const { nextCursor, valueSizes } = response;
-  const entries = request.includeValues
-    ? response.entries
-    : response.entries.map((entry, index) => ({ ...entry, size: valueSizes[index] }));
+  const { entries, nextCursor } = response;
   return { entries, nextCursor, covered: inSyncPartitionsOf(response) };
 }
 
 /** Chooses the peer that has most of the partitions. Slow peers are the last resort. */
 function bestPeerFor(
+  context: NodeContext,
   partitions: readonly number[],
-  { context, candidates }: { context: NodeContext; candidates: ReadonlySet<Member> },
+  candidates: ReadonlySet<Member>,
 ): Member | undefined {
   let best: { peer: Member; score: number } | undefined;
   for (const peer of candidates) {
@@ -189,7 +183,8 @@ function bestPeerFor(
 
 function toPage(
   entries: readonly ListedEntry[],
-  { upTo, limit }: { upTo: string | undefined; limit: number },
+  upTo: string | undefined,
+  limit: number,
 ): ListResult {
   const sorted = entries
     .filter(({ key }) => upTo === undefined || compareKeys(key, upTo) <= 0)

@@ -22,14 +22,8 @@ import { isOverload, isRpcError } from "../rpc/transport.ts";
  */
 export type ConsistencyLevel = number | "one" | "quorum" | "all";
 
-export interface QuorumOptions {
-  /** How many in-sync replicas must respond. */
-  required: number;
-  signal: AbortSignal;
-}
-
-export interface QuorumResult {
-  responses: ReplicaResponse[];
+export interface QuorumResult<T = ReplicaResponse> {
+  responses: T[];
   reachedQuorum: boolean;
   /** Names the replicas that did not count, each with the reason. Empty if there is a quorum. */
   shortfall: string;
@@ -42,12 +36,15 @@ interface Tally {
   errors: Map<string, Error>;
 }
 
-interface QuorumRequest extends QuorumOptions {
+interface QuorumRequest<T = ReplicaResponse> {
   partition: number;
+  /** How many in-sync replicas must respond. */
+  required: number;
+  signal: AbortSignal;
   /** Executes the request on this node. */
-  local: () => Promise<ReplicaResponse>;
+  local: () => Promise<T>;
   /** Sends the request to a peer. It may be repeated, so it must be idempotent. */
-  remote: (peer: Member) => Promise<ReplicaResponse>;
+  remote: (peer: Member) => Promise<T>;
   /** Contacts only as many replicas as needed, at first. Default: all of them at once. */
   hedging?: Hedging;
 }
@@ -57,12 +54,6 @@ interface Hedging {
   /** The remaining replicas are contacted after this delay, or when one of the first has failed. */
   delayMs: number;
   isResponsive: (peer: Member) => boolean;
-}
-
-interface ConsistencyRequest {
-  level: ConsistencyLevel;
-  partition: number;
-  signal: AbortSignal;
 }
 
 const RETRY_DELAY_MS = 200;
@@ -86,7 +77,9 @@ export function needsQuorum(level: ConsistencyLevel): boolean {
  */
 export async function requiredResponses(
   placement: Placement,
-  { level, partition, signal }: ConsistencyRequest,
+  level: ConsistencyLevel,
+  partition: number,
+  signal: AbortSignal,
 ): Promise<number> {
   if (!needsQuorum(level)) {
     return 1;
@@ -120,13 +113,13 @@ export async function requiredResponses(
  * has become impossible, or the signal aborts. Replicas that fail or are not in sync yet are
  * retried, and replicas that enter the routing table in the meantime are included.
  */
-export async function awaitQuorum(
+export async function awaitQuorum<T extends ReplicaResponse>(
   context: NodeContext,
-  request: QuorumRequest,
-): Promise<QuorumResult> {
+  request: QuorumRequest<T>,
+): Promise<QuorumResult<T>> {
   const { placement } = context;
   const { partition, required, signal, hedging } = request;
-  const responses = new Map<string, ReplicaResponse>();
+  const responses = new Map<string, T>();
   const errors = new Map<string, Error>();
   const tally = { responses, errors };
   /** When each replica may be contacted again. That is never while its request is outstanding. */
@@ -137,15 +130,15 @@ export async function awaitQuorum(
   let wakeUp = (): void => {};
 
   const replicaIds = () => placement.routingTable.replicasOf(partition);
-  const reachedQuorum = () => isQuorum(responses, { replicaIds: replicaIds(), required });
+  const reachedQuorum = () => isQuorum(responses, replicaIds(), required);
 
   /** The replicas to contact first. Undefined once the request goes to all of them. */
-  let firstChoice = hedging && chooseQuorum(placement, { ...hedging, partition, required });
+  let firstChoice = hedging && chooseQuorum(placement, partition, required, hedging);
 
   const contact = async (id: string) => {
     retryAt.set(id, Infinity);
     outstanding++;
-    const outcome = await sendTo(id, { placement, request });
+    const outcome = await sendTo(placement, id, request);
     outstanding--;
     if (isFinished) {
       return;
@@ -220,7 +213,9 @@ export async function awaitQuorum(
  */
 function chooseQuorum(
   placement: Placement,
-  { partition, required, isResponsive }: Hedging & { partition: number; required: number },
+  partition: number,
+  required: number,
+  { isResponsive }: Hedging,
 ): string[] | undefined {
   const selfId = placement.self.id;
   const ids = placement.routingTable.replicasOf(partition).sort();
@@ -239,10 +234,11 @@ export function countInSync(responses: readonly ReplicaResponse[]): number {
 }
 
 /** A member that fails still counts in the size of the quorum, and is retried. Never rejects. */
-async function sendTo(
+async function sendTo<T>(
+  placement: Placement,
   id: string,
-  { placement, request }: { placement: Placement; request: QuorumRequest },
-): Promise<ReplicaResponse | Error> {
+  request: QuorumRequest<T>,
+): Promise<T | Error> {
   try {
     if (id === placement.self.id) {
       return await request.local();
@@ -261,7 +257,8 @@ async function sendTo(
  */
 function isQuorum(
   responses: ReadonlyMap<string, ReplicaResponse>,
-  { replicaIds, required }: { replicaIds: string[]; required: number },
+  replicaIds: string[],
+  required: number,
 ): boolean {
   const inSync = replicaIds.filter((id) => responses.get(id)?.isInSync === true).length;
   const notInSync = replicaIds.filter((id) => responses.get(id)?.isInSync === false).length;

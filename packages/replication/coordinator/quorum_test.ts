@@ -21,7 +21,7 @@ describe("Quorums", () => {
 
   describe("requiredResponses", () => {
     const requiredFor = (level: ConsistencyLevel) =>
-      requiredResponses(cluster.node(0).placement, { level, partition, ...patiently() });
+      requiredResponses(cluster.node(0).placement, level, partition, patiently().signal);
 
     it("counts the replicas of the partition, not the members of the cluster", async () => {
       const levels: ConsistencyLevel[] = ["one", 2, "quorum", "all"];

@@ -2,18 +2,17 @@
 // quorum read compares several, and returns the newest version.
 import { DndError } from "@dnd/api";
 import { withTimeout } from "@dnd/async";
-import { type Entry, partitionOf } from "@dnd/protocol";
-import { applyExpiry, type RecordOptions, supersedes } from "@dnd/store/replica";
+import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
+import { isLive, type RecordForm, type Records, supersedes } from "@dnd/store/replica";
 import { gatherResponses, resultWithin } from "../_async.ts";
 import type { NodeContext } from "../context.ts";
 import type { Member } from "../member.ts";
-import type { ReplicaResponse } from "../rpc/peer_channel.ts";
+import type { ReadResponse } from "../rpc/peer_channel.ts";
 import {
   awaitQuorum,
   type ConsistencyLevel,
   countInSync,
   needsQuorum,
-  type QuorumOptions,
   requiredResponses,
 } from "./quorum.ts";
 import { readRepair } from "./read_repair.ts";
@@ -29,13 +28,8 @@ export interface ReadOptions {
   signal?: AbortSignal;
 }
 
-interface LookupOptions {
+interface PlainLookupOptions {
   signal: AbortSignal;
-  /** Return an empty value. A write needs only the version that it replaces. Default: false. */
-  omitValue?: boolean;
-}
-
-interface PlainLookupOptions extends LookupOptions {
   /** Stop waiting for peers that have gone silent, and return what is known. Default: false. */
   isBestEffort?: boolean;
 }
@@ -46,20 +40,21 @@ export async function read(
   key: string,
   { r = "one", signal }: ReadOptions & { signal: AbortSignal },
 ): Promise<Entry | undefined> {
+  const { clock } = context.map;
   const partition = partitionOf(key);
 
   if (needsQuorum(r)) {
-    const required = await requiredResponses(context.placement, { level: r, partition, signal });
-    const { newest, isUnanimous } = await queryQuorum(context, key, { required, signal });
+    const required = await requiredResponses(context.placement, r, partition, signal);
+    const { newest, isUnanimous } = await queryQuorum(context, key, "entry", required, signal);
     if (newest !== undefined && !isUnanimous) {
-      await readRepair(context, newest, { signal });
+      await readRepair(context, newest, signal);
     }
-    return liveEntry(context, newest);
+    return isLive(newest, clock.now()) ? newest : undefined;
   }
 
   // Any replica's value can be returned, but only an in-sync one can confirm that there is none.
-  const { entry, isInSync } = await queryOne(context, key, { signal });
-  const live = liveEntry(context, entry);
+  const { record, isInSync } = await queryOne(context, key, "entry", { signal });
+  const live = isLive(record, clock.now()) ? record : undefined;
   if (!isInSync && live === undefined) {
     const reason = `no in-sync replica of partition ${partition} is reachable`;
     throw new DndError("not-ready", `Cannot read ${JSON.stringify(key)}: ${reason}`);
@@ -67,21 +62,23 @@ export async function read(
   return live;
 }
 
-/** The first phase of every quorum operation: finds the newest entry or tombstone in a quorum. */
-export async function queryQuorum(
+/** The first phase of every quorum operation: finds the newest record in a quorum. */
+export async function queryQuorum<F extends RecordForm>(
   context: NodeContext,
   key: string,
-  { required, signal, omitValue = false }: QuorumOptions & LookupOptions,
-): Promise<{ newest: Entry | undefined; isUnanimous: boolean }> {
+  form: F,
+  required: number,
+  signal: AbortSignal,
+): Promise<{ newest: Records[F] | undefined; isUnanimous: boolean }> {
   // The reads that are still queued for a slow replica are dropped once the quorum is decided.
   let isDecided = false;
-  const readOptions = { omitValue, signal, isNeeded: () => !isDecided };
+  const readOptions = { signal, isNeeded: () => !isDecided };
   const result = await awaitQuorum(context, {
     partition: partitionOf(key),
     required,
     signal,
-    local: () => readLocal(context, key, readOptions),
-    remote: (peer) => context.rpc.to(peer).read(key, readOptions),
+    local: () => readLocal(context, key, form, signal),
+    remote: (peer) => context.rpc.to(peer).read(key, form, readOptions),
     hedging: { delayMs: HEDGE_DELAY_MS, isResponsive: (peer) => context.rpc.to(peer).isResponsive },
   });
   isDecided = true;
@@ -93,33 +90,34 @@ export async function queryQuorum(
     throw new DndError("quorum-unavailable", message);
   }
 
-  const newest = newestEntry(responses);
+  const newest = newestRecord(responses);
   const isUnanimous =
-    newest === undefined || !responses.some(({ entry }) => supersedes(newest, entry));
+    newest === undefined || !responses.some(({ record }) => supersedes(newest, record));
   return { newest, isUnanimous };
 }
 
 /**
- * Finds a key's entry or tombstone at the consistency level `one`. Peers are consulted only if the
+ * Finds a key's record at the consistency level `one`. Peers are consulted only if the
  * local replica is missing, stale or slow.
  */
-export async function queryOne(
+export async function queryOne<F extends RecordForm>(
   context: NodeContext,
   key: string,
+  form: F,
   options: PlainLookupOptions,
-): Promise<ReplicaResponse> {
+): Promise<ReadResponse<Records[F]>> {
   const { map, placement } = context;
-  const { signal, omitValue } = options;
+  const { signal } = options;
   const partition = partitionOf(key);
   const isReadable = () => placement.states.isReadable(partition);
 
   const wasReadable = isReadable();
-  const cached = wasReadable ? map.replica.peekRecord(key, { omitValue }) : undefined;
+  const cached = wasReadable ? map.reader.peek(key, form) : undefined;
   if (cached !== undefined) {
-    return { entry: cached.entry, isInSync: true };
+    return { record: cached.record, isInSync: true };
   }
 
-  const localRead = readLocal(context, key, { omitValue, signal });
+  const localRead = readLocal(context, key, form, signal);
   const promptLocalRead = resultWithin(localRead, HEDGE_DELAY_MS);
   if (wasReadable) {
     const local = await promptLocalRead;
@@ -129,13 +127,13 @@ export async function queryOne(
     }
   }
 
-  const responses = await queryPeers(context, key, options);
+  const responses = await queryPeers(context, key, form, options);
 
   // A slow local read is still needed if no peer could answer, or if this node may have accepted a
   // sloppy write that it has not handed off yet.
-  const mayHaveSloppyWrite = !wasReadable && map.replica.partitionDigests[partition] !== 0n;
+  const mayHaveSloppyWrite = !wasReadable && map.digests.partitions[partition] !== 0n;
   const needsLocalRead =
-    countInSync(responses) === 0 || (mayHaveSloppyWrite && !map.replica.isWriteStalled);
+    countInSync(responses) === 0 || (mayHaveSloppyWrite && !map.writer.isStalled);
   let local = await promptLocalRead;
   if (local === undefined && needsLocalRead) {
     local = await awaitDisk(localRead, signal);
@@ -149,37 +147,39 @@ export async function queryOne(
 
   if (local !== undefined && (!isUnverified || options.isBestEffort === true)) {
     // A stale replica cannot confirm that a key is absent.
-    responses.push({ entry: local.entry, isInSync: isReadable() });
+    responses.push({ record: local.record, isInSync: isReadable() });
   }
-  return { entry: newestEntry(responses), isInSync: countInSync(responses) > 0 };
+  return { record: newestRecord(responses), isInSync: countInSync(responses) > 0 };
 }
 
-/** Reads a key's entry or tombstone from the local store. */
-export async function readLocal(
+/** Reads a key's record from the local store. */
+export async function readLocal<F extends RecordForm>(
   { map, placement }: NodeContext,
   key: string,
-  options: RecordOptions = {},
-): Promise<ReplicaResponse> {
+  form: F,
+  signal?: AbortSignal,
+): Promise<ReadResponse<Records[F]>> {
   // A bootstrap may finish during the read, and the read itself may detect corruption.
   const partition = partitionOf(key);
   const wasInSync = placement.states.isInSync(partition);
-  const entry = await map.replica.getRecord(key, options);
-  return { entry, isInSync: wasInSync && placement.states.isInSync(partition) };
+  const record = await map.reader.read(key, form, signal);
+  return { record, isInSync: wasInSync && placement.states.isInSync(partition) };
 }
 
 /** Queries the preferred replica. If it is slow or not in sync, queries the others as well. */
-async function queryPeers(
+async function queryPeers<F extends RecordForm>(
   { placement, rpc }: NodeContext,
   key: string,
-  { signal, omitValue, isBestEffort = false }: PlainLookupOptions,
-): Promise<ReplicaResponse[]> {
+  form: F,
+  { signal, isBestEffort = false }: PlainLookupOptions,
+): Promise<ReadResponse<Records[F]>[]> {
   const partition = partitionOf(key);
   let isDecided = false;
   const isNeeded = () => !isDecided;
   const readFrom = (peer: Member) =>
-    rpc.to(peer).read(key, { omitValue, requireCaughtUp: true, signal, isNeeded });
+    rpc.to(peer).read(key, form, { requireCaughtUp: true, signal, isNeeded });
   const replicas = placement.liveReplicas(partition);
-  const requests = new Map<string, Promise<ReplicaResponse>>();
+  const requests = new Map<string, Promise<ReadResponse<Records[F]>>>();
 
   const preferred = rpc.preferredOf(replicas);
   if (preferred !== undefined) {
@@ -225,20 +225,14 @@ async function awaitDisk<T>(localRead: Promise<T>, signal: AbortSignal): Promise
 }
 
 /** Resolves the conflict between the responses of several replicas: the last write wins. */
-export function newestEntry(
-  responses: readonly Pick<ReplicaResponse, "entry">[],
-): Entry | undefined {
-  let newest: Entry | undefined;
-  for (const { entry } of responses) {
-    if (entry !== undefined && supersedes(entry, newest)) {
-      newest = entry;
+export function newestRecord<T extends Entry | EntryHeader>(
+  responses: readonly { record: T | undefined }[],
+): T | undefined {
+  let newest: T | undefined;
+  for (const { record } of responses) {
+    if (record !== undefined && supersedes(record, newest)) {
+      newest = record;
     }
   }
   return newest;
-}
-
-/** Returns an entry unless it is a tombstone, or has expired by the coordinator's clock. */
-export function liveEntry({ map }: NodeContext, entry: Entry | undefined): Entry | undefined {
-  const current = entry && applyExpiry(entry, map.replica.clock.now());
-  return current?.value === undefined ? undefined : current;
 }

@@ -19,20 +19,13 @@ import { replicateToQuorum } from "./replicate.ts";
 export async function readRepair(
   context: NodeContext,
   newest: Entry,
-  { signal }: { signal: AbortSignal },
+  signal: AbortSignal,
 ): Promise<void> {
   const partition = partitionOf(newest.key);
-  const required = await requiredResponses(context.placement, {
-    level: "quorum",
-    partition,
-    signal,
-  });
+  const required = await requiredResponses(context.placement, "quorum", partition, signal);
 
   context.events.emit("readRepair");
-  const { reachedQuorum, shortfall } = await replicateToQuorum(context, newest, {
-    required,
-    signal,
-  });
+  const { reachedQuorum, shortfall } = await replicateToQuorum(context, newest, required, signal);
   if (!reachedQuorum) {
     const reason = `read repair did not reach a majority of replicas (${shortfall})`;
     const message = `Cannot read ${JSON.stringify(newest.key)}: ${reason}`;

@@ -2,13 +2,14 @@
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { applyLocal, mergeReplicated, type NodeContext } from "../context.ts";
 import { drainingError } from "../rpc/transport.ts";
-import { awaitQuorum, type QuorumOptions, type QuorumResult } from "./quorum.ts";
+import { awaitQuorum, type QuorumResult } from "./quorum.ts";
 
 /** Sends an entry to all replicas, and waits until a quorum has stored it. */
 export function replicateToQuorum(
   context: NodeContext,
   entry: Entry,
-  { required, signal }: QuorumOptions,
+  required: number,
+  signal: AbortSignal,
 ): Promise<QuorumResult> {
   const { placement, rpc } = context;
   const partition = partitionOf(entry.key);
@@ -23,7 +24,7 @@ export function replicateToQuorum(
         throw drainingError(partition);
       }
       await applyLocal(context, entry);
-      return { entry, isInSync: placement.states.isInSync(partition) };
+      return { isInSync: placement.states.isInSync(partition) };
     },
   });
 }
@@ -35,7 +36,7 @@ export function replicateToQuorum(
 export async function replicateAsync(
   context: NodeContext,
   entry: Entry,
-  { storedOn }: { storedOn: string },
+  storedOn: string,
 ): Promise<void> {
   const { placement, rpc, changeFeed } = context;
   const partition = partitionOf(entry.key);

@@ -14,7 +14,7 @@ import { HEDGE_DELAY_MS } from "./read.ts";
 export async function sloppyWrite(
   context: NodeContext,
   entry: Entry,
-  { signal }: { signal: AbortSignal },
+  signal: AbortSignal,
 ): Promise<void> {
   const { map, placement, rpc } = context;
   const partition = partitionOf(entry.key);
@@ -26,9 +26,9 @@ export async function sloppyWrite(
   }
 
   // Only before the entry is sent anywhere can an overload be reported as having had no effect.
-  const isWritingLocally = isReplica && !map.replica.isWriteStalled;
+  const isWritingLocally = isReplica && !map.writer.isStalled;
   const hasRoom = isWritingLocally
-    ? map.replica.hasRoomFor(entry.value?.length ?? 0)
+    ? map.writer.hasRoomFor(entry.value?.length ?? 0)
     : peers.length === 0 ||
       peers.some((peer) => rpc.to(peer).hasRoomFor(entry) || !rpc.to(peer).isResponsive);
   if (!hasRoom) {
@@ -58,7 +58,7 @@ export async function sloppyWrite(
 
   // Giving up on the peers helps only if this node can store the write itself. If it is a replica,
   // it has already tried that.
-  const canStoreLocally = !isReplica && !map.replica.isWriteStalled;
+  const canStoreLocally = !isReplica && !map.writer.isStalled;
   const isIsolated = () => canStoreLocally && peers.length > 0 && rpc.areAllUnresponsive(peers);
   const acks = await gatherResponses(remoteWrites, {
     isSufficient: () => true,
@@ -67,7 +67,7 @@ export async function sloppyWrite(
   });
   if (acks.length === 0) {
     try {
-      return await writeToFallback(context, entry, { preferSelf: isIsolated() });
+      return await writeToFallback(context, entry, isIsolated());
     } catch (error) {
       // A replica that was only slow may still acknowledge the write.
       if ((await firstAck).length === 0) {
@@ -88,7 +88,7 @@ export async function sloppyWrite(
 async function writeToFallback(
   context: NodeContext,
   entry: Entry,
-  { preferSelf }: { preferSelf: boolean },
+  preferSelf: boolean,
 ): Promise<void> {
   const { placement, rpc } = context;
   const partition = partitionOf(entry.key);

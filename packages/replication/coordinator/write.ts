@@ -5,15 +5,16 @@
 // network is therefore still the same, old write when it arrives.
 import { DndError } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
+import { createEntry, isLive } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import {
   type ConsistencyLevel,
   countInSync,
   needsQuorum,
-  type QuorumOptions,
+  type QuorumResult,
   requiredResponses,
 } from "./quorum.ts";
-import { liveEntry, queryOne, queryQuorum } from "./read.ts";
+import { queryOne, queryQuorum } from "./read.ts";
 import { replicateToQuorum } from "./replicate.ts";
 import { sloppyWrite } from "./sloppy_write.ts";
 
@@ -59,47 +60,47 @@ export async function write(
   const { key } = newEntry;
   const { map, placement } = context;
   const { w = "one", ttlMs, signal } = options;
-  const requestedAt = map.replica.clock.now();
+  const requestedAt = map.clock.now();
   const partition = partitionOf(key);
-  const required = await requiredResponses(placement, { level: w, partition, signal });
+  const required = await requiredResponses(placement, w, partition, signal);
 
   const replaces = needsQuorum(w)
-    ? (await queryQuorum(context, key, { required, signal, omitValue: true })).newest
-    : (await queryOne(context, key, { signal, omitValue: true, isBestEffort: true })).entry;
+    ? (await queryQuorum(context, key, "header", required, signal)).newest
+    : (await queryOne(context, key, "header", { signal, isBestEffort: true })).record;
   if (signal.aborted) {
     // `replaces` may be a write that the client made after it gave up on this one.
     const message = `Cannot write ${JSON.stringify(key)}: timed out reading its current version`;
     throw new DndError("timeout", message, { outcome: "not-applied" });
   }
-  const entry = map.replica.newEntry(newEntry, { ttlMs, replaces, requestedAt });
+  const entry = createEntry(newEntry, requestedAt, { ttlMs, replaces });
 
   let acked = 1;
   if (needsQuorum(w)) {
-    acked = await quorumWrite(context, entry, { required, signal });
+    const result = await replicateToQuorum(context, entry, required, signal);
+    acked = countAcks(key, result, required);
   } else {
-    await sloppyWrite(context, entry, { signal });
+    await sloppyWrite(context, entry, signal);
   }
 
-  const existed = liveEntry(context, replaces) !== undefined;
+  const existed = isLive(replaces, map.clock.now());
   return { entry, existed, acked, required, replicas: placement.preferenceList(partition).length };
 }
 
-/** Waits until a quorum has stored an entry. Returns the number of acknowledgements. */
-export async function quorumWrite(
-  context: NodeContext,
-  entry: Entry,
-  options: QuorumOptions,
-): Promise<number> {
-  const { responses, reachedQuorum, shortfall } = await replicateToQuorum(context, entry, options);
+/**
+ * Returns the number of replicas that have acknowledged a write.
+ *
+ * @throws {ReplicationError} `quorum-unavailable` unless they are a quorum
+ */
+export function countAcks(key: string, result: QuorumResult, required: number): number {
+  const { responses, reachedQuorum, shortfall } = result;
   const acked = countInSync(responses);
   if (reachedQuorum) {
     return acked;
   }
 
-  const { required } = options;
   const outcome = acked > 0 ? "partial" : "unknown";
   const message =
-    `No quorum for ${JSON.stringify(entry.key)}: ${acked} of ${required} required replicas ` +
+    `No quorum for ${JSON.stringify(key)}: ${acked} of ${required} required replicas ` +
     `acknowledged the write (${shortfall}). It is not rolled back`;
   throw new DndError("quorum-unavailable", message, { outcome, acked, required });
 }

@@ -1,5 +1,6 @@
 import { DndError } from "@dnd/api";
 import { partitionOf } from "@dnd/protocol";
+import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import {
   blackhole,
@@ -111,7 +112,7 @@ describe("write", () => {
     it("supersedes a version from a clock that is ahead", async () => {
       const { first, second, outsider } = roles;
       const requestedAt = Date.now() + HOUR_MS;
-      const future = first.map.replica.newEntry(textEntry("k", "future"), { requestedAt });
+      const future = createEntry(textEntry("k", "future"), requestedAt);
       await Promise.all([first.map.merge([future]), second.map.merge([future])]);
 
       await write(outsider, entry, { w: "all", ...patiently() });
@@ -138,7 +139,7 @@ describe("write", () => {
 
       const failure = failureOf(write(first, entry, { w: "quorum", signal: client.signal }));
       await until("the coordinator has stored the key", () => nodesWithKey().length === 1);
-      await first.map.replica.flush();
+      await first.map.writer.flush();
       client.abort();
 
       expect(await failure).to.include({ outcome: "partial", acked: 1, required: 2 });

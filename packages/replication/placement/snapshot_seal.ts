@@ -47,7 +47,7 @@ export class SnapshotSeal {
     const payload = options.snapshot && verifyChecksum(Buffer.from(options.snapshot));
     const sealed = payload && decode("SealedSnapshot", payload);
     const snapshot = decode("PlacementSnapshot", sealed?.snapshot ?? new Uint8Array());
-    const { id } = map.replica.position;
+    const { id } = map.witness.position;
     this.storeId = sealed?.storeId ?? options.storeId ?? id;
     const isStoreLost = !isSameOrLaterId(id, this.storeId);
 
@@ -74,7 +74,7 @@ export class SnapshotSeal {
       snapshot.damagedPartitions = PartitionSet.of(ALL_PARTITIONS).toBytes();
     }
 
-    this.#sequence = Math.max(sealed?.sequence ?? 0, map.replica.position.snapshot);
+    this.#sequence = Math.max(sealed?.sequence ?? 0, map.witness.position.snapshot);
     this.placementOptions = {
       ...options,
       snapshot: encode("PlacementSnapshot", snapshot),
@@ -90,7 +90,7 @@ export class SnapshotSeal {
   }
 
   #findProblem(sealed: SealedSnapshot): SnapshotProblem | undefined {
-    const { id, commit, snapshot } = this.#map.replica.position;
+    const { id, commit, snapshot } = this.#map.witness.position;
     const isSameStore = sealed.storeId === id && sealed.storeCommit <= commit;
 
     if (sealed.sequence < snapshot) {
@@ -104,9 +104,9 @@ export class SnapshotSeal {
   }
 
   async #save(snapshot: Uint8Array): Promise<void> {
-    const { replica } = this.#map;
+    const { witness } = this.#map;
     const sequence = ++this.#sequence;
-    const { id: storeId, commit: storeCommit } = replica.position;
+    const { id: storeId, commit: storeCommit } = witness.position;
     const sealed = encode("SealedSnapshot", {
       snapshot,
       sequence,
@@ -118,7 +118,7 @@ export class SnapshotSeal {
 
     await this.#options.saveSnapshot(prependChecksum(sealed));
     this.storeId = storeId;
-    await replica.recordSnapshot(sequence);
+    await witness.recordSnapshot(sequence);
   }
 }
 

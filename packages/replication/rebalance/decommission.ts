@@ -83,7 +83,7 @@ async function tryFinalDrain(
 
   placement.states.startDraining(ALL_PARTITIONS);
   // A write that was accepted just before may still be waiting for its group commit.
-  await map.replica.flush();
+  await map.writer.flush();
   if (isEmpty()) {
     return true;
   }

@@ -62,7 +62,7 @@ export class Discovery {
     const allResponded =
       responders.size > 0 && placement.livePeers.every(({ id }) => responders.has(id));
     if (isAlone || allResponded) {
-      placement.setReplicationFactor(this.#options.replicationFactor, map.replica.clock.now());
+      placement.setReplicationFactor(this.#options.replicationFactor, map.clock.now());
     }
   }
 

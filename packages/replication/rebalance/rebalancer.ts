@@ -120,7 +120,7 @@ export class Rebalancer {
         bootstrapped.push(partition);
       } else if (!wasDraining) {
         placement.states.startDraining([partition]);
-      } else if (map.replica.partitionDigests[partition] === transfer.digest) {
+      } else if (map.digests.partitions[partition] === transfer.digest) {
         handedOff.push(partition);
       }
     }
@@ -176,18 +176,18 @@ export class Rebalancer {
   }
 
   async #purge(partition: number): Promise<void> {
-    const { replica } = this.#context.map;
+    const { map } = this.#context;
     const fromBucket = partition * BUCKETS_PER_PARTITION;
     const toBucket = fromBucket + BUCKETS_PER_PARTITION;
 
     const batch: KeyVersion[] = [];
-    for await (const keyVersion of replica.scanVersions(fromBucket, toBucket)) {
+    for await (const keyVersion of map.reader.scanHeaders(fromBucket, toBucket)) {
       batch.push(keyVersion);
       if (batch.length >= PURGE_BATCH_SIZE) {
-        await replica.purge(batch.splice(0));
+        await map.purge(batch.splice(0));
       }
     }
-    await replica.purge(batch);
+    await map.purge(batch);
   }
 
   #findBlockingPeers(transfers: Transfers, outcome: RoundOutcome): Set<string> {

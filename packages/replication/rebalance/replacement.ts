@@ -190,7 +190,7 @@ export class ReplacementMonitor {
     if (census.size <= memberCount / 2) {
       return `only ${census.size} of ${memberCount} members are reachable, which is not a majority`;
     }
-    if (!this.#context.map.replica.clock.isConfirmed) {
+    if (!this.#context.map.clock.isConfirmed) {
       return "no majority has confirmed this node's time";
     }
 

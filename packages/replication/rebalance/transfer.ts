@@ -40,7 +40,7 @@ export function needsTransfer({ map, placement }: NodeContext, partition: number
     return !placement.states.isInSync(partition);
   }
 
-  const hasData = map.replica.partitionDigests[partition] !== EMPTY_DIGEST;
+  const hasData = map.digests.partitions[partition] !== EMPTY_DIGEST;
   return hasData || placement.states.stateOf(partition) !== "absent";
 }
 
@@ -50,7 +50,7 @@ export function beginTransfer(
 ): PartitionTransfer {
   return {
     partition,
-    digest: map.replica.partitionDigests[partition] ?? EMPTY_DIGEST,
+    digest: map.digests.partitions[partition] ?? EMPTY_DIGEST,
     preferenceList: placement.preferenceList(partition),
     partners: partnersOf(placement, partition),
     synced: new Set(),

@@ -40,7 +40,7 @@ export async function withdraw(
       const replicaCount = placement.routingTable.replicasOf(partition).length;
       return isNewcomer && replicaCount > placement.preferenceList(partition).length;
     }
-    const hasData = map.replica.partitionDigests[partition] !== EMPTY_DIGEST;
+    const hasData = map.digests.partitions[partition] !== EMPTY_DIGEST;
     return hasData || states.stateOf(partition) === "bootstrapping";
   };
   const partitions = ALL_PARTITIONS.filter(isUnfinished);
@@ -90,7 +90,7 @@ async function pushToPartners(
 
   const pushTo = async (peer: Member, signal: AbortSignal) => {
     // Writes that were accepted before the drain must be in the digests.
-    await context.map.replica.flush();
+    await context.map.writer.flush();
     const result = await syncWithPeer(context, peer, {
       shouldCompare: (partition) => transfers.get(partition)?.partners.has(peer.id) === true,
       shouldRepair: () => true,

@@ -12,13 +12,13 @@ import {
 } from "@dnd/protocol";
 import { encodeDigests } from "../anti_entropy/digests.ts";
 import { listVersions } from "../anti_entropy/version_pages.ts";
+import { applyOnPrimary } from "../atomic/primary.ts";
 import { mergeReplicated, type NodeContext } from "../context.ts";
 import { listLocal } from "../coordinator/list.ts";
-import { applyOnPrimary } from "../atomic/primary.ts";
 import { replicateAsync } from "../coordinator/replicate.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
-import { readBatch } from "./read_batch.ts";
+import { readBatch, readHeaders } from "./read_batch.ts";
 import { decodeRequest } from "./request_limits.ts";
 import { isOverload, MAX_MESSAGE_ENTRIES } from "./transport.ts";
 
@@ -54,7 +54,7 @@ const handlers: Handlers = {
     for (const entry of stored) {
       // The coordinator may not know yet which replicas are taking over from this node.
       if (!placement.shouldReplicate(partitionOf(entry.key))) {
-        void replicateAsync(context, entry, { storedOn: placement.self.id });
+        void replicateAsync(context, entry, placement.self.id);
       }
     }
 
@@ -67,13 +67,13 @@ const handlers: Handlers = {
     return { storedCount: stored.length, status: replicaStatus(context.placement) };
   },
 
-  async Read({ map, placement }, { keys, omitValues, requireCaughtUp }) {
+  async Read({ map, placement }, { keys, headersOnly, requireCaughtUp }) {
     const { states } = placement;
     const eligiblePartitions = () => (requireCaughtUp ? states.readable : states.inSync);
 
     // A partition counts only if it was eligible both before and after the read.
     const before = eligiblePartitions();
-    const batch = await readBatch(map, keys, { omitValues });
+    const batch = headersOnly ? await readHeaders(map, keys) : await readBatch(map, keys);
     const inSync = before.intersection(eligiblePartitions());
     return { ...batch, status: replicaStatus(placement, inSync) };
   },
@@ -81,7 +81,7 @@ const handlers: Handlers = {
   async FetchPartitions({ map, placement }, { partitions, after }) {
     // The extra key reveals whether there is another page.
     const limit = MAX_MESSAGE_ENTRIES + 1;
-    const keys = await map.replica.keysInPartitions(partitions, { after, limit });
+    const keys = await map.reader.keysInPartitions(partitions, limit, after);
     const { entries, remainingKeys } = await readBatch(map, keys);
 
     const lastKeyRead = keys[keys.length - remainingKeys.length - 1];
@@ -91,9 +91,8 @@ const handlers: Handlers = {
 
   async List(context, request) {
     const partitions = PartitionSet.fromBytes(request.partitions);
-    const { entries, nextCursor, covered } = await listLocal(context, { ...request, partitions });
-    const valueSizes = request.includeValues ? [] : entries.map(({ size = 0 }) => size);
-    return { entries, valueSizes, nextCursor, status: replicaStatus(context.placement, covered) };
+    const { entries, nextCursor, covered } = await listLocal(context, request, partitions);
+    return { entries, nextCursor, status: replicaStatus(context.placement, covered) };
   },
 
   PollChanges({ changeFeed }, request) {
@@ -108,17 +107,17 @@ const handlers: Handlers = {
     return { refusedKeys: await claims.release(keys, memberId) };
   },
 
-  async GetDigests({ map: { replica }, placement }, { partitions }) {
+  async GetDigests({ map, placement }, { partitions }) {
     try {
-      await withTimeout(replica.digestsReady, { timeoutMs: DIGESTS_TIMEOUT_MS });
+      await withTimeout(map.digestsReady, { timeoutMs: DIGESTS_TIMEOUT_MS });
     } catch (cause) {
       throw new DndError("unavailable", "This node is still rebuilding its digests", { cause });
     }
 
     const digests =
       partitions.length === 0
-        ? [replica.partitionDigests]
-        : partitions.map((partition) => replica.bucketDigests(partition));
+        ? [map.digests.partitions]
+        : partitions.map((partition) => map.digests.bucketsOf(partition));
     return { digests: encodeDigests(digests), status: replicaStatus(placement) };
   },
 
@@ -131,7 +130,7 @@ const handlers: Handlers = {
   },
 
   async GetTime({ map }) {
-    return { timeMs: Math.max(0, Math.floor(map.replica.clock.wallClock())) };
+    return { timeMs: Math.max(0, Math.floor(map.clock.wallClock())) };
   },
 };
 

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { partitionOf, type RpcResponse } from "@dnd/protocol";
+import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import { fill, patiently, StaticCluster, type TestNode, textEntry } from "../_test_utils.ts";
 import type { Member } from "../member.ts";
@@ -33,7 +34,7 @@ describe("RPC handlers", () => {
 
     const [refused, accepted] = await Promise.allSettled(
       ["refused", "accepted"].map((key) =>
-        channel.replicate(map.replica.newEntry(textEntry(key, ""))),
+        channel.replicate(createEntry(textEntry(key, ""), map.clock.now())),
       ),
     );
     expect([refused?.status, accepted?.status]).to.deep.equal(["rejected", "fulfilled"]);
@@ -42,13 +43,15 @@ describe("RPC handlers", () => {
   it("count a stale replica in a quorum read, but not in a plain read", async () => {
     server.placement.transition("markStale", ALL_PARTITIONS);
 
-    expect(await channel.read("k")).to.include({ isInSync: true });
-    expect(await channel.read("k", { requireCaughtUp: true })).to.include({ isInSync: false });
+    expect(await channel.read("k", "entry")).to.include({ isInSync: true });
+    expect(await channel.read("k", "entry", { requireCaughtUp: true })).to.include({
+      isInSync: false,
+    });
   });
 
   it("spread a routing table change with any response", async () => {
     server.placement.setReplicationFactor(1, Date.now());
-    await channel.read("k");
+    await channel.read("k", "entry");
     expect(cluster.node(0).placement.replicationFactor).to.equal(1);
   });
 

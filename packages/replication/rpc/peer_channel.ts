@@ -3,6 +3,7 @@ import {
   decode,
   encode,
   type Entry,
+  type EntryHeader,
   type ModifyResult,
   partitionOf,
   type ReadModifyWrite,
@@ -11,6 +12,7 @@ import {
   type RpcRequest,
   type RpcResponse,
 } from "@dnd/protocol";
+import { headerOf, type RecordForm, type Records } from "@dnd/store/replica";
 import type { ReplicationEmitter } from "../events.ts";
 import { displayName, type Member } from "../member.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
@@ -36,20 +38,21 @@ const ENTRY_OVERHEAD_BYTES = 200;
 
 /** One replica's response to a read or a write of a key. */
 export interface ReplicaResponse {
-  /** Its entry or tombstone for the key, if any. */
-  entry: Entry | undefined;
   /** Only an in-sync replica counts in a quorum, or can confirm that a key is absent. */
   isInSync: boolean;
 }
 
+export interface ReadResponse<T = Entry | EntryHeader> extends ReplicaResponse {
+  /** The replica's record of the key, if it has one. */
+  record: T | undefined;
+}
+
 interface KeyRequest {
   key: string;
-  omitValue: boolean;
+  form: RecordForm;
 }
 
 interface ReplicaReadOptions {
-  /** Return an empty value, which is cheaper when only the version is needed. Default: false. */
-  omitValue?: boolean;
   /** For a read that relies on one replica: a stale one is not reported as in sync. */
   requireCaughtUp?: boolean;
   /** Drops the read unless it has been sent. */
@@ -62,12 +65,6 @@ export interface ChannelOptions {
   placement: Placement;
   transport: Transport;
   events: ReplicationEmitter;
-}
-
-interface SendOptions {
-  signal?: AbortSignal | undefined;
-  /** Default: 5 s. */
-  timeoutMs?: number;
 }
 
 /** Returns the partitions for which the sender of a response was in sync. */
@@ -88,11 +85,11 @@ export class PeerChannel {
   readonly #enqueueWrite = batched((entries: Entry[]) => this.#sendWrites(entries), {
     sizeOf: entryBytes,
   });
-  readonly #enqueueQuorumRead = batched<KeyRequest, ReplicaResponse>(
+  readonly #enqueueQuorumRead = batched<KeyRequest, ReadResponse>(
     (requests) => this.#sendReads(requests, { requireCaughtUp: false }),
     { sizeOf: ({ key }) => key.length },
   );
-  readonly #enqueuePlainRead = batched<KeyRequest, ReplicaResponse>(
+  readonly #enqueuePlainRead = batched<KeyRequest, ReadResponse>(
     (requests) => this.#sendReads(requests, { requireCaughtUp: true }),
     { sizeOf: ({ key }) => key.length },
   );
@@ -146,13 +143,12 @@ export class PeerChannel {
 
   /** Checks that the peer responds, and compares routing tables with it. */
   async ping(signal?: AbortSignal): Promise<void> {
-    await this.call("Read", { keys: [] }, { signal });
+    await this.call("Read", { keys: [] }, signal);
   }
 
   /** Returns the peer's wall clock. Like a probe, it is sent even while the circuit is open. */
   async getTime(): Promise<number> {
-    const options = { timeoutMs: GET_TIME_TIMEOUT_MS };
-    const response = await this.#transmit("GetTime", new Uint8Array(), options);
+    const response = await this.#transmit("GetTime", new Uint8Array(), GET_TIME_TIMEOUT_MS);
     return decode("GetTimeResponse", response).timeMs;
   }
 
@@ -167,9 +163,18 @@ export class PeerChannel {
   async call<Name extends RpcName>(
     name: Name,
     request: RpcRequest<Name>,
-    { signal }: Pick<SendOptions, "signal"> = {},
+    signal?: AbortSignal,
   ): Promise<RpcResponse<Name>> {
-    const response = await this.#send(name, request, { signal });
+    const transmit = () =>
+      this.#transmit(name, encode(`${name}Request`, request), RPC_TIMEOUT_MS, signal);
+
+    // A long poll says little about the peer's health, and has its own retry loop.
+    const body =
+      name === "PollChanges"
+        ? await transmit()
+        : await this.#breaker.run(transmit, { isFast: FAST_RPCS.has(name), signal });
+
+    const response = decode(`${name}Response`, body);
     const { status } = response as { status?: ReplicaStatus };
     if (status !== undefined && status.routingDigest !== this.#placement.routingTable.digest) {
       await this.syncRoutingTable(signal);
@@ -180,7 +185,7 @@ export class PeerChannel {
   /** Exchanges routing tables with the peer. Both sides save the merged table. */
   async syncRoutingTable(signal?: AbortSignal): Promise<void> {
     const request = { table: this.#placement.routingTable.toMessage() };
-    const { table } = await this.#send("SyncRoutingTable", request, { signal });
+    const { table } = await this.call("SyncRoutingTable", request, signal);
     await this.#placement.mergeRoutingTable(table);
   }
 
@@ -234,17 +239,23 @@ export class PeerChannel {
     }
   }
 
-  /** Reads the peer's entry or tombstone for a key. */
+  /** Reads the peer's record of a key. */
+  read<F extends RecordForm>(
+    key: string,
+    form: F,
+    options?: ReplicaReadOptions,
+  ): Promise<ReadResponse<Records[F]>>;
   async read(
     key: string,
-    { omitValue = false, requireCaughtUp = false, signal, isNeeded }: ReplicaReadOptions = {},
-  ): Promise<ReplicaResponse> {
+    form: RecordForm,
+    { requireCaughtUp = false, signal, isNeeded }: ReplicaReadOptions = {},
+  ): Promise<ReadResponse> {
     if (!requireCaughtUp) {
-      return this.#enqueueQuorumRead({ key, omitValue }, { signal, isNeeded });
+      return this.#enqueueQuorumRead({ key, form }, { signal, isNeeded });
     }
 
     await this.awaitPendingWrites(key, signal);
-    return this.#enqueuePlainRead({ key, omitValue }, { signal, isNeeded });
+    return this.#enqueuePlainRead({ key, form }, { signal, isNeeded });
   }
 
   /**
@@ -271,12 +282,12 @@ export class PeerChannel {
     const inSync = inSyncPartitionsOf(response);
     const draining = new Set(response.drainingPartitions);
 
-    return entries.map((entry) => {
-      const partition = partitionOf(entry.key);
+    return entries.map(({ key }) => {
+      const partition = partitionOf(key);
       if (draining.has(partition)) {
         return drainingError(partition);
       }
-      return { entry, isInSync: inSync.has(partition) };
+      return { isInSync: inSync.has(partition) };
     });
   }
 
@@ -284,21 +295,28 @@ export class PeerChannel {
   async #sendReads(
     requests: KeyRequest[],
     { requireCaughtUp }: { requireCaughtUp: boolean },
-  ): Promise<ItemResult<ReplicaResponse>[]> {
-    const omitValues = requests.every(({ omitValue }) => omitValue);
+  ): Promise<ItemResult<ReadResponse>[]> {
+    const headersOnly = requests.every(({ form }) => form === "header");
     const keys = [...new Set(requests.map(({ key }) => key))];
-    const response = await this.call("Read", { keys, omitValues, requireCaughtUp });
+    const response = await this.call("Read", { keys, headersOnly, requireCaughtUp });
     if (response.remainingKeys.length >= keys.length) {
       throw new Error(`${displayName(this.#peer)} read none of ${keys.length} requested keys`);
     }
 
     const inSync = inSyncPartitionsOf(response);
     const entries = new Map(response.entries.map((entry) => [entry.key, entry]));
+    const headers = new Map(
+      [...response.headers, ...response.entries.map(headerOf)].map((header) => [
+        header.key,
+        header,
+      ]),
+    );
+    const records = { entry: entries, header: headers };
     const remaining = new Set(response.remainingKeys);
-    return requests.map(({ key }) =>
+    return requests.map(({ key, form }) =>
       remaining.has(key)
         ? DEFERRED
-        : { entry: entries.get(key), isInSync: inSync.has(partitionOf(key)) },
+        : { record: records[form].get(key), isInSync: inSync.has(partitionOf(key)) },
     );
   }
 
@@ -311,34 +329,20 @@ export class PeerChannel {
     return results;
   }
 
-  async #send<Name extends RpcName>(
-    name: Name,
-    request: RpcRequest<Name>,
-    { signal }: SendOptions,
-  ): Promise<RpcResponse<Name>> {
-    const transmit = () => this.#transmit(name, encode(`${name}Request`, request), { signal });
-
-    // A long poll says little about the peer's health, and has its own retry loop.
-    const response =
-      name === "PollChanges"
-        ? await transmit()
-        : await this.#breaker.run(transmit, { isFast: FAST_RPCS.has(name), signal });
-    return decode(`${name}Response`, response);
-  }
-
   /** Sends a read of no keys. A peer that is down is not probed, because gossip does that. */
   async #probe(): Promise<boolean> {
     if (!this.#peer.isAlive) {
       return false;
     }
-    await this.#transmit("Read", new Uint8Array(), { timeoutMs: PROBE_TIMEOUT_MS });
+    await this.#transmit("Read", new Uint8Array(), PROBE_TIMEOUT_MS);
     return true;
   }
 
   async #transmit(
     name: RpcName,
     body: Uint8Array,
-    { signal, timeoutMs = RPC_TIMEOUT_MS }: SendOptions,
+    timeoutMs: number,
+    signal?: AbortSignal,
   ): Promise<Uint8Array> {
     const peer = this.#peer;
     const startedAt = performance.now();

@@ -45,7 +45,7 @@ describe("PeerChannel", () => {
     const channel = reader.rpc.to(reader.placement.findPeer(holder.id) as Member);
 
     const rpcCounts = keys.map(async (key) => {
-      await channel.read(key);
+      await channel.read(key, "entry");
       return rpcsTo(holder.id, "Read").length;
     });
 
@@ -69,7 +69,7 @@ describe("PeerChannel", () => {
 
   it("is sent nothing of a write that the coordinator's full queue refuses", async () => {
     const { first, second } = cluster.rolesFor("key");
-    first.map.replica.hasRoomFor = () => false;
+    first.map.writer.hasRoomFor = () => false;
 
     const error = await failureOf(write(first, textEntry("key", "1"), patiently()));
 

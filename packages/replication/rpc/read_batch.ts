@@ -1,4 +1,4 @@
-import type { Entry } from "@dnd/protocol";
+import type { Entry, EntryHeader } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { MAX_MESSAGE_BYTES, MAX_MESSAGE_ENTRIES } from "./transport.ts";
 
@@ -16,20 +16,16 @@ interface Batch {
  * Reads the entries and tombstones of as many keys as fit into one RPC message, and always of at
  * least one. Keys that the store does not have are skipped.
  */
-export async function readBatch(
-  map: VersionedMap,
-  keys: readonly string[],
-  { omitValues = false }: { omitValues?: boolean } = {},
-): Promise<Batch> {
+export async function readBatch(map: VersionedMap, keys: readonly string[]): Promise<Batch> {
   const limit = Math.min(keys.length, MAX_MESSAGE_ENTRIES);
   const entries: Entry[] = [];
   let keysRead = 0;
   let bytes = 0;
-  let concurrency = omitValues ? MAX_MESSAGE_ENTRIES : INITIAL_CONCURRENCY;
+  let concurrency = INITIAL_CONCURRENCY;
 
   while (keysRead < limit) {
     const chunk = keys.slice(keysRead, Math.min(keysRead + concurrency, limit));
-    const reads = chunk.map((key) => map.replica.getRecord(key, { omitValue: omitValues }));
+    const reads = chunk.map((key) => map.reader.read(key, "entry"));
 
     for (const entry of await Promise.all(reads)) {
       bytes += entry?.value?.length ?? 0;
@@ -47,4 +43,13 @@ export async function readBatch(
     concurrency = Math.max(1, Math.min(MAX_CONCURRENCY, expectedToFit));
   }
   return { entries, remainingKeys: keys.slice(limit) };
+}
+
+/** Reads the headers of the keys that the store has. Those of one request always fit a message. */
+export async function readHeaders(
+  map: VersionedMap,
+  keys: readonly string[],
+): Promise<{ headers: EntryHeader[] }> {
+  const headers = await Promise.all(keys.map((key) => map.reader.read(key, "header")));
+  return { headers: headers.filter((header) => header !== undefined) };
 }

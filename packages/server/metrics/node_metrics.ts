@@ -38,12 +38,12 @@ function registerStoreMetrics(registry: Registry, core: Core): void {
   registerGauge(registry, {
     name: "dnd_store_disk_used_bytes",
     help: "Size of the store's files in bytes",
-    read: createSampler(() => map.replica.diskUsage()),
+    read: createSampler(() => map.disk.diskUsage()),
   });
   registerGauge(registry, {
     name: "dnd_store_disk_available_bytes",
     help: "Free disk space for new values in bytes, excluding the headroom for compactions",
-    read: createSampler(() => map.replica.availableBytes()),
+    read: createSampler(() => map.disk.availableBytes()),
   });
 
   new Counter({

@@ -11,7 +11,7 @@ import {
   type ImportResult,
   writeEtag,
 } from "@dnd/api";
-import type { Entry } from "@dnd/protocol";
+import type { ListedEntry } from "@dnd/protocol";
 import { z } from "zod";
 import type { Core } from "../node/core.ts";
 import type { Operation } from "./batch.ts";
@@ -46,7 +46,7 @@ export const exportLineSchema = z.union([
 ]);
 
 /** Converts an entry, which must include its value, to a line of an export. */
-export function toExportLine(entry: Entry): ExportLine {
+export function toExportLine(entry: ListedEntry): ExportLine {
   const { key, version, contentType, expiresAt } = toItem(entry);
   const { encoding, value } = bytesToText(entry.value ?? new Uint8Array());
 
@@ -151,7 +151,6 @@ function parseEntryLine({ settings, map }: Core, text: string): Operation {
   const bytes = decodeBytes(line);
   checkValueSize(bytes, settings);
   const value = encodeValue(bytes, line.contentType);
-  const ttlMs =
-    line.expires === undefined ? undefined : Date.parse(line.expires) - map.replica.clock.now();
+  const ttlMs = line.expires === undefined ? undefined : Date.parse(line.expires) - map.clock.now();
   return { op: "put", key: line.key, value: () => value, ttlMs };
 }

@@ -37,7 +37,7 @@ export async function describeCluster(
     node: id,
     name,
     version: VERSION,
-    digest: createHash("sha256").update(map.replica.partitionDigests).digest("hex").slice(0, 32),
+    digest: createHash("sha256").update(map.digests.partitions).digest("hex").slice(0, 32),
     keys: map.size,
     ready,
     issues,
@@ -48,7 +48,7 @@ export async function describeCluster(
 
 async function waitBrieflyForDigests(map: VersionedMap): Promise<void> {
   try {
-    await withTimeout(map.replica.digestsReady, { timeoutMs: DIGESTS_TIMEOUT_MS });
+    await withTimeout(map.digestsReady, { timeoutMs: DIGESTS_TIMEOUT_MS });
   } catch (error) {
     // After a restart, a large store takes a while to compute its digests and its key count. An
     // operator is better served by provisional figures than by no status at all.

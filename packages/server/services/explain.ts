@@ -1,5 +1,5 @@
 import { DndError, type KeyDiagnostics, type ReplicaVersion, writeEtag } from "@dnd/api";
-import { type Entry, partitionOf } from "@dnd/protocol";
+import { type EntryHeader, partitionOf } from "@dnd/protocol";
 import type { ReplicaReport } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
 
@@ -19,7 +19,7 @@ export async function explainKey(
   const nameById = new Map(gossip.members().map(({ id, name }) => [id, name]));
   const partition = partitionOf(key);
   const reports = await replicator.inspectKey(key);
-  const winner = newestEntry(reports);
+  const winner = newestHeader(reports);
 
   const diagnostics: KeyDiagnostics = {
     key,
@@ -35,26 +35,26 @@ export async function explainKey(
   return diagnostics;
 }
 
-function newestEntry(reports: readonly ReplicaReport[]): Entry | undefined {
-  let newest: Entry | undefined;
-  for (const { entry } of reports) {
-    if (entry !== undefined && (newest === undefined || entry.version > newest.version)) {
-      newest = entry;
+function newestHeader(reports: readonly ReplicaReport[]): EntryHeader | undefined {
+  let newest: EntryHeader | undefined;
+  for (const { header } of reports) {
+    if (header !== undefined && (newest === undefined || header.version > newest.version)) {
+      newest = header;
     }
   }
   return newest;
 }
 
-function describeReplica({ id, entry, error }: ReplicaReport, name = id): ReplicaVersion {
+function describeReplica({ id, header, error }: ReplicaReport, name = id): ReplicaVersion {
   const replica: ReplicaVersion = { node: id, name };
 
-  if (entry !== undefined) {
-    replica.etag = writeEtag(entry.version);
-    if (entry.value === undefined) {
+  if (header !== undefined) {
+    replica.etag = writeEtag(header.version);
+    if (header.size === undefined) {
       replica.deleted = true;
     }
-    if (entry.expiresAt !== undefined) {
-      replica.expires = new Date(entry.expiresAt).toISOString();
+    if (header.expiresAt !== undefined) {
+      replica.expires = new Date(header.expiresAt).toISOString();
     }
   }
   if (error !== undefined) {
@@ -63,16 +63,16 @@ function describeReplica({ id, entry, error }: ReplicaReport, name = id): Replic
   return replica;
 }
 
-function summarize(winner: Entry | undefined, reports: readonly ReplicaReport[]): string {
+function summarize(winner: EntryHeader | undefined, reports: readonly ReplicaReport[]): string {
   if (winner === undefined) {
     return "no responding replica has the key: it was never written, or its tombstone was purged";
   }
 
-  const state = winner.value === undefined ? "the key is deleted" : "the key has a value";
+  const state = winner.size === undefined ? "the key is deleted" : "the key has a value";
   const responding = reports.filter(({ error }) => error === undefined);
   const silentCount = reports.length - responding.length;
 
-  if (responding.some(({ entry }) => entry?.version !== winner.version)) {
+  if (responding.some(({ header }) => header?.version !== winner.version)) {
     return `${state}: the newest version wins, and anti-entropy will copy it to the other replicas`;
   }
   if (silentCount > 0) {

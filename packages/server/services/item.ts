@@ -19,7 +19,7 @@ import type { ListedEntry } from "@dnd/replication";
 import { versionTime } from "@dnd/store/replica";
 
 /** Returns the metadata of an entry, without its value. */
-export function toItem(entry: ListedEntry): Item {
+export function toItem(entry: Entry | ListedEntry): Item {
   const item: Item = {
     key: entry.key,
     version: entry.version,
@@ -34,12 +34,15 @@ export function toItem(entry: ListedEntry): Item {
 }
 
 /** Returns the size of an entry's value in bytes, even if the value itself was omitted. */
-export function valueSize(entry: ListedEntry): number {
+export function valueSize(entry: Entry | ListedEntry): number {
   return entry.size ?? entry.value?.length ?? 0;
 }
 
 /** Returns an item with its value, which is decoded by content type unless `raw` is set. */
-export function toDecodedItem<T>(entry: Entry, { raw = false }: { raw?: boolean } = {}): Item<T> {
+export function toDecodedItem<T>(
+  entry: Entry | ListedEntry,
+  { raw = false }: { raw?: boolean } = {},
+): Item<T> {
   const item = toItem(entry);
   // The caller may modify the bytes, so it gets a copy.
   const bytes = new Uint8Array(entry.value ?? []);

@@ -114,7 +114,7 @@ describe("The directory lock", () => {
   it("is held throughout a reset", async () => {
     await using map = await VersionedMap.open(directory);
 
-    const reset = map.replica.reset();
+    const reset = map.reset();
     for (let attempt = 0; attempt < 200; attempt++) {
       expect(await openInThisThread(directory)).to.equal("in-use");
     }

@@ -65,7 +65,7 @@ describe("The on-disk format version", () => {
     const map = await VersionedMap.open(directory);
     await map.set("user1", "before reset");
     map.on("corruption", () => {});
-    await map.replica.reset();
+    await map.reset();
     await map.set("user1", "after reset");
     await map.close();
 

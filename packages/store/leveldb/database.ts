@@ -190,7 +190,8 @@ export class Database {
   }
 
   /**
-   * Returns how many bytes remain for new values.
+   * Returns how many bytes remain for new values. At 0, only deletes are accepted. The result is
+   * `Infinity` for a temporary or caller-supplied database.
    *
    * @param options.allowsRecent reuse a recent measurement if it showed plenty of space
    */

@@ -141,7 +141,7 @@ describe("A map on a full disk", () => {
       const keys = await collectKeys(map.entries());
       await Promise.all(keys.map((key) => map.delete(key)));
 
-      await waitUntil(async () => (await map.replica.availableBytes()) > 1e6);
+      await waitUntil(async () => (await map.disk.availableBytes()) > 1e6);
     });
   }
 
@@ -153,7 +153,7 @@ describe("A map on a full disk", () => {
     // The first delete may hit the full disk, and is then repeated in the space of the reserve.
     await Promise.all(keys.map((key) => map.delete(key)));
 
-    await waitUntil(async () => (await map.replica.diskUsage()) < 30e6);
+    await waitUntil(async () => (await map.disk.diskUsage()) < 30e6);
   });
 
   it("does not report a batch that may be on disk as rejected", async () => {

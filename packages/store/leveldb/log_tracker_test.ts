@@ -63,7 +63,7 @@ describe("A store in a process without free file descriptors", () => {
       import { VersionedMap } from ${JSON.stringify(MODULE_URL)};
 
       const map = await VersionedMap.open(${JSON.stringify(createDirectory())});
-      await map.replica.availableBytes();
+      await map.disk.availableBytes();
       try {
         while (true) openSync("/dev/null");
       } catch {}

@@ -1,6 +1,7 @@
 // How entries are created, and how a conflict between two entries of one key is resolved.
-import type { Entry } from "@dnd/protocol";
+import type { Entry, EntryHeader } from "@dnd/protocol";
 import type { Clock } from "./clock.ts";
+import { hasValue } from "./header.ts";
 import {
   allowsShortTombstone,
   applyExpiry,
@@ -15,12 +16,6 @@ export interface LiveEntry extends Entry {
   value: Uint8Array;
 }
 
-/** Identifies one write of one key. */
-export interface KeyVersion {
-  key: string;
-  version: string;
-}
-
 /** Determines the version and the expiry time of a new entry. */
 export interface NewEntryOptions {
   /** Time to live in milliseconds. Default: no expiry. */
@@ -28,28 +23,27 @@ export interface NewEntryOptions {
   /** Keeps the expiry time of the replaced value if `ttlMs` is absent. Default: false. */
   keepTtl?: boolean;
   /** The entry or tombstone that the new entry must supersede. */
-  replaces?: Entry;
+  replaces?: Entry | EntryHeader;
   /** Whether the write depends on `replaces`, and must be ordered directly after it. */
   isReadModifyWrite?: boolean;
-  /** When the write was requested, in milliseconds since the Unix epoch. Default: now. */
-  requestedAt?: number;
 }
 
 /**
- * Validates content and assigns it a version.
+ * Validates content and assigns it a version. Content without a value creates a tombstone.
  *
+ * @param requestedAt when the write was requested, in milliseconds since the Unix epoch
  * @throws {DndError} `invalid-key`, `key-too-large` or `invalid-value`
  */
 export function createEntry(
   content: EntryContent,
-  options: NewEntryOptions & { requestedAt: number },
+  requestedAt: number,
+  { ttlMs, keepTtl, replaces, isReadModifyWrite }: NewEntryOptions = {},
 ): Entry {
   const { key, value, contentType } = content;
-  const { ttlMs, keepTtl, replaces, isReadModifyWrite, requestedAt } = options;
   checkContent(content);
 
   const version =
-    isReadModifyWrite && replaces?.value !== undefined
+    isReadModifyWrite && replaces !== undefined && hasValue(replaces)
       ? derivedVersion(requestedAt, replaces.version)
       : nextVersion(requestedAt, replaces?.version);
 
@@ -57,8 +51,8 @@ export function createEntry(
   if (ttlMs !== undefined) {
     checkTtl(ttlMs);
     expiresAt = Math.ceil(requestedAt + ttlMs);
-  } else if (keepTtl === true && replaces?.value !== undefined) {
-    expiresAt = replaces.expiresAt;
+  } else if (keepTtl === true && hasValue(replaces)) {
+    expiresAt = replaces?.expiresAt;
   }
   if (expiresAt === undefined) {
     return { key, version, value, contentType };
@@ -75,7 +69,7 @@ export function createEntry(
  */
 export function mergeEntry(
   incoming: Entry,
-  current: Entry | undefined,
+  current: EntryHeader | undefined,
   clock: Clock,
 ): Entry | undefined {
   // Storing this tombstone would keep the value, which has the same version, from being fetched.
@@ -101,9 +95,12 @@ export function mergeEntry(
  * Whether an entry replaces another of the same key. The greater version wins. A value also wins
  * over its own tombstone, because one of the two replicas may have expired it too early.
  */
-export function supersedes(entry: Entry, other: Entry | undefined): boolean {
+export function supersedes(
+  entry: Entry | EntryHeader,
+  other: Entry | EntryHeader | undefined,
+): boolean {
   if (entry.version === other?.version) {
-    return entry.value !== undefined && other.value === undefined;
+    return hasValue(entry) && !hasValue(other);
   }
   return other === undefined || entry.version > other.version;
 }

@@ -8,8 +8,9 @@
 // Keeping a week of tombstones for every expired session or cache entry would cost more than the
 // live data. An entry that does not have to suppress any older value is therefore marked
 // `shortTombstone`, and is purged an hour after it expires.
-import type { Entry } from "@dnd/protocol";
+import type { Entry, EntryHeader } from "@dnd/protocol";
 import { AGREEMENT_MS, type Clock } from "./clock.ts";
+import { hasValue, tombstoneOf } from "./header.ts";
 import { versionTime } from "./version.ts";
 
 export const HOUR_MS = 3_600_000;
@@ -19,18 +20,20 @@ export const TOMBSTONE_GRACE_MS: number = 7 * 24 * HOUR_MS;
 
 const SHORT_TOMBSTONE_GRACE_MS = HOUR_MS;
 
-/** Returns the entry unchanged, or its tombstone if it has expired by `now`. */
-export function applyExpiry(entry: Entry, now: number): Entry {
-  const { key, version, expiresAt, shortTombstone, receivedAt } = entry;
-  if (expiresAt === undefined || expiresAt > now) {
-    return entry;
-  }
-  return { key, version, expiresAt, shortTombstone, receivedAt };
+/** Returns a record unchanged, or its tombstone if it has expired by `now`. */
+export function applyExpiry<T extends Entry | EntryHeader>(record: T, now: number): T | Entry {
+  return record.expiresAt === undefined || record.expiresAt > now ? record : tombstoneOf(record);
+}
+
+/** Whether a record exists, and is neither a tombstone nor expired by `now`. */
+export function isLive(record: Entry | EntryHeader | undefined, now: number): boolean {
+  return record !== undefined && hasValue(applyExpiry(record, now));
 }
 
 /** Whether a value was discarded before its time, by a replica whose confirmed time was wrong. */
-export function hasExpiredEarly({ value, expiresAt = 0 }: Entry, clock: Clock): boolean {
-  return value === undefined && expiresAt > clock.now() + AGREEMENT_MS && clock.isConfirmed;
+export function hasExpiredEarly(record: Entry | EntryHeader, clock: Clock): boolean {
+  const { expiresAt = 0 } = record;
+  return !hasValue(record) && expiresAt > clock.now() + AGREEMENT_MS && clock.isConfirmed;
 }
 
 /**
@@ -49,8 +52,8 @@ export function restartGraceIfLate(entry: Entry, now: number): Entry {
  * Returns when the garbage collector must next handle an entry: the expiry time of a value, or the
  * purge time of a tombstone. Returns undefined for a value without a TTL.
  */
-export function nextGcAt(entry: Entry): number | undefined {
-  if (entry.value !== undefined) {
+export function nextGcAt(entry: Entry | EntryHeader): number | undefined {
+  if (hasValue(entry)) {
     return entry.expiresAt;
   }
 
@@ -59,12 +62,12 @@ export function nextGcAt(entry: Entry): number | undefined {
   return Math.ceil((graceStartOf(entry) + graceMs) / HOUR_MS) * HOUR_MS;
 }
 
-function graceStartOf({ version, expiresAt, receivedAt }: Entry): number {
+function graceStartOf({ version, expiresAt, receivedAt }: Entry | EntryHeader): number {
   return receivedAt ?? expiresAt ?? versionTime(version);
 }
 
 /** Whether an entry is a value that has expired, or a tombstone that has outlived its grace. */
-export function isDueForGc(entry: Entry, now: number): boolean {
+export function isDueForGc(entry: Entry | EntryHeader, now: number): boolean {
   const gcAt = nextGcAt(entry);
   return gcAt !== undefined && gcAt <= now;
 }
@@ -76,7 +79,7 @@ export function isDueForGc(entry: Entry, now: number): boolean {
  */
 export function allowsShortTombstone(
   expiresAt: number | undefined,
-  replaced: Entry | undefined,
+  replaced: Entry | EntryHeader | undefined,
 ): boolean {
   if (expiresAt === undefined) {
     return false;

@@ -69,14 +69,14 @@ export function watchCorruption(map: VersionedMap): Set<number | undefined> {
 
 /** Merges the entries again, as anti-entropy would, and expects the map to be fully restored. */
 export async function expectRestoredByMerge(map: VersionedMap, entries: Entry[]): Promise<void> {
-  await map.replica.digestsReady;
+  await map.digestsReady;
   await map.merge(entries);
 
   await using healthy = await VersionedMap.open();
   await healthy.merge(entries);
 
   expect(map.size).to.equal(entries.length);
-  expect(map.replica.partitionDigests).to.deep.equal(healthy.replica.partitionDigests);
+  expect(map.digests.partitions).to.deep.equal(healthy.digests.partitions);
   for (const { key, value } of entries) {
     expect(map.get(key)).to.deep.equal(value);
   }

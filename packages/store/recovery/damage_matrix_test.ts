@@ -63,7 +63,7 @@ async function createFixture(): Promise<Fixture> {
         entries.set(key, await map.set(key, randomBytes(2_000)));
       }
     }
-    await map.replica.digestsReady;
+    await map.digestsReady;
     crashed = copyStore(directory);
     await map.close();
     if (run < 2) {
@@ -77,9 +77,9 @@ async function createFixture(): Promise<Fixture> {
 
 async function expectEntries(map: VersionedMap, entries: Entry[]): Promise<void> {
   for (const { key, version } of entries) {
-    expect((await map.replica.getRecord(key))?.version, key).to.equal(version);
+    expect((await map.reader.read(key, "entry"))?.version, key).to.equal(version);
   }
-  await map.replica.digestsReady;
+  await map.digestsReady;
   expect(map.size).to.equal(entries.filter(({ value }) => value !== undefined).length);
 }
 
@@ -91,7 +91,7 @@ async function openAndRestore(directory: string, entries: Entry[]): Promise<bool
 
   const hasReported = corruptions.has(undefined);
   if (hasReported) {
-    await map.replica.digestsReady;
+    await map.digestsReady;
     await map.merge(entries);
   }
   await expectEntries(map, entries);

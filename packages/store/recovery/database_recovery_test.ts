@@ -136,23 +136,23 @@ describe("Database recovery", () => {
       // These operations are expected to fail. The first failure triggers the repair, and a later
       // one shows that it did not help.
       for (let attempt = 0; attempt < 3; attempt++) {
-        await map.replica.getRecord("key50").catch(() => undefined);
+        await map.reader.read("key50", "entry").catch(() => undefined);
         await map.collectGarbage().catch(() => undefined);
-        await map.replica.digestsReady;
+        await map.digestsReady;
       }
     });
 
     afterEach(() => map.close());
 
     it("reports the map as unrecoverable, and keeps serving the other keys", () => {
-      expect(map.replica.isUnrecoverable).to.equal(true);
+      expect(map.isUnrecoverable).to.equal(true);
       expect(map.get("key0")).to.deep.equal(store.entries[0]?.value);
     });
 
     it("quarantines the files on reset, and continues with a healthy map", async () => {
-      await map.replica.reset();
+      await map.reset();
 
-      expect(map.replica.isUnrecoverable).to.equal(false);
+      expect(map.isUnrecoverable).to.equal(false);
       expect(existsSync(`${store.directory}-corrupted`)).to.equal(true);
       await expectRestoredByMerge(map, store.entries);
     });

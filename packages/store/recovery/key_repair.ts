@@ -4,10 +4,17 @@
 //
 // The repair runs as a mutation in the write queue. A reader that saw one row before a commit and
 // the other row after it raises a false alarm, and only inside the queue can that be ruled out.
-import type { Entry } from "@dnd/protocol";
+import type { Entry, EntryHeader } from "@dnd/protocol";
 import type { Database } from "../leveldb/database.ts";
+import { hasValue, tombstoneOf } from "../model/header.ts";
 import type { GroupCommit } from "../storage/group_commit.ts";
-import { decodeEntryOf, indexRow, rowsAgree, valueRow } from "../storage/row_layout.ts";
+import {
+  decodeIndexRow,
+  decodeValueRow,
+  indexRow,
+  rowsAgree,
+  valueRow,
+} from "../storage/row_layout.ts";
 import type { Decision } from "../storage/write_group.ts";
 
 export interface KeyRepairContext {
@@ -19,11 +26,11 @@ export interface KeyRepairContext {
 export async function repairKey(key: string, context: KeyRepairContext): Promise<void> {
   const { database, writer } = context;
 
-  function decide(current: Entry | undefined): Decision {
+  function decide(current: EntryHeader | undefined): Decision {
     const indexContent = database.getSync(indexRow(key));
     const valueContent = database.getSync(valueRow(key));
-    const indexed = decodeEntryOf(key, indexContent);
-    const stored = decodeEntryOf(key, valueContent);
+    const indexed = decodeIndexRow(indexContent, key);
+    const stored = decodeValueRow(valueContent, key);
 
     // An earlier mutation in this group has changed the key, and is about to replace both rows.
     const isBeingOverwritten = current?.version !== indexed?.version;
@@ -37,7 +44,7 @@ export async function repairKey(key: string, context: KeyRepairContext): Promise
     // where it breaks LevelDB's sort order and can hide any number of other rows. After a
     // repair, missing rows are expected, and the tables have been verified.
     const isIndexRowMissing = valueContent !== undefined && indexContent === undefined;
-    const isValueRowMissing = valueContent === undefined && current?.value !== undefined;
+    const isValueRowMissing = valueContent === undefined && hasValue(current);
     if ((isIndexRowMissing || isValueRowMissing) && !database.recovery.mayHaveLostRows) {
       database.recovery.markUnrecoverable();
     }
@@ -56,12 +63,12 @@ export async function repairKey(key: string, context: KeyRepairContext): Promise
  * Keeps the newer of two rows that disagree, provided that it is complete. The older one cannot be
  * trusted: when LevelDB loses a row, the row that it had overwritten becomes visible again.
  */
-function chooseSurvivor(indexed: Entry | undefined, stored: Entry | undefined): Decision {
+function chooseSurvivor(indexed: EntryHeader | undefined, stored: Entry | undefined): Decision {
   if (stored !== undefined && (indexed === undefined || stored.version > indexed.version)) {
     return { action: "put", entry: stored };
   }
-  if (indexed !== undefined && indexed.value === undefined) {
-    return { action: "put", entry: indexed };
+  if (indexed !== undefined && !hasValue(indexed)) {
+    return { action: "put", entry: tombstoneOf(indexed) };
   }
   return { action: "purge" };
 }

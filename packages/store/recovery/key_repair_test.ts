@@ -34,7 +34,7 @@ describe("Key repair", () => {
     expect(await collectKeys(map.entries())).to.have.members(intactKeys);
     await expectRestoredByMerge(map, entries);
     expect([...corruptedPartitions]).to.have.members([partitionOf("key0"), partitionOf("key1")]);
-    expect(map.replica.isUnrecoverable).to.equal(false);
+    expect(map.isUnrecoverable).to.equal(false);
   });
 
   it("identifies the missing key when a list finds a row with a corrupted name", async () => {
@@ -73,7 +73,7 @@ describe("Key repair", () => {
     corruptManifestPointer(directory);
 
     await using map = await VersionedMap.open(directory);
-    await map.replica.digestsReady;
+    await map.digestsReady;
     await map.merge([newEntry]);
 
     expect(map.get("overwritten")).to.equal("new");
@@ -88,7 +88,7 @@ describe("Key repair", () => {
       const victim = await map.set("victim", randomBytes(9));
 
       // Complete the initial scrub, so that it does not find the corruption first.
-      await map.replica.digestsReady;
+      await map.digestsReady;
       await map.collectGarbage();
       return { level, map, intact, victim, [Symbol.asyncDispose]: () => map.close() };
     }

@@ -5,14 +5,16 @@
 //
 // A value that a wrong clock has expired too early is hidden from anti-entropy in the same way, as
 // its tombstone has the same version. A scrub therefore also starts when the time has jumped.
-import type { Entry } from "@dnd/protocol";
+import type { EntryHeader } from "@dnd/protocol";
 import type { Database } from "../leveldb/database.ts";
 import { sortsBefore, successorOf } from "../leveldb/level.ts";
 import type { Clock } from "../model/clock.ts";
+import { hasValue } from "../model/header.ts";
 import { hasExpiredEarly, HOUR_MS } from "../model/tombstone.ts";
 import type { GroupCommit } from "../storage/group_commit.ts";
 import {
-  decodeEntryOf,
+  decodeIndexRow,
+  decodeValueRow,
   indexRow,
   keyOfRow,
   rowsAgree,
@@ -129,7 +131,8 @@ export class Scrubber {
   async #checkKey(key: string): Promise<void> {
     const database = this.#database;
     const contents = await database.getMany([indexRow(key), valueRow(key)], { fillCache: false });
-    const [indexed, stored] = contents.map((content) => decodeEntryOf(key, content));
+    const indexed = decodeIndexRow(contents[0], key);
+    const stored = decodeValueRow(contents[1], key);
 
     const wasPurgedMeanwhile = contents.every((content) => content === undefined);
     if (!wasPurgedMeanwhile && !rowsAgree(indexed, stored)) {
@@ -140,11 +143,11 @@ export class Scrubber {
     }
   }
 
-  async #purgeEarlyTombstone({ key, version }: Entry): Promise<void> {
+  async #purgeEarlyTombstone({ key, version }: EntryHeader): Promise<void> {
     const { writer, onEarlyExpiry } = this.#options;
 
-    function decide(current: Entry | undefined): Decision {
-      if (current?.version !== version || current.value !== undefined) {
+    function decide(current: EntryHeader | undefined): Decision {
+      if (current?.version !== version || hasValue(current)) {
         return { action: "skip" };
       }
       onEarlyExpiry(key);

@@ -45,6 +45,6 @@ describe("Scrubber", () => {
     now += DAY_MS;
     await finishScrub();
 
-    expect(map.replica.isUnrecoverable).to.equal(true);
+    expect(map.isUnrecoverable).to.equal(true);
   });
 });

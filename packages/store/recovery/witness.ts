@@ -84,6 +84,10 @@ export class Witness {
     this.#storage = storage;
   }
 
+  /**
+   * Identifies the current contents. A claim about them that is stored elsewhere holds only while
+   * the id is the same and the commit number is not lower.
+   */
   get position(): StorePosition {
     const { id, commit, snapshot } = this.#record;
     return { id, commit, snapshot };
@@ -177,7 +181,10 @@ export class Witness {
     return this.touch();
   }
 
-  /** See `LocalReplica.recordSnapshot`. Never rejects. */
+  /**
+   * Records that a numbered snapshot of the caller's own state is durable, so that the caller can
+   * recognize an older one by `position.snapshot`. Never rejects.
+   */
   recordSnapshot(snapshot: number): Promise<void> {
     this.#record.snapshot = Math.max(this.#record.snapshot, snapshot);
     return this.touch();

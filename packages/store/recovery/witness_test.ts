@@ -33,7 +33,7 @@ describe("The witness", () => {
     await using reopened = await VersionedMap.open(crashed);
 
     expect(reopened.dataLoss).to.equal(undefined);
-    expect(reopened.replica.position.id).to.equal(map.replica.position.id);
+    expect(reopened.witness.position.id).to.equal(map.witness.position.id);
   });
 
   it("warns about a lost commit if nothing listens, and keeps the log", async () => {
@@ -46,7 +46,7 @@ describe("The witness", () => {
     const [warning] = (await once(process, "warning")) as Error[];
 
     expect(warning).to.include({ code: "DND_DATA_LOSS" });
-    expect(reopened.replica.position.id).not.to.equal(map.replica.position.id);
+    expect(reopened.witness.position.id).not.to.equal(map.witness.position.id);
     expect(readdirSync(join(crashed, "lost"))).to.include(log);
   });
 
@@ -61,7 +61,7 @@ describe("The witness", () => {
 
     expect(closed.dataLoss).to.equal(undefined);
     expect(unclosed.dataLoss?.cause).to.equal("unflushed");
-    expect(unclosed.replica.position.id).not.to.equal(map.replica.position.id);
+    expect(unclosed.witness.position.id).not.to.equal(map.witness.position.id);
     expect(readdirSync(crashed)).not.to.include("lost");
   });
 

@@ -30,10 +30,10 @@ async function waitUntilReclaimed(map: VersionedMap, reserveBytes = RESERVE_BYTE
   const limit = reserveBytes + (KEYS.length * VALUE_BYTES) / 5;
   const deadline = performance.now() + DEADLINE_MS;
 
-  while ((await map.replica.diskUsage()) >= limit && performance.now() < deadline) {
+  while ((await map.disk.diskUsage()) >= limit && performance.now() < deadline) {
     await setTimeout(50);
   }
-  expect(await map.replica.diskUsage()).to.be.below(limit);
+  expect(await map.disk.diskUsage()).to.be.below(limit);
 }
 
 describe("Background compaction", () => {
@@ -42,7 +42,7 @@ describe("Background compaction", () => {
     const keptKeys = ["a", "key1\0", "key1' @ 1 : 1 .. '\\xff", "ключ"];
     await Promise.all(keptKeys.map((key) => map.set(key, "kept")));
     await fill(map);
-    expect(await map.replica.diskUsage()).to.be.above(KEYS.length * VALUE_BYTES);
+    expect(await map.disk.diskUsage()).to.be.above(KEYS.length * VALUE_BYTES);
 
     await deleteAll(map);
 
@@ -62,7 +62,7 @@ describe("Background compaction", () => {
     await Promise.all(
       KEYS.map((key) => overwritten.readModifyWrite(key, () => ({ value: Buffer.of(1) }))),
     );
-    await purged.replica.purge(await fill(purged));
+    await purged.purge(await fill(purged));
 
     await Promise.all([expired, overwritten, purged].map((map) => waitUntilReclaimed(map, 0)));
   });

@@ -5,11 +5,11 @@
 // Writes continue during a rebuild. The scan reads a snapshot taken at the moment the digests were
 // cleared, and each later commit applies its own difference. Because XOR is commutative, it does
 // not matter whether a commit removes an entry before or after the scan adds it.
-import type { Entry } from "@dnd/protocol";
+import type { EntryHeader } from "@dnd/protocol";
 import { Digests } from "./digests.ts";
 import type { KeyChange } from "./row_layout.ts";
 
-type IndexScan = AsyncGenerator<Entry[]>;
+type IndexScan = AsyncGenerator<EntryHeader[]>;
 
 export interface DigestTrackerOptions {
   /** Scans a snapshot of the whole index. Corrupted rows are skipped and repaired. */
@@ -93,13 +93,13 @@ export class DigestTracker {
     const needsScrub = mayHaveLostRows();
 
     try {
-      for await (const entries of scan) {
+      for await (const headers of scan) {
         if (scan !== this.#activeScan) {
           // Callers that are waiting for this rebuild must wait for its successor.
           return await this.#ready;
         }
-        for (const entry of entries) {
-          this.digests.add(entry);
+        for (const header of headers) {
+          this.digests.add(header);
         }
       }
 

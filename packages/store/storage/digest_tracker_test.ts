@@ -11,7 +11,7 @@ async function openPopulatedMap(directory: string): Promise<VersionedMap> {
   const map = await VersionedMap.open(directory);
   await Promise.all(numberedKeys(KEY_COUNT).map((key, index) => map.set(key, index)));
   await map.delete("absent");
-  await map.replica.digestsReady;
+  await map.digestsReady;
   return map;
 }
 
@@ -32,8 +32,8 @@ describe("The digests and size of a reopened map", () => {
     await using reopened = await VersionedMap.open(directory);
 
     expect(reopened.size).to.equal(KEY_COUNT + 1);
-    expect(reopened.replica.partitionDigests).to.deep.equal(map.replica.partitionDigests);
-    expect(reopened.replica.bucketDigests(7)).to.deep.equal(map.replica.bucketDigests(7));
+    expect(reopened.digests.partitions).to.deep.equal(map.digests.partitions);
+    expect(reopened.digests.bucketsOf(7)).to.deep.equal(map.digests.bucketsOf(7));
   });
 
   it("are correct after a crash, even if the first rebuild is interrupted", async () => {
@@ -51,12 +51,12 @@ describe("The digests and size of a reopened map", () => {
     const interrupted = await VersionedMap.open(crashedDirectory);
     expect(interrupted.size).to.equal(KEY_COUNT - 1);
     await interrupted.close();
-    await interrupted.replica.digestsReady;
+    await interrupted.digestsReady;
 
     await using reopened = await VersionedMap.open(crashedDirectory);
-    await reopened.replica.digestsReady;
+    await reopened.digestsReady;
     expect(reopened.size).to.equal(KEY_COUNT - 1);
-    expect(reopened.replica.partitionDigests).to.deep.equal(map.replica.partitionDigests);
+    expect(reopened.digests.partitions).to.deep.equal(map.digests.partitions);
   });
 
   it("do not include keys that were lost from the write-ahead log", async () => {
@@ -66,9 +66,9 @@ describe("The digests and size of a reopened map", () => {
     corruptWriteAheadLog(directory);
 
     await using reopened = await VersionedMap.open(directory);
-    await reopened.replica.digestsReady;
+    await reopened.digestsReady;
 
     expect(reopened.size).to.be.below(KEY_COUNT);
-    expect(reopened.replica.partitionDigests).not.to.deep.equal(map.replica.partitionDigests);
+    expect(reopened.digests.partitions).not.to.deep.equal(map.digests.partitions);
   });
 });

@@ -5,13 +5,21 @@
 // included. XOR is commutative and its own inverse, so the digest does not depend on the order of
 // writes, and a write updates it in constant time without reading other keys.
 import { hash } from "node:crypto";
-import { bucketOf, BUCKETS_PER_PARTITION, type Entry, PARTITION_COUNT } from "@dnd/protocol";
+import {
+  bucketOf,
+  BUCKETS_PER_PARTITION,
+  type Entry,
+  type EntryHeader,
+  PARTITION_COUNT,
+} from "@dnd/protocol";
+import { hasValue } from "../model/header.ts";
 import { BUCKET_COUNT } from "./row_layout.ts";
 
 const HASH_HEX_DIGITS = 16;
 
 /** The partition and bucket digests of a set of entries. */
 export class Digests {
+  /** One digest per partition, of its keys and versions. Updated in place: do not modify it. */
   readonly partitions: BigUint64Array = new BigUint64Array(PARTITION_COUNT);
   readonly #buckets = new BigUint64Array(BUCKET_COUNT);
   #valueCount = 0;
@@ -27,16 +35,16 @@ export class Digests {
     return this.#buckets.slice(firstBucket, firstBucket + BUCKETS_PER_PARTITION);
   }
 
-  add(entry: Entry): void {
+  add(entry: Entry | EntryHeader): void {
     this.#toggle(entry);
-    if (entry.value !== undefined) {
+    if (hasValue(entry)) {
       this.#valueCount++;
     }
   }
 
-  remove(entry: Entry): void {
+  remove(entry: Entry | EntryHeader): void {
     this.#toggle(entry);
-    if (entry.value !== undefined) {
+    if (hasValue(entry)) {
       this.#valueCount--;
     }
   }
@@ -64,7 +72,7 @@ export class Digests {
     this.#buckets.set(words.subarray(bucketsOffset));
   }
 
-  #toggle({ key, version }: Entry): void {
+  #toggle({ key, version }: Entry | EntryHeader): void {
     const entryHash = BigInt(`0x${hash("sha1", version + key).slice(0, HASH_HEX_DIGITS)}`);
     const bucket = bucketOf(key);
     const partition = Math.floor(bucket / BUCKETS_PER_PARTITION);

@@ -2,9 +2,10 @@
 // `model/tombstone.ts`). The GC rows are sorted by time, so a run reads only the keys that are due.
 //
 // Both steps are irreversible, so they go by the confirmed time (see `model/clock.ts`).
-import type { Entry } from "@dnd/protocol";
+import type { EntryHeader } from "@dnd/protocol";
 import type { Clock } from "../model/clock.ts";
-import { applyExpiry, HOUR_MS, isDueForGc } from "../model/tombstone.ts";
+import { hasValue, tombstoneOf } from "../model/header.ts";
+import { HOUR_MS, isDueForGc } from "../model/tombstone.ts";
 import type { GroupCommit } from "./group_commit.ts";
 import type { RecordReader } from "./record_reader.ts";
 import { gcRange } from "./row_layout.ts";
@@ -46,7 +47,7 @@ export class GarbageCollector {
     // miss its GC row and the next run would start after it.
     await writer.flush();
 
-    const decide = (current: Entry | undefined) => this.#decide(current, upTo, confirmedTime);
+    const decide = (current: EntryHeader | undefined) => this.#decide(current, upTo, confirmedTime);
     for await (const keys of reader.scanKeys(gcRange(this.#scanStart(upTo), upTo))) {
       await Promise.all(keys.map((key) => writer.apply({ key, decide })));
     }
@@ -63,13 +64,13 @@ export class GarbageCollector {
     return canResume ? this.#collectedUpTo : 0;
   }
 
-  #decide(current: Entry | undefined, upTo: number, confirmedTime: number): Decision {
+  #decide(current: EntryHeader | undefined, upTo: number, confirmedTime: number): Decision {
     // The key may have been overwritten since its GC row was read.
     if (current === undefined || !isDueForGc(current, upTo)) {
       return { action: "skip" };
     }
-    if (current.value !== undefined) {
-      return { action: "put", entry: applyExpiry(current, upTo) };
+    if (hasValue(current)) {
+      return { action: "put", entry: tombstoneOf(current) };
     }
 
     const { settledAt = Infinity } = this.#options.clock;

@@ -36,11 +36,11 @@ describe("Garbage collection", () => {
     const tombstone = await map.delete("user1");
 
     await advanceClock(7 * DAY_MS + HOUR_MS / 2, [map]);
-    expect(await map.replica.getRecord("user1")).to.include({ version: tombstone.version });
+    expect(await map.reader.read("user1", "entry")).to.include({ version: tombstone.version });
 
     await advanceClock(HOUR_MS / 2, [map]);
-    expect(await map.replica.getRecord("user1")).to.equal(undefined);
-    expect(map.replica.partitionDigests).to.deep.equal(new BigUint64Array(PARTITION_COUNT));
+    expect(await map.reader.read("user1", "entry")).to.equal(undefined);
+    expect(map.digests.partitions).to.deep.equal(new BigUint64Array(PARTITION_COUNT));
   });
 
   it("purges no tombstone in the first hour after a restart", async () => {
@@ -52,10 +52,12 @@ describe("Garbage collection", () => {
 
     await using restarted = await openMap(directory);
     await advanceClock(HOUR_MS / 2, [restarted]);
-    expect(await restarted.replica.getRecord("user1")).to.include({ version: tombstone.version });
+    expect(await restarted.reader.read("user1", "entry")).to.include({
+      version: tombstone.version,
+    });
 
     await advanceClock(HOUR_MS, [restarted]);
-    expect(await restarted.replica.getRecord("user1")).to.equal(undefined);
+    expect(await restarted.reader.read("user1", "entry")).to.equal(undefined);
   });
 
   it("keeps a tombstone that arrives after its grace period only where it removes a value", async () => {

@@ -12,9 +12,10 @@
 //  5. Update the digests, announce the changes, and only then acknowledge the callers.
 import { DndError } from "@dnd/api";
 import { batched, DEFERRED, type ItemResult } from "@dnd/async";
-import type { Entry } from "@dnd/protocol";
+import type { Entry, EntryHeader } from "@dnd/protocol";
 import type { Database } from "../leveldb/database.ts";
 import type { Clock } from "../model/clock.ts";
+import { hasValue } from "../model/header.ts";
 import { closedError } from "../store_error.ts";
 import type { CompactionScheduler } from "./compaction_scheduler.ts";
 import type { DigestTracker } from "./digest_tracker.ts";
@@ -23,7 +24,8 @@ import type { CommitEvent } from "./map_events.ts";
 import type { RecordCache } from "./record_cache.ts";
 import {
   counterRowWrite,
-  decodeEntryOf,
+  decodeIndexRow,
+  decodeValueRow,
   indexRow,
   type KeyChange,
   rowsAgree,
@@ -69,7 +71,7 @@ export class GroupCommit {
   readonly #database: Database;
   readonly #options: GroupCommitOptions;
   readonly #enqueue = batched<Mutation, Entry | undefined>(
-    (mutations: Mutation[]) => this.#commitWithStallDetection(mutations),
+    (mutations) => this.#commit(mutations).finally(() => (this.#commitStartedAt = undefined)),
     {
       name: "the write queue",
       sizeOf: (mutation) => mutation.valueBytes ?? 0,
@@ -135,19 +137,11 @@ export class GroupCommit {
     this.#options.onCorruption(key);
   }
 
-  async #commitWithStallDetection(mutations: Mutation[]): Promise<CommitResults> {
-    this.#commitStartedAt = performance.now();
-    try {
-      return await this.#commit(mutations);
-    } finally {
-      this.#commitStartedAt = undefined;
-    }
-  }
-
   /** Commits one group, and returns the result of each mutation. */
   async #commit(mutations: Mutation[]): Promise<CommitResults> {
     const { compactionScheduler, clock, onChange, onCommit, repairKey } = this.#options;
     const startedAt = performance.now();
+    this.#commitStartedAt = startedAt;
     this.#corruptedKeys.clear();
 
     const wasReopened = await this.#database.recoverIfNeeded();
@@ -155,28 +149,23 @@ export class GroupCommit {
       await this.#reloadState();
     }
 
-    const [availableBytes, indexed] = await Promise.all([
+    const [availableBytes, headers] = await Promise.all([
       this.#database.availableBytes({ allowsRecent: true }),
-      this.#readIndex(mutations),
+      this.#readHeaders(mutations),
     ]);
-    const committed = new Map(indexed);
-    const groupSize = countWithinReadLimit(mutations, indexed);
-    const unreadableKeys = await this.#readValuesInto(committed, mutations.slice(0, groupSize));
+    const groupSize = countWithinReadLimit(mutations, headers);
+    const entries = await this.#readEntries(mutations.slice(0, groupSize), headers);
 
-    const group = new WriteGroup(committed, {
+    const group = new WriteGroup({
+      headers,
+      entries,
+      onUnreadable: (key) => void repairKey(key),
       isDiskFull: availableBytes === 0,
       confirmedTime: clock.confirmed(),
     });
     const results = mutations.map((mutation, position) => {
       if (position >= groupSize) {
         return DEFERRED;
-      }
-
-      const { key, readsValue } = mutation;
-      // An unreadable value is irrelevant if an earlier mutation in the group has replaced it.
-      if (readsValue && unreadableKeys.has(key) && !group.hasChanged(key)) {
-        void repairKey(key);
-        return new DndError("storage-failed", `Cannot update "${key}": its value is corrupted`);
       }
 
       try {
@@ -187,9 +176,8 @@ export class GroupCommit {
     });
 
     const { changes, accepted } = group;
-    for (const { key } of changes) {
-      const replaced = indexed.get(key);
-      compactionScheduler.recordGarbage(replaced === undefined ? 0 : storedBytesOf(replaced));
+    for (const { before } of changes) {
+      compactionScheduler.recordGarbage(before === undefined ? 0 : storedBytesOf(before));
     }
 
     if (changes.length > 0 || compactionScheduler.hasUnsavedCount) {
@@ -204,62 +192,56 @@ export class GroupCommit {
     return results;
   }
 
-  /** Reads the index entries of the group's keys. A corrupted row is treated as absent. */
-  async #readIndex(mutations: Mutation[]): Promise<Map<string, Entry>> {
+  /** Reads the headers of the group's keys. A corrupted row is treated as absent. */
+  async #readHeaders(mutations: Mutation[]): Promise<Map<string, EntryHeader>> {
     const { cache } = this.#options;
     for (const { key } of mutations.filter(({ bypassesCache }) => bypassesCache)) {
       cache.invalidate(key);
     }
 
-    const committed = new Map<string, Entry>();
+    const headers = new Map<string, EntryHeader>();
     const uncachedKeys: string[] = [];
     for (const key of new Set(mutations.map(({ key }) => key))) {
-      const hit = cache.get("index", key);
+      const hit = cache.get(key, "header");
       if (hit === undefined) {
         uncachedKeys.push(key);
-      } else if (hit.entry !== undefined) {
-        committed.set(key, hit.entry);
+      } else if (hit.record !== undefined) {
+        headers.set(key, hit.record);
       }
     }
 
     const contents = await this.#readRows(uncachedKeys.map(indexRow));
     for (const [position, key] of uncachedKeys.entries()) {
       const content = contents[position];
-      const indexed = decodeEntryOf(key, content);
-      if (indexed !== undefined) {
-        committed.set(key, indexed);
+      const header = decodeIndexRow(content, key);
+      if (header !== undefined) {
+        headers.set(key, header);
       } else if (content !== undefined) {
         this.reportCorruption(key);
       }
     }
-    return committed;
+    return headers;
   }
 
-  /**
-   * Replaces index entries with complete ones, for the mutations that read their key's value.
-   *
-   * @returns the keys whose value is corrupted or missing
-   */
-  async #readValuesInto(
-    committed: Map<string, Entry>,
+  /** Reads the values that the mutations need. A corrupted or missing one is left out. */
+  async #readEntries(
     mutations: Mutation[],
-  ): Promise<Set<string>> {
+    headers: ReadonlyMap<string, EntryHeader>,
+  ): Promise<Map<string, Entry>> {
     const readers = mutations.filter(
-      ({ key, readsValue }) => readsValue && committed.get(key)?.value !== undefined,
+      ({ key, readsValue }) => readsValue && hasValue(headers.get(key)),
     );
     const keys = [...new Set(readers.map(({ key }) => key))];
     const contents = await this.#readRows(keys.map(valueRow));
 
-    const unreadableKeys = new Set<string>();
+    const entries = new Map<string, Entry>();
     for (const [position, key] of keys.entries()) {
-      const stored = decodeEntryOf(key, contents[position]);
-      if (stored !== undefined && rowsAgree(committed.get(key), stored)) {
-        committed.set(key, stored);
-      } else {
-        unreadableKeys.add(key);
+      const entry = decodeValueRow(contents[position], key);
+      if (entry !== undefined && rowsAgree(headers.get(key), entry)) {
+        entries.set(key, entry);
       }
     }
-    return unreadableKeys;
+    return entries;
   }
 
   async #readRows(rowNames: string[]): Promise<(Buffer | undefined)[]> {
@@ -306,12 +288,15 @@ function rethrowAsUncertain(cause: DndError): never {
 }
 
 /** Counts the leading mutations whose current values can be held in memory together. */
-function countWithinReadLimit(mutations: Mutation[], indexed: ReadonlyMap<string, Entry>): number {
+function countWithinReadLimit(
+  mutations: Mutation[],
+  headers: ReadonlyMap<string, EntryHeader>,
+): number {
   const keysRead = new Set<string>();
   let bytes = 0;
 
   for (const [position, { key, readsValue }] of mutations.entries()) {
-    const current = indexed.get(key);
+    const current = headers.get(key);
     if (readsValue && current !== undefined && !keysRead.has(key)) {
       keysRead.add(key);
       bytes += storedBytesOf(current);

@@ -9,7 +9,7 @@ describe("Group commit", () => {
   beforeEach(async () => {
     level = new InstrumentedLevel();
     map = await VersionedMap.open(level);
-    await map.replica.digestsReady;
+    await map.digestsReady;
   });
 
   afterEach(() => map.close());
@@ -46,12 +46,12 @@ describe("Group commit", () => {
       });
 
       const retriedEntry = await map.set("user2", "Jane");
-      await map.replica.digestsReady;
+      await map.digestsReady;
 
       await using reference = await VersionedMap.open();
       await reference.merge([firstEntry, retriedEntry]);
       expect(map.size).to.equal(2);
-      expect(map.replica.partitionDigests).to.deep.equal(reference.replica.partitionDigests);
+      expect(map.digests.partitions).to.deep.equal(reference.digests.partitions);
     });
   }
 });

@@ -1,7 +1,8 @@
 import type { Database } from "../leveldb/database.ts";
+import { hasValue } from "../model/header.ts";
 import {
   decodeCounter,
-  decodeEntryOf,
+  decodeValueRow,
   type KeyChange,
   SIZE_ROW,
   valueRange,
@@ -45,13 +46,13 @@ export class KeyCounter {
       // A value is still included in the count after its index row has been lost.
       const isIndexRowLost = before === undefined && corruptedKeys.has(key);
       const previous = isIndexRowLost
-        ? decodeEntryOf(key, this.#database.getSync(valueRow(key)))
+        ? decodeValueRow(this.#database.getSync(valueRow(key)), key)
         : before;
 
-      if (previous?.value !== undefined) {
+      if (hasValue(previous)) {
         delta--;
       }
-      if (after?.value !== undefined) {
+      if (hasValue(after)) {
         delta++;
       }
     }

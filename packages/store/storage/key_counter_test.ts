@@ -15,7 +15,7 @@ describe("VersionedMap.size", () => {
     map = await VersionedMap.open(level);
     await Promise.all(numberedKeys(KEY_COUNT).map((key, index) => map.set(key, index)));
     await map.delete("absent");
-    await map.replica.digestsReady;
+    await map.digestsReady;
   });
 
   afterEach(() => map.close());
@@ -26,7 +26,7 @@ describe("VersionedMap.size", () => {
     await map.set("key1", "new");
     expect(map.size).to.equal(KEY_COUNT);
 
-    await map.replica.digestsReady;
+    await map.digestsReady;
     expect(map.size).to.equal(KEY_COUNT);
   });
 

@@ -4,9 +4,10 @@
 // The cache must never return a row that is older than one that a reader has already seen on disk.
 // A key is therefore removed before it is written and stored again afterwards, and a read that
 // overlaps a write of its key does not fill the cache.
-import type { Entry } from "@dnd/protocol";
+import type { Entry, EntryHeader } from "@dnd/protocol";
 import { LRUCache } from "lru-cache";
-import { type KeyChange, toIndexEntry } from "./row_layout.ts";
+import { headerOf, type RecordForm, type Records } from "../model/header.ts";
+import type { KeyChange } from "./row_layout.ts";
 
 const INDEX_CACHE_BYTES = 12 * 1024 * 1024;
 const VALUE_CACHE_BYTES = 20 * 1024 * 1024;
@@ -17,37 +18,47 @@ const MAX_ROW_BYTES = 16 * 1024;
 /** The approximate memory use of a cached row, apart from its strings. */
 const ROW_OVERHEAD_BYTES = 300;
 
-/** The two rows of a key; see row_layout.ts. */
-export type RowKind = "index" | "value";
-
-/** What the cache knows about a row. `entry` is undefined if the row does not exist. */
-export interface CacheHit {
-  entry: Entry | undefined;
+/** What the cache knows about a row. `record` is undefined if the row does not exist. */
+export interface CacheHit<T> {
+  record: T | undefined;
 }
 
 /**
  * The value is kept as a Latin-1 string. Unlike a buffer, a string cannot be modified by a caller,
  * and does not keep alive the larger allocation that it was cut from.
  */
-interface CachedRow extends Omit<Entry, "value"> {
+interface CachedEntry extends Omit<Entry, "value"> {
   value: string | undefined;
 }
 
-const ABSENT = Symbol("absent");
-
 /** Caches rows, and keeps them consistent with the writes of the group commit. */
 export class RecordCache {
-  readonly #rows = { index: createLru(INDEX_CACHE_BYTES), value: createLru(VALUE_CACHE_BYTES) };
+  readonly #headers = new LRUCache<string, CacheHit<EntryHeader>>({ maxSize: INDEX_CACHE_BYTES });
+  readonly #entries = new LRUCache<string, CachedEntry>({ maxSize: VALUE_CACHE_BYTES });
   /** A token for each key that is being read. A write removes it, so the read is not cached. */
   readonly #readTokens = new Map<string, object>();
   readonly #keysBeingWritten = new Set<string>();
+  readonly #setters: { [F in RecordForm]: (key: string, record: Records[F] | undefined) => void } =
+    {
+      header: (key, record) => {
+        this.#headers.set(key, { record }, { size: ROW_OVERHEAD_BYTES + 2 * key.length });
+      },
+      entry: (key, entry) => {
+        if (entry?.value !== undefined && entry.value.length <= MAX_ROW_BYTES) {
+          const size = ROW_OVERHEAD_BYTES + 2 * key.length + entry.value.length;
+          this.#entries.set(key, toCachedEntry(entry), { size });
+        }
+      },
+    };
 
-  get(kind: RowKind, key: string): CacheHit | undefined {
-    const row = this.#rows[kind].get(key);
-    if (row === undefined) {
-      return undefined;
+  /** Looks up the value row of a key for its `entry`, or its index row for its `header`. */
+  get<F extends RecordForm>(key: string, form: F): CacheHit<Records[F]> | undefined;
+  get(key: string, form: RecordForm): CacheHit<Entry | EntryHeader> | undefined {
+    if (form === "header") {
+      return this.#headers.get(key);
     }
-    return { entry: row === ABSENT ? undefined : toEntry(row) };
+    const cached = this.#entries.get(key);
+    return cached && { record: toEntry(cached) };
   }
 
   /**
@@ -55,34 +66,34 @@ export class RecordCache {
    *
    * @param read resolves to undefined if the result must not be cached
    */
-  async fill(
-    kind: RowKind,
+  async fill<F extends RecordForm>(
     key: string,
-    read: () => Promise<CacheHit | undefined>,
-  ): Promise<Entry | undefined> {
+    form: F,
+    read: () => Promise<CacheHit<Records[F]> | undefined>,
+  ): Promise<Records[F] | undefined> {
     const token = this.#readTokens.get(key) ?? {};
     if (!this.#keysBeingWritten.has(key)) {
       this.#readTokens.set(key, token);
     }
 
-    let result: CacheHit | undefined;
+    let result: CacheHit<Records[F]> | undefined;
     try {
       result = await read();
     } finally {
       if (this.#readTokens.get(key) === token) {
         this.#readTokens.delete(key);
         if (result !== undefined) {
-          this.#set(kind, key, result.entry);
+          this.#setters[form](key, result.record);
         }
       }
     }
-    return result?.entry;
+    return result?.record;
   }
 
   /** Runs the write of a group commit, and updates the cache if it succeeds. */
   async write(changes: readonly KeyChange[], write: () => Promise<void>): Promise<void> {
     // Values that are only written would displace those that are being read.
-    const recentlyRead = changes.filter(({ key }) => this.#rows.value.has(key));
+    const recentlyRead = changes.filter(({ key }) => this.#entries.has(key));
     for (const { key } of changes) {
       this.invalidate(key);
       this.#keysBeingWritten.add(key);
@@ -95,47 +106,33 @@ export class RecordCache {
     }
 
     for (const { key, after } of changes) {
-      this.#set("index", key, after && toIndexEntry(after));
+      this.#setters.header(key, after && headerOf(after));
     }
     for (const { key, after } of recentlyRead) {
-      if (after?.value !== undefined) {
-        this.#set("value", key, after);
-      }
+      this.#setters.entry(key, after);
     }
   }
 
   invalidate(key: string): void {
-    this.#rows.index.delete(key);
-    this.#rows.value.delete(key);
+    this.#headers.delete(key);
+    this.#entries.delete(key);
     this.#readTokens.delete(key);
   }
 
   clear(): void {
-    this.#rows.index.clear();
-    this.#rows.value.clear();
+    this.#headers.clear();
+    this.#entries.clear();
     this.#readTokens.clear();
   }
-
-  #set(kind: RowKind, key: string, entry: Entry | undefined): void {
-    const valueBytes = entry?.value?.length ?? 0;
-    if (valueBytes <= MAX_ROW_BYTES) {
-      const size = ROW_OVERHEAD_BYTES + 2 * key.length + valueBytes;
-      this.#rows[kind].set(key, entry === undefined ? ABSENT : toCachedRow(entry), { size });
-    }
-  }
 }
 
-function createLru(maxSize: number): LRUCache<string, CachedRow | typeof ABSENT> {
-  return new LRUCache({ maxSize });
-}
-
-function toCachedRow(entry: Entry): CachedRow {
+function toCachedEntry(entry: Entry): CachedEntry {
   const { key, version, value, contentType, expiresAt, shortTombstone, receivedAt } = entry;
   const text =
     value && Buffer.from(value.buffer, value.byteOffset, value.length).toString("latin1");
   return { key, version, value: text, contentType, expiresAt, shortTombstone, receivedAt };
 }
 
-function toEntry(row: CachedRow): Entry {
+function toEntry(row: CachedEntry): Entry {
   return { ...row, value: row.value === undefined ? undefined : Buffer.from(row.value, "latin1") };
 }

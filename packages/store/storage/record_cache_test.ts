@@ -1,12 +1,13 @@
 import type { Entry } from "@dnd/protocol";
 import { expect } from "chai";
 import { InstrumentedLevel, withRandom } from "../_test_utils.ts";
+import { headerOf } from "../model/header.ts";
 import { VersionedMap } from "../versioned_map.ts";
 import { RecordCache } from "./record_cache.ts";
 
 const OLD: Entry = { key: "k", version: "1", value: Buffer.from("old") };
 const NEW: Entry = { key: "k", version: "2", value: Buffer.from("new") };
-const OVERWRITE = [{ key: "k", before: OLD, after: NEW }];
+const OVERWRITE = [{ key: "k", before: headerOf(OLD), after: NEW }];
 
 function createGate() {
   let open = () => {};
@@ -18,44 +19,44 @@ describe("RecordCache", () => {
   it("ignores a read that started before a write and finished after it", async () => {
     const cache = new RecordCache();
     const { open, opened } = createGate();
-    const read = cache.fill("value", "k", () => opened.then(() => ({ entry: OLD })));
+    const read = cache.fill("k", "entry", () => opened.then(() => ({ record: OLD })));
 
     await cache.write(OVERWRITE, () => Promise.resolve());
     open();
     await read;
 
-    expect(cache.get("value", "k")).to.equal(undefined);
+    expect(cache.get("k", "entry")).to.equal(undefined);
   });
 
   it("neither serves nor accepts a key while it is being written", async () => {
     const cache = new RecordCache();
-    await cache.fill("value", "k", () => Promise.resolve({ entry: OLD }));
+    await cache.fill("k", "entry", () => Promise.resolve({ record: OLD }));
     const { open, opened } = createGate();
 
     const write = cache.write(OVERWRITE, () => opened);
-    await cache.fill("value", "k", () => Promise.resolve({ entry: OLD }));
-    expect(cache.get("value", "k")).to.equal(undefined);
+    await cache.fill("k", "entry", () => Promise.resolve({ record: OLD }));
+    expect(cache.get("k", "entry")).to.equal(undefined);
 
     open();
     await write;
-    expect(cache.get("value", "k")?.entry).to.deep.include(NEW);
+    expect(cache.get("k", "entry")?.record).to.deep.include(NEW);
   });
 
   it("is not affected by a caller that modifies a value", async () => {
     await using map = await VersionedMap.open();
     await map.set("k", Buffer.from("abc"));
 
-    (await map.replica.getRecord("k"))?.value?.fill(0);
-    (await map.replica.getRecord("k"))?.value?.fill(0);
+    (await map.reader.read("k", "entry"))?.value?.fill(0);
+    (await map.reader.read("k", "entry"))?.value?.fill(0);
 
-    expect(map.replica.peekRecord("k")?.entry?.value).to.deep.equal(Buffer.from("abc"));
+    expect(map.reader.peek("k", "entry")?.record?.value).to.deep.equal(Buffer.from("abc"));
   });
 
   it("does not keep an old value after a write that failed but reached the disk", async () => {
     const level = new InstrumentedLevel();
     await using map = await VersionedMap.open(level);
     await map.set("k", 1);
-    await map.replica.getRecord("k");
+    await map.reader.read("k", "entry");
 
     level.interceptNextWrite(async (write) => {
       await write();
@@ -63,7 +64,7 @@ describe("RecordCache", () => {
     });
     const { version } = await map.set("k", 2);
 
-    expect(await map.replica.getRecord("k")).to.include({ version });
+    expect(await map.reader.read("k", "entry")).to.include({ version });
   });
 
   it("never lets racing reads go back in time", () =>
@@ -78,8 +79,8 @@ describe("RecordCache", () => {
           const entry = await random.pick([
             () => map.set(key, step),
             () => map.delete(key),
-            () => map.replica.getRecord(key),
-            () => map.replica.getRecord(key, { omitValue: true }),
+            () => map.reader.read(key, "entry"),
+            () => map.reader.read(key, "header"),
           ])();
 
           const version = entry?.version ?? "";

@@ -1,27 +1,34 @@
-// The read path. A *record* is what the store has for a key: an entry with a value, or a tombstone.
-//
-// Reads bypass the write queue and never return corrupted data. When the rows of a key look
-// inconsistent, the reader requests a repair, which checks them again inside the write queue.
+// The read path. Reads bypass the write queue and never return corrupted data. When the rows of a
+// key look inconsistent, the reader requests a repair, which checks them again inside that queue.
 import { batched, DEFERRED, type ItemResult } from "@dnd/async";
-import type { Entry } from "@dnd/protocol";
+import { BUCKETS_PER_PARTITION, type Entry, type EntryHeader } from "@dnd/protocol";
 import type { Database } from "../leveldb/database.ts";
 import type { RowRange } from "../leveldb/level.ts";
-import type { CacheHit, RecordCache, RowKind } from "./record_cache.ts";
-import { decodeEntry, decodeEntryOf, indexRow, keyOfRow, valueRow } from "./row_layout.ts";
-
-const EMPTY_VALUE = Buffer.alloc(0);
+import { hasValue, type RecordForm, type Records, tombstoneOf } from "../model/header.ts";
+import type { CacheHit, RecordCache } from "./record_cache.ts";
+import {
+  decodeIndexRow,
+  decodeValueRow,
+  indexRange,
+  indexRow,
+  keyOfRow,
+  valueRow,
+} from "./row_layout.ts";
 
 // The size of a row is unknown until it is read. A burst therefore starts with a few rows per trip,
 // and the number doubles for as long as a trip stays within its target size.
 const INITIAL_ROWS_PER_TRIP = 64;
 const TARGET_BYTES_PER_TRIP = 32 * 1024 * 1024;
 
-/** Options of `LocalReplica.getRecord`. */
-export interface RecordOptions {
-  /** Return an empty value instead of reading it. Default: false. */
-  omitValue?: boolean | undefined;
-  /** Drops the read if it is still waiting for the disk. */
-  signal?: AbortSignal | undefined;
+/** The row that holds each form of a record. */
+const ROWS: { [F in RecordForm]: RowCodec<Records[F]> } = {
+  entry: { nameOf: valueRow, decode: decodeValueRow },
+  header: { nameOf: indexRow, decode: decodeIndexRow },
+};
+
+interface RowCodec<T> {
+  nameOf: (key: string) => string;
+  decode: (content: Buffer | undefined, key?: string) => T | undefined;
 }
 
 interface RecordReaderOptions {
@@ -30,7 +37,10 @@ interface RecordReaderOptions {
   repairKey: (key: string) => Promise<void>;
 }
 
-/** Reads and verifies records. Expired values are returned as they are stored. */
+/**
+ * Reads and verifies records, including tombstones. An expired value is returned as it is stored,
+ * so that one replica's clock does not decide for all: see `applyExpiry`.
+ */
 export class RecordReader {
   readonly #database: Database;
   readonly #cache: RecordCache;
@@ -50,33 +60,48 @@ export class RecordReader {
 
   /** Reads an entry synchronously. Returns undefined if the key has no intact value. */
   readValueSync(key: string): Entry | undefined {
-    const stored = decodeEntryOf(key, this.#database.getSync(valueRow(key)));
+    const stored = decodeValueRow(this.#database.getSync(valueRow(key)), key);
     if (stored !== undefined) {
       return stored;
     }
 
-    const indexed = decodeEntryOf(key, this.#database.getSync(indexRow(key)));
-    if (indexed?.value !== undefined) {
+    const indexed = decodeIndexRow(this.#database.getSync(indexRow(key)), key);
+    if (hasValue(indexed)) {
       void this.#repairKey(key);
     }
     return undefined;
   }
 
   /**
-   * Reads an entry or a tombstone without blocking the event loop. With `omitValue`, only the index
-   * is read and a value is returned empty.
+   * Reads a key's record without blocking the event loop.
+   *
+   * @param signal drops the read if it is still waiting for the disk
+   * @throws {DndError} `too-many-requests` if the read queue is full
    */
-  async readRecord(key: string, { omitValue, signal }: RecordOptions): Promise<Entry | undefined> {
-    if (!omitValue) {
-      const stored = await this.#readCached(key, { kind: "value", signal });
-      if (stored !== undefined) {
-        return stored;
-      }
+  read<F extends RecordForm>(
+    key: string,
+    form: F,
+    signal?: AbortSignal,
+  ): Promise<Records[F] | undefined>;
+  async read(
+    key: string,
+    form: RecordForm,
+    signal?: AbortSignal,
+  ): Promise<Entry | EntryHeader | undefined> {
+    const hit = this.peek(key, form);
+    if (hit !== undefined) {
+      return hit.record;
     }
 
-    const indexed = await this.#readCached(key, { kind: "index", signal });
-    if (omitValue || indexed?.value === undefined) {
-      return withoutValue(indexed);
+    const record = await this.#readCached(key, form, signal);
+    if (record !== undefined || form === "header") {
+      return record;
+    }
+
+    // A tombstone has no value row.
+    const indexed = await this.#readCached(key, "header", signal);
+    if (!hasValue(indexed)) {
+      return indexed && tombstoneOf(indexed);
     }
 
     // The index lists a value that was not found. Either it was written between the two reads, or
@@ -85,28 +110,80 @@ export class RecordReader {
     return this.#readFromSnapshot(key);
   }
 
-  /** Like {@linkcode readRecord}, but returns undefined unless the cache has the answer. */
-  peekRecord(key: string, { omitValue }: RecordOptions): CacheHit | undefined {
-    const stored = omitValue ? undefined : this.#cache.get("value", key);
-    if (stored !== undefined) {
-      return stored;
+  /** Like `read`, but returns undefined unless the cache has the answer. */
+  peek<F extends RecordForm>(key: string, form: F): CacheHit<Records[F]> | undefined;
+  peek(key: string, form: RecordForm): CacheHit<Entry | EntryHeader> | undefined {
+    const hit = this.#cache.get(key, form);
+    if (hit !== undefined || form === "header") {
+      return hit;
     }
 
-    const indexed = this.#cache.get("index", key);
-    const needsValue = !omitValue && indexed?.entry?.value !== undefined;
-    return indexed === undefined || needsValue ? undefined : { entry: withoutValue(indexed.entry) };
+    const indexed = this.#cache.get(key, "header");
+    if (indexed === undefined || hasValue(indexed.record)) {
+      return undefined;
+    }
+    return { record: indexed.record && tombstoneOf(indexed.record) };
   }
 
-  /** Yields the records in a range of value rows or index rows, a page at a time. */
-  async *scanRecords(range: RowRange): AsyncGenerator<Entry[]> {
+  /**
+   * Yields the headers from `fromBucket` (inclusive) to `toBucket` (exclusive), ordered by bucket
+   * and then by key. Buckets are numbered across all partitions.
+   *
+   * @param after resume after this key, which must be in `fromBucket`
+   */
+  async *scanHeaders(
+    fromBucket: number,
+    toBucket: number,
+    after?: string,
+  ): AsyncGenerator<EntryHeader> {
+    const range = indexRange(fromBucket, toBucket, after);
+    for await (const headers of this.scanRecords(range, "header")) {
+      yield* headers;
+    }
+  }
+
+  /**
+   * Returns up to `limit` keys of the given partitions. For the next page, pass the last key as
+   * `after`, and start `partitions` with that key's partition.
+   */
+  async keysInPartitions(
+    partitions: readonly number[],
+    limit: number,
+    after?: string,
+  ): Promise<string[]> {
+    const keys: string[] = [];
+
+    for (const [position, partition] of partitions.entries()) {
+      const remaining = limit - keys.length;
+      if (remaining === 0) {
+        break;
+      }
+
+      const from = partition * BUCKETS_PER_PARTITION;
+      const range = indexRange(
+        from,
+        from + BUCKETS_PER_PARTITION,
+        position === 0 ? after : undefined,
+      );
+      for await (const page of this.scanKeys({ ...range, limit: remaining })) {
+        keys.push(...page);
+      }
+    }
+    return keys;
+  }
+
+  /** Yields the entries in a range of value rows, or the headers in one of index rows, in pages. */
+  async *scanRecords<F extends RecordForm>(range: RowRange, form: F): AsyncGenerator<Records[F][]> {
+    const { nameOf, decode } = ROWS[form];
+
     for await (const rows of this.#database.scan(range)) {
-      const records: Entry[] = [];
+      const records: Records[F][] = [];
       for (const [rowName, content] of rows) {
-        const record = decodeEntry(content);
-        if (record !== undefined && belongsInRow(record, rowName)) {
+        const record = decode(content);
+        if (record !== undefined && nameOf(record.key) === rowName) {
           records.push(record);
         } else {
-          await this.#repairRow(rowName, record);
+          await this.#repairRow(rowName, record?.key);
         }
       }
       yield records;
@@ -120,22 +197,22 @@ export class RecordReader {
     }
   }
 
-  async #readCached(
+  async #readCached<F extends RecordForm>(
     key: string,
-    { kind, signal }: { kind: RowKind; signal: AbortSignal | undefined },
-  ): Promise<Entry | undefined> {
-    const hit = this.#cache.get(kind, key);
+    form: F,
+    signal: AbortSignal | undefined,
+  ): Promise<Records[F] | undefined> {
+    const hit = this.#cache.get(key, form);
     if (hit !== undefined) {
-      return hit.entry;
+      return hit.record;
     }
 
-    return this.#cache.fill(kind, key, async () => {
-      const rowName = kind === "index" ? indexRow(key) : valueRow(key);
-      const content = await this.#readRow(rowName, { signal });
-      const entry = decodeEntryOf(key, content);
+    return this.#cache.fill(key, form, async () => {
+      const content = await this.#readRow(ROWS[form].nameOf(key), { signal });
+      const record = ROWS[form].decode(content, key);
       // Only the index can confirm that a key is absent, and a corrupted row confirms nothing.
-      const isConclusive = entry !== undefined || (kind === "index" && content === undefined);
-      return isConclusive ? { entry } : undefined;
+      const isConclusive = record !== undefined || (form === "header" && content === undefined);
+      return isConclusive ? { record } : undefined;
     });
   }
 
@@ -152,29 +229,22 @@ export class RecordReader {
   /** Reads both rows atomically, so that a concurrent delete yields its tombstone, not nothing. */
   async #readFromSnapshot(key: string): Promise<Entry | undefined> {
     const contents = await this.#database.getMany([valueRow(key), indexRow(key)]);
-    const [stored, indexed] = contents.map((content) => decodeEntryOf(key, content));
-
+    const stored = decodeValueRow(contents[0], key);
     if (stored !== undefined) {
       return stored;
     }
-    return indexed?.value === undefined ? indexed : undefined;
+
+    const indexed = decodeIndexRow(contents[1], key);
+    return indexed === undefined || hasValue(indexed) ? undefined : tombstoneOf(indexed);
   }
 
-  async #repairRow(rowName: string, record: Entry | undefined): Promise<void> {
+  async #repairRow(rowName: string, keyInContent: string | undefined): Promise<void> {
     const keyInName = keyOfRow(rowName);
 
     // An intact record under another key's name means that its own key has lost this row.
-    if (record !== undefined && record.key !== keyInName) {
-      await this.#repairKey(record.key);
+    if (keyInContent !== undefined && keyInContent !== keyInName) {
+      await this.#repairKey(keyInContent);
     }
     await this.#repairKey(keyInName);
   }
-}
-
-function withoutValue(indexed: Entry | undefined): Entry | undefined {
-  return indexed?.value === undefined ? indexed : { ...indexed, value: EMPTY_VALUE };
-}
-
-function belongsInRow({ key }: Entry, rowName: string): boolean {
-  return rowName === valueRow(key) || rowName === indexRow(key);
 }

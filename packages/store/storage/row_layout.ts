@@ -3,7 +3,7 @@
 //
 //     row      name             content                    used for
 //     value    e/<key>          the Entry                  reads and lists, in key order
-//     index    i/<bucket><key>  the Entry without value    writes and anti-entropy, in bucket order
+//     index    i/<bucket><key>  the EntryHeader            writes and anti-entropy, in bucket order
 //     GC       d/<time><key>    empty                      expiry and tombstone purging, by time
 //     size     c/size           number of keys with value  `size` without a scan
 //     garbage  c/garbage        bytes of obsolete rows     scheduling compactions
@@ -11,17 +11,17 @@
 // `recovery/witness.ts` adds the rows c/id and c/commit/<number>.
 //
 // A tombstone has an index row but no value row, so a list never has to skip deleted keys. The
-// index holds the length of each value in its place, so comparing versions and accounting for
-// garbage are cheap however large the values are.
+// index makes comparing versions and accounting for garbage cheap however large the values are.
 //
 // Contents start with a CRC-32, because LevelDB does not verify its own checksums on reads. An
 // entry includes its key, so a corrupted row name is detected as well.
 //
 // Any change to this layout requires a new version in `directory/format_version.ts`.
 import { bucketOf, BUCKETS_PER_PARTITION, decode, encode, PARTITION_COUNT } from "@dnd/protocol";
-import type { Entry } from "@dnd/protocol";
+import type { Entry, EntryHeader } from "@dnd/protocol";
 import { prependChecksum, verifyChecksum } from "../checksum.ts";
 import { type RowRange, type RowWrite, sortsBefore, successorOf } from "../leveldb/level.ts";
+import { hasValue } from "../model/header.ts";
 import { nextGcAt } from "../model/tombstone.ts";
 import { MAX_KEY_BYTES } from "../model/validation.ts";
 import { toSortableDigits } from "../model/version.ts";
@@ -35,7 +35,7 @@ export const GARBAGE_ROW = "c/garbage";
 export const BUCKET_COUNT: number = PARTITION_COUNT * BUCKETS_PER_PARTITION;
 const BUCKET_DIGITS = 4;
 const GC_TIME_DIGITS = 9;
-const VALUE_LENGTH_BYTES = 4;
+const VALUE_SIZE_BYTES = 4;
 const EMPTY = Buffer.alloc(0);
 
 /** Where the map's key starts in a row name, by the name's first character. */
@@ -73,10 +73,14 @@ export function valueRange({ prefix = "", after }: { prefix?: string; after?: st
   return { gte: valueRow(firstKey), lt: valueRow(prefix) + AFTER_ALL_KEYS };
 }
 
-/** Covers the index rows from `fromBucket` (inclusive) to `toBucket` (exclusive). */
-export function indexRange(fromBucket: number, toBucket: number): RowRange {
+/**
+ * Covers the index rows from `fromBucket` (inclusive) to `toBucket` (exclusive).
+ *
+ * @param after start after this key, which must be in `fromBucket`
+ */
+export function indexRange(fromBucket: number, toBucket: number, after?: string): RowRange {
   return {
-    gte: bucketPrefix(fromBucket),
+    gte: after === undefined ? bucketPrefix(fromBucket) : successorOf(indexRow(after)),
     lt: toBucket >= BUCKET_COUNT ? AFTER_INDEX : bucketPrefix(toBucket),
   };
 }
@@ -89,7 +93,7 @@ export function gcRange(fromMs: number, toMs: number): RowRange {
 /** A key's entry or tombstone before and after a write. Undefined means that it has neither. */
 export interface KeyChange {
   key: string;
-  before: Entry | undefined;
+  before: EntryHeader | undefined;
   after: Entry | undefined;
 }
 
@@ -100,13 +104,13 @@ export function rowWritesFor({ key, before, after }: KeyChange): RowWrite[] {
   if (after?.value === undefined) {
     writes.push({ type: "del", name: valueRow(key) });
   } else {
-    writes.push({ type: "put", name: valueRow(key), content: encodeEntry(after) });
+    writes.push({ type: "put", name: valueRow(key), content: encodeValueRow(after) });
   }
 
   if (after === undefined) {
     writes.push({ type: "del", name: indexRow(key) });
   } else {
-    writes.push({ type: "put", name: indexRow(key), content: encodeEntry(toIndexEntry(after)) });
+    writes.push({ type: "put", name: indexRow(key), content: encodeIndexRow(after) });
   }
 
   // The delete comes first, because the old and the new GC row may have the same name.
@@ -122,39 +126,54 @@ export function rowWritesFor({ key, before, after }: KeyChange): RowWrite[] {
   return writes;
 }
 
-/** Decodes a value row or an index row. Returns undefined if the checksum does not match. */
-export function decodeEntry(content: Buffer): Entry | undefined {
-  const payload = verifyChecksum(content);
-  return payload && decode("Entry", payload);
+function encodeValueRow(entry: Entry): Buffer {
+  return prependChecksum(encode("Entry", entry));
 }
 
-/** Decodes a row of `key`. Returns undefined if it is missing, corrupted or another key's. */
-export function decodeEntryOf(key: string, content: Buffer | undefined): Entry | undefined {
-  const entry = content && decodeEntry(content);
-  return entry?.key === key ? entry : undefined;
+/** Returns undefined if the row is missing, corrupted or, if `key` is given, another key's. */
+export function decodeValueRow(content: Buffer | undefined, key?: string): Entry | undefined {
+  const payload = content && verifyChecksum(content);
+  const entry = payload && decode("Entry", payload);
+  return key === undefined || entry?.key === key ? entry : undefined;
+}
+
+/** An index row is encoded like a value row, with the size of the value in the value's field. */
+function encodeIndexRow(entry: Entry): Buffer {
+  const { key, version, value, expiresAt, shortTombstone, receivedAt } = entry;
+  const size = value && Buffer.allocUnsafe(VALUE_SIZE_BYTES);
+  size?.writeUInt32LE(value?.length ?? 0);
+  return encodeValueRow({ key, version, value: size, expiresAt, shortTombstone, receivedAt });
+}
+
+/** Like {@linkcode decodeValueRow}, for an index row. */
+export function decodeIndexRow(content: Buffer | undefined, key?: string): EntryHeader | undefined {
+  const row = decodeValueRow(content, key);
+  if (row === undefined) {
+    return undefined;
+  }
+
+  // Under a corrupted name, the content may be that of a value row.
+  const { value, version, expiresAt, shortTombstone, receivedAt } = row;
+  const size = value && (value.length === VALUE_SIZE_BYTES ? Buffer.from(value).readUInt32LE() : 0);
+  return { key: row.key, version, size, expiresAt, shortTombstone, receivedAt };
 }
 
 /**
  * Whether the two rows of a key are consistent: either the index has a value and the value row has
  * the same version, or the index has a tombstone and there is no value row.
  */
-export function rowsAgree(indexed: Entry | undefined, stored: Entry | undefined): boolean {
+export function rowsAgree(indexed: EntryHeader | undefined, stored: Entry | undefined): boolean {
   if (indexed === undefined) {
     return false;
   }
-  return indexed.value === undefined ? stored === undefined : stored?.version === indexed.version;
+  return hasValue(indexed) ? stored?.version === indexed.version : stored === undefined;
 }
 
-/** Estimates the uncompressed size of a key's rows, given the entry in its index row. */
-export function storedBytesOf({ key, version, value }: Entry): number {
+/** Estimates the uncompressed size of a key's rows. */
+export function storedBytesOf({ key, version, size }: EntryHeader): number {
   // The key is in both the name and the content of a row.
   const rowBytes = 2 * key.length + version.length;
-  if (value === undefined) {
-    return rowBytes;
-  }
-
-  const valueBytes = value.length === VALUE_LENGTH_BYTES ? Buffer.from(value).readUInt32LE() : 0;
-  return 2 * rowBytes + valueBytes;
+  return size === undefined ? rowBytes : 2 * rowBytes + size;
 }
 
 /** Returns the write that sets the size row or the garbage row. */
@@ -176,27 +195,4 @@ function bucketPrefix(bucket: number): string {
 
 function gcPrefix(timeMs: number): string {
   return GC_PREFIX + toSortableDigits(timeMs, GC_TIME_DIGITS);
-}
-
-/** Returns the entry of the index row, in which the length of the value replaces the value. */
-export function toIndexEntry(entry: Entry): Entry {
-  const { key, version, value, expiresAt, shortTombstone, receivedAt } = entry;
-  return {
-    key,
-    version,
-    value: value && encodeLength(value),
-    expiresAt,
-    shortTombstone,
-    receivedAt,
-  };
-}
-
-function encodeLength(value: Uint8Array): Buffer {
-  const length = Buffer.allocUnsafe(VALUE_LENGTH_BYTES);
-  length.writeUInt32LE(value.length);
-  return length;
-}
-
-function encodeEntry(entry: Entry): Buffer {
-  return prependChecksum(encode("Entry", entry));
 }

@@ -27,11 +27,6 @@ import { BUCKET_COUNT, indexRange } from "./row_layout.ts";
 
 const MAINTENANCE_INTERVAL_MS = 1000;
 
-export interface StorageEngineOptions {
-  clock: Clock;
-  events: EventEmitter<MapEvents>;
-}
-
 /** Stores versioned records in an open database. */
 export class StorageEngine {
   readonly database: Database;
@@ -49,7 +44,7 @@ export class StorageEngine {
   #scrubsAfterLoss = 0;
   #closed: Promise<void> | undefined;
 
-  constructor(database: Database, { clock, events }: StorageEngineOptions) {
+  constructor(database: Database, clock: Clock, events: EventEmitter<MapEvents>) {
     const repair = (key: string) => repairKey(key, { database, writer: this.writer });
     const cache = this.#cache;
 
@@ -61,7 +56,7 @@ export class StorageEngine {
     this.#compactionScheduler = new CompactionScheduler(database);
 
     this.digestTracker = new DigestTracker({
-      scanIndex: () => this.reader.scanRecords(indexRange(0, BUCKET_COUNT)),
+      scanIndex: () => this.reader.scanRecords(indexRange(0, BUCKET_COUNT), "header"),
       mayHaveLostRows: () => database.recovery.mayHaveLostRows,
       scrubAll: () => this.#scrubber.scrubAll(),
       isClosing: () => this.writer.isClosed,

@@ -1,30 +1,38 @@
 // The in-memory half of a group commit: deciding what a sequence of mutations changes. No I/O
 // happens here, so no other write can come between a mutation's decision and its effect.
 import { DndError } from "@dnd/api";
-import type { Entry } from "@dnd/protocol";
+import type { Entry, EntryHeader } from "@dnd/protocol";
+import { hasValue, headerOf, tombstoneOf } from "../model/header.ts";
 import { applyExpiry, isDueForGc } from "../model/tombstone.ts";
 import type { KeyChange } from "./row_layout.ts";
 
 /** What a mutation does with its key. A purge removes the key without leaving a tombstone. */
 export type Decision = { action: "put"; entry: Entry } | { action: "purge" } | { action: "skip" };
 
-/** An atomic change of one key, which is decided only when its turn in the write queue comes. */
-export interface Mutation {
+/**
+ * An atomic change of one key, which is decided only when its turn in the write queue comes.
+ *
+ * `decide` receives the key's record, including the effect of earlier mutations in the group. An
+ * expired value is passed as it is stored. Throwing rejects this mutation only.
+ */
+export type Mutation = {
   key: string;
   /** The size of the value to be written, if known. It limits the memory used by a group. */
   valueBytes?: number;
-  /** Whether `decide` needs the current value. Otherwise it may be given a placeholder. */
-  readsValue?: boolean;
   /** Whether `decide` must see what is on disk, even if the key is cached. */
   bypassesCache?: boolean;
-  /**
-   * Receives the key's entry or tombstone, including the effect of earlier mutations in the group.
-   * An expired value is passed as it is stored. Throwing rejects this mutation only.
-   */
-  decide(current: Entry | undefined): Decision;
-}
+} & (
+  | { readsValue?: false; decide: (current: EntryHeader | undefined) => Decision }
+  | { readsValue: true; decide: (current: Entry | undefined) => Decision }
+);
 
 export interface WriteGroupOptions {
+  /** The headers on disk for the keys of the group. */
+  headers: ReadonlyMap<string, EntryHeader>;
+  /** The intact values on disk for the mutations that read theirs. */
+  entries: ReadonlyMap<string, Entry>;
+  /** Called for a key whose value is needed, but corrupted or missing. */
+  onUnreadable: (key: string) => void;
   /** Whether values must be rejected. Deletes are still accepted, because they free space. */
   isDiskFull: boolean;
   /** The time up to which expired values and old tombstones may be discarded. */
@@ -35,13 +43,10 @@ export interface WriteGroupOptions {
 export class WriteGroup {
   /** The entries and tombstones that were accepted, in order. */
   readonly accepted: Entry[] = [];
-  readonly #committed: ReadonlyMap<string, Entry>;
   readonly #options: WriteGroupOptions;
   readonly #changes = new Map<string, KeyChange>();
 
-  /** @param committed the entries and tombstones on disk for the keys of the group */
-  constructor(committed: ReadonlyMap<string, Entry>, options: WriteGroupOptions) {
-    this.#committed = committed;
+  constructor(options: WriteGroupOptions) {
     this.#options = options;
   }
 
@@ -50,20 +55,18 @@ export class WriteGroup {
     return [...this.#changes.values()];
   }
 
-  hasChanged(key: string): boolean {
-    return this.#changes.has(key);
-  }
-
   /**
    * Decides a mutation and records its effect.
    *
    * @returns the entry that was accepted, if any
-   * @throws {DndError} `storage-full`; also whatever `decide` throws
+   * @throws {DndError} `storage-full` or `storage-failed`; also whatever `decide` throws
    */
   apply(mutation: Mutation): Entry | undefined {
     const { key } = mutation;
-    const current = this.hasChanged(key) ? this.#changes.get(key)?.after : this.#committed.get(key);
-    const decision = mutation.decide(current);
+    const current = this.#currentHeader(key);
+    const decision = mutation.readsValue
+      ? mutation.decide(this.#currentEntry(key))
+      : mutation.decide(current);
 
     switch (decision.action) {
       case "put":
@@ -76,7 +79,32 @@ export class WriteGroup {
     }
   }
 
-  #put(proposed: Entry, current: Entry | undefined): Entry | undefined {
+  #currentHeader(key: string): EntryHeader | undefined {
+    const change = this.#changes.get(key);
+    return change === undefined
+      ? this.#options.headers.get(key)
+      : change.after && headerOf(change.after);
+  }
+
+  #currentEntry(key: string): Entry | undefined {
+    const { headers, entries, onUnreadable } = this.#options;
+    const change = this.#changes.get(key);
+    if (change !== undefined) {
+      return change.after;
+    }
+
+    const header = headers.get(key);
+    if (!hasValue(header)) {
+      return header && tombstoneOf(header);
+    }
+    if (!entries.has(key)) {
+      onUnreadable(key);
+      throw new DndError("storage-failed", `Cannot update "${key}": its value is corrupted`);
+    }
+    return entries.get(key);
+  }
+
+  #put(proposed: Entry, current: EntryHeader | undefined): Entry | undefined {
     const { key } = proposed;
     const { isDiskFull, confirmedTime } = this.#options;
 
@@ -100,6 +128,6 @@ export class WriteGroup {
   }
 
   #recordChange(key: string, after: Entry | undefined): void {
-    this.#changes.set(key, { key, before: this.#committed.get(key), after });
+    this.#changes.set(key, { key, before: this.#options.headers.get(key), after });
   }
 }

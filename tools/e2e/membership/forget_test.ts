@@ -160,7 +160,7 @@ async function runForgetCommand(
 /** Leaves a stopped node as if the keys had been deleted and their tombstones collected. */
 async function purgeKeys({ dataDir }: NodeProcess, keys: readonly string[]): Promise<void> {
   const map = await VersionedMap.open(storePath(dataDir));
-  await map.replica.purge(keys.flatMap((key) => map.entry(key) ?? []));
+  await map.purge(keys.flatMap((key) => map.entry(key) ?? []));
   await map.close();
 }
 

@@ -62,8 +62,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "an update goes by the faster of two clocks": {
     file: "store/versioned_map.ts",
-    original: "predatesDoubt ? confirmedTime : this.#clock.earliest()",
-    replacement: "this.#clock.now()",
+    original: "predatesDoubt ? confirmedTime : this.clock.earliest()",
+    replacement: "this.clock.now()",
     caughtBy: "two-clocks-disagree",
   },
   "the grace period of a backdated delete is not restarted": {

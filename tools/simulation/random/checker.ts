@@ -101,7 +101,7 @@ export class Checker {
 
   /** Whether all replicas of a partition are identical, and no other node has any of its data. */
   #hasConverged(partition: number): boolean {
-    const digestOn = ({ map }: SimulatedNode) => map.replica.partitionDigests[partition];
+    const digestOn = ({ map }: SimulatedNode) => map.digests.partitions[partition];
     const replicas = this.#replicasOf(partition);
     const otherNodes = this.#cluster.nodes.filter((node) => !replicas.includes(node));
 
@@ -122,7 +122,7 @@ export class Checker {
   /** Every replica must have the acknowledged entry or a newer one. */
   async #verifyDurability({ key, version, value }: Entry): Promise<void> {
     for (const { id, map } of this.#replicasOf(partitionOf(key))) {
-      const stored = await map.replica.getRecord(key);
+      const stored = await map.reader.read(key, "entry");
       const isSame = stored?.version === version && toText(stored.value) === toText(value);
       const isNewer = stored !== undefined && stored.version > version;
       // A slow clock can date a delete back so far that it is kept only where it removes something.

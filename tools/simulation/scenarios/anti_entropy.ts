@@ -1,5 +1,6 @@
 // Paged anti-entropy. This scenario tests anti_entropy/version_pages.ts of @dnd/replication.
 import { decode, partitionOf } from "@dnd/protocol";
+import { createEntry } from "@dnd/store/replica";
 import { invariant } from "../invariant_violation.ts";
 import { MINUTE_MS, waitUntil } from "../virtual_time.ts";
 import { assertStored } from "./assertions.ts";
@@ -19,11 +20,13 @@ export const ANTI_ENTROPY_SCENARIOS: readonly Scenario[] = [
     size: 2,
     async run(cluster, [source, restarted]) {
       const keys = crowdedKeys();
-      const entries = keys.map((key) => source.map.replica.newEntry(textEntry(key)));
+      const entries = keys.map((key) => createEntry(textEntry(key), source.map.clock.now()));
       await Promise.all([source.map.merge(entries), restarted.map.merge(entries)]);
       await restarted.stop();
 
-      const changed = keys.map((key) => source.map.replica.newEntry(textEntry(key, "changed")));
+      const changed = keys.map((key) =>
+        createEntry(textEntry(key, "changed"), source.map.clock.now()),
+      );
       await source.map.merge(changed);
 
       // The source must not repair the replica by a session of its own.

@@ -1,4 +1,5 @@
 // Wrong clocks. These scenarios test model/clock.ts of @dnd/store, and everything that uses it.
+import { createEntry } from "@dnd/store/replica";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS, sleep, YEAR_MS } from "../virtual_time.ts";
@@ -111,7 +112,7 @@ export const CLOCK_SCENARIOS: readonly Scenario[] = [
     size: 3,
     async run(cluster, [slow, , away]) {
       const requestedAt = Date.now() - 7.5 * DAY_MS;
-      const weekOld = slow.map.replica.newEntry(textEntry(KEY), { requestedAt });
+      const weekOld = createEntry(textEntry(KEY), requestedAt);
       await Promise.all(cluster.nodes.map(({ map }) => map.merge([weekOld])));
 
       await away.stop();

@@ -1,5 +1,6 @@
 // What a client reads after a write, and what stays available during a network partition.
 import { DndError } from "@dnd/api";
+import { createEntry } from "@dnd/store/replica";
 import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertNotReportedAbsent, assertQuorumReads, assertReads } from "./assertions.ts";
@@ -15,7 +16,7 @@ export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
       await put(first, { key: KEY, w: "all" });
 
       // An interrupted write has reached only one replica.
-      const partialWrite = first.map.replica.newEntry(textEntry(KEY, "partial"));
+      const partialWrite = createEntry(textEntry(KEY, "partial"), first.map.clock.now());
       await first.map.merge([partialWrite]);
       await assertQuorumReads(first, partialWrite);
 

@@ -24,7 +24,7 @@ export const NODE_REMOVAL_SCENARIOS: readonly Scenario[] = [
       }, 3 * SECOND_MS);
       await leaving.replicator.decommission();
 
-      const stored = await successor.map.replica.getRecord(key);
+      const stored = await successor.map.reader.read(key, "entry");
       invariant(
         stored?.version === version,
         `${leaving.id} left before ${successor.id} had its key`,

@@ -1,6 +1,7 @@
 // Bootstrap and handoff. These scenarios test the rules in rebalance/transfer.ts and
 // rebalance/rebalancer.ts of @dnd/replication.
 import { decode, encode, type Entry, partitionOf } from "@dnd/protocol";
+import { createEntry } from "@dnd/store/replica";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { abortAfter, SECOND_MS, sleep } from "../virtual_time.ts";
@@ -49,7 +50,7 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
       await sleep(SECOND_MS);
 
       for (let attempt = 0; attempt < 50; attempt++) {
-        const entry = oldReplica.map.replica.newEntry(textEntry(key));
+        const entry = createEntry(textEntry(key), oldReplica.map.clock.now());
         await sendReplicate(oldReplica, [entry]);
         await sleep(100);
 
@@ -146,7 +147,7 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
     async run(cluster, [oldReplica, newReplica]) {
       const movingKey = keyWithPrimary(cluster, newReplica);
       const stayingKey = keyWithPrimary(cluster, oldReplica);
-      const newEntry = (key: string) => oldReplica.map.replica.newEntry(textEntry(key));
+      const newEntry = (key: string) => createEntry(textEntry(key), oldReplica.map.clock.now());
       await oldReplica.replicator.setReplicationFactor(1);
 
       // The staying key makes each request wait for the disk, so one is always in progress.

@@ -1,5 +1,6 @@
 // Nodes that join and soon stop again. These scenarios test the rules in rebalance/withdrawal.ts of
 // @dnd/replication, and the stand-in replicas that cover for a newcomer that has crashed.
+import { createEntry } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
@@ -22,7 +23,10 @@ export const WITHDRAWAL_SCENARIOS: readonly Scenario[] = [
       for (const join of [joinWithoutBootstrap, joinWithoutHandoff, joinWithoutBootstrap]) {
         const newcomer = await join(cluster);
         // This stands for a plain write that has reached no other replica.
-        const entry = newcomer.map.replica.newEntry(textEntry(keyWithPrimary(cluster, newcomer)));
+        const entry = createEntry(
+          textEntry(keyWithPrimary(cluster, newcomer)),
+          newcomer.map.clock.now(),
+        );
         await newcomer.map.merge([entry]);
 
         cluster.network.heal();

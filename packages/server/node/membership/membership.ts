@@ -124,7 +124,7 @@ export function createLastReplicaGuard(
   let warnedIds: string[] = [];
 
   return async ({ id, name, ephemeral }) => {
-    if (!map.replica.clock.isConfirmed) {
+    if (!map.clock.isConfirmed) {
       return false;
     }
 

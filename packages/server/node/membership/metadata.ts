@@ -52,7 +52,7 @@ export class MetadataPublisher {
    * rounded down to one significant digit, so that small changes cause no gossip.
    */
   async publishDiskSpace(map: VersionedMap): Promise<void> {
-    const exactBytes = await map.replica.availableBytes();
+    const exactBytes = await map.disk.availableBytes();
     const magnitude = 10 ** Math.floor(Math.log10(Math.max(exactBytes, 1)));
     await this.publish({ availableBytes: Math.floor(exactBytes / magnitude) * magnitude });
   }

@@ -47,7 +47,7 @@ export class Quarantine {
     this.#map = map;
     this.#options = options;
     this.#lastInMajorityAt = options.lastInMajorityAt;
-    this.#lastObservedAt = map.replica.clock.now();
+    this.#lastObservedAt = map.clock.now();
   }
 
   /**
@@ -56,7 +56,7 @@ export class Quarantine {
    * until its time has been confirmed.
    */
   get lastInMajorityAt(): number | undefined {
-    if (this.#map.replica.clock.isConfirmed) {
+    if (this.#map.clock.isConfirmed) {
       this.#lastInMajorityAt ??= this.#startTime();
     }
     return this.#lastInMajorityAt;
@@ -69,7 +69,7 @@ export class Quarantine {
    * Call this periodically, but not at startup, when the states of the peers come from disk.
    */
   observePeers(peers: readonly Member[]): void {
-    const { clock } = this.#map.replica;
+    const { clock } = this.#map;
     const now = clock.now();
     const memberCount = 1 + peers.length;
     const liveCount = 1 + peers.filter(({ isAlive }) => isAlive).length;
@@ -97,7 +97,7 @@ export class Quarantine {
   /** Makes the local data safe to merge. After a failure, RPCs are blocked until a retry. */
   async prepareToRejoin(): Promise<void> {
     const { dataDir, logger } = this.#options;
-    const { clock } = this.#map.replica;
+    const { clock } = this.#map;
     this.#isInProgress = true;
     await this.#awaitConfirmedTime();
 
@@ -126,7 +126,7 @@ export class Quarantine {
   /** Most of the members that this node remembers may be long gone, so one peer is enough. */
   async #awaitConfirmedTime(): Promise<void> {
     const deadline = performance.now() + CLOCK_TIMEOUT_MS;
-    while (!this.#map.replica.clock.isCorroborated) {
+    while (!this.#map.clock.isCorroborated) {
       if (performance.now() > deadline) {
         throw new Error(
           "Cannot measure this node's absence: no member has confirmed its time. Check this " +
@@ -139,12 +139,11 @@ export class Quarantine {
 
   /** When this process started, according to the current time. */
   #startTime(): number {
-    return Math.floor(this.#map.replica.clock.now() - (performance.now() - this.#startedAt));
+    return Math.floor(this.#map.clock.now() - (performance.now() - this.#startedAt));
   }
 
   /** Moves the entries from before a time into a separate store, and returns their number. */
   async #moveEntriesBefore(cutoff: number, directory: string | undefined): Promise<number> {
-    const { replica } = this.#map;
     const quarantineStore = await VersionedMap.open(directory, { sync: true });
     let movedCount = 0;
 
@@ -155,7 +154,7 @@ export class Quarantine {
         // A client may have overwritten a key since it was scanned.
         const outdated = entries.filter(isOutdated);
         await quarantineStore.merge(outdated);
-        await replica.purge(outdated);
+        await this.#map.purge(outdated);
         movedCount += outdated.length;
         keys = remainingKeys;
       }
@@ -165,7 +164,10 @@ export class Quarantine {
       // An open scan keeps compacted files on disk, so each scan covers only one partition.
       const batch: string[] = [];
       for (let from = 0; from < BUCKET_COUNT; from += BUCKETS_PER_PARTITION) {
-        for await (const { key } of replica.scanVersions(from, from + BUCKETS_PER_PARTITION)) {
+        for await (const { key } of this.#map.reader.scanHeaders(
+          from,
+          from + BUCKETS_PER_PARTITION,
+        )) {
           batch.push(key);
           if (batch.length >= BATCH_SIZE) {
             await move(batch.splice(0));

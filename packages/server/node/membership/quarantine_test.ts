@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { Member } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
-import { Clock } from "@dnd/store/replica";
+import { Clock, createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import { pino } from "pino";
 import { Quarantine } from "./quarantine.ts";
@@ -79,7 +79,7 @@ describe("Quarantine", () => {
       const clock = new Clock({ wallClock: () => Date.now() + clockErrorDays * DAY_MS });
       map = await VersionedMap.open(undefined, { clock });
       const content = { key: "key", value: Buffer.from('"value"') };
-      await map.merge([map.replica.newEntry(content, { requestedAt: lastInMajorityAt })]);
+      await map.merge([createEntry(content, lastInMajorityAt)]);
       const quarantine = new Quarantine(map, { dataDir: undefined, lastInMajorityAt, logger });
 
       const prepared = quarantine.prepareToRejoin();

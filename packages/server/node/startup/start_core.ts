@@ -117,7 +117,7 @@ function createCore(
       }
     },
     async decommission() {
-      await decommission(components, await map.replica.diskUsage());
+      await decommission(components, await map.disk.diskUsage());
       closing ??= closeComponents();
       await closing;
     },

@@ -1,9 +1,10 @@
-import { partitionOf } from "@dnd/protocol";
+import { type Entry, partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import { indexedKeys, numberedKeys } from "./_test_utils.ts";
+import { createEntry } from "./model/entry.ts";
 import { VersionedMap } from "./versioned_map.ts";
 
-describe("LocalReplica", () => {
+describe("VersionedMap as a replica", () => {
   let now: number;
   let map: VersionedMap;
 
@@ -15,30 +16,34 @@ describe("LocalReplica", () => {
   afterEach(() => map.close());
 
   it("orders the entries that it creates within one millisecond", async () => {
-    const entries = Array.from({ length: 100 }, () => map.replica.newEntry({ key: "user1" }));
+    const entries = Array.from({ length: 100 }, () =>
+      createEntry({ key: "user1" }, map.clock.now()),
+    );
 
     await map.merge(entries.toReversed());
 
-    const winner = await map.replica.getRecord("user1");
+    const winner = await map.reader.read("user1", "entry");
     expect(winner?.version).to.equal(entries.at(-1)?.version);
   });
 
   it("returns an expired value as it is stored, until it is collected", async () => {
     const { version } = await map.set("user1", "Jack", { ttlMs: 1000 });
     now += 1000;
-    expect((await map.replica.getRecord("user1"))?.value).not.to.equal(undefined);
+    expect((await map.reader.read("user1", "entry"))?.value).not.to.equal(undefined);
 
     await map.collectGarbage();
 
-    expect(await map.replica.getRecord("user1")).to.include({ version, value: undefined });
+    expect(await map.reader.read("user1", "header")).to.include({ version, size: undefined });
   });
 
-  it("returns an empty value when asked to omit it", async () => {
-    await map.set("user1", "Jack");
+  it("returns a header that has the size of the value, and is not an entry", async () => {
+    await map.set("user1", Buffer.from("Jack"));
 
-    const record = await map.replica.getRecord("user1", { omitValue: true });
+    const header = await map.reader.read("user1", "header");
 
-    expect(record?.value).to.have.length(0);
+    expect(header).to.include({ size: 4 });
+    // @ts-expect-error Merging a header would delete its key.
+    header satisfies Entry | undefined;
   });
 
   it("resumes a list of the keys in some partitions after the last key of a page", async () => {
@@ -46,11 +51,8 @@ describe("LocalReplica", () => {
     await Promise.all(keys.map((key) => map.set(key, 1)));
     const partitions = keys.map(partitionOf);
 
-    const firstPage = await map.replica.keysInPartitions(partitions, { limit: 2 });
-    const secondPage = await map.replica.keysInPartitions(partitions.slice(1), {
-      after: "key1",
-      limit: 10,
-    });
+    const firstPage = await map.reader.keysInPartitions(partitions, 2);
+    const secondPage = await map.reader.keysInPartitions(partitions.slice(1), 10, "key1");
 
     expect(firstPage).to.deep.equal(["key0", "key1"]);
     expect(secondPage).to.deep.equal(["key2", "key3", "key4"]);
@@ -59,7 +61,7 @@ describe("LocalReplica", () => {
   it("purges a key without leaving a tombstone", async () => {
     const entry = await map.set("user1", "Jack");
 
-    await map.replica.purge([entry]);
+    await map.purge([entry]);
 
     expect(await indexedKeys(map)).to.deep.equal([]);
   });
@@ -68,7 +70,7 @@ describe("LocalReplica", () => {
     const outdated = await map.set("user1", "Jack");
     await map.set("user1", "Jill");
 
-    await map.replica.purge([outdated]);
+    await map.purge([outdated]);
 
     expect(map.get("user1")).to.equal("Jill");
   });

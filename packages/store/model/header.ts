@@ -1,0 +1,34 @@
+// A *record* is what the store has for a key, in one of two forms. An `Entry` is complete: it has a
+// value, or is a tombstone. An `EntryHeader` has the size of the value in place of the value, which
+// is enough to compare versions, and is cheap to read and to send however large the value is.
+//
+// Only an entry can be stored or replicated. Neither type is assignable to the other.
+import type { Entry, EntryHeader } from "@dnd/protocol";
+
+/** The type of each form of a record. */
+export interface Records {
+  entry: Entry;
+  header: EntryHeader;
+}
+
+/** Selects whether a read returns entries or headers. */
+export type RecordForm = keyof Records;
+
+export function headerOf(entry: Entry): EntryHeader {
+  const { key, version, value, expiresAt, shortTombstone, receivedAt } = entry;
+  return { key, version, size: value?.length, expiresAt, shortTombstone, receivedAt };
+}
+
+/** Whether a record exists and is not a tombstone. Its value may have expired. */
+export function hasValue(record: Entry | EntryHeader | undefined): boolean {
+  if (record === undefined) {
+    return false;
+  }
+  return "value" in record ? record.value !== undefined : record.size !== undefined;
+}
+
+/** Returns the tombstone that a record is, or becomes when it expires. */
+export function tombstoneOf(record: Entry | EntryHeader): Entry {
+  const { key, version, expiresAt, shortTombstone, receivedAt } = record;
+  return { key, version, expiresAt, shortTombstone, receivedAt };
+}
