@@ -95,13 +95,13 @@ const args = process.argv.slice(2);
 const requested =
   args.length > 0 ? args.map((path) => resolve(path)) : readPackages().map((pkg) => pkg.directory);
 const projects = [...new Set(requested.flatMap(withReferences))];
-const subject = args.length > 0 ? requested.map((path) => relative(ROOT, path)) : ["all projects"];
+const subject = args.length === 1 ? relative(ROOT, requested[0]) : `${projects.length} projects`;
 
 // The quick start runs `server:serve` in three terminals, and nx does not coordinate them. Without
 // the lock, one compiler would rewrite files that another terminal's node is already importing.
 await withLock("build", async () => {
   const startedAt = performance.now();
-  console.log(`Building ${subject.join(", ")}...`);
+  console.log(`Building ${subject}...`);
 
   projects.forEach(removeOrphans);
   compileOrExit(projects);

@@ -106,7 +106,9 @@ function checkRuntime(project, [name, ...args]) {
   const runtime = [join(bin, name), ...args];
 
   for (const [title, script] of project.scripts) {
-    report(`${title} on ${name}`, () => runScript(script, { ...project, runtime }));
+    report(`${title} on ${name}`, () => {
+      runScript(script, { ...project, runtime });
+    });
   }
 
   report(`refusal of a key on ${name}`, () => {

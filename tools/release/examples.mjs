@@ -34,7 +34,11 @@ const CONSUMER_TSCONFIG = {
 export function createProject(projectDir, specs, { env } = {}) {
   mkdirSync(projectDir);
   writeFileSync(join(projectDir, "package.json"), '{ "private": true, "type": "module" }');
+  install(projectDir, specs, { env });
+}
 
+/** Installs packages or tarballs into a project. */
+export function install(projectDir, specs, { env } = {}) {
   const flags = ["--no-audit", "--no-fund", "--prefer-offline"];
   run("npm", ["install", ...flags, ...specs], { cwd: projectDir, env });
 }

@@ -1,11 +1,11 @@
-// Checks that each public package works as published. It lints the tarball with publint and
-// arethetypeswrong, and installs it into an empty project. There it type-checks and runs an import
-// of every export, the first example of the README, and the examples in doc comments.
+// Checks that each public package works as published. It lints the tarball with publint, installs
+// it into an empty project, and prints the size of that installation. There it type-checks and runs
+// an import of every export, the first example of the README, and the examples in doc comments.
 //
-//     node tools/release/pack_check.mjs [packages/<name>...]
+//     npm run pack-check [-- packages/<name>...]
 //
-// It prints the size of each installation. Examples that need a server use a node that this script starts.
-import { mkdtempSync, rmSync } from "node:fs";
+// Examples that need a server use a node that this script starts.
+import { lstatSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join, posix, resolve } from "node:path";
 import process from "node:process";
@@ -13,6 +13,7 @@ import { ROOT } from "../workspace.mjs";
 import { buildOrExit } from "./build.mjs";
 import {
   createProject,
+  install,
   readDocCommentExamples,
   readReadmeExample,
   runPrograms,
@@ -20,6 +21,8 @@ import {
 } from "./examples.mjs";
 import { report, run } from "./run.mjs";
 import { pack, publicPackages, withDependencies } from "./tarballs.mjs";
+
+const PUBLINT = join(ROOT, "tools/on_demand/publint/node_modules/.bin/publint");
 
 /** Tests, test utilities, benchmark code and build state, none of which may be published. */
 const DEVELOPMENT_FILE = /_test|\.tsbuildinfo$|(^|\/)(e2e\/|testdata\/|bench[./]|fake_)/;
@@ -59,7 +62,8 @@ function createExportsProgram(manifest, publishedFiles) {
       if (!file.endsWith(".js")) {
         lines.push(`readFileSync(new URL(import.meta.resolve("${specifier}")));`);
       } else if (!MOCHA_ONLY_EXPORTS.has(specifier)) {
-        lines.push(`import "${specifier}";`);
+        // Unlike a bare import, this fails to compile if the module has no type declarations.
+        lines.push(`export * as module${lines.length} from "${specifier}";`);
       }
     }
   }
@@ -73,12 +77,21 @@ function lintTarball({ path, files }) {
     throw new Error(`The tarball contains ${unwanted}: exclude it in "files" of package.json`);
   }
 
-  const bin = join(ROOT, "tools/on_demand/pack_check/node_modules/.bin");
-  run(join(bin, "publint"), ["run", path, "--strict"], { cwd: ROOT });
-  run(join(bin, "attw"), [path, "--profile", "esm-only", "--no-definitely-typed"], { cwd: ROOT });
+  run(PUBLINT, ["run", path, "--strict"], { cwd: ROOT });
 }
 
-/** Checks one package, and throws at the first problem. */
+function describeSize(directory) {
+  const stats = readdirSync(directory, { recursive: true }).map((path) =>
+    lstatSync(join(directory, path)),
+  );
+  const megabytes = (sizes) => (sizes.reduce((sum, size) => sum + size, 0) / 1e6).toFixed(1);
+
+  const contents = megabytes(stats.filter((stat) => stat.isFile()).map(({ size }) => size));
+  const allocated = megabytes(stats.map(({ blocks }) => blocks * 512));
+  return `${contents} MB installed (${allocated} MB on disk)`;
+}
+
+/** Checks one package, and throws at the first problem. Returns its size with its dependencies. */
 function checkPackage({ directory, manifest }, { tarballs, tempDir, nodeUrl }) {
   const tarball = tarballs.get(manifest.name);
   lintTarball(tarball);
@@ -91,12 +104,18 @@ function checkPackage({ directory, manifest }, { tarballs, tempDir, nodeUrl }) {
 
   const projectDir = join(tempDir, basename(directory));
   const tarballPaths = withDependencies(manifest.name).map((name) => tarballs.get(name).path);
+  createProject(projectDir, tarballPaths);
+  const size = describeSize(join(projectDir, "node_modules"));
+
   const peers = Object.entries(manifest.peerDependencies ?? {}).map(
     ([name, range]) => `${name}@${range}`,
   );
-  createProject(projectDir, [...tarballPaths, ...peers]);
+  if (peers.length > 0) {
+    install(projectDir, peers);
+  }
 
   runPrograms(programs, { projectDir, nodeUrl });
+  return size;
 }
 
 const requestedDirs = process.argv.slice(2).map((directory) => resolve(directory));
@@ -106,8 +125,8 @@ const selected = [...publicPackages.values()].filter(
 
 const names = [...new Set(selected.flatMap(({ manifest }) => withDependencies(manifest.name)))];
 
-run(process.execPath, ["tools/on_demand/install.mjs", "pack_check"], { cwd: ROOT });
-buildOrExit([...names, "@dnd/server"]);
+run(process.execPath, ["tools/on_demand/install.mjs", "publint"], { cwd: ROOT });
+buildOrExit([...new Set([...names, "@dnd/server"])]);
 
 const node = await startNode();
 const tempDir = mkdtempSync(join(tmpdir(), "dnd-pack-"));

@@ -23,11 +23,11 @@ export function run(program, args, { cwd, env, timeoutMs = DEFAULT_TIMEOUT_MS })
   return result.stdout;
 }
 
-/** Runs one check and prints its result. A failure sets the exit code instead of throwing. */
+/** Runs one check and prints what it returns. A failure sets the exit code instead of throwing. */
 export function report(title, check) {
   try {
-    check();
-    console.log(`${title}: ok`);
+    const detail = check();
+    console.log(detail === undefined ? `${title}: ok` : `${title}: ok, ${detail}`);
   } catch (error) {
     console.error(`${title}: ${error.message}`);
     process.exitCode = 1;

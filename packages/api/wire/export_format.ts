@@ -28,13 +28,9 @@ export interface ExportLine extends BytesAsText {
  *
  * @example
  * ```ts
- * import { createClient, serializeExport } from "@dnd/client";
- *
- * const dnd = createClient({ urls: ["http://127.0.0.1:6080"] });
  * for await (const chunk of serializeExport(dnd.export())) {
  *   console.log(chunk);
  * }
- * await dnd.close();
  * ```
  */
 export async function* serializeExport(
