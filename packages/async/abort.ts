@@ -8,22 +8,25 @@ export function onAbort(signal: AbortSignal | undefined, callback: () => void): 
     return;
   }
 
-  const existing = callbacksBySignal.get(signal);
-  if (existing !== undefined) {
-    existing.add(callback);
-    return;
+  const callbacks = callbacksBySignal.get(signal) ?? new Set();
+  if (callbacks.size === 0) {
+    callbacksBySignal.set(signal, callbacks);
+    signal.addEventListener("abort", notifyCallbacks);
   }
-
-  const callbacks = new Set([callback]);
-  callbacksBySignal.set(signal, callbacks);
-  signal.addEventListener("abort", () => callbacks.forEach((notify) => notify()), { once: true });
+  callbacks.add(callback);
 }
 
 /** Reverts {@linkcode onAbort}. */
 export function offAbort(signal: AbortSignal | undefined, callback: () => void): void {
-  if (signal !== undefined) {
-    callbacksBySignal.get(signal)?.delete(callback);
+  const callbacks = signal && callbacksBySignal.get(signal);
+  if (callbacks?.delete(callback) === true && callbacks.size === 0) {
+    // A listener would keep a signal from `AbortSignal.any()` alive as long as its sources.
+    signal?.removeEventListener("abort", notifyCallbacks);
   }
+}
+
+function notifyCallbacks(this: AbortSignal): void {
+  callbacksBySignal.get(this)?.forEach((notify) => notify());
 }
 
 /** Browsers have no `process`, so the module is looked up instead of imported. */

@@ -9,6 +9,8 @@ import {
   type Updater,
   type UpdateResult,
 } from "@dnd/api";
+import { Deadline } from "./deadline.ts";
+import { sleep } from "./delay.ts";
 
 // A conflict clears within a round trip, so these are far shorter than the delays after a failure.
 const INITIAL_WINDOW_MS = 10;
@@ -16,8 +18,6 @@ const MAX_WINDOW_MS = 500;
 
 /** A retry starts only if this share of the timeout is left, since a timeout hides its outcome. */
 const RESERVED_SHARE = 0.1;
-
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** The key that {@linkcode runUpdate} reads and writes. */
 export interface UpdateTarget {
@@ -69,6 +69,7 @@ export async function runUpdate<T>(
       if (!isConflict || performance.now() + delayMs > deadline - timeoutMs * RESERVED_SHARE) {
         throw error;
       }
+      // If the signal aborts the wait, the next read throws its reason.
       await sleep(delayMs, signal);
     }
   }
@@ -79,24 +80,17 @@ async function runUpdater<T>(
   compute: () => T | Promise<T>,
   { key, timeoutMs, signal }: { key: string; timeoutMs: number; signal: AbortSignal | undefined },
 ): Promise<T> {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  let onAbort = () => {};
+  signal?.throwIfAborted();
+  const deadline = new Deadline({ timeoutMs, signal });
   try {
-    return await new Promise<T>((resolve, reject) => {
-      signal?.throwIfAborted();
-      onAbort = () => reject(signal?.reason as Error);
-      signal?.addEventListener("abort", onAbort);
-
-      const message = `Cannot update ${JSON.stringify(key)}: timed out computing the new value`;
-      timer = setTimeout(
-        () => reject(new DndError("timeout", message, { outcome: "not-applied" })),
-        Math.min(timeoutMs, MAX_TIMER_MS),
-      );
-      Promise.resolve(compute()).then(resolve, reject);
-    });
+    return await deadline.wait(Promise.resolve(compute()));
+  } catch (error) {
+    const message = `Cannot update ${JSON.stringify(key)}: timed out computing the new value`;
+    throw deadline.hasExpired
+      ? new DndError("timeout", message, { outcome: "not-applied" })
+      : error;
   } finally {
-    clearTimeout(timer);
-    signal?.removeEventListener("abort", onAbort);
+    deadline.release();
   }
 }
 
@@ -134,17 +128,4 @@ function rethrowUnapplied(error: unknown): never {
     });
   }
   throw error;
-}
-
-/** Resolves early if the signal aborts, which the next read then reports. */
-function sleep(delayMs: number, signal: AbortSignal | undefined): Promise<void> {
-  return new Promise((resolve) => {
-    const finish = () => {
-      clearTimeout(timer);
-      signal?.removeEventListener("abort", finish);
-      resolve();
-    };
-    const timer = setTimeout(finish, delayMs);
-    signal?.addEventListener("abort", finish);
-  });
 }

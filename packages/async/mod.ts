@@ -26,4 +26,11 @@ export {
   MAX_QUEUED_ITEMS,
 } from "./batched.ts";
 export { runUpdate, type UpdateTarget } from "./compare_and_set.ts";
-export { MAX_TIMEOUT_MS, SharedDeadlines, type TimeoutOptions, withTimeout } from "./timeout.ts";
+export {
+  Deadline,
+  MAX_TIMEOUT_MS,
+  SharedDeadlines,
+  type TimeoutOptions,
+  withTimeout,
+} from "./deadline.ts";
+export { resultWithin, sleep } from "./delay.ts";

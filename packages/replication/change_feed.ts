@@ -6,7 +6,7 @@
 import { randomUUID } from "node:crypto";
 import { EventEmitter, once } from "node:events";
 import { hasCode } from "@dnd/api";
-import { withTimeout } from "@dnd/async";
+import { resultWithin, sleep, withTimeout } from "@dnd/async";
 import {
   type Change,
   ChangeType,
@@ -16,7 +16,7 @@ import {
   type PollChangesResponse,
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { gatherResponses, resultWithin, sleep } from "./_async.ts";
+import { gatherResponses } from "./gather_responses.ts";
 import type { Member } from "./member.ts";
 import type { Placement } from "./placement/placement.ts";
 import type { RpcClient } from "./rpc/client.ts";

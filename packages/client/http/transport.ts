@@ -3,8 +3,7 @@
 // backoff and jitter between rounds, and all attempts of a request share one deadline. Failures end
 // a request after a few rounds. Overload (429) is expected to pass, so only the deadline ends it.
 import { DndError } from "@dnd/api";
-import { Backoff } from "@dnd/async";
-import { AbortScope } from "./abort_scope.ts";
+import { Backoff, Deadline, sleep } from "@dnd/async";
 import type { ApiRequest, ApiResponse, Fetch, FetchResponse } from "./request.ts";
 import { requestError, responseError, unreachableError } from "./request_errors.ts";
 
@@ -24,7 +23,7 @@ export interface TransportOptions {
 interface OpenResponse {
   url: string;
   response: FetchResponse;
-  scope: AbortScope;
+  deadline: Deadline;
 }
 
 /** Runs as part of an attempt, so a failure to read the body can be retried. */
@@ -33,9 +32,8 @@ type ResponseHandler<T> = (open: OpenResponse) => Promise<T>;
 /** Sends requests to the nodes of a cluster. */
 export class Transport {
   readonly #options: TransportOptions;
-  readonly #activeScopes: Set<AbortScope> = new Set();
+  readonly #closing = new AbortController();
   #urlIndex = 0;
-  #isClosed = false;
 
   constructor(options: TransportOptions) {
     this.#options = options;
@@ -50,22 +48,19 @@ export class Transport {
   }
 
   get isClosed(): boolean {
-    return this.#isClosed;
+    return this.#closing.signal.aborted;
   }
 
   /** Aborts all pending requests. Later requests fail with the code `closed`. */
   close(): void {
-    this.#isClosed = true;
-    for (const scope of this.#activeScopes) {
-      scope.abort();
-    }
+    this.#closing.abort();
   }
 
   /** Sends a request and reads the whole response. */
   send(request: ApiRequest): Promise<ApiResponse> {
-    return this.#sendWithRetries(request, async ({ response, scope }) => {
+    return this.#sendWithRetries(request, async ({ response, deadline }) => {
       const body = new Uint8Array(await response.arrayBuffer());
-      scope.release();
+      deadline.release();
       return { headers: response.headers, body };
     });
   }
@@ -76,22 +71,21 @@ export class Transport {
    * body is not retried.
    */
   async *stream(request: ApiRequest, idleTimeoutMs: number): AsyncGenerator<string, void> {
-    const { url, response, scope } = await this.#sendWithRetries(request, async (open) => open);
+    const { url, response, deadline } = await this.#sendWithRetries(request, async (open) => open);
     const reader = response.body?.getReader();
     const decoder = new TextDecoder();
 
-    scope.signal.addEventListener("abort", () => {
+    deadline.signal.addEventListener("abort", () => {
       // Cancelling rejects only if the stream has already failed, which `read()` reports.
       reader?.cancel().catch(() => undefined);
     });
 
     try {
       while (true) {
-        scope.startTimeout(idleTimeoutMs);
-        const chunk = await reader?.read();
-        scope.signal.throwIfAborted();
+        deadline.restart(idleTimeoutMs);
+        const chunk = await deadline.wait(Promise.resolve(reader?.read()));
         // The time that the consumer spends on a chunk must not count against the node.
-        scope.cancelTimeout();
+        deadline.restart(undefined);
 
         if (chunk?.value === undefined) {
           return;
@@ -99,24 +93,18 @@ export class Transport {
         yield decoder.decode(chunk.value, { stream: true });
       }
     } catch (error) {
-      if (scope.isTimedOut) {
+      if (deadline.hasExpired) {
         this.#failOver(url);
       }
-      throw this.#translateError(error, { request, url, scope });
+      throw this.#translateError(error, { request, url, deadline });
     } finally {
-      scope.abort();
+      deadline.abort();
     }
   }
 
   /** Waits for `delayMs`. Resolves early if the transport closes or the signal aborts. */
-  async sleep(delayMs: number, signal?: AbortSignal): Promise<void> {
-    if (this.#isClosed || signal?.aborted === true) {
-      return;
-    }
-
-    const scope = new AbortScope(this.#activeScopes, signal);
-    scope.startTimeout(delayMs);
-    await new Promise((resolve) => scope.signal.addEventListener("abort", resolve));
+  sleep(delayMs: number, signal?: AbortSignal): Promise<void> {
+    return sleep(delayMs, signal, this.#closing.signal);
   }
 
   get #currentUrl(): string {
@@ -134,7 +122,7 @@ export class Transport {
     const urlCount = this.urls.length;
     const { timeoutMs: totalMs = this.defaultTimeoutMs, overloadTimeoutMs } = request;
     const backoff = new Backoff(Math.max(totalMs, overloadTimeoutMs ?? 0));
-    let deadline = performance.now() + totalMs;
+    let endsAt = performance.now() + totalMs;
     let failedRounds = 0;
     /** The last 429 of the current round. */
     let rejection: DndError | undefined;
@@ -144,7 +132,7 @@ export class Transport {
 
     for (let attempt = 1; ; attempt++) {
       const url = this.#currentUrl;
-      const remainingMs = deadline - performance.now();
+      const remainingMs = endsAt - performance.now();
       const timeoutMs = reservesTimeForFailover ? remainingMs / 2 : remainingMs;
 
       try {
@@ -174,11 +162,11 @@ export class Transport {
         }
         if (rejection === undefined) {
           failedRounds++;
-          if (failedRounds >= MAX_ROUNDS || performance.now() + delayMs >= deadline) {
+          if (failedRounds >= MAX_ROUNDS || performance.now() + delayMs >= endsAt) {
             throw error;
           }
         } else if (overloadTimeoutMs !== undefined) {
-          deadline = performance.now() + delayMs + totalMs;
+          endsAt = performance.now() + delayMs + totalMs;
         }
 
         rejection = undefined;
@@ -192,21 +180,21 @@ export class Transport {
     { url, timeoutMs, handle }: { url: string; timeoutMs: number; handle: ResponseHandler<T> },
   ): Promise<T> {
     request.signal?.throwIfAborted();
-    if (this.#isClosed) {
+    if (this.isClosed) {
       const reason = "the client is closed";
       throw requestError(request, { code: "closed", reason, outcome: "not-applied" });
     }
 
-    const scope = new AbortScope(this.#activeScopes, request.signal);
-    scope.startTimeout(timeoutMs);
+    const deadline = new Deadline({ timeoutMs, signal: request.signal });
+    deadline.abortWith(this.#closing.signal);
 
     try {
-      const response = await scope.race(this.#fetch(request, { url, signal: scope.signal }));
-      scope.signal.throwIfAborted();
-      return await scope.race(handle({ url, response, scope }));
+      const response = await deadline.wait(this.#fetch(request, { url, signal: deadline.signal }));
+      deadline.signal.throwIfAborted();
+      return await deadline.wait(handle({ url, response, deadline }));
     } catch (error) {
-      scope.release();
-      throw this.#translateError(error, { request, url, scope });
+      deadline.release();
+      throw this.#translateError(error, { request, url, deadline });
     }
   }
 
@@ -240,21 +228,21 @@ export class Transport {
   /** Converts the error of an attempt into a `DndError`, or into the caller's abort reason. */
   #translateError(
     cause: unknown,
-    { request, url, scope }: { request: ApiRequest; url: string; scope: AbortScope },
+    { request, url, deadline }: { request: ApiRequest; url: string; deadline: Deadline },
   ): unknown {
-    if (cause instanceof DndError) {
+    if (cause instanceof DndError && !deadline.hasExpired) {
       return cause;
     }
     if (request.signal?.aborted === true) {
       return request.signal.reason;
     }
-    if (this.#isClosed) {
+    if (this.isClosed) {
       const reason = "the client was closed during the request";
       return requestError(request, { code: "closed", reason, outcome: "unknown" });
     }
-    if (scope.isTimedOut) {
+    if (deadline.hasExpired) {
       const reason = `the request to ${url} timed out`;
-      return requestError(request, { code: "timeout", reason, outcome: "unknown", cause });
+      return requestError(request, { code: "timeout", reason, outcome: "unknown" });
     }
 
     return unreachableError(request, { url, cause });

@@ -6,7 +6,7 @@
 // Its cost therefore depends on the size of the difference, not on the size of the store. Each page
 // is repaired before the next is requested, so a session that fails keeps its progress. The same
 // session serves bootstrap and handoff, which are only larger differences.
-import { withTimeout } from "@dnd/async";
+import { sleep, withTimeout } from "@dnd/async";
 import {
   bucketOf,
   BUCKETS_PER_PARTITION,
@@ -14,7 +14,6 @@ import {
   partitionOf,
   type RpcResponse,
 } from "@dnd/protocol";
-import { sleep } from "../_async.ts";
 import { mergeReplicated, type NodeContext } from "../context.ts";
 import { displayName, type Member } from "../member.ts";
 import { ALL_PARTITIONS, type PartitionSet } from "../placement/partition_set.ts";

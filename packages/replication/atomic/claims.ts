@@ -9,11 +9,10 @@
 //
 // This is not consensus. A replica that does not respond is skipped, so a crash or a network
 // partition can still give a key two primaries. "Claims" in the protocol's SPEC.md has the rules.
-import { batched } from "@dnd/async";
+import { batched, resultWithin, sleep } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import pLimit from "p-limit";
-import { resultWithin, sleep } from "../_async.ts";
 import type { Member } from "../member.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { RpcClient } from "../rpc/client.ts";

@@ -3,10 +3,11 @@
 // the previous value, and either the write or the update would be lost, on a healthy cluster. To
 // prevent that, the coordinator sends the newest entry of all replicas along with the update. It
 // does so whichever replica has it, because it cannot know yet which one will act as the primary.
+import { resultWithin } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
-import { gatherResponses, resultWithin } from "../_async.ts";
 import type { NodeContext } from "../context.ts";
 import { HEDGE_DELAY_MS, newestRecord } from "../coordinator/read.ts";
+import { gatherResponses } from "../gather_responses.ts";
 
 /**
  * Returns the entry or tombstone that the primary replica should merge before it applies an update

@@ -1,8 +1,8 @@
 // Listing keys in order. Keys are partitioned by hash, so every page needs every partition. The
 // coordinator starts with its own replicas and then queries as few peers as cover the rest.
 import { DndError } from "@dnd/api";
+import { resultWithin } from "@dnd/async";
 import { type ListedEntry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
-import { resultWithin } from "../_async.ts";
 import type { NodeContext } from "../context.ts";
 import type { Member } from "../member.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";

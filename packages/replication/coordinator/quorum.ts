@@ -8,8 +8,7 @@
 // A coordinator waits only while a quorum may still form: for a response, for a transfer, or to
 // learn the state of a member. Once too many replicas are known to have failed, it gives up.
 import { DndError } from "@dnd/api";
-import { offAbort, onAbort } from "@dnd/async";
-import { sleep } from "../_async.ts";
+import { offAbort, onAbort, sleep } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
 import { displayName, type Member } from "../member.ts";
 import type { Placement } from "../placement/placement.ts";

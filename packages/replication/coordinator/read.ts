@@ -1,11 +1,11 @@
 // The read path (Dynamo, section 4.5). A plain read uses one replica, the local one if possible. A
 // quorum read compares several, and returns the newest version.
 import { DndError } from "@dnd/api";
-import { withTimeout } from "@dnd/async";
+import { resultWithin, withTimeout } from "@dnd/async";
 import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
 import { isLive, type RecordForm, type Records, supersedes } from "@dnd/store/replica";
-import { gatherResponses, resultWithin } from "../_async.ts";
 import type { NodeContext } from "../context.ts";
+import { gatherResponses } from "../gather_responses.ts";
 import type { Member } from "../member.ts";
 import type { ReadResponse } from "../rpc/peer_channel.ts";
 import {

@@ -5,9 +5,10 @@
 // it has data of a partition that is not assigned to it, which the rebalancer hands off like any
 // other (rebalance/rebalancer.ts).
 import { DndError, hasCode } from "@dnd/api";
+import { resultWithin } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
-import { gatherResponses, resultWithin } from "../_async.ts";
 import { applyLocal, isDiskError, type NodeContext } from "../context.ts";
+import { gatherResponses } from "../gather_responses.ts";
 import { HEDGE_DELAY_MS } from "./read.ts";
 
 /** Sends an entry to every replica, and waits until one node, ideally this one, has stored it. */

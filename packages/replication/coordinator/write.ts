@@ -89,7 +89,7 @@ export async function write(
 /**
  * Returns the number of replicas that have acknowledged a write.
  *
- * @throws {ReplicationError} `quorum-unavailable` unless they are a quorum
+ * @throws {DndError} `quorum-unavailable` unless they are a quorum
  */
 export function countAcks(key: string, result: QuorumResult, required: number): number {
   const { responses, reachedQuorum, shortfall } = result;

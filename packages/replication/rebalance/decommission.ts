@@ -1,7 +1,7 @@
 // Removing a running node (Dynamo, section 4.9). The node takes itself out of the assignment, and
 // ordinary rebalancing then hands all its partitions off.
 import { DndError } from "@dnd/api";
-import { sleep } from "../_async.ts";
+import { sleep } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
 import { fetchInSyncPartitions } from "../diagnostics.ts";
 import type { Member } from "../member.ts";

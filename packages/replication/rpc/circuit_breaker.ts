@@ -7,7 +7,7 @@
 // once, and only a background probe is sent until the peer responds again.
 //
 // Both stages depend on silence, not on latency. A busy peer is slow, but it keeps responding.
-import { sleep } from "../_async.ts";
+import { sleep } from "@dnd/async";
 import { isRpcError, notDeliveredError } from "./transport.ts";
 
 const SILENCE_THRESHOLD_MS = 250;

@@ -1,6 +1,5 @@
-import { setTimeout } from "node:timers/promises";
 import type { CallOptions } from "@dnd/api";
-import { Backoff } from "@dnd/async";
+import { Backoff, sleep } from "@dnd/async";
 import type { WriteOptions } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
 import { type Operation, type OperationResult, runBatch } from "./batch.ts";
@@ -52,7 +51,7 @@ export async function runBulkBatch(
       return operations.map((_, index) => results[index] ?? rejection);
     }
     // If the signal aborts the wait, the next round throws its reason.
-    await setTimeout(delayMs, undefined, { signal }).catch(() => undefined);
+    await sleep(delayMs, signal);
   }
 
   return results;

@@ -1,5 +1,5 @@
 import type { CallOptions } from "@dnd/api";
-import { SharedDeadlines, withTimeout } from "@dnd/async";
+import { SharedDeadlines } from "@dnd/async";
 import { toDndError } from "./errors.ts";
 
 export const DEFAULT_TIMEOUT_MS = 10_000;
@@ -10,7 +10,7 @@ export const DEFAULT_TIMEOUT_MS = 10_000;
  */
 const GRACE_MS = 250;
 
-const defaultDeadlines = new SharedDeadlines({ timeoutMs: DEFAULT_TIMEOUT_MS, graceMs: GRACE_MS });
+const deadlines = new SharedDeadlines({ timeoutMs: DEFAULT_TIMEOUT_MS, graceMs: GRACE_MS });
 
 /**
  * Runs an API operation under the caller's timeout and abort signal. The returned promise settles
@@ -21,15 +21,12 @@ const defaultDeadlines = new SharedDeadlines({ timeoutMs: DEFAULT_TIMEOUT_MS, gr
  */
 export async function withDeadline<T>(
   run: (signal: AbortSignal) => Promise<T>,
-  { signal, timeoutMs = DEFAULT_TIMEOUT_MS }: CallOptions = {},
+  options: CallOptions = {},
 ): Promise<T> {
   try {
-    if (signal === undefined && timeoutMs === DEFAULT_TIMEOUT_MS) {
-      return await defaultDeadlines.run(run);
-    }
-    return await withTimeout(run, { timeoutMs, signal, graceMs: GRACE_MS });
+    return await deadlines.run(run, options);
   } catch (error) {
-    signal?.throwIfAborted();
+    options.signal?.throwIfAborted();
     throw toDndError(error);
   }
 }

@@ -6,10 +6,6 @@ import { withDeadline } from "./deadline.ts";
 const hang = () => new Promise<never>(() => undefined);
 
 describe("withDeadline", () => {
-  it("times out with an unknown outcome if the operation ignores its signal", async () => {
-    await rejects(withDeadline(hang, { timeoutMs: 1 }), { code: "timeout", outcome: "unknown" });
-  });
-
   it("prefers the error with which the operation reacts to the timeout", async () => {
     const write = async (signal: AbortSignal) => {
       await once(signal, "abort");

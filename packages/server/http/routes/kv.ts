@@ -120,8 +120,9 @@ function getRoute(core: Core, { standalone }: KvRouteOptions): Route {
     async handle(ctx, { query }) {
       const key = keyFromPath(ctx);
 
-      const signal = query.timeout === undefined ? undefined : AbortSignal.timeout(query.timeout);
-      const entry = await getEntry(core, key, { r: query.r, signal });
+      const entry = await withDeadline((signal) => getEntry(core, key, { r: query.r, signal }), {
+        timeoutMs: query.timeout,
+      });
       if (entry?.value === undefined) {
         throw keyNotFoundError(key);
       }

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
+import { getEventListeners, once } from "node:events";
 import { expect } from "chai";
-import { SharedDeadlines, withTimeout } from "./timeout.ts";
+import { Deadline, SharedDeadlines, withTimeout } from "./deadline.ts";
+import { sleep } from "./delay.ts";
 
 const never = new Promise<never>(() => {});
 
@@ -17,7 +18,10 @@ describe("withTimeout", () => {
       return never;
     };
 
-    await assert.rejects(withTimeout(operation, { timeoutMs: 1 }), { code: "timeout" });
+    await assert.rejects(withTimeout(operation, { timeoutMs: 1 }), {
+      code: "timeout",
+      outcome: "unknown",
+    });
     expect(received?.aborted).to.equal(true);
   });
 
@@ -39,6 +43,31 @@ describe("withTimeout", () => {
       withTimeout(() => assert.fail("started"), { signal }),
       /cancelled/,
     );
+  });
+});
+
+describe("Deadline", () => {
+  it("applies only its latest time limit", async () => {
+    const deadline = new Deadline({ timeoutMs: 1 });
+
+    deadline.restart(undefined);
+    await deadline.wait(sleep(10));
+    deadline.restart(1);
+
+    await assert.rejects(deadline.wait(never), { code: "timeout" });
+    expect(deadline.hasExpired).to.equal(true);
+  });
+
+  it("rejects later waits with the reason of whichever signal aborted", async () => {
+    const [first, second] = [new AbortController(), new AbortController()];
+    const deadline = new Deadline({ signal: first.signal });
+    deadline.abortWith(second.signal);
+
+    second.abort(new Error("cancelled"));
+
+    await assert.rejects(deadline.wait(never), /cancelled/);
+    expect(deadline.signal.aborted).to.equal(true);
+    expect(getEventListeners(first.signal, "abort")).to.deep.equal([]);
   });
 });
 

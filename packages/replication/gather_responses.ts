@@ -1,22 +1,4 @@
-// Small promise utilities. They use only the global timers, which the simulator replaces.
 import { withTimeout } from "@dnd/async";
-
-export function sleep(delayMs: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, delayMs));
-}
-
-/** For callers with a fallback: resolves to undefined if the promise rejects or is too slow. */
-export function resultWithin<T>(promise: Promise<T>, timeoutMs: number): Promise<T | undefined> {
-  // Unlike `withTimeout`, this creates no error. In a burst, every request reaches its hedge delay.
-  return new Promise((resolve) => {
-    const timer = setTimeout(() => resolve(undefined), timeoutMs);
-    const finish = (result?: T) => {
-      clearTimeout(timer);
-      resolve(result);
-    };
-    promise.then(finish, () => finish());
-  });
-}
 
 const GIVE_UP_POLL_INTERVAL_MS = 25;
 

@@ -1,0 +1,207 @@
+// Every wait for a disk, a peer or a node ends at a deadline. A deadline both aborts the operation,
+// through its signal, and ends the wait. The signal alone is not enough: a stalled disk ignores it,
+// and `fetch` in Node.js can lose track of it after a garbage collection (nodejs/undici#3644).
+import { DndError } from "@dnd/api";
+import { createSharedController, offAbort, onAbort } from "./abort.ts";
+
+/** The longest delay that a timer supports, about 24.8 days. */
+export const MAX_TIMEOUT_MS: number = 2 ** 31 - 1;
+
+/** Operations that start within this time share a deadline, so each may get this much extra. */
+const SHARING_WINDOW_MS = 50;
+
+/** Options of {@linkcode Deadline} and {@linkcode withTimeout}. */
+export interface TimeoutOptions {
+  /** The time limit in milliseconds. Default: none, so only `signal` ends the wait. */
+  timeoutMs?: number | undefined;
+  /** Ends the wait at once. */
+  signal?: AbortSignal | undefined;
+  /**
+   * How long the operation may take to settle after its signal has aborted at the timeout. This
+   * lets it report a more precise error than "timed out". Default: 0.
+   */
+  graceMs?: number | undefined;
+}
+
+/** A time limit for any number of waits. For a single one, use {@linkcode withTimeout}. */
+export class Deadline {
+  readonly #graceMs: number;
+  readonly #parentSignals: AbortSignal[] = [];
+  /** Rejects each wait that has not settled yet. */
+  readonly #waits = new Set<(reason: unknown) => void>();
+  /** Created on demand, because a signal costs more than the rest of a deadline. */
+  #controller: AbortController | undefined;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #hasExpired = false;
+  /** Set once waiting is over, which is after the grace period. */
+  #end: { reason: unknown } | undefined;
+
+  constructor({ timeoutMs, signal, graceMs = 0 }: TimeoutOptions) {
+    this.#graceMs = graceMs;
+    this.restart(timeoutMs);
+    this.abortWith(signal);
+  }
+
+  /** Aborts at the timeout, or when the deadline is aborted. */
+  get signal(): AbortSignal {
+    if (this.#controller === undefined) {
+      this.#controller = createSharedController();
+      if (this.#end !== undefined) {
+        this.#controller.abort(this.#end.reason);
+      }
+    }
+    return this.#controller.signal;
+  }
+
+  /** Whether the timeout has passed. An abort does not count. */
+  get hasExpired(): boolean {
+    return this.#hasExpired;
+  }
+
+  /**
+   * Settles like `promise`, unless the deadline ends first. Once all waits have settled, the timer
+   * no longer keeps the process alive.
+   *
+   * @throws {DndError} `timeout`, with the outcome `unknown`; or the reason of an abort
+   */
+  async wait<T>(promise: Promise<T>): Promise<T> {
+    let fail: (reason: unknown) => void = () => {};
+    try {
+      return await new Promise<T>((resolve, reject) => {
+        promise.then(resolve, reject);
+        fail = reject;
+        this.#waits.add(fail);
+        // In a browser, a timer is only a number.
+        this.#timer?.ref?.();
+        if (this.#end !== undefined) {
+          fail(this.#end.reason);
+        }
+      });
+    } finally {
+      this.#waits.delete(fail);
+      if (this.#waits.size === 0) {
+        this.#timer?.unref?.();
+      }
+    }
+  }
+
+  /** Replaces the time limit with one that starts now. Without `timeoutMs`, there is none. */
+  restart(timeoutMs: number | undefined): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    if (timeoutMs !== undefined) {
+      this.#timer = setTimeout(() => this.#expire(timeoutMs), Math.min(timeoutMs, MAX_TIMEOUT_MS));
+    }
+  }
+
+  /** Makes the deadline abort when a signal does, with the same reason. */
+  abortWith(signal: AbortSignal | undefined): void {
+    if (signal?.aborted === true) {
+      this.abort(signal.reason);
+    } else if (signal !== undefined) {
+      this.#parentSignals.push(signal);
+      onAbort(signal, this.#onParentAbort);
+    }
+  }
+
+  /** Ends all waits and aborts the signal, without a grace period. */
+  abort(reason?: unknown): void {
+    this.release();
+    this.#end ??= { reason };
+    for (const fail of this.#waits) {
+      fail(reason);
+    }
+    this.#controller?.abort(reason);
+  }
+
+  /** Frees the timer and the listeners of finished work, without aborting the signal. */
+  release(): void {
+    this.restart(undefined);
+    for (const signal of this.#parentSignals) {
+      offAbort(signal, this.#onParentAbort);
+    }
+  }
+
+  readonly #onParentAbort = (): void => {
+    this.abort(this.#parentSignals.find(({ aborted }) => aborted)?.reason);
+  };
+
+  #expire(timeoutMs: number): void {
+    this.#hasExpired = true;
+    const error = new DndError("timeout", `Timed out after ${timeoutMs} ms`);
+
+    if (this.#graceMs > 0 && this.#waits.size > 0) {
+      this.#timer = setTimeout(() => this.abort(error), this.#graceMs);
+      this.#controller?.abort(error);
+    } else {
+      this.abort(error);
+    }
+  }
+}
+
+/**
+ * Waits for an operation, but no longer than a timeout.
+ *
+ * @param operation a promise, or a function that receives a signal which aborts when the wait ends
+ * @throws {DndError} `timeout` at the timeout; the reason of `options.signal` if that aborts first
+ * @example
+ * ```ts
+ * import { setTimeout } from "node:timers/promises";
+ * import { withTimeout } from "@dnd/async";
+ *
+ * const slow = (signal: AbortSignal) => setTimeout(60_000, "done", { signal });
+ * await withTimeout(slow, { timeoutMs: 10 }).catch((error) => console.log(error.code)); // timeout
+ * ```
+ */
+export async function withTimeout<T>(
+  operation: Promise<T> | ((signal: AbortSignal) => Promise<T>),
+  options: TimeoutOptions,
+): Promise<T> {
+  const deadline = new Deadline(options);
+  try {
+    if (typeof operation !== "function") {
+      return await deadline.wait(operation);
+    }
+    options.signal?.throwIfAborted();
+    return await deadline.wait(operation(deadline.signal));
+  } finally {
+    deadline.release();
+  }
+}
+
+/**
+ * {@linkcode withTimeout} with a default timeout, for requests that are too frequent to afford a
+ * timer and a signal each. Those that start at about the same time with the defaults share one
+ * deadline, whose signal may therefore abort after their operation has finished.
+ */
+export class SharedDeadlines {
+  readonly #timeoutMs: number;
+  readonly #graceMs: number;
+  #current: Deadline | undefined;
+  #sharedUntil = 0;
+
+  constructor({ timeoutMs, graceMs }: { timeoutMs: number; graceMs: number }) {
+    this.#timeoutMs = timeoutMs;
+    this.#graceMs = graceMs;
+  }
+
+  /** Runs an operation like {@linkcode withTimeout}. */
+  run<T>(
+    operation: (signal: AbortSignal) => Promise<T>,
+    { timeoutMs = this.#timeoutMs, signal }: Omit<TimeoutOptions, "graceMs"> = {},
+  ): Promise<T> {
+    const graceMs = this.#graceMs;
+    if (signal !== undefined || timeoutMs !== this.#timeoutMs) {
+      return withTimeout(operation, { timeoutMs, signal, graceMs });
+    }
+
+    if (this.#current === undefined || performance.now() >= this.#sharedUntil) {
+      this.#current = new Deadline({ timeoutMs: timeoutMs + SHARING_WINDOW_MS, graceMs });
+      this.#sharedUntil = performance.now() + SHARING_WINDOW_MS;
+      // Otherwise, each operation that runs alone would add the signal's listener and remove it.
+      onAbort(this.#current.signal, () => {});
+    }
+    const deadline = this.#current;
+    return deadline.wait(operation(deadline.signal));
+  }
+}

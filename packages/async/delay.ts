@@ -1,0 +1,32 @@
+// Waits that end without an error.
+import { offAbort, onAbort } from "./abort.ts";
+
+/** Waits for `delayMs`. Resolves early if one of the signals aborts. */
+export function sleep(delayMs: number, ...signals: (AbortSignal | undefined)[]): Promise<void> {
+  return new Promise((resolve) => {
+    const finish = () => {
+      clearTimeout(timer);
+      signals.forEach((signal) => offAbort(signal, finish));
+      resolve();
+    };
+    const timer = setTimeout(finish, delayMs);
+    signals.forEach((signal) => onAbort(signal, finish));
+
+    if (signals.some((signal) => signal?.aborted)) {
+      finish();
+    }
+  });
+}
+
+/** For callers with a fallback: resolves to undefined if the promise rejects or is too slow. */
+export function resultWithin<T>(promise: Promise<T>, timeoutMs: number): Promise<T | undefined> {
+  // Unlike `withTimeout`, this creates no error. In a burst, every request reaches its hedge delay.
+  return new Promise((resolve) => {
+    const timer = setTimeout(() => resolve(undefined), timeoutMs);
+    const finish = (result?: T) => {
+      clearTimeout(timer);
+      resolve(result);
+    };
+    promise.then(finish, () => finish());
+  });
+}
