@@ -1,14 +1,77 @@
-import type { DndError } from "@dnd/api";
+import { once } from "node:events";
+import { createServer, type RequestListener, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import type { DndError, DndErrorCode } from "@dnd/api";
 import { expect } from "chai";
 import { type Client, createClient } from "./create_client.ts";
-import { FakeNode } from "./testing/fake_node.ts";
 
-/** Gives each test of the enclosing suite a new fake node, and a client that is connected to it. */
-export function useFakeNode(): { readonly node: FakeNode; readonly client: Client } {
-  const fixture = {} as { node: FakeNode; client: Client };
+/**
+ * An HTTP server that responds as a test tells it to. It stores nothing: by default, every read
+ * finds no key and every write succeeds. Tests that need stored data use real nodes, in
+ * `@dnd/server` and `tools/e2e`.
+ */
+export class ScriptedNode {
+  /** The method and URL of every request so far, such as `GET /kv/a`. */
+  readonly requests: string[] = [];
+  readonly #handlers = new Map<string | undefined, RequestListener>();
+  readonly #server = createServer((request, response) => {
+    this.requests.push(`${request.method} ${request.url}`);
+    const handler = this.#handlers.get(request.method) ?? this.#handlers.get(undefined);
+    (handler ?? respondByDefault)(request, response);
+  });
+
+  /** Starts a node on a free loopback port. */
+  static async start(): Promise<ScriptedNode> {
+    const node = new ScriptedNode();
+    await once(node.#server.listen(0, "127.0.0.1"), "listening");
+    return node;
+  }
+
+  /** The base URL, while the node is running. */
+  get url(): string {
+    return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+  }
+
+  /** Passes later requests to `handler`, optionally for one method only. */
+  respond(handler: RequestListener, { method }: { method?: string } = {}): void {
+    this.#handlers.set(method, handler);
+  }
+
+  /** Drops all connections and stops listening. Safe to call twice. */
+  async stop(): Promise<void> {
+    this.#server.closeAllConnections();
+    await new Promise((resolve) => this.#server.close(resolve));
+  }
+}
+
+const respondByDefault: RequestListener = ({ method }, response) => {
+  if (method === "GET") {
+    sendProblem(response, { status: 404, code: "not-found" });
+  } else {
+    response.writeHead(200, { etag: '"1"' }).end();
+  }
+};
+
+/** Responds with status 200 and a JSON body. */
+export function sendJson(response: ServerResponse, body: object): void {
+  response.writeHead(200, { "content-type": "application/json" }).end(JSON.stringify(body));
+}
+
+/** Responds with a problem document (RFC 9457). */
+export function sendProblem(
+  response: ServerResponse,
+  problem: { status: number; code: DndErrorCode },
+): void {
+  response.writeHead(problem.status, { "content-type": "application/problem+json" });
+  response.end(JSON.stringify({ detail: problem.code, ...problem }));
+}
+
+/** Gives each test of the enclosing suite a new scripted node, and a client that is connected to it. */
+export function useScriptedNode(): { readonly node: ScriptedNode; readonly client: Client } {
+  const fixture = {} as { node: ScriptedNode; client: Client };
 
   beforeEach(async () => {
-    fixture.node = await FakeNode.start();
+    fixture.node = await ScriptedNode.start();
     fixture.client = createClient({ urls: [fixture.node.url] });
   });
 

@@ -1,27 +1,15 @@
-import { keyValueContract } from "@dnd/api/contract";
 import { expect } from "chai";
-import { rejectionOf, useFakeNode } from "./_test_utils.ts";
+import { rejectionOf, sendJson, sendProblem, useScriptedNode } from "./_test_utils.ts";
 import { createClient } from "./create_client.ts";
-import { FakeNode, sendJson, sendProblem } from "./testing/fake_node.ts";
 
 describe("createClient()", () => {
-  let node: FakeNode;
-
-  before(async () => {
-    node = await FakeNode.start();
-  });
-
-  after(() => node.stop());
-
   it("rejects port 6000, which fetch blocks, and suggests the web port", () => {
     expect(() => createClient({ urls: ["http://127.0.0.1:6000"] })).to.throw(/6080/);
   });
-
-  keyValueContract("HTTP client", async () => createClient({ urls: [node.url] }));
 });
 
 describe("Client", () => {
-  const fixture = useFakeNode();
+  const fixture = useScriptedNode();
 
   it("sends the consistency level with a timeout shorter than its own", async () => {
     const { node, client } = fixture;
@@ -33,7 +21,7 @@ describe("Client", () => {
 
   it("reads the replica counts of a write from the Dnd-Replicas header", async () => {
     const { node, client } = fixture;
-    node.intercept((_, response) => {
+    node.respond((_, response) => {
       response.writeHead(200, { etag: '"v1"', "dnd-replicas": "acked=3, required=2, replicas=5" });
       response.end();
     });
@@ -52,7 +40,7 @@ describe("Client", () => {
       acked: 1,
       required: 2,
     } as const;
-    node.intercept((_, response) => {
+    node.respond((_, response) => {
       response.setHeader("x-request-id", "r1").setHeader("retry-after", "2");
       sendProblem(response, problem);
     });
@@ -64,10 +52,10 @@ describe("Client", () => {
 
   it("reports an unknown outcome when a prefix delete fails halfway", async () => {
     const { node, client } = fixture;
-    await client.put("k1", 1);
-    await client.put("k2", 1);
+    const items = ["k1", "k2"].map((key) => ({ key, etag: '"1"', modified: new Date() }));
+    node.respond((_, response) => sendJson(response, { items }), { method: "GET" });
     const results = [{ status: 503, code: "not-ready", outcome: "not-applied" }, { status: 204 }];
-    node.intercept((_, response) => sendJson(response, { results }), { method: "POST" });
+    node.respond((_, response) => sendJson(response, { results }), { method: "POST" });
 
     const error = await rejectionOf(client.deletePrefix("k"));
 
@@ -76,14 +64,14 @@ describe("Client", () => {
 
   it("does not mistake another server's 404 for an absent key", async () => {
     const { node, client } = fixture;
-    node.intercept((_, response) => response.writeHead(404).end("<h1>Not Found</h1>"));
+    node.respond((_, response) => response.writeHead(404).end("<h1>Not Found</h1>"));
 
     expect(await rejectionOf(client.get("k"))).to.include({ code: "invalid-response" });
   });
 
   it("rejects a successful response that does not come from a dnd node", async () => {
     const { node, client } = fixture;
-    node.intercept((_, response) => response.writeHead(200).end("<h1>Hello</h1>"));
+    node.respond((_, response) => response.writeHead(200).end("<h1>Hello</h1>"));
 
     expect(await rejectionOf(client.get("k"))).to.include({ code: "invalid-response" });
     expect(await rejectionOf(client.list())).to.include({ code: "invalid-response" });

@@ -3,11 +3,11 @@ import { cp, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { useFakeNode } from "../_test_utils.ts";
+import { useScriptedNode } from "../_test_utils.ts";
 import type * as SessionModule from "./session.ts";
 
 describe("@dnd/client/session without express-session", () => {
-  const fixture = useFakeNode();
+  const fixture = useScriptedNode();
   let directory: string;
   let adapters: typeof SessionModule;
 
@@ -28,7 +28,7 @@ describe("@dnd/client/session without express-session", () => {
 
     await store.set("id", { user: "Jack" });
 
-    expect(await store.get("id")).to.deep.equal({ user: "Jack" });
+    expect(fixture.node.requests[0]).to.include("PUT /kv/session/id");
   });
 
   it("names the missing package when an Express store is created", () => {

@@ -1,3 +1,6 @@
+// The package eventsource-parser does not fit, because its releases for Node.js 20 drop the id of
+// a block without data. A watch that has received no change resumes from the id of a heartbeat.
+
 /** One block of an event stream. A block without `data` is a heartbeat or only sets a field. */
 export interface ServerSentEvent {
   type: string;

@@ -1,17 +1,16 @@
 import { expect } from "chai";
-import { fetchIgnoringSignal, rejectionOf } from "../_test_utils.ts";
+import { fetchIgnoringSignal, rejectionOf, ScriptedNode, sendProblem } from "../_test_utils.ts";
 import { type Client, createClient } from "../create_client.ts";
-import { FakeNode, sendProblem } from "../testing/fake_node.ts";
 
 describe("Transport", () => {
-  let first: FakeNode;
-  let second: FakeNode;
+  let first: ScriptedNode;
+  let second: ScriptedNode;
   let urls: string[];
   let client: Client;
 
   beforeEach(async () => {
-    first = await FakeNode.start();
-    second = await FakeNode.start();
+    first = await ScriptedNode.start();
+    second = await ScriptedNode.start();
     urls = [first.url, second.url];
     client = createClient({ urls, fetch: fetchIgnoringSignal });
   });
@@ -26,11 +25,10 @@ describe("Transport", () => {
   describe("failover", () => {
     it("uses one node until it fails, then stays with the next", async () => {
       await client.put("k", 1);
-      expect(await client.get("k")).to.equal(1);
+      await client.get("k");
 
       await first.stop();
-      // Fake nodes do not replicate, so the second one does not have the key.
-      expect(await client.get("k")).to.equal(undefined);
+      await client.get("k");
       await client.put("k", 2);
 
       expect(first.requests).to.deep.equal(["PUT /kv/k", "GET /kv/k"]);
@@ -38,7 +36,7 @@ describe("Transport", () => {
     });
 
     it("retries a read after the connection breaks", async () => {
-      first.intercept((request) => request.socket.destroy());
+      first.respond((request) => request.socket.destroy());
 
       await client.get("k");
 
@@ -46,7 +44,7 @@ describe("Transport", () => {
     });
 
     it("leaves a read enough time for the next node when the first one hangs", async () => {
-      first.intercept(neverRespond);
+      first.respond(neverRespond);
 
       expect(await client.get("k", { timeoutMs: 4000 })).to.equal(undefined);
     });
@@ -58,7 +56,7 @@ describe("Transport", () => {
       { status: 429, code: "too-many-requests" },
     ] as const) {
       it(`retries a write on the next node after ${problem.code}`, async () => {
-        first.intercept((_, response) => sendProblem(response, problem));
+        first.respond((_, response) => sendProblem(response, problem));
 
         await client.put("k", 1);
 
@@ -72,7 +70,7 @@ describe("Transport", () => {
       { status: 412, code: "precondition-failed" },
     ] as const) {
       it(`does not retry a write after ${problem.code}`, async () => {
-        first.intercept((_, response) => sendProblem(response, problem));
+        first.respond((_, response) => sendProblem(response, problem));
 
         const error = await rejectionOf(client.put("k", 1));
 
@@ -82,7 +80,7 @@ describe("Transport", () => {
     }
 
     it("does not retry a write after the connection breaks", async () => {
-      first.intercept((request) => request.socket.destroy());
+      first.respond((request) => request.socket.destroy());
 
       const error = await rejectionOf(client.delete("k"));
 
@@ -111,7 +109,7 @@ describe("Transport", () => {
 
   describe("cancellation", () => {
     it("times out a write with an unknown outcome, at the call's own timeout", async () => {
-      first.intercept(neverRespond);
+      first.respond(neverRespond);
       await using clientWithoutTimeout = createClient({ urls, timeoutMs: Infinity });
 
       const error = await rejectionOf(clientWithoutTimeout.put("k", 1, { timeoutMs: 100 }));
@@ -120,7 +118,7 @@ describe("Transport", () => {
     });
 
     it("applies the client's timeout instead of the default", async () => {
-      first.intercept(neverRespond);
+      first.respond(neverRespond);
       await using defaultClient = createClient({ urls: [first.url] });
       await using impatientClient = createClient({ urls: [first.url], timeoutMs: 100 });
 
@@ -135,7 +133,7 @@ describe("Transport", () => {
     it("rejects with the reason of the caller's signal", async () => {
       const controller = new AbortController();
       const reason = new Error("Cancelled by the caller");
-      first.intercept(() => controller.abort(reason));
+      first.respond(() => controller.abort(reason));
 
       const error = await rejectionOf(client.get("k", { signal: controller.signal }));
 

@@ -1,7 +1,6 @@
 import { expect } from "chai";
-import { rejectionOf, useFakeNode } from "../_test_utils.ts";
+import { rejectionOf, sendJson, useScriptedNode } from "../_test_utils.ts";
 import type { Client } from "../create_client.ts";
-import { sendJson } from "../testing/fake_node.ts";
 
 const UPDATES: Record<string, (client: Client) => Promise<unknown>> = {
   increment: (client) => client.increment("k"),
@@ -10,13 +9,13 @@ const UPDATES: Record<string, (client: Client) => Promise<unknown>> = {
 };
 
 describe("atomic updates over HTTP", () => {
-  const fixture = useFakeNode();
+  const fixture = useScriptedNode();
 
   for (const [name, send] of Object.entries(UPDATES)) {
     it(`does not resend ${name}() after the connection is lost`, async () => {
       const { node, client } = fixture;
       const method = name === "patch" ? "PATCH" : "POST";
-      node.intercept((request) => request.socket.destroy(), { method });
+      node.respond((request) => request.socket.destroy(), { method });
 
       expect(await rejectionOf(send(client))).to.include({ outcome: "unknown" });
       expect(node.requests.filter((line) => line.startsWith(method))).to.have.length(1);
@@ -26,7 +25,7 @@ describe("atomic updates over HTTP", () => {
   it("gives up update() when conflicts last until the timeout", async () => {
     const { node, client } = fixture;
     const results = [{ status: 412, code: "precondition-failed", outcome: "not-applied" }];
-    node.intercept((_request, response) => sendJson(response, { results }), { method: "POST" });
+    node.respond((_request, response) => sendJson(response, { results }), { method: "POST" });
 
     const error = await rejectionOf(client.update("k", () => 1, { timeoutMs: 200 }));
 

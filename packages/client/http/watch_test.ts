@@ -1,8 +1,7 @@
 import type { Change } from "@dnd/api";
 import { expect } from "chai";
 import type { ServerResponse } from "node:http";
-import { fetchIgnoringSignal } from "../_test_utils.ts";
-import { FakeNode } from "../testing/fake_node.ts";
+import { fetchIgnoringSignal, ScriptedNode } from "../_test_utils.ts";
 import { Transport } from "./transport.ts";
 import { watchChanges } from "./watch.ts";
 
@@ -16,10 +15,10 @@ function deleteEvent(key: string): string {
 
 /** Makes a node open an event stream for each request, and lets `respond` write the events. */
 function serveEvents(
-  node: FakeNode,
+  node: ScriptedNode,
   respond: (response: ServerResponse, lastEventId: string | undefined) => void,
 ): void {
-  node.intercept((request, response) => {
+  node.respond((request, response) => {
     response.writeHead(200, { "content-type": "text/event-stream" });
     respond(response, request.headers["last-event-id"] as string | undefined);
   });
@@ -38,13 +37,13 @@ async function take(changes: AsyncIterable<Change>, count: number): Promise<Chan
 }
 
 describe("watchChanges()", () => {
-  let first: FakeNode;
-  let second: FakeNode;
+  let first: ScriptedNode;
+  let second: ScriptedNode;
   let transport: Transport;
 
   beforeEach(async () => {
-    first = await FakeNode.start();
-    second = await FakeNode.start();
+    first = await ScriptedNode.start();
+    second = await ScriptedNode.start();
     const urls = [first.url, second.url];
     transport = new Transport({ urls, timeoutMs: 10_000, fetch: fetchIgnoringSignal });
   });
@@ -67,6 +66,18 @@ describe("watchChanges()", () => {
     expect(changes.map(({ id }) => id)).to.deep.equal(["k1", "k2", "k3"]);
     expect(receivedIds).to.deep.equal([undefined, "k1", "k2"]);
     expect(second.requests).to.deep.equal([]);
+  });
+
+  it("resumes after the id of a heartbeat, which has no data", async () => {
+    serveEvents(first, (response, lastEventId) => {
+      response.end(
+        lastEventId === undefined ? `id: beat\n${FAST_RETRY}` : deleteEvent(lastEventId),
+      );
+    });
+
+    const [change] = await take(watchChanges(transport, {}), 1);
+
+    expect(change).to.include({ type: "delete", key: "beat" });
   });
 
   it("fails over when a stream goes idle, and forwards the new node's reset", async () => {

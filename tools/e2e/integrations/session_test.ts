@@ -1,5 +1,5 @@
-// The adapters are tested with their frameworks in @dnd/client. These tests cover what a single
-// fake node cannot: that by default, a session is replicated before the store returns.
+// The adapters are tested with their frameworks in `adapters/`. These tests cover what a single
+// node cannot: that by default, a session is replicated before the store returns.
 import { promisify } from "node:util";
 import type { KeyValue } from "@dnd/client";
 import { DndStore, koaStore } from "@dnd/client/session";

@@ -1,9 +1,8 @@
+import { type KoaStore, koaStore } from "@dnd/client/session";
 import { expect } from "chai";
 import Koa from "koa";
 import { createSession, type CreateSessionOptions } from "koa-session";
-import { useFakeNode } from "../_test_utils.ts";
-import { serveApp, type TestApp } from "./_test_utils.ts";
-import { type KoaStore, koaStore } from "./koa_session.ts";
+import { serveApp, type TestApp, useNode } from "./_test_utils.ts";
 
 const USER = "Jack";
 
@@ -12,7 +11,7 @@ interface SessionContext {
 }
 
 describe("koaStore()", () => {
-  const fixture = useFakeNode();
+  const fixture = useNode();
 
   /** Serves `/login` and `/logout`. Every response contains the name of the current user. */
   function startApp(options: CreateSessionOptions = {}): Promise<TestApp> {
@@ -63,7 +62,7 @@ describe("koaStore()", () => {
 
     const { cookie } = await app.get("/login");
 
-    expect(fixture.node.requests[0]).to.include("?ttl=90s");
+    expect(fixture.requests[0]).to.include("?ttl=90s");
     expect((await app.get("/", cookie)).body).to.equal(USER);
   });
 
@@ -135,7 +134,7 @@ describe("koaStore()", () => {
       await store.get("id");
       await store.destroy("id");
 
-      expect(fixture.node.requests).to.deep.equal([
+      expect(fixture.requests).to.deep.equal([
         `PUT /kv/session/id?ttl=60s&w=${level}&timeout=9s`,
         `GET /kv/session/id?r=${level}&timeout=9s`,
         `DELETE /kv/session/id?w=${level}&timeout=9s`,

@@ -1,9 +1,9 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setTimeout } from "node:timers/promises";
+import { createClient } from "@dnd/client";
+import { type NextCache, type NextCacheEntry, nextCache } from "@dnd/client/next";
 import { expect } from "chai";
-import { useFakeNode } from "../_test_utils.ts";
-import { createClient } from "../create_client.ts";
-import { type NextCache, type NextCacheEntry, nextCache } from "./next.ts";
+import { useNode } from "./_test_utils.ts";
 
 const KEY = "page";
 const REVALIDATE_SECONDS = 30;
@@ -13,7 +13,7 @@ const TIMEOUT_MS = 30_000;
 const now = () => performance.timeOrigin + performance.now();
 
 describe("nextCache()", () => {
-  const fixture = useFakeNode();
+  const fixture = useNode();
   // Two handlers stand for two servers of the same application.
   let writer: NextCache;
   let reader: NextCache;
@@ -120,7 +120,7 @@ describe("nextCache()", () => {
     const patchedFetch = () => Promise.reject(new Error("The prerender is complete"));
     globalThis.fetch = Object.assign(patchedFetch, { _nextOriginalFetch: nativeFetch });
     writer = nextCache({
-      client: createClient({ urls: [fixture.node.url] }),
+      client: createClient({ urls: [fixture.url] }),
       timeoutMs: TIMEOUT_MS,
     });
 
@@ -137,7 +137,7 @@ describe("nextCache()", () => {
       return nativeFetch(url, init);
     };
     writer = nextCache({
-      client: createClient({ urls: [fixture.node.url] }),
+      client: createClient({ urls: [fixture.url] }),
       timeoutMs: TIMEOUT_MS,
     });
 
@@ -155,16 +155,16 @@ describe("nextCache()", () => {
       onError: (error) => errors.push(error),
     });
     writer = reader;
-    fixture.node.intercept(() => undefined);
+    fixture.interceptor = () => undefined;
 
     expect(await readPage()).to.equal(undefined);
-    const requestCount = fixture.node.requests.length;
+    const requestCount = fixture.requests.length;
     expect(await readPage()).to.equal(undefined);
-    expect(fixture.node.requests).to.have.lengthOf(requestCount);
+    expect(fixture.requests).to.have.lengthOf(requestCount);
     await writePage("two");
     expect(errors).to.have.lengthOf(1);
 
-    fixture.node.intercept(() => undefined, { method: "PUT" });
+    fixture.interceptor = undefined;
     while ((await readPage()) === undefined) {
       await setTimeout(20);
     }

@@ -1,10 +1,8 @@
 import { promisify } from "node:util";
+import { DndStore } from "@dnd/client/session";
 import { expect } from "chai";
 import session from "express-session";
-import { useFakeNode } from "../_test_utils.ts";
-import { sendProblem } from "../testing/fake_node.ts";
-import { serveApp, type TestApp } from "./_test_utils.ts";
-import { DndStore } from "./express_session.ts";
+import { serveApp, type TestApp, useNode } from "./_test_utils.ts";
 
 const USER = "Jack";
 const COOKIE_MAX_AGE_MS = 60_000;
@@ -38,7 +36,7 @@ function route(request: Request, response: Response): void {
 }
 
 describe("DndStore", () => {
-  const fixture = useFakeNode();
+  const fixture = useNode();
 
   function startApp(options: Partial<session.SessionOptions> = {}): Promise<TestApp> {
     const middleware = session({
@@ -118,7 +116,7 @@ describe("DndStore", () => {
     await app.get("/", cookie);
     await app.get("/save", cookie);
 
-    expect(fixture.node.requests.join()).not.to.include("ttl=1ms");
+    expect(fixture.requests.join()).not.to.include("ttl=1ms");
     expect((await app.get("/", cookie)).body).to.equal(USER);
   });
 
@@ -172,15 +170,13 @@ describe("DndStore", () => {
 
   it("does not fail a request when renewing the TTL fails", async () => {
     const store = new DndStore({ client: fixture.client });
-    fixture.node.intercept((_, response) =>
-      sendProblem(response, { status: 500, code: "internal" }),
-    );
+    fixture.interceptor = (_, response) => response.writeHead(500).end();
 
     const error = await new Promise((resolve) => {
       store.touch("id", { cookie: { originalMaxAge: null } }, resolve);
     });
 
-    expect(fixture.node.requests).to.have.lengthOf(1);
+    expect(fixture.requests).to.have.lengthOf(1);
     expect(error).to.equal(null);
   });
 });

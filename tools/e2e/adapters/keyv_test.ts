@@ -1,8 +1,8 @@
 import { gunzipSync, gzipSync } from "node:zlib";
+import KeyvDnd from "@dnd/client/keyv";
 import { expect } from "chai";
 import Keyv, { type KeyvOptions } from "keyv";
-import { useFakeNode } from "../_test_utils.ts";
-import KeyvDnd from "./keyv.ts";
+import { useNode } from "./_test_utils.ts";
 
 const OPTIONS: Record<string, KeyvOptions> = {
   "the default options": {},
@@ -23,7 +23,7 @@ const OPTIONS: Record<string, KeyvOptions> = {
 };
 
 describe("KeyvDnd", () => {
-  const fixture = useFakeNode();
+  const fixture = useNode();
   let pages: Keyv;
   let users: Keyv;
 

@@ -1,0 +1,73 @@
+import { once } from "node:events";
+import { createServer, type RequestListener } from "node:http";
+import type { AddressInfo } from "node:net";
+import { type Client, createClient } from "@dnd/client";
+import { createNode, type DndNode } from "@dnd/server";
+
+/** A real node, reached through an HTTP server that a test can observe and disrupt. */
+export interface NodeFixture {
+  url: string;
+  client: Client;
+  /** The method and URL of every request so far, such as `GET /kv/a`. */
+  requests: string[];
+  /** While set, receives the requests instead of the node. */
+  interceptor: RequestListener | undefined;
+}
+
+/** Gives each test of the enclosing suite a new node, and a client that is connected to it. */
+export function useNode(): NodeFixture {
+  const fixture = {} as NodeFixture;
+  let node: DndNode;
+  let app: TestApp;
+
+  beforeEach(async () => {
+    node = await createNode();
+    await node.ready();
+    fixture.requests = [];
+    fixture.interceptor = undefined;
+    app = await serveApp((request, response) => {
+      fixture.requests.push(`${request.method} ${request.url}`);
+      (fixture.interceptor ?? node.handler)(request, response);
+    });
+    fixture.url = app.url;
+    fixture.client = createClient({ urls: [app.url] });
+  });
+
+  afterEach(async () => {
+    await fixture.client.close();
+    app[Symbol.dispose]();
+    await node.close();
+  });
+
+  return fixture;
+}
+
+/** A web application that is listening on a loopback port. */
+export interface TestApp extends Disposable {
+  url: string;
+  /** Sends a GET request. Returns the body, and the new cookies as a `Cookie` header. */
+  get(path: string, cookie?: string): Promise<{ body: string; cookie: string }>;
+}
+
+/** Serves a request listener until the result is disposed. */
+export async function serveApp(listener: RequestListener): Promise<TestApp> {
+  const server = createServer(listener).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  const url = `http://127.0.0.1:${port}`;
+
+  return {
+    url,
+
+    async get(path, cookie = "") {
+      const response = await fetch(url + path, { headers: { cookie } });
+      const cookies = response.headers.getSetCookie().map((header) => header.split(";")[0]);
+      return { body: await response.text(), cookie: cookies.join("; ") };
+    },
+
+    [Symbol.dispose]() {
+      server.closeAllConnections();
+      server.close();
+    },
+  };
+}
