@@ -16,9 +16,10 @@ import type { Member } from "./member.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import { Placement } from "./placement/placement.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
+import { Quarantine } from "./rebalance/quarantine.ts";
 import { Replicator } from "./replicator.ts";
 import { RpcClient } from "./rpc/client.ts";
-import { handleRpc } from "./rpc/handlers.ts";
+import { createRpcHandler } from "./rpc/handlers.ts";
 import { notDeliveredError, type Transport, type TransportRequest } from "./rpc/transport.ts";
 
 const DEADLINE_MS = 60_000;
@@ -133,13 +134,20 @@ export class StaticCluster {
       saveSnapshot: async () => {},
     });
     const events: ReplicationEmitter = new EventEmitter();
-    const rpc = new RpcClient({ placement, events, transport: network.transportOf(id) });
+    const quarantine = new Quarantine(map, events, {});
+    const rpc = new RpcClient({
+      placement,
+      events,
+      quarantine,
+      transport: network.transportOf(id),
+    });
     const node = {
       id,
       map,
       placement,
       rpc,
       events,
+      quarantine,
       claims: new Claims({ map, placement, rpc }),
       changeFeed: new ChangeFeed({ map, placement, rpc }),
     };
@@ -153,7 +161,7 @@ export class StaticCluster {
       writesPerSecond: 0,
     });
     network.attach(id, {
-      handleRpc: (name, body) => handleRpc({ ...node, localStatus }, { name, body }),
+      handleRpc: createRpcHandler({ ...node, localStatus }),
       membersChanged() {
         placement.membersChanged();
         rpc.membersChanged();
@@ -271,7 +279,7 @@ export class LiveCluster {
     });
     node.replicator = replicator;
     this.network.attach(id, {
-      handleRpc: (name, body) => replicator.handleRpc(name, body),
+      handleRpc: replicator.handleRpc,
       membersChanged: () => replicator.membersChanged(),
     });
   }

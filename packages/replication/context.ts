@@ -5,6 +5,7 @@ import type { ChangeFeed } from "./change_feed.ts";
 import type { Claims } from "./atomic/claims.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import type { Placement } from "./placement/placement.ts";
+import type { Quarantine } from "./rebalance/quarantine.ts";
 import type { RpcClient } from "./rpc/client.ts";
 
 /** The components of a node that the coordinator, the RPC handlers and anti-entropy share. */
@@ -14,6 +15,7 @@ export interface NodeContext {
   readonly placement: Placement;
   readonly rpc: RpcClient;
   readonly claims: Claims;
+  readonly quarantine: Quarantine;
   readonly changeFeed: ChangeFeed;
   readonly events: ReplicationEmitter;
 }

@@ -61,11 +61,16 @@ export {
   preferenceList,
   type ReplicationFactor,
 } from "./placement/consistent_hashing.ts";
+export type { QuarantineOptions } from "./rebalance/quarantine.ts";
 export type { ReplacementOptions } from "./rebalance/replacement.ts";
 export { Replicator, type ReplicatorOptions } from "./replicator.ts";
 export type { PeerIdentity } from "./rpc/http.ts";
 export { PeerClient } from "./rpc/http_client.ts";
 export type { ConnectionLimits } from "./rpc/connection_table.ts";
-export { PeerServer, type PeerServerOptions, type RpcHandler } from "./rpc/http_server.ts";
-export { readBatch } from "./rpc/read_batch.ts";
-export { isRpcError, type Transport, type TransportRequest } from "./rpc/transport.ts";
+export { PeerServer, type PeerServerOptions } from "./rpc/http_server.ts";
+export {
+  isRpcError,
+  type RpcHandler,
+  type Transport,
+  type TransportRequest,
+} from "./rpc/transport.ts";

@@ -1,7 +1,7 @@
 import { EventEmitter } from "node:events";
 import { DndError } from "@dnd/api";
 import { MAX_QUEUED_ITEMS, SharedDeadlines } from "@dnd/async";
-import { type Entry, partitionOf, type RpcName, type RpcResponse } from "@dnd/protocol";
+import { type Entry, partitionOf, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { Claims } from "./atomic/claims.ts";
 import { type Operation, readModifyWrite } from "./atomic/read_modify_write.ts";
@@ -30,16 +30,17 @@ import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
 import { type SealOptions, type SnapshotProblem, SnapshotSeal } from "./placement/snapshot_seal.ts";
 import { decommission, handoffShares } from "./rebalance/decommission.ts";
 import { partitionsAtRisk } from "./rebalance/last_replica.ts";
+import { Quarantine, type QuarantineOptions } from "./rebalance/quarantine.ts";
 import { withdraw } from "./rebalance/withdrawal.ts";
 import { RpcClient } from "./rpc/client.ts";
-import { handleRpc } from "./rpc/handlers.ts";
+import { createRpcHandler } from "./rpc/handlers.ts";
 import { RPC_TIMEOUT_MS } from "./rpc/peer_channel.ts";
-import type { Transport } from "./rpc/transport.ts";
+import type { RpcHandler, Transport } from "./rpc/transport.ts";
 
 const DEFAULT_TIMEOUT_MS = 10_000;
 const READS_PER_YIELD = 128;
 
-export interface ReplicatorOptions extends SealOptions, MaintenanceOptions {
+export interface ReplicatorOptions extends SealOptions, MaintenanceOptions, QuarantineOptions {
   /** The local store. The caller opens it, and closes it after the replicator. */
   map: VersionedMap;
   /** Delivers RPCs to peers. The peers pass them to their own `handleRpc`. */
@@ -67,6 +68,10 @@ export class Replicator {
   readonly changeFeed: ChangeFeed;
   /** Events for metrics and logs. */
   readonly events: ReplicationEmitter = new EventEmitter();
+  /** Executes a peer's encoded request, and resolves to the encoded response. */
+  readonly handleRpc: RpcHandler;
+  /** Measures this node's absence from its cluster, for {@linkcode rejoin}. */
+  readonly quarantine: Pick<Quarantine, "lastInMajorityAt" | "observePeers">;
   readonly #context: NodeContext;
   readonly #seal: SnapshotSeal;
   readonly #otherIssues: () => Issue[];
@@ -92,11 +97,22 @@ export class Replicator {
     this.#otherIssues = options.otherIssues ?? (() => []);
     const placement = new Placement(this.#seal.placementOptions);
     const { events } = this;
-    const rpc = new RpcClient({ placement, transport, events });
+    const quarantine = new Quarantine(map, events, options);
+    const rpc = new RpcClient({ placement, transport, events, quarantine });
 
     this.changeFeed = new ChangeFeed({ map, placement, rpc });
     const claims = new Claims({ map, placement, rpc });
-    this.#context = { map, placement, rpc, claims, events, changeFeed: this.changeFeed };
+    this.#context = {
+      map,
+      placement,
+      rpc,
+      claims,
+      events,
+      quarantine,
+      changeFeed: this.changeFeed,
+    };
+    this.quarantine = quarantine;
+    this.handleRpc = createRpcHandler({ ...this.#context, localStatus: () => this.#localStatus() });
     this.#isNewcomer = placement.states.routed.size === 0 && this.#seal.problem !== "corrupted";
     this.#clockSync = new ClockSync(map.clock, { placement, rpc });
     this.#maintenance = new MaintenanceLoop(this.#context, options);
@@ -251,13 +267,6 @@ export class Replicator {
     return this.#coordinate(() => list(this.#context, request), { signal });
   }
 
-  /** Executes a peer's encoded request, and resolves to the encoded response. */
-  handleRpc(name: RpcName, body: Uint8Array): Promise<Uint8Array> {
-    // A peer's first RPC can arrive before gossip reports that peer.
-    this.#context.placement.endProvisional();
-    return handleRpc({ ...this.#context, localStatus: () => this.#localStatus() }, { name, body });
-  }
-
   /** Call this once gossip is running, so that a slow start is not mistaken for silent seeds. */
   discoveryStarted(): void {
     this.#startupGate.discoveryStarted();
@@ -280,11 +289,13 @@ export class Replicator {
   }
 
   /**
-   * Call this when the cluster has forgotten this node in its absence. Its entries stay, but it is
-   * not in sync for a partition until it has merged them with the current replicas.
+   * Call this when the cluster has forgotten this node in its absence. Its entries stay, unless
+   * they are old enough to undo deletes, but it is not in sync for a partition until it has merged
+   * them with the current replicas. After a failure, RPCs are refused until a retry succeeds.
    */
-  rebootstrap(): Promise<void> {
-    return this.memberRemoved(this.#context.placement.self.id);
+  async rejoin(): Promise<void> {
+    await this.#context.quarantine.prepareToRejoin();
+    await this.memberRemoved(this.#context.placement.self.id);
   }
 
   /**
@@ -310,7 +321,7 @@ export class Replicator {
    * @throws {DndError} `timeout` if the signal aborts first
    */
   decommission(signal?: AbortSignal): Promise<void> {
-    return decommission(this.#context, { progress: this.#maintenance, signal });
+    return decommission(this.#context, this.#maintenance, signal);
   }
 
   /** By peer id, the fraction of this node's data that decommissioning would send to that peer. */

@@ -115,7 +115,7 @@ export class AntiEntropyScheduler {
       };
 
       if (ALL_PARTITIONS.some(shouldCompare)) {
-        await this.#runSession(peer, { round, shouldCompare });
+        await this.#runSession(peer, round, shouldCompare);
       } else {
         void this.#pingIfIdle(peer, plan.signal);
       }
@@ -125,7 +125,8 @@ export class AntiEntropyScheduler {
 
   async #runSession(
     peer: Member,
-    { round, shouldCompare }: { round: Round; shouldCompare: (partition: number) => boolean },
+    round: Round,
+    shouldCompare: (partition: number) => boolean,
   ): Promise<void> {
     const { placement, events } = this.#context;
     const { signal } = round;

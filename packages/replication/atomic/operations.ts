@@ -21,10 +21,10 @@ export function evaluate(operation: ReadModifyWrite, live: Entry | undefined): E
   const { replace, touch, increment, mergePatch, ttlMs } = operation;
 
   if (increment !== undefined) {
-    return evaluateIncrement(live, { ...increment, ttlMs });
+    return evaluateIncrement(live, increment.by, ttlMs);
   }
   if (mergePatch !== undefined) {
-    return evaluateMergePatch(live, { ...mergePatch, ttlMs });
+    return evaluateMergePatch(live, mergePatch, ttlMs);
   }
   if (touch !== undefined && live !== undefined) {
     return { value: live.value, contentType: live.contentType, ttlMs };
@@ -34,7 +34,8 @@ export function evaluate(operation: ReadModifyWrite, live: Entry | undefined): E
 
 function evaluateIncrement(
   live: Entry | undefined,
-  { by, ttlMs }: { by: number; ttlMs: number | undefined },
+  by: number,
+  ttlMs: number | undefined,
 ): Evaluation {
   const count = live === undefined ? 0 : integerOf(live);
   if (count === undefined) {
@@ -69,9 +70,9 @@ function integerOf(entry: Entry): number | undefined {
 
 function evaluateMergePatch(
   live: Entry | undefined,
-  options: { patch: Uint8Array; maxValueBytes: number; ttlMs: number | undefined },
+  { patch, maxValueBytes }: { patch: Uint8Array; maxValueBytes: number },
+  ttlMs: number | undefined,
 ): Evaluation {
-  const { patch, maxValueBytes, ttlMs } = options;
   const target = live && jsonTextOf(live);
   if (live !== undefined && target === undefined) {
     return ModifyStatus.wrongType;

@@ -48,7 +48,8 @@ export async function handoffShares(context: NodeContext): Promise<Map<string, n
  */
 export async function decommission(
   context: NodeContext,
-  { progress, signal }: { progress: Progress; signal: AbortSignal | undefined },
+  progress: Progress,
+  signal: AbortSignal | undefined,
 ): Promise<void> {
   const { placement } = context;
   if (placement.peers.length === 0) {

@@ -8,7 +8,8 @@ import { blackhole, patiently, until } from "../_test_utils.ts";
 import type { RejectionReason } from "../events.ts";
 import type { ConnectionLimits } from "./connection_table.ts";
 import { PeerClient } from "./http_client.ts";
-import { PeerServer, type RpcHandler } from "./http_server.ts";
+import { PeerServer } from "./http_server.ts";
+import type { RpcHandler } from "./transport.ts";
 
 const HOST = "127.0.0.1";
 const MIB = 1024 * 1024;

@@ -20,7 +20,7 @@ import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import { readBatch, readHeaders } from "./read_batch.ts";
 import { decodeRequest } from "./request_limits.ts";
-import { isOverload, MAX_MESSAGE_ENTRIES } from "./transport.ts";
+import { isOverload, MAX_MESSAGE_ENTRIES, type RpcHandler } from "./transport.ts";
 
 /** After a crash, rebuilding the digests of a large store takes longer than any RPC may. */
 const DIGESTS_TIMEOUT_MS = 1_000;
@@ -135,29 +135,31 @@ const handlers: Handlers = {
 };
 
 /**
- * Decodes a request, runs its handler and encodes the response.
+ * Returns the function that decodes a request, runs its handler and encodes the response.
  *
  * @throws {DndError} `invalid-request` if the body is malformed or exceeds a limit; `overloaded`
  *   if a queue of the store is full; also whatever the handler throws
  */
-export async function handleRpc(
-  context: HandlerContext,
-  { name, body }: { name: RpcName; body: Uint8Array },
-): Promise<Uint8Array> {
-  const request = decodeRequest(name, body);
+export function createRpcHandler(context: HandlerContext): RpcHandler {
+  return async function handleRpc(name, body, senderId) {
+    context.quarantine.checkRpc(name, senderId);
+    // A peer's first RPC can arrive before gossip reports that peer.
+    context.placement.endProvisional();
+    const request = decodeRequest(name, body);
 
-  // TypeScript cannot tell that the request and the handler belong to the same RPC.
-  const handler = handlers[name] as (
-    context: HandlerContext,
-    request: unknown,
-  ) => Promise<RpcResponse<RpcName>>;
-  try {
-    return encode(`${name}Response`, await handler(context, request));
-  } catch (cause) {
-    throw isOverload(cause)
-      ? new DndError("overloaded", (cause as Error).message, { cause })
-      : cause;
-  }
+    // TypeScript cannot tell that the request and the handler belong to the same RPC.
+    const handler = handlers[name] as (
+      context: HandlerContext,
+      request: unknown,
+    ) => Promise<RpcResponse<RpcName>>;
+    try {
+      return encode(`${name}Response`, await handler(context, request));
+    } catch (cause) {
+      throw isOverload(cause)
+        ? new DndError("overloaded", (cause as Error).message, { cause })
+        : cause;
+    }
+  };
 }
 
 function replicaStatus(

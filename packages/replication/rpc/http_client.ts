@@ -42,7 +42,7 @@ export class PeerClient {
     const response = await this.#post(peer, request);
     const body = await readResponseBody(response);
     if (response.statusCode !== 200) {
-      throw decodeError(peer, { response, body });
+      throw decodeError(peer, response, body);
     }
     return body;
   };
@@ -156,10 +156,7 @@ function destroyAgent(agent: http.Agent): void {
   agent.destroy();
 }
 
-function decodeError(
-  peer: Member,
-  { response, body }: { response: IncomingMessage; body: Uint8Array },
-): Error {
+function decodeError(peer: Member, response: IncomingMessage, body: Uint8Array): Error {
   const peerName = displayName(peer);
   if (response.headers["content-type"] !== RPC_CONTENT_TYPE) {
     return new Error(`${peerName} is not a dnd peer port: it returned HTTP ${response.statusCode}`);

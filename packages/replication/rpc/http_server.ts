@@ -27,24 +27,13 @@ import {
 } from "./connection_table.ts";
 import { type PeerIdentity, TLS_OPTIONS } from "./http.ts";
 import { maxRequestBytes } from "./request_limits.ts";
-import { isRpcError } from "./transport.ts";
+import { isRpcError, type RpcHandler } from "./transport.ts";
 
 /** A small request for one of these can take megabytes to answer, so only a few of each run. */
 const EXPENSIVE_RPCS: readonly RpcName[] = ["Read", "FetchPartitions", "List", "ListVersions"];
 const MAX_CONCURRENT_PER_RPC = 8;
 
 const RPC_BY_PATH = new Map(RPC_NAMES.map((name) => [rpcPath(name), name]));
-
-/**
- * Resolves to the encoded response to an encoded request.
- *
- * @param senderId the member id that the caller states, if any
- */
-export type RpcHandler = (
-  name: RpcName,
-  body: Uint8Array,
-  senderId?: string,
-) => Promise<Uint8Array>;
 
 export interface PeerServerOptions {
   /** Called whenever a limit refuses a request or closes a connection. */
@@ -151,16 +140,16 @@ export class PeerServer {
       const name = parseRpcName(request);
       this.#checkHeaders(request);
 
-      const requestBody = await this.#readBody(request, { name, exchange });
+      const requestBody = await this.#readBody(request, name, exchange);
       const body = await this.#connections.execute(exchange, () =>
-        this.#handle(request, { name, body: requestBody }),
+        this.#handle(request, name, requestBody),
       );
 
       // A Modify has taken effect by now, so it must not be reported as refused.
       if (!this.#connections.charge(exchange, body.length) && name !== "Modify") {
         throw overloadedError();
       }
-      respond(response, { status: 200, body });
+      respond(response, 200, body);
     } catch (error) {
       const { cluster, id: nodeId } = this.#identity;
       const code = isRpcError(error) ? error.code : "internal";
@@ -178,15 +167,12 @@ export class PeerServer {
       if (!request.readableEnded) {
         response.setHeader("Connection", "close");
       }
-      respond(response, { status: RPC_ERROR_STATUS[code], body });
+      respond(response, RPC_ERROR_STATUS[code], body);
     }
   }
 
   /** Reads a request's body, and counts it against the byte budget as it arrives. */
-  #readBody(
-    request: IncomingMessage,
-    { name, exchange }: { name: RpcName; exchange: Exchange },
-  ): Promise<Uint8Array> {
+  #readBody(request: IncomingMessage, name: RpcName, exchange: Exchange): Promise<Uint8Array> {
     const limit = maxRequestBytes(name);
 
     return new Promise((resolve, reject) => {
@@ -207,10 +193,7 @@ export class PeerServer {
     });
   }
 
-  #handle(
-    request: IncomingMessage,
-    { name, body }: { name: RpcName; body: Uint8Array },
-  ): Promise<Uint8Array> {
+  #handle(request: IncomingMessage, name: RpcName, body: Uint8Array): Promise<Uint8Array> {
     const run = async () => {
       if (request.socket.destroyed) {
         throw new DndError("unavailable", "The caller has disconnected");
@@ -274,10 +257,7 @@ function headerOf({ headers }: IncomingMessage, name: string): string | undefine
   return headers[name.toLowerCase()]?.toString();
 }
 
-function respond(
-  response: ServerResponse,
-  { status, body }: { status: number; body: Uint8Array },
-): void {
+function respond(response: ServerResponse, status: number, body: Uint8Array): void {
   response.writeHead(status, { "Content-Type": RPC_CONTENT_TYPE, "Content-Length": body.length });
   response.end(body);
 }

@@ -17,6 +17,7 @@ import type { ReplicationEmitter } from "../events.ts";
 import { displayName, type Member } from "../member.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
+import type { Quarantine } from "../rebalance/quarantine.ts";
 import { CircuitBreaker } from "./circuit_breaker.ts";
 import { drainingError, notDeliveredError, type Transport } from "./transport.ts";
 
@@ -65,6 +66,7 @@ export interface ChannelOptions {
   placement: Placement;
   transport: Transport;
   events: ReplicationEmitter;
+  quarantine: Quarantine;
 }
 
 /** Returns the partitions for which the sender of a response was in sync. */
@@ -81,6 +83,7 @@ export class PeerChannel {
   readonly #placement: Placement;
   readonly #transport: Transport;
   readonly #events: ReplicationEmitter;
+  readonly #quarantine: Quarantine;
   readonly #breaker = new CircuitBreaker(() => this.#probe());
   readonly #enqueueWrite = batched((entries: Entry[]) => this.#sendWrites(entries), {
     sizeOf: entryBytes,
@@ -104,11 +107,12 @@ export class PeerChannel {
   /** When gossip reported the peer as down. */
   #downAt: number | undefined;
 
-  constructor(peer: Member, { placement, transport, events }: ChannelOptions) {
+  constructor(peer: Member, { placement, transport, events, quarantine }: ChannelOptions) {
     this.#peer = peer;
     this.#placement = placement;
     this.#transport = transport;
     this.#events = events;
+    this.#quarantine = quarantine;
     this.update(peer);
   }
 
@@ -349,6 +353,7 @@ export class PeerChannel {
     let error: Error | undefined;
 
     try {
+      this.#quarantine.checkRpc(name);
       const send = (timeout: AbortSignal) => this.#transport(peer, { name, body, signal: timeout });
       return await withTimeout(send, { timeoutMs, signal });
     } catch (cause) {

@@ -22,6 +22,17 @@ export interface TransportRequest {
  */
 export type Transport = (peer: Member, request: TransportRequest) => Promise<Uint8Array>;
 
+/**
+ * Resolves to the encoded response to an encoded request.
+ *
+ * @param senderId the member id that the caller states, if any
+ */
+export type RpcHandler = (
+  name: RpcName,
+  body: Uint8Array,
+  senderId?: string,
+) => Promise<Uint8Array>;
+
 /** The error for an RPC that failed before its request reached the peer, and so had no effect. */
 export function notDeliveredError(message: string, cause?: unknown): DndError {
   return new DndError("unreachable", message, { outcome: "not-applied", cause });

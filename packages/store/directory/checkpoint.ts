@@ -11,7 +11,8 @@ const CHECKPOINT_FILE = "checkpoint";
 /** Saves a checkpoint beside a closed database. Never rejects. */
 export async function saveCheckpoint(
   directory: string,
-  { position, content }: { position: StorePosition; content: Uint8Array },
+  position: StorePosition,
+  content: Uint8Array,
 ): Promise<void> {
   try {
     const payload = Buffer.concat([headerOf(position), content]);

@@ -290,7 +290,7 @@ export class Database {
 
     if (this.#directory !== undefined && checkpoint !== undefined) {
       const { position } = this.witness;
-      await saveCheckpoint(this.#directory.path, { position, content: checkpoint });
+      await saveCheckpoint(this.#directory.path, position, checkpoint);
     }
   }
 

@@ -97,7 +97,7 @@ export class SimulatedCluster {
     return shouldLeave;
   }
 
-  /** Restarts forgotten nodes on their old disks, within the tombstone grace period. */
+  /** Restarts forgotten nodes on their old disks. */
   async rejoin(forgottenNodes: readonly SimulatedNode[]): Promise<void> {
     this.#nodes = [...this.#nodes, ...forgottenNodes];
     for (const node of forgottenNodes) {

@@ -10,6 +10,8 @@ const GOSSIP_INTERVAL_MS = 1_000;
 /** How long a peer must be unreachable before a node considers it down. */
 const FAILURE_DETECTION_MS = 3_000;
 
+const ROUNDS_PER_PRESENCE_RECORD = 10;
+
 export class SimulatedMembership {
   readonly #network: SimulatedNetwork;
   readonly #nodes: () => readonly SimulatedNode[];
@@ -20,6 +22,7 @@ export class SimulatedMembership {
   /** The zone of every node that has ever been a member. */
   readonly #zones = new Map<string, string | undefined>();
   readonly #timer = setInterval(() => this.#runRound(), GOSSIP_INTERVAL_MS);
+  #roundCount = 0;
 
   constructor(network: SimulatedNetwork, nodes: () => readonly SimulatedNode[]) {
     this.#network = network;
@@ -50,6 +53,7 @@ export class SimulatedMembership {
 
   #runRound(): void {
     const nodes = this.#nodes();
+    this.#roundCount++;
 
     for (const node of nodes.filter(({ isUp }) => isUp)) {
       for (const peer of nodes) {
@@ -58,6 +62,9 @@ export class SimulatedMembership {
       this.#updatePeers(node);
       node.replicator.membersChanged();
       node.rejoinIfRemoved();
+      if (this.#roundCount % ROUNDS_PER_PRESENCE_RECORD === 0) {
+        node.recordPresence();
+      }
     }
   }
 

@@ -1,5 +1,5 @@
 import type { RpcName } from "@dnd/protocol";
-import type { Transport, TransportRequest } from "@dnd/replication";
+import type { Replicator, Transport, TransportRequest } from "@dnd/replication";
 import { chance, randomInt } from "../prng.ts";
 import { sleep } from "../virtual_time.ts";
 
@@ -7,7 +7,8 @@ import { sleep } from "../virtual_time.ts";
 export interface Endpoint {
   readonly id: string;
   readonly isUp: boolean;
-  handleRpc(senderId: string, request: TransportRequest): Promise<Uint8Array>;
+  /** @throws {Error} if the node is down */
+  readonly replicator: Pick<Replicator, "handleRpc">;
 }
 
 /** An RPC, with the ids of its caller and its receiver. */
@@ -99,7 +100,7 @@ export class SimulatedNetwork {
       assertRunning();
 
       // If the receiver crashes, its handler may never settle.
-      const handling = receiver.handleRpc(senderId, request);
+      const handling = receiver.replicator.handleRpc(name, request.body, senderId);
       const response = await Promise.race([handling, rejectOnAbort(signal)]);
       this.onResponse(rpc, response);
 
@@ -130,7 +131,7 @@ export class SimulatedNetwork {
   ): Promise<void> {
     await sleep(delayMs);
     try {
-      await this.#findEndpoint(to)?.handleRpc(from, request);
+      await this.#findEndpoint(to)?.replicator.handleRpc(request.name, request.body, from);
     } catch {
       // The receiver is down or refuses the sender, so the request is lost.
     }

@@ -1,5 +1,3 @@
-import { DndError } from "@dnd/api";
-import type { RpcName } from "@dnd/protocol";
 import { type Member, type ReplicationFactor, Replicator } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
 import { Clock } from "@dnd/store/replica";
@@ -44,9 +42,12 @@ export class SimulatedNode {
   /** The store and the placement snapshot. A fault may replace them while the node is down. */
   disk: SimulatedDisk = new SimulatedDisk();
   snapshot: Uint8Array | undefined;
+  /** The store that the latest quarantine has filled. */
+  quarantineDisk: SimulatedDisk | undefined;
 
   readonly #options: NodeOptions;
   #process: Process | undefined;
+  #lastInMajorityAt: number | undefined;
 
   constructor(id: string, options: NodeOptions) {
     this.id = id;
@@ -108,6 +109,9 @@ export class SimulatedNode {
       hasSeeds,
       snapshot: this.snapshot,
       saveSnapshot,
+      lastInMajorityAt: this.#lastInMajorityAt,
+      quarantineLocation: () => (this.quarantineDisk = new SimulatedDisk()),
+      hasDeparted: (id) => this.members.isRemoved(id),
       transport: network.createTransport(this.id, assertRunning),
     });
     this.#process = { map, replicator, isRejoining: false };
@@ -137,17 +141,6 @@ export class SimulatedNode {
     this.disk.corrupt(`e/${key}`);
   }
 
-  /** Executes a peer's RPC. Like the server, it refuses a removed member until that rejoins. */
-  async handleRpc(
-    senderId: string,
-    request: { name: RpcName; body: Uint8Array },
-  ): Promise<Uint8Array> {
-    if (request.name !== "GetTime" && this.members.isRemoved(senderId)) {
-      throw new DndError("unavailable", `${senderId} must rejoin before it replicates`);
-    }
-    return this.replicator.handleRpc(request.name, request.body);
-  }
-
   /** If this node has heard of its own removal, it gives up its partitions and then rejoins. */
   rejoinIfRemoved(): void {
     const process = this.#runningProcess();
@@ -156,15 +149,23 @@ export class SimulatedNode {
     }
 
     process.isRejoining = true;
-    process.replicator.rebootstrap().then(
+    process.replicator.rejoin().then(
       () => {
         process.isRejoining = false;
         this.members.rejoin(this.id);
       },
       () => {
-        // The node crashed while saving. Its next process starts over.
+        // No peer has confirmed the time yet, or the node has crashed. A later round tries again.
+        process.isRejoining = false;
       },
     );
+  }
+
+  /** Records whether this node is part of a live majority, as the server does in node.json. */
+  recordPresence(): void {
+    const { quarantine } = this.replicator;
+    quarantine.observePeers(this.peers);
+    this.#lastInMajorityAt = quarantine.lastInMajorityAt;
   }
 
   #onRemoval(id: string): void {

@@ -413,6 +413,26 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "orphaned-routes",
   },
 
+  // Quarantine
+  "a member merges its data however long it was absent": {
+    file: "replication/rebalance/quarantine.ts",
+    original: "absentMs < TOMBSTONE_GRACE_MS - MERGE_MARGIN_MS",
+    replacement: "true",
+    caughtBy: "return-after-grace-period",
+  },
+  "a member quarantines its data however briefly it was absent": {
+    file: "replication/rebalance/quarantine.ts",
+    original: "absentMs < TOMBSTONE_GRACE_MS - MERGE_MARGIN_MS",
+    replacement: "false",
+    caughtBy: "forgotten-replicas-return",
+  },
+  "the RPCs of a departed member are accepted": {
+    file: "replication/rebalance/quarantine.ts",
+    original: "this.#options.hasDeparted?.(senderId) === true",
+    replacement: "false",
+    caughtBy: "return-after-grace-period",
+  },
+
   // Withdrawal
   "a stopping node does not withdraw from unfinished bootstraps": {
     file: "replication/rebalance/withdrawal.ts",

@@ -3,6 +3,7 @@ import { CLOCK_SCENARIOS } from "./clocks.ts";
 import { CONSISTENCY_SCENARIOS } from "./consistency.ts";
 import { DATA_LOSS_SCENARIOS } from "./data_loss.ts";
 import { NODE_REMOVAL_SCENARIOS } from "./node_removal.ts";
+import { QUARANTINE_SCENARIOS } from "./quarantine.ts";
 import { READ_MODIFY_WRITE_SCENARIOS } from "./read_modify_write.ts";
 import { REBALANCING_SCENARIOS } from "./rebalancing.ts";
 import { REPLACEMENT_SCENARIOS } from "./replacement.ts";
@@ -19,6 +20,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...REBALANCING_SCENARIOS,
   ...NODE_REMOVAL_SCENARIOS,
   ...REPLACEMENT_SCENARIOS,
+  ...QUARANTINE_SCENARIOS,
   ...WITHDRAWAL_SCENARIOS,
   ...ANTI_ENTROPY_SCENARIOS,
   ...STORAGE_SCENARIOS,

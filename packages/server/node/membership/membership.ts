@@ -1,5 +1,4 @@
 // Adapts gossip's view of the cluster to what replication needs.
-import { DndError } from "@dnd/api";
 import {
   type DepartedMember,
   type GossipNode,
@@ -58,20 +57,9 @@ export class Membership {
     return this.#gossip?.seeds().some(({ state }) => state !== "self") ?? true;
   }
 
-  /**
-   * Rejects an RPC from a member that has left or was forgotten. A returning member starts
-   * anti-entropy before gossip tells it of its removal, so it has not yet checked whether its data
-   * is safe to merge.
-   */
-  assertNotDeparted(senderId: string | undefined): void {
-    const isDeparted = (id: string) =>
-      this.#gossip?.hasDeparted(id) ?? this.#saved?.departedIds.has(id);
-    if (senderId !== undefined && isDeparted(senderId) === true) {
-      throw new DndError(
-        "unavailable",
-        `Member ${senderId} was removed and must rejoin before it replicates`,
-      );
-    }
+  /** Whether a member has left or was forgotten. */
+  hasDeparted(id: string): boolean {
+    return this.#gossip?.hasDeparted(id) ?? this.#saved?.departedIds.has(id) ?? false;
   }
 
   /** Removes a member that has been down for too long, which re-replicates its partitions. */

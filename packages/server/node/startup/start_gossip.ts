@@ -27,7 +27,7 @@ export async function startGossip(
   replication: ReplicationComponents,
 ): Promise<GossipComponents> {
   const { settings, logger, lifecycle, keyring, state } = context;
-  const { map, membership, quarantine, replicator, peerClient, peerServer } = replication;
+  const { map, membership, replicator, peerClient, peerServer } = replication;
   const initialMetadata = { zone: settings.zone, weight: settings.weight };
 
   const gossip = await bindPeerPort(peerServer, {
@@ -41,16 +41,13 @@ export async function startGossip(
     logger,
     probe: (member, signal) => peerClient.probe(member, signal),
     mayForget: createLastReplicaGuard(replication, logger),
-    async onForgotten() {
-      await quarantine.prepareToRejoin();
-      await replicator.rebootstrap();
-    },
+    onForgotten: () => replicator.rejoin(),
   });
 
   let isDecommissioned = false;
   // A burst of changes, such as the member list that a new node receives, shares one snapshot.
   const saveState = batched<void, void>(async (requests) => {
-    await saveNodeState(context, { gossip, quarantine, replicator, isDecommissioned });
+    await saveNodeState(context, { gossip, replicator, isDecommissioned });
     return requests;
   });
   const markDecommissioned = () => {
@@ -67,7 +64,7 @@ export async function startGossip(
   await saveState();
 
   const recordPresence = async () => {
-    quarantine.observePeers(membership.peers);
+    replicator.quarantine.observePeers(membership.peers);
     await saveState();
   };
   lifecycle.repeat(recordPresence, {
@@ -86,7 +83,7 @@ export async function startGossip(
   return { gossip, metadata, markDecommissioned };
 }
 
-interface NodeStateSources extends Pick<ReplicationComponents, "quarantine" | "replicator"> {
+interface NodeStateSources extends Pick<ReplicationComponents, "replicator"> {
   gossip: GossipNode;
   isDecommissioned: boolean;
 }
@@ -94,7 +91,7 @@ interface NodeStateSources extends Pick<ReplicationComponents, "quarantine" | "r
 /** Writes node.json. A failure is only logged, so that a full disk does not stop the node. */
 async function saveNodeState(
   { directory, failures, state }: StartupContext,
-  { gossip, quarantine, replicator, isDecommissioned }: NodeStateSources,
+  { gossip, replicator, isDecommissioned }: NodeStateSources,
 ): Promise<void> {
   try {
     await directory?.writeNodeState({
@@ -102,7 +99,7 @@ async function saveNodeState(
       cluster: state.cluster,
       storeId: replicator.storeId,
       address: gossip.address,
-      lastInMajorityAt: quarantine.lastInMajorityAt,
+      lastInMajorityAt: replicator.quarantine.lastInMajorityAt,
       membership: gossip.snapshot(),
       isDecommissioned,
     });

@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { parseDuration } from "@dnd/api";
 import {
   PeerClient,
@@ -13,7 +14,6 @@ import type { FailureLog } from "../failure_log.ts";
 import { storePath } from "../data_directory.ts";
 import { DataLossReport } from "../data_loss_report.ts";
 import { Membership } from "../membership/membership.ts";
-import { Quarantine } from "../membership/quarantine.ts";
 import type { StartupContext } from "./startup_context.ts";
 
 const RESYNC_NOTICE =
@@ -36,7 +36,6 @@ const SNAPSHOT_PROBLEMS: Record<SnapshotProblem, { reason: string; isCorruption:
 export interface ReplicationComponents {
   map: VersionedMap;
   membership: Membership;
-  quarantine: Quarantine;
   replicator: Replicator;
   peerClient: PeerClient;
   peerServer: PeerServer;
@@ -58,7 +57,6 @@ export async function startReplication(context: StartupContext): Promise<Replica
   map.on("corruption", () => corruptionCount++);
 
   const membership = new Membership(state.membership, logger);
-  const quarantine = new Quarantine(map, { dataDir, lastInMajorityAt, logger });
 
   const peerIdentity = {
     cluster,
@@ -76,12 +74,10 @@ export async function startReplication(context: StartupContext): Promise<Replica
     snapshot: placement,
     storeId: state.storeId,
     saveSnapshot: async (snapshot) => directory?.writePlacement(snapshot),
-    async transport(peer, request) {
-      if (request.name !== "GetTime") {
-        quarantine.assertMayReplicate();
-      }
-      return peerClient.send(peer, request);
-    },
+    transport: peerClient.send,
+    lastInMajorityAt,
+    quarantineLocation: (cutoff) => quarantinePath(dataDir, cutoff),
+    hasDeparted: (memberId) => membership.hasDeparted(memberId),
     replacement: replacementOptions(settings, membership),
     otherIssues: () => [...membership.issues, ...dataLossReport.issues()],
     async onInitialize({ total, damaged }) {
@@ -100,28 +96,17 @@ export async function startReplication(context: StartupContext): Promise<Replica
   // The client closes first, which aborts any RPC that the replicator would otherwise wait for.
   lifecycle.onClose(() => peerClient.close());
 
-  const peerServer = new PeerServer(
-    peerIdentity,
-    async (name, body, senderId) => {
-      // A forgotten member needs the time before it can rejoin.
-      if (name !== "GetTime") {
-        quarantine.assertMayReplicate();
-        membership.assertNotDeparted(senderId);
-      }
-      return replicator.handleRpc(name, body);
-    },
-    {
-      onRejection: (reason) => replicator.events.emit("rejection", reason),
-      onError: (error) => context.failures.report("serving a peer", error),
-    },
-  );
+  const peerServer = new PeerServer(peerIdentity, replicator.handleRpc, {
+    onRejection: (reason) => replicator.events.emit("rejection", reason),
+    onError: (error) => context.failures.report("serving a peer", error),
+  });
   lifecycle.onClose(() => peerServer.close());
 
   reportFailures({ map, replicator }, context.failures);
+  logRejoins(replicator, dataDir, logger);
   return {
     map,
     membership,
-    quarantine,
     replicator,
     peerClient,
     peerServer,
@@ -162,6 +147,25 @@ function reportFailures(
   replicator.events.on("sync", ({ peer }) => failures.recordSuccess("anti-entropy", { peer }));
   replicator.events.on("syncFailure", ({ peer, error }) => {
     failures.recordFailure(peer === undefined ? "rebalancing" : "anti-entropy", error, { peer });
+  });
+}
+
+function quarantinePath(dataDir: string | undefined, cutoff: number): string | undefined {
+  return dataDir && join(dataDir, `quarantine-${cutoff}`);
+}
+
+function logRejoins(replicator: Replicator, dataDir: string | undefined, logger: Logger): void {
+  replicator.events.on("rejoin", ({ absentMs, quarantined }) => {
+    if (quarantined === undefined) {
+      logger.warn({ absentMs }, "this node was removed while it was absent: merging its data");
+      return;
+    }
+
+    const { count, cutoff } = quarantined;
+    logger.warn(
+      { absentMs, count, directory: quarantinePath(dataDir, cutoff) },
+      "this node was absent for longer than the tombstone grace period: its data is quarantined",
+    );
   });
 }
 

@@ -5,37 +5,46 @@
 // is merged. After the tombstone grace period (Cassandra's `gc_grace_seconds`) a deleted value
 // looks like a write that the others missed, so the data is moved to a quarantine directory.
 //
+// Until that is decided, neither side may exchange entries with the other: the members refuse the
+// RPCs of one that has departed, and the returning member refuses all RPCs and sends none.
+//
 // A wrong clock would decide wrongly either way, so the absence is measured in confirmed time only.
-import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
 import { DndError } from "@dnd/api";
-import { BUCKETS_PER_PARTITION, type KeyVersion, PARTITION_COUNT } from "@dnd/protocol";
-import { type Member, readBatch } from "@dnd/replication";
-import { VersionedMap } from "@dnd/store";
+import {
+  BUCKETS_PER_PARTITION,
+  type KeyVersion,
+  PARTITION_COUNT,
+  type RpcName,
+} from "@dnd/protocol";
+import { type Level, VersionedMap } from "@dnd/store";
 import { TOMBSTONE_GRACE_MS, versionTime } from "@dnd/store/replica";
-import type { Logger } from "../../options.ts";
+import type { ReplicationEmitter } from "../events.ts";
+import type { Member } from "../member.ts";
+import { readBatch } from "../rpc/read_batch.ts";
 
 /** The end of the grace period is reserved for finishing the merge, and for clock skew. */
 const MERGE_MARGIN_MS = 3_600_000;
 /** A longer gap between two observations of the peers means that the process was suspended. */
 const MAX_OBSERVATION_GAP_MS = 600_000;
 const CLOCK_POLL_INTERVAL_MS = 100;
-/** Gossip calls `prepareToRejoin` again after a failure, which also logs the reason. */
+/** The caller tries again after a failure, and can log its reason meanwhile. */
 const CLOCK_TIMEOUT_MS = 5_000;
 const BATCH_SIZE = 500;
 const BUCKET_COUNT = PARTITION_COUNT * BUCKETS_PER_PARTITION;
 
 export interface QuarantineOptions {
-  /** Undefined for an ephemeral node. */
-  dataDir: string | undefined;
-  /** The persisted {@linkcode Quarantine.lastInMajorityAt}. Undefined for a new node. */
-  lastInMajorityAt: number | undefined;
-  logger: Logger;
+  /** The last saved value of `quarantine.lastInMajorityAt`. Absent for a new node. */
+  lastInMajorityAt?: number | undefined;
+  /** Returns where to keep the entries from before a time. Default: they are discarded. */
+  quarantineLocation?: (cutoff: number) => string | Level | undefined;
+  /** Returns whether a member has left or was forgotten, and has not rejoined. Default: never. */
+  hasDeparted?: (id: string) => boolean;
 }
 
 /** Tracks how long this node has been absent, and quarantines its data if that was too long. */
 export class Quarantine {
   readonly #map: VersionedMap;
+  readonly #events: ReplicationEmitter;
   readonly #options: QuarantineOptions;
   /** By the monotonic clock. Writes that this node has accepted since are not quarantined. */
   readonly #startedAt = performance.now();
@@ -43,8 +52,9 @@ export class Quarantine {
   #lastObservedAt: number;
   #isInProgress = false;
 
-  constructor(map: VersionedMap, options: QuarantineOptions) {
+  constructor(map: VersionedMap, events: ReplicationEmitter, options: QuarantineOptions) {
     this.#map = map;
+    this.#events = events;
     this.#options = options;
     this.#lastInMajorityAt = options.lastInMajorityAt;
     this.#lastObservedAt = map.clock.now();
@@ -84,19 +94,32 @@ export class Quarantine {
     }
   }
 
-  /** Throws until a quarantine is decided and done. An RPC could spread outdated values. */
-  assertMayReplicate(): void {
+  /**
+   * Checks an RPC that this node is about to send, or has received from `senderId`.
+   *
+   * @throws {DndError} `unavailable` if the RPC could spread outdated values
+   */
+  checkRpc(name: RpcName, senderId?: string): void {
+    // A forgotten member needs the time before it can rejoin.
+    if (name === "GetTime") {
+      return;
+    }
+
     if (this.#isInProgress) {
       throw new DndError(
         "unavailable",
         "Cannot replicate until this node has confirmed its time and checked for outdated data",
       );
     }
+    // A returning member starts anti-entropy before gossip tells it of its removal.
+    if (senderId !== undefined && this.#options.hasDeparted?.(senderId) === true) {
+      const message = `Member ${senderId} was removed and must rejoin before it replicates`;
+      throw new DndError("unavailable", message);
+    }
   }
 
   /** Makes the local data safe to merge. After a failure, RPCs are blocked until a retry. */
   async prepareToRejoin(): Promise<void> {
-    const { dataDir, logger } = this.#options;
     const { clock } = this.#map;
     this.#isInProgress = true;
     await this.#awaitConfirmedTime();
@@ -106,21 +129,16 @@ export class Quarantine {
     const absentMs = clock.now() - lastInMajorityAt;
     if (absentMs < TOMBSTONE_GRACE_MS - MERGE_MARGIN_MS) {
       this.#isInProgress = false;
-      logger.warn({ absentMs }, "this node was removed while it was absent: merging its data");
+      this.#events.emit("rejoin", { absentMs });
       return;
     }
 
     // A node that was paused or cut off has kept running, so its absence began after its start.
     const cutoff = Math.max(startedAt, lastInMajorityAt);
-    const directory = dataDir && join(dataDir, `quarantine-${cutoff}`);
-    const count = await this.#moveEntriesBefore(cutoff, directory);
+    const count = await this.#moveEntriesBefore(cutoff);
     this.#lastInMajorityAt = clock.now();
     this.#isInProgress = false;
-
-    logger.warn(
-      { absentMs, count, directory },
-      "this node was absent for longer than the tombstone grace period: its data is quarantined",
-    );
+    this.#events.emit("rejoin", { absentMs, quarantined: { count, cutoff } });
   }
 
   /** Most of the members that this node remembers may be long gone, so one peer is enough. */
@@ -133,7 +151,7 @@ export class Quarantine {
             "node's clock, and that it has a running member as a seed",
         );
       }
-      await setTimeout(CLOCK_POLL_INTERVAL_MS, undefined, { ref: false });
+      await new Promise((resolve) => setTimeout(resolve, CLOCK_POLL_INTERVAL_MS).unref());
     }
   }
 
@@ -143,8 +161,9 @@ export class Quarantine {
   }
 
   /** Moves the entries from before a time into a separate store, and returns their number. */
-  async #moveEntriesBefore(cutoff: number, directory: string | undefined): Promise<number> {
-    const quarantineStore = await VersionedMap.open(directory, { sync: true });
+  async #moveEntriesBefore(cutoff: number): Promise<number> {
+    const location = this.#options.quarantineLocation?.(cutoff);
+    const quarantineStore = await VersionedMap.open(location, { sync: true });
     let movedCount = 0;
 
     const isOutdated = ({ version }: KeyVersion) => versionTime(version) < cutoff;

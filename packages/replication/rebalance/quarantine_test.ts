@@ -1,9 +1,10 @@
+import { EventEmitter } from "node:events";
 import { setImmediate } from "node:timers/promises";
-import type { Member } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
 import { Clock, createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
-import { pino } from "pino";
+import { failureOf, StaticCluster } from "../_test_utils.ts";
+import type { Member } from "../member.ts";
 import { Quarantine } from "./quarantine.ts";
 
 const DAY_MS = 24 * 3_600_000;
@@ -21,7 +22,6 @@ describe("Quarantine", () => {
   afterEach(() => map.close());
 
   let now: number;
-  const logger = pino({ level: "silent" });
 
   /** Simulates a node that stored one key and then was down for the given number of days. */
   async function restartAfterDays(days: number): Promise<Quarantine> {
@@ -31,7 +31,7 @@ describe("Quarantine", () => {
     await map.set("key", "value");
 
     now += days * DAY_MS;
-    return new Quarantine(map, { dataDir: undefined, lastInMajorityAt, logger });
+    return new Quarantine(map, new EventEmitter(), { lastInMajorityAt });
   }
 
   it("keeps the data within the tombstone grace period of seven days", async () => {
@@ -80,11 +80,11 @@ describe("Quarantine", () => {
       map = await VersionedMap.open(undefined, { clock });
       const content = { key: "key", value: Buffer.from('"value"') };
       await map.merge([createEntry(content, lastInMajorityAt)]);
-      const quarantine = new Quarantine(map, { dataDir: undefined, lastInMajorityAt, logger });
+      const quarantine = new Quarantine(map, new EventEmitter(), { lastInMajorityAt });
 
       const prepared = quarantine.prepareToRejoin();
       await setImmediate();
-      expect(() => quarantine.assertMayReplicate()).to.throw("Cannot replicate");
+      expect(() => quarantine.checkRpc("Replicate")).to.throw("Cannot replicate");
 
       clock.setPeers(["b", "c"]);
       for (const peerId of ["b", "c"]) {
@@ -94,14 +94,23 @@ describe("Quarantine", () => {
       expect(map.get("key")).to.equal(expected);
     });
   }
+});
 
-  it("blocks replication until the quarantine is complete", async () => {
-    const quarantine = await restartAfterDays(7);
+describe("A rejoining node", () => {
+  it("neither sends nor serves RPCs until its quarantine is decided", async () => {
+    await using cluster = await StaticCluster.create(2);
+    const [node, peer] = [cluster.node(0), cluster.node(1)];
+    const send = () => node.rpc.to(node.placement.peers[0] as Member).ping();
+    const receive = () => peer.rpc.to(peer.placement.peers[0] as Member).ping();
 
-    const prepared = quarantine.prepareToRejoin();
-    expect(() => quarantine.assertMayReplicate()).to.throw("Cannot replicate");
+    // The decision waits for a confirmed time.
+    node.map.clock.setPeers(undefined);
+    const prepared = node.quarantine.prepareToRejoin();
+    expect(await failureOf(send())).to.include({ code: "unavailable" });
+    expect(await failureOf(receive())).to.include({ code: "unavailable" });
 
+    node.map.clock.setPeers([]);
     await prepared;
-    expect(() => quarantine.assertMayReplicate()).not.to.throw();
+    await Promise.all([send(), receive()]);
   });
 });
