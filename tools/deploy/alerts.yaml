@@ -23,7 +23,7 @@ groups:
           description: >-
             Run `dnd members` to identify the nodes, and restart them. Otherwise the cluster
             re-replicates their partitions after `--replace-after`, if that is safe.
-          runbook_url: http://dnd:6080/docs/runbook.md#dndnodedead
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndnodedead
 
       - alert: DndNodeNotScraped
         expr: up{job="dnd"} == 0
@@ -32,7 +32,7 @@ groups:
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}"
           description: "The node is down or unreachable, or it rejects the scrape token."
-          runbook_url: http://dnd:6080/docs/runbook.md#dndnodenotscraped
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndnodenotscraped
 
       - alert: DndNotReady
         expr: dnd_ready{job="dnd"} == 0
@@ -43,7 +43,7 @@ groups:
           description: >-
             Run `dnd status` against the node for the cause, such as a full disk or a slow
             bootstrap.
-          runbook_url: http://dnd:6080/docs/runbook.md#dndnotready
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndnotready
 
       - alert: DndRebalanceStalled
         expr: |
@@ -56,7 +56,7 @@ groups:
           description: >-
             The number of pending partitions has not decreased for 30 minutes. Run `dnd ring` to see
             what blocks the transfers, and `dnd doctor` to check that all peers are reachable.
-          runbook_url: http://dnd:6080/docs/runbook.md#dndrebalancestalled
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndrebalancestalled
 
       - alert: DndRequestsFail
         # Health checks are excluded, because 503 is their normal response on an unready node.
@@ -68,7 +68,7 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of requests to {{ $labels.instance }} are failing"
           description: "More than 1% of responses have a 5xx status. Check the node's log for the cause."
-          runbook_url: http://dnd:6080/docs/runbook.md#dndrequestsfail
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndrequestsfail
 
       - alert: DndPartitionsUnavailable
         expr: max(dnd_partitions_unavailable{job="dnd"}) > 0
@@ -79,7 +79,7 @@ groups:
           description: >-
             At least one node can reach no in-sync replica of these partitions. Restart the nodes
             that are down, or repair the network.
-          runbook_url: http://dnd:6080/docs/runbook.md#dndpartitionsunavailable
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndpartitionsunavailable
 
       - alert: DndPartitionsUnderReplicated
         # The delay leaves time for automatic re-replication, which starts after 10 minutes.
@@ -91,7 +91,7 @@ groups:
           description: >-
             The cluster has not restored its replicas by itself. Run `dnd status` to see what blocks
             it.
-          runbook_url: http://dnd:6080/docs/runbook.md#dndpartitionsunderreplicated
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndpartitionsunderreplicated
 
       - alert: DndPeersUnreachable
         expr: dnd_peers_unreachable{job="dnd"} > 0
@@ -102,7 +102,7 @@ groups:
           description: >-
             The peers are alive according to gossip, but RPCs to them fail. Check their TCP port
             with `dnd doctor`.
-          runbook_url: http://dnd:6080/docs/runbook.md#dndpeersunreachable
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndpeersunreachable
 
       - alert: DndQuorumFailures
         expr: sum by (operation) (rate(dnd_quorum_failures_total{job="dnd"}[2m])) > 0
@@ -112,7 +112,7 @@ groups:
           summary: "Quorum {{ $labels.operation }}s are failing"
           description: >-
             Too few replicas of some keys respond. Run `dnd status` to find the missing members.
-          runbook_url: http://dnd:6080/docs/runbook.md#dndquorumfailures
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndquorumfailures
 
       - alert: DndAntiEntropyStalled
         # The timestamp is 0 until the first session, so the delay also covers the startup.
@@ -124,7 +124,7 @@ groups:
           description: >-
             No session has succeeded recently, so the node does not repair missed writes. Check its
             log for the cause.
-          runbook_url: http://dnd:6080/docs/runbook.md#dndantientropystalled
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndantientropystalled
 
       - alert: DndSlowCommits
         expr: |
@@ -136,7 +136,7 @@ groups:
           summary: "Commits are slow on {{ $labels.instance }}"
           description: >-
             The 99th percentile is {{ $value | humanizeDuration }}. Check the latency of the disk.
-          runbook_url: http://dnd:6080/docs/runbook.md#dndslowcommits
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndslowcommits
 
       - alert: DndDiskSpaceLow
         # Less than 1 GiB is left, or the store has taken 80% of the space that it can use.
@@ -150,7 +150,7 @@ groups:
           description: >-
             A node with a full disk stops accepting values. Free some space, or add a disk or a
             node.
-          runbook_url: http://dnd:6080/docs/runbook.md#dnddiskspacelow
+          runbook_url: http://dnd:6080/docs/monitoring.md#dnddiskspacelow
 
       - alert: DndDataCorruption
         expr: increase(dnd_store_corruptions_total{job="dnd"}[1h]) > 0
@@ -159,7 +159,7 @@ groups:
           summary: "{{ $labels.instance }} has found corrupted data"
           description: >-
             The node restores the data from other replicas, but its disk may be failing.
-          runbook_url: http://dnd:6080/docs/runbook.md#dnddatacorruption
+          runbook_url: http://dnd:6080/docs/monitoring.md#dnddatacorruption
 
       - alert: DndClockSkew
         expr: dnd_clock_skew_seconds{job="dnd"} > 1
@@ -170,7 +170,7 @@ groups:
           description: >-
             The skew is {{ $value | humanizeDuration }}. Run `dnd members` to find the wrong clock,
             and synchronize it with NTP.
-          runbook_url: http://dnd:6080/docs/runbook.md#dndclockskew
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndclockskew
 
       - alert: DndBackgroundTaskFailing
         # The delay is longer than the range, so that a single failure does not fire the alert.
@@ -181,4 +181,4 @@ groups:
           summary: "The task {{ $labels.task }} keeps failing on {{ $labels.instance }}"
           description: >-
             The node's log has a warning with the cause.
-          runbook_url: http://dnd:6080/docs/runbook.md#dndbackgroundtaskfailing
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndbackgroundtaskfailing

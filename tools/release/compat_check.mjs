@@ -1,4 +1,4 @@
-// Checks what the installation page says about esbuild, Next.js, Deno and Bun, with the settings
+// Checks what the integrations page says about esbuild, Next.js, Deno and Bun, with the settings
 // from that page. The latest version of each tool is installed into a temporary project.
 //
 //     npm run compat-check [-- esbuild next deno bun]
@@ -15,7 +15,7 @@ import {
   runScript,
   startNode,
 } from "./examples.mjs";
-import { readDocumentedBlock } from "./installation_page.mjs";
+import { readDocumentedBlock } from "./documented_block.mjs";
 import { report, run } from "./run.mjs";
 import { pack, publicPackages } from "./tarballs.mjs";
 
@@ -70,7 +70,11 @@ function writeProjectFile({ projectDir }, name, contents) {
 }
 
 function checkEsbuild(project) {
-  const buildScript = writeProjectFile(project, "build.mjs", readDocumentedBlock('"esbuild"'));
+  const buildScript = writeProjectFile(
+    project,
+    "build.mjs",
+    readDocumentedBlock("integrations.md", '"esbuild"'),
+  );
 
   for (const [name, source] of project.programs) {
     report(`${name} with esbuild`, () => {
@@ -87,7 +91,11 @@ function checkEsbuild(project) {
 }
 
 function checkNext(project) {
-  writeProjectFile(project, "next.config.mjs", readDocumentedBlock("serverExternalPackages"));
+  writeProjectFile(
+    project,
+    "next.config.mjs",
+    readDocumentedBlock("integrations.md", "serverExternalPackages"),
+  );
   writeProjectFile(project, "app/route.js", NEXT_ROUTE);
   const requestScript = writeProjectFile(project, "request.mjs", NEXT_REQUEST);
   rmSync(join(project.projectDir, "tsconfig.json"));

@@ -1,4 +1,4 @@
-// Rehearses a release in a temporary copy of the working tree. It follows the installation page,
+// Rehearses a release in a temporary copy of the working tree. It follows getting_started.md,
 // runs `nx release` against a Verdaccio registry on the loopback interface, installs each package
 // alone from there, and runs its README example. Nothing is tagged here or published elsewhere.
 //
@@ -20,7 +20,7 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { ROOT, readManifest } from "../workspace.mjs";
 import { createProject, readReadmeExample, runPrograms, startNode } from "./examples.mjs";
-import { readDocumentedBlock } from "./installation_page.mjs";
+import { readDocumentedBlock } from "./documented_block.mjs";
 import { report, run } from "./run.mjs";
 import { publicPackages } from "./tarballs.mjs";
 
@@ -61,7 +61,10 @@ function checkDocumentedTarballs() {
   const projectDir = join(tempDir, "vendored");
   createProject(projectDir, []);
 
-  const commands = readDocumentedBlock("run pack").replaceAll("~/dnd", cloneDir);
+  const commands = readDocumentedBlock("getting_started.md", "run pack").replaceAll(
+    "~/dnd",
+    cloneDir,
+  );
   run("bash", ["-ec", commands], { cwd: projectDir });
   runPrograms([readReadmeExample(join(ROOT, "packages/store"))], { projectDir });
 }

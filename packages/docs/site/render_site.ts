@@ -6,14 +6,14 @@ import type { SearchEntry } from "./search.ts";
 /** The pages, in the order of the navigation. */
 const PAGE_NAMES = [
   "getting_started.md",
-  "installation.md",
   "guide.md",
   "embedding.md",
   "integrations.md",
-  "operations.md",
+  "deployment.md",
   "kubernetes.md",
-  "production_checklist.md",
-  "runbook.md",
+  "operations.md",
+  "monitoring.md",
+  "capacity.md",
   "guarantees.md",
   "how_it_works.md",
   "comparison.md",

@@ -109,13 +109,13 @@ describe("Monitoring with Prometheus", function () {
 
   it("links each alert to its own entry in the runbook", async () => {
     const rules = await alertRules();
-    const runbook = readDocs("runbook.md")?.body ?? "";
-    const entries = [...runbook.matchAll(/<h2 id="(\w+)">(\w+)</g)];
+    const runbook = readDocs("monitoring.md")?.body ?? "";
+    const entries = [...runbook.matchAll(/<h3 id="(\w+)">(\w+)</g)];
 
     expect(
       rules.map(({ name, annotations }) => [name, annotations.runbook_url]),
     ).to.have.deep.members(
-      entries.map(([, id, name]) => [name, `http://dnd:6080/docs/runbook.md#${id}`]),
+      entries.map(([, id, name]) => [name, `http://dnd:6080/docs/monitoring.md#${id}`]),
     );
   });
 
