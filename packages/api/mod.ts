@@ -1,6 +1,7 @@
 /**
  * The definitions that dnd's client and server share: the `KeyValue` interface, the error class,
- * the value codec and the JSON formats of the HTTP API. It has no dependencies and runs in browsers.
+ * the value codec and the JSON formats of the HTTP API. It has no dependencies, and also runs in
+ * browsers.
  *
  * @example
  * ```ts

@@ -66,7 +66,7 @@ export function sendProblem(
   response.end(JSON.stringify({ detail: problem.code, ...problem }));
 }
 
-/** Gives each test of the enclosing suite a new scripted node, and a client that is connected to it. */
+/** Gives each test of the enclosing suite a new node, and a client that is connected to it. */
 export function useScriptedNode(): { readonly node: ScriptedNode; readonly client: Client } {
   const fixture = {} as { node: ScriptedNode; client: Client };
 

@@ -44,7 +44,7 @@ export function isNotDelivered(error: unknown): boolean {
   );
 }
 
-/** Whether an error has the code of an RPC's error response, which a handler chooses by throwing. */
+/** Whether an error has the code of an RPC's error response. A handler throws it to refuse. */
 export function isRpcError(error: unknown): error is DndError & { code: RpcErrorCode } {
   return error instanceof DndError && Object.hasOwn(RPC_ERROR_STATUS, error.code);
 }
