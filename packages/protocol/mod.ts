@@ -68,7 +68,7 @@ export type {
   ReplicaStatus,
   ReplicateRequest,
   ReplicateResponse,
-  Route,
+  Registration,
   RoutingTable,
   SealedSnapshot,
   RpcError,

@@ -14,7 +14,7 @@ const bitmap = Uint8Array.of(0x01, 0x80);
 const tombstone: Entry = { key: "k", version: "v", shortTombstone: false };
 const status: ReplicaStatus = { inSyncPartitions: bitmap, routingDigest: 2 ** 48 - 1 };
 const table: RoutingTable = {
-  routes: [{ memberId: "a", revision: 2, partitions: bitmap }],
+  registrations: [{ memberId: "a", revision: 2, partitions: bitmap }],
   replicationFactor: 3,
   replicationFactorVersion: "v",
 };

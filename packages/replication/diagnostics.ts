@@ -117,7 +117,7 @@ export async function fetchInSyncPartitions(
   return PartitionSet.fromBytes(status?.inSyncPartitions);
 }
 
-/** Reads a key's version from each member that its partition is assigned or routed to. */
+/** Reads a key's version from each member that its partition is assigned to or registered on. */
 export async function inspectKey(context: NodeContext, key: string): Promise<ReplicaReport[]> {
   const { map, placement, rpc } = context;
   const partition = partitionOf(key);
@@ -146,8 +146,8 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
   };
 
   const assigned = placement.preferenceList(partition);
-  const routed = placement.routingTable.replicasOf(partition);
-  const reports = await Promise.all([...new Set([...assigned, ...routed])].map(inspect));
+  const registered = placement.routingTable.replicasOf(partition);
+  const reports = await Promise.all([...new Set([...assigned, ...registered])].map(inspect));
 
   const now = map.clock.now();
   return reports.map(({ header, ...report }) => ({

@@ -82,7 +82,7 @@ export class MaintenanceLoop {
     }
 
     const isBehind = (partition: number) =>
-      placement.isAssigned(partition) && placement.states.stateOf(partition) !== "serving";
+      placement.isAssigned(partition) && placement.states.stateOf(partition) !== "caught-up";
     return ALL_PARTITIONS.filter(isBehind).length;
   }
 
@@ -197,7 +197,7 @@ export class MaintenanceLoop {
       await rebuildFromReplicas(this.#context, { signal });
     }
     await this.#replacement.replaceOverdueMember(signal);
-    await this.#replacement.clearOrphanedRoutes();
+    await this.#replacement.clearOrphanedRegistrations();
 
     if (hasProgressed) {
       return 0;

@@ -113,12 +113,12 @@ export class Replicator {
     };
     this.quarantine = quarantine;
     this.handleRpc = createRpcHandler({ ...this.#context, localStatus: () => this.#localStatus() });
-    this.#isNewcomer = placement.states.routed.size === 0 && this.#seal.problem !== "corrupted";
+    this.#isNewcomer = placement.states.registered.size === 0 && this.#seal.problem !== "corrupted";
     this.#clockSync = new ClockSync(map.clock, { placement, rpc });
     this.#maintenance = new MaintenanceLoop(this.#context, options);
     this.#diskSampler = new DiskSampler(map.disk);
     this.#startupGate = new StartupGate(placement, {
-      isCaughtUp: () => this.hasCaughtUp,
+      hasCaughtUp: () => this.hasCaughtUp,
       isClockSettled: () => this.#clockSync.isSettled,
     });
 
@@ -373,7 +373,9 @@ export class Replicator {
     await claims.resign();
     await this.#maintenance.close();
     await withdraw(this.#context, { isNewcomer: this.#isNewcomer });
-    return this.#isNewcomer && placement.livePeers.length > 0 && placement.states.routed.size === 0;
+    return (
+      this.#isNewcomer && placement.livePeers.length > 0 && placement.states.registered.size === 0
+    );
   }
 
   /** Stops the background work. Later requests fail with `closed`. */

@@ -2685,14 +2685,14 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
         v1.RoutingTable = (function() {
 
             const RoutingTable = function (properties) {
-                this.routes = [];
+                this.registrations = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
                             this[keys[i]] = properties[keys[i]];
             };
 
-            RoutingTable.prototype.routes = $util.emptyArray;
+            RoutingTable.prototype.registrations = $util.emptyArray;
             RoutingTable.prototype.replicationFactor = 0;
             RoutingTable.prototype.replicationFactorVersion = "";
 
@@ -2703,9 +2703,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     _depth = 0;
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
-                if (message.routes != null && message.routes.length)
-                    for (let i = 0; i < message.routes.length; ++i)
-                        $root.dnd.v1.Route.encode(message.routes[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.registrations != null && message.registrations.length)
+                    for (let i = 0; i < message.registrations.length; ++i)
+                        $root.dnd.v1.Registration.encode(message.registrations[i], writer.uint32(10).fork(), _depth + 1).ldelim();
                 if (message.replicationFactor != null && $Object.hasOwnProperty.call(message, "replicationFactor") && message.replicationFactor !== 0)
                     writer.uint32(16).uint32(message.replicationFactor);
                 if (message.replicationFactorVersion != null && $Object.hasOwnProperty.call(message, "replicationFactorVersion") && message.replicationFactorVersion !== "")
@@ -2746,9 +2746,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     case 1: {
                             if (wireType !== 2)
                                 break;
-                            if (!(message.routes && message.routes.length))
-                                message.routes = [];
-                            message.routes.push($root.dnd.v1.Route.decode(reader, reader.size(), $undefined, _depth + 1));
+                            if (!(message.registrations && message.registrations.length))
+                                message.registrations = [];
+                            message.registrations.push($root.dnd.v1.Registration.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
                     case 2: {
@@ -2796,14 +2796,14 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let message = new $root.dnd.v1.RoutingTable();
-                if (object.routes) {
-                    if (!$Array.isArray(object.routes))
-                        throw $TypeError(".dnd.v1.RoutingTable.routes: array expected");
-                    message.routes = $Array(object.routes.length);
-                    for (let i = 0; i < object.routes.length; ++i) {
-                        if (!$util.isObject(object.routes[i]))
-                            throw $TypeError(".dnd.v1.RoutingTable.routes: object expected");
-                        message.routes[i] = $root.dnd.v1.Route.fromObject(object.routes[i], _depth + 1);
+                if (object.registrations) {
+                    if (!$Array.isArray(object.registrations))
+                        throw $TypeError(".dnd.v1.RoutingTable.registrations: array expected");
+                    message.registrations = $Array(object.registrations.length);
+                    for (let i = 0; i < object.registrations.length; ++i) {
+                        if (!$util.isObject(object.registrations[i]))
+                            throw $TypeError(".dnd.v1.RoutingTable.registrations: object expected");
+                        message.registrations[i] = $root.dnd.v1.Registration.fromObject(object.registrations[i], _depth + 1);
                     }
                 }
                 if (object.replicationFactor != null)
@@ -2824,15 +2824,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     throw $Error("max depth exceeded");
                 let object = {};
                 if (options.arrays || options.defaults)
-                    object.routes = [];
+                    object.registrations = [];
                 if (options.defaults) {
                     object.replicationFactor = 0;
                     object.replicationFactorVersion = "";
                 }
-                if (message.routes && message.routes.length) {
-                    object.routes = $Array(message.routes.length);
-                    for (let j = 0; j < message.routes.length; ++j)
-                        object.routes[j] = $root.dnd.v1.Route.toObject(message.routes[j], options, _depth + 1);
+                if (message.registrations && message.registrations.length) {
+                    object.registrations = $Array(message.registrations.length);
+                    for (let j = 0; j < message.registrations.length; ++j)
+                        object.registrations[j] = $root.dnd.v1.Registration.toObject(message.registrations[j], options, _depth + 1);
                 }
                 if (message.replicationFactor != null && $Object.hasOwnProperty.call(message, "replicationFactor"))
                     object.replicationFactor = message.replicationFactor;
@@ -2848,20 +2848,20 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             return RoutingTable;
         })();
 
-        v1.Route = (function() {
+        v1.Registration = (function() {
 
-            const Route = function (properties) {
+            const Registration = function (properties) {
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
                             this[keys[i]] = properties[keys[i]];
             };
 
-            Route.prototype.memberId = "";
-            Route.prototype.revision = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
-            Route.prototype.partitions = $util.newBuffer([]);
+            Registration.prototype.memberId = "";
+            Registration.prototype.revision = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            Registration.prototype.partitions = $util.newBuffer([]);
 
-            Route.encode = function (message, writer, _depth) {
+            Registration.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
                 if (_depth === $undefined)
@@ -2880,7 +2880,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 return writer;
             };
 
-            Route.decode = function (reader, length, _end, _depth, _target) {
+            Registration.decode = function (reader, length, _end, _depth, _target) {
                 if (!(reader instanceof $Reader))
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
@@ -2897,7 +2897,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     length = reader.len;
                     reader.len = end;
                 }
-                message = _target || new $root.dnd.v1.Route();
+                message = _target || new $root.dnd.v1.Registration();
                 while (reader.pos < end) {
                     let start = reader.pos;
                     let tag = reader.tag();
@@ -2951,16 +2951,16 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 return message;
             };
 
-            Route.fromObject = function (object, _depth) {
-                if (object instanceof $root.dnd.v1.Route)
+            Registration.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.Registration)
                     return object;
                 if (!$util.isObject(object))
-                    throw $TypeError(".dnd.v1.Route: object expected");
+                    throw $TypeError(".dnd.v1.Registration: object expected");
                 if (_depth === $undefined)
                     _depth = 0;
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
-                let message = new $root.dnd.v1.Route();
+                let message = new $root.dnd.v1.Registration();
                 if (object.memberId != null)
                     if (typeof object.memberId !== "string" || object.memberId.length)
                         message.memberId = $String(object.memberId);
@@ -2983,7 +2983,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 return message;
             };
 
-            Route.toObject = function (message, options, _depth) {
+            Registration.toObject = function (message, options, _depth) {
                 if (!options)
                     options = {};
                 if (_depth === $undefined)
@@ -3020,11 +3020,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 return object;
             };
 
-            Route.prototype.toJSON = function() {
-                return Route.toObject(this, $protobuf.util.toJSONOptions);
+            Registration.prototype.toJSON = function() {
+                return Registration.toObject(this, $protobuf.util.toJSONOptions);
             };
 
-            return Route;
+            return Registration;
         })();
 
         v1.SyncRoutingTableRequest = (function() {

@@ -963,7 +963,7 @@ export declare namespace dnd {
         }
 
         /**
-         * Records which members accept writes for which partitions. Tables merge route by route, so all
+         * Records which members accept writes for which partitions. Tables merge registration by registration, so all
          * nodes converge on the same table in whatever order they exchange it.
          */
         class RoutingTable {
@@ -978,10 +978,10 @@ export declare namespace dnd {
             $unknowns?: Uint8Array[];
 
             /**
-             * At most one route for each member. An empty route clears an older one. A node keeps only the
-             * latest 256 of them, and ignores those of members that it has no route for.
+             * At most one registration for each member. An empty registration clears an older one. A node keeps only the
+             * latest 256 of them, and ignores those of members that it has no registration for.
              */
-            routes: dnd.v1.Route[];
+            registrations: dnd.v1.Registration[];
 
             /** The number of replicas of each key. 0 means that every member is a replica. */
             replicationFactor: number;
@@ -999,10 +999,10 @@ export declare namespace dnd {
             interface $Properties {
 
                 /**
-                 * At most one route for each member. An empty route clears an older one. A node keeps only the
-                 * latest 256 of them, and ignores those of members that it has no route for.
+                 * At most one registration for each member. An empty registration clears an older one. A node keeps only the
+                 * latest 256 of them, and ignores those of members that it has no registration for.
                  */
-                routes?: dnd.v1.Route.$Properties[];
+                registrations?: dnd.v1.Registration.$Properties[];
 
                 /** The number of replicas of each key. 0 means that every member is a replica. */
                 replicationFactor?: number;
@@ -1022,20 +1022,20 @@ export declare namespace dnd {
         }
 
         /**
-         * Properties of a Route.
-         * @deprecated Use dnd.v1.Route.$Properties instead.
+         * Properties of a Registration.
+         * @deprecated Use dnd.v1.Registration.$Properties instead.
          */
-        interface IRoute extends dnd.v1.Route.$Properties {
+        interface IRegistration extends dnd.v1.Registration.$Properties {
         }
 
         /** The partitions for which one member accepts writes. */
-        class Route {
+        class Registration {
 
             /**
-             * Constructs a new Route.
+             * Constructs a new Registration.
              * @param [properties] Properties to set
              */
-            constructor(properties?: dnd.v1.Route.$Properties);
+            constructor(properties?: dnd.v1.Registration.$Properties);
 
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
@@ -1044,7 +1044,7 @@ export declare namespace dnd {
             memberId: string;
 
             /**
-             * Starts at 1 and increases with every change. The route with the greater revision wins, or, if
+             * Starts at 1 and increases with every change. The registration with the greater revision wins, or, if
              * the revisions are equal, the one whose partition set is bytewise smaller.
              */
             revision: number;
@@ -1053,16 +1053,16 @@ export declare namespace dnd {
             partitions: Uint8Array;
         }
 
-        namespace Route {
+        namespace Registration {
 
-            /** Properties of a Route. */
+            /** Properties of a Registration. */
             interface $Properties {
 
                 /** The id of the member. */
                 memberId?: string;
 
                 /**
-                 * Starts at 1 and increases with every change. The route with the greater revision wins, or, if
+                 * Starts at 1 and increases with every change. The registration with the greater revision wins, or, if
                  * the revisions are equal, the one whose partition set is bytewise smaller.
                  */
                 revision?: number;
@@ -1074,8 +1074,8 @@ export declare namespace dnd {
                 $unknowns?: Uint8Array[];
             }
 
-            /** Shape of a Route. */
-            type $Shape = dnd.v1.Route.$Properties;
+            /** Shape of a Registration. */
+            type $Shape = dnd.v1.Registration.$Properties;
         }
 
         /**

@@ -104,14 +104,14 @@ export class AntiEntropyScheduler {
 
     for (const peer of placement.livePeers) {
       plan.signal.throwIfAborted();
-      const routed = placement.routingTable.partitionsOf(peer.id);
+      const registered = placement.routingTable.partitionsOf(peer.id);
       const shouldCompare = (partition: number) => {
         const transfer = plan.transfers.get(partition);
         if (transfer !== undefined) {
           return transfer.partners.has(peer.id);
         }
         const isTurn = peer.id === routinePeerId || this.#isStale(partition);
-        return isTurn && routed.has(partition) && placement.states.acceptsWrites(partition);
+        return isTurn && registered.has(partition) && placement.states.acceptsWrites(partition);
       };
 
       if (ALL_PARTITIONS.some(shouldCompare)) {
@@ -207,9 +207,9 @@ export class AntiEntropyScheduler {
   /** Of the live peers that share a partition with this node, the one synced least recently. */
   #chooseRoutinePeer(): Member | undefined {
     const { routingTable, self, livePeers } = this.#context.placement;
-    const ownRoute = routingTable.partitionsOf(self.id);
+    const ownRegistration = routingTable.partitionsOf(self.id);
     return livePeers
-      .filter(({ id }) => routingTable.partitionsOf(id).intersects(ownRoute))
+      .filter(({ id }) => routingTable.partitionsOf(id).intersects(ownRegistration))
       .sort((a, b) => this.#stateOf(a).lastStartedAt - this.#stateOf(b).lastStartedAt)[0];
   }
 

@@ -104,7 +104,7 @@ export class Claims {
       const claimant = placement.liveReplicas(partition).find(({ id }) => id === claimantId);
       if (claimant !== undefined && rpc.to(claimant).failure === undefined) {
         await this.#handOver(key, [claimant]);
-      } else if (placement.states.isReadable(partition)) {
+      } else if (placement.states.isCaughtUp(partition)) {
         // This node cannot reach the claimant, so its own next claim would skip it, and both would
         // then modify the key.
         refusedKeys.push(key);

@@ -44,7 +44,7 @@ async function apply(
 ): Promise<PrimaryResult> {
   const { placement, claims } = context;
   const { key, requiresClaim = false } = operation;
-  const isEligible = () => placement.states.isReadable(partitionOf(key)) && !claims.hasResigned;
+  const isEligible = () => placement.states.isCaughtUp(partitionOf(key)) && !claims.hasResigned;
   const lacksClaim = () => requiresClaim && !claims.holds(key);
 
   if (isEligible() && lacksClaim()) {

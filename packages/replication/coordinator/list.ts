@@ -104,7 +104,7 @@ export async function listLocal(
   requested: PartitionSet,
 ): Promise<PartialList> {
   const { prefix, after, includeValues, upTo } = request;
-  const partitions = requested.intersection(placement.states.readable);
+  const partitions = requested.intersection(placement.states.caughtUp);
   const maxEntries = Math.min(request.limit, MAX_PAGE_ENTRIES);
   const maxBytes = includeValues ? MAX_MESSAGE_BYTES : Infinity;
   if (partitions.size === 0) {
@@ -170,8 +170,8 @@ function bestPeerFor(
 ): Member | undefined {
   let best: { peer: Member; score: number } | undefined;
   for (const peer of candidates) {
-    const routed = context.placement.routingTable.partitionsOf(peer.id);
-    const coverage = partitions.filter((partition) => routed.has(partition)).length;
+    const registered = context.placement.routingTable.partitionsOf(peer.id);
+    const coverage = partitions.filter((partition) => registered.has(partition)).length;
     const isSlow = peer.isStalled === true || !context.rpc.to(peer).isResponsive;
     const score = isSlow ? -1 : coverage;
     if (best === undefined || score > best.score) {

@@ -279,14 +279,14 @@ function isHopeless(
     return true;
   }
 
-  const routed = placement.routingTable.replicasOf(partition);
-  const candidates = [...new Set([...routed, ...placement.preferenceList(partition)])];
+  const registered = placement.routingTable.replicasOf(partition);
+  const candidates = [...new Set([...registered, ...placement.preferenceList(partition)])];
   const failed = candidates.filter((id) => hasFailed(context, id, tally));
   if (failed.length === 0) {
     return false;
   }
 
-  const possiblyInSync = routed.filter((id) => tally.responses.get(id)?.isInSync !== false);
+  const possiblyInSync = registered.filter((id) => tally.responses.get(id)?.isInSync !== false);
   const lost = possiblyInSync.filter((id) => failed.includes(id));
   const isMajorityLost = lost.length > 0 && lost.length >= possiblyInSync.length / 2;
   return isMajorityLost || candidates.length - failed.length < required;
@@ -322,8 +322,8 @@ function describeShortfall({ placement }: NodeContext, partition: number, tally:
     return `${name}: ${peer?.isAlive === false ? "down" : (tally.errors.get(id)?.message ?? status)}`;
   };
 
-  const routed = placement.routingTable.replicasOf(partition);
-  const candidates = new Set([...routed, ...placement.preferenceList(partition)]);
+  const registered = placement.routingTable.replicasOf(partition);
+  const candidates = new Set([...registered, ...placement.preferenceList(partition)]);
   const missing = [...candidates].filter((id) => tally.responses.get(id)?.isInSync !== true);
   return missing.map(describe).join("; ");
 }

@@ -109,20 +109,20 @@ export async function queryOne<F extends RecordForm>(
   const { map, placement } = context;
   const { signal } = options;
   const partition = partitionOf(key);
-  const isReadable = () => placement.states.isReadable(partition);
+  const isCaughtUp = () => placement.states.isCaughtUp(partition);
 
-  const wasReadable = isReadable();
-  const cached = wasReadable ? map.reader.peek(key, form) : undefined;
+  const wasCaughtUp = isCaughtUp();
+  const cached = wasCaughtUp ? map.reader.peek(key, form) : undefined;
   if (cached !== undefined) {
     return { record: cached.record, isInSync: true };
   }
 
   const localRead = readLocal(context, key, form, signal);
   const promptLocalRead = resultWithin(localRead, HEDGE_DELAY_MS);
-  if (wasReadable) {
+  if (wasCaughtUp) {
     const local = await promptLocalRead;
     // Check again, because the read may have detected corruption.
-    if (local !== undefined && isReadable()) {
+    if (local !== undefined && isCaughtUp()) {
       return local;
     }
   }
@@ -131,7 +131,7 @@ export async function queryOne<F extends RecordForm>(
 
   // A slow local read is still needed if no peer could answer, or if this node may have accepted a
   // sloppy write that it has not handed off yet.
-  const mayHaveSloppyWrite = !wasReadable && map.digests.partitions[partition] !== 0n;
+  const mayHaveSloppyWrite = !wasCaughtUp && map.digests.partitions[partition] !== 0n;
   const needsLocalRead =
     countInSync(responses) === 0 || (mayHaveSloppyWrite && !map.writer.isStalled);
   let local = await promptLocalRead;
@@ -147,7 +147,7 @@ export async function queryOne<F extends RecordForm>(
 
   if (local !== undefined && (!isUnverified || options.isBestEffort === true)) {
     // A stale replica cannot confirm that a key is absent.
-    responses.push({ record: local.record, isInSync: isReadable() });
+    responses.push({ record: local.record, isInSync: isCaughtUp() });
   }
   return { record: newestRecord(responses), isInSync: countInSync(responses) > 0 };
 }

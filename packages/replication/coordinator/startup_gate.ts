@@ -21,7 +21,7 @@ interface RequestOptions {
 
 /** What the gate needs to know of the node's startup. */
 interface Progress {
-  isCaughtUp(): boolean;
+  hasCaughtUp(): boolean;
   /** Whether the peers have had the chance to correct this node's clock. */
   isClockSettled(): boolean;
 }
@@ -101,11 +101,11 @@ export class StartupGate {
     if (!(error instanceof DndError) || error.outcome !== "not-applied") {
       return false;
     }
-    const mayGetQuorum = error.code === "quorum-unavailable" && !this.#progress.isCaughtUp();
+    const mayGetQuorum = error.code === "quorum-unavailable" && !this.#progress.hasCaughtUp();
     return error.code === "not-ready" || mayGetQuorum;
   }
 
-  /** A write routed before the replicas are known would land where the next read does not look. */
+  /** A write sent before the replicas are known would land where the next read does not look. */
   #canRouteWrite(partition: number): boolean {
     const placement = this.#placement;
     if (placement.states.acceptsWrites(partition)) {
@@ -146,7 +146,7 @@ export class StartupGate {
     if (now >= this.#endsAt) {
       this.#state = "running";
       clearInterval(this.#pollTimer);
-    } else if (now + SETTLING_MS < this.#endsAt && this.#progress.isCaughtUp()) {
+    } else if (now + SETTLING_MS < this.#endsAt && this.#progress.hasCaughtUp()) {
       this.#endsAt = now + SETTLING_MS;
     }
     this.#resumeAll();

@@ -1,30 +1,30 @@
 // The state machine of the local replica of each partition.
 //
 //              startBootstrap                    finishBootstrap
-//     absent -----------------> bootstrapping -------------------> serving
+//     absent -----------------> bootstrapping ------------------> caught-up
 //       ^                             ^                             |   ^
 //       | release                     |                   markStale |   | catchUp
 //       |                             |                             v   |
 //     any state                       +----------------------------- stale
-//                                  markOutOfSync (also from serving)
+//                                  markOutOfSync (also from caught-up)
 //
 //     state           accepts writes   in sync: counts in quorums   serves plain reads alone
 //     absent          no               no                           no
 //     bootstrapping   yes              no                           no
 //     stale           yes              yes                          no
-//     serving         yes              yes                          yes
+//     caught-up       yes              yes                          yes
 //
 // A stale replica was restarted or paused, so it may have missed recent writes. It still counts in
 // quorums, because it has every write that it acknowledged, and that is all a quorum relies on.
 //
 // In any state a partition can also be *draining*, between `startDraining` and `stopDraining`. It
-// then refuses writes and plain reads, so that its contents stay fixed during the final handoff.
-// Draining is often cancelled, and the partition then continues in the state it had.
+// then refuses writes, so that its contents stay fixed during the final handoff, and so no longer
+// counts as caught up. Draining is often cancelled, and it then continues in the state it had.
 //
 // A partition is *damaged* from a loss of its local data until its next bootstrap has finished.
 import { ALL_PARTITIONS, PartitionSet } from "./partition_set.ts";
 
-export type PartitionState = "absent" | "bootstrapping" | "stale" | "serving";
+export type PartitionState = "absent" | "bootstrapping" | "stale" | "caught-up";
 
 export type Transition =
   "startBootstrap" | "finishBootstrap" | "markStale" | "catchUp" | "markOutOfSync" | "release";
@@ -33,20 +33,20 @@ const TRANSITIONS: Record<Transition, { from: PartitionState[]; to: PartitionSta
   // The partition was assigned to this node.
   startBootstrap: { from: ["absent"], to: "bootstrapping" },
   // This node has synced it with a majority of its replicas.
-  finishBootstrap: { from: ["bootstrapping"], to: "serving" },
+  finishBootstrap: { from: ["bootstrapping"], to: "caught-up" },
   // This process was paused.
-  markStale: { from: ["serving"], to: "stale" },
+  markStale: { from: ["caught-up"], to: "stale" },
   // This node has synced it with another replica, or no other replica is alive.
-  catchUp: { from: ["stale"], to: "serving" },
+  catchUp: { from: ["stale"], to: "caught-up" },
   // This node has lost some of its entries, or failed to store them.
-  markOutOfSync: { from: ["stale", "serving"], to: "bootstrapping" },
+  markOutOfSync: { from: ["stale", "caught-up"], to: "bootstrapping" },
   // This node has handed it off, or the cluster has removed this node.
-  release: { from: ["bootstrapping", "stale", "serving"], to: "absent" },
+  release: { from: ["bootstrapping", "stale", "caught-up"], to: "absent" },
 };
 
 /** The part of the state that survives a restart. */
 interface PersistedStates {
-  routed: PartitionSet;
+  registered: PartitionSet;
   inSync: PartitionSet;
 }
 
@@ -57,10 +57,10 @@ export class PartitionStates {
   readonly #damaged = new Set<number>();
   // Most RPC responses carry one of these sets, so they are cached until the next change.
   #inSync: PartitionSet | undefined;
-  #readable: PartitionSet | undefined;
+  #caughtUp: PartitionSet | undefined;
 
-  /** The partitions that belong in this node's route: all that are not absent. */
-  get routed(): PartitionSet {
+  /** The partitions that belong in this node's registration: all that are not absent. */
+  get registered(): PartitionSet {
     return this.#select((partition) => this.stateOf(partition) !== "absent");
   }
 
@@ -69,9 +69,9 @@ export class PartitionStates {
     return this.#inSync;
   }
 
-  get readable(): PartitionSet {
-    this.#readable ??= this.#select((partition) => this.isReadable(partition));
-    return this.#readable;
+  get caughtUp(): PartitionSet {
+    this.#caughtUp ??= this.#select((partition) => this.isCaughtUp(partition));
+    return this.#caughtUp;
   }
 
   get draining(): number[] {
@@ -92,12 +92,12 @@ export class PartitionStates {
 
   isInSync(partition: number): boolean {
     const state = this.stateOf(partition);
-    return state === "serving" || state === "stale";
+    return state === "caught-up" || state === "stale";
   }
 
   /** Whether this node may serve a plain read without consulting another replica. */
-  isReadable(partition: number): boolean {
-    return this.stateOf(partition) === "serving" && !this.isDraining(partition);
+  isCaughtUp(partition: number): boolean {
+    return this.stateOf(partition) === "caught-up" && !this.isDraining(partition);
   }
 
   isDraining(partition: number): boolean {
@@ -149,9 +149,9 @@ export class PartitionStates {
   }
 
   /** Replaces all states. In-sync partitions become stale: writes may have been missed since. */
-  restore({ routed, inSync }: PersistedStates): void {
+  restore({ registered, inSync }: PersistedStates): void {
     for (const partition of ALL_PARTITIONS) {
-      if (routed.has(partition)) {
+      if (registered.has(partition)) {
         this.#states[partition] = inSync.has(partition) ? "stale" : "bootstrapping";
       } else {
         this.#states[partition] = "absent";
@@ -166,6 +166,6 @@ export class PartitionStates {
 
   #clearCache(): void {
     this.#inSync = undefined;
-    this.#readable = undefined;
+    this.#caughtUp = undefined;
   }
 }

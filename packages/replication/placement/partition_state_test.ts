@@ -16,13 +16,13 @@ function capabilities(states: PartitionStates) {
   return {
     acceptsWrites: states.acceptsWrites(PARTITION),
     inSync: states.inSync.has(PARTITION),
-    readable: states.readable.has(PARTITION),
+    caughtUp: states.caughtUp.has(PARTITION),
   };
 }
 
 describe("PartitionStates", () => {
   it("accepts writes during a bootstrap, but is not in sync", () => {
-    const expected = { acceptsWrites: true, inSync: false, readable: false };
+    const expected = { acceptsWrites: true, inSync: false, caughtUp: false };
     expect(capabilities(after("startBootstrap"))).to.deep.equal(expected);
   });
 
@@ -31,7 +31,7 @@ describe("PartitionStates", () => {
     expect(capabilities(states)).to.deep.equal({
       acceptsWrites: true,
       inSync: true,
-      readable: false,
+      caughtUp: false,
     });
   });
 
@@ -52,20 +52,20 @@ describe("PartitionStates", () => {
     expect(capabilities(states)).to.deep.equal({
       acceptsWrites: false,
       inSync: true,
-      readable: false,
+      caughtUp: false,
     });
 
     states.stopDraining([PARTITION]);
     expect(capabilities(states)).to.deep.equal({
       acceptsWrites: true,
       inSync: true,
-      readable: true,
+      caughtUp: true,
     });
   });
 
   it("restores in-sync partitions as stale", () => {
     const states = new PartitionStates();
-    states.restore({ routed: PartitionSet.of([0, 1]), inSync: PartitionSet.of([0]) });
+    states.restore({ registered: PartitionSet.of([0, 1]), inSync: PartitionSet.of([0]) });
 
     const restored = [0, 1, 2].map((partition) => states.stateOf(partition));
     expect(restored).to.deep.equal(["stale", "bootstrapping", "absent"]);

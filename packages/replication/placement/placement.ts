@@ -64,7 +64,7 @@ export class Placement {
   /** The routing table, for reading. All changes go through the methods of this class. */
   get routingTable(): Omit<
     RoutingTable,
-    "setRoute" | "setReplicationFactor" | "merge" | "restore"
+    "setRegistration" | "setReplicationFactor" | "merge" | "restore"
   > {
     return this.#routingTable;
   }
@@ -188,14 +188,15 @@ export class Placement {
   }
 
   /**
-   * Applies a state transition and updates this node's route to match. The caller saves the result.
+   * Applies a state transition and updates this node's registration to match. The caller saves the
+   * result.
    *
    * @returns whether any state changed
    */
   transition(transition: Transition, partitions: readonly number[]): boolean {
     const hasChanged = this.#states.apply(transition, partitions);
     if (hasChanged) {
-      this.#routingTable.setRoute(this.self.id, this.#states.routed);
+      this.#routingTable.setRegistration(this.self.id, this.#states.registered);
     }
     return hasChanged;
   }
@@ -215,28 +216,28 @@ export class Placement {
     }
     this.#routingTable.checkLimits(table);
 
-    const ownRoute = this.#routingTable.partitionsOf(this.self.id);
+    const ownRegistration = this.#routingTable.partitionsOf(this.self.id);
     if (!this.#routingTable.merge(table)) {
       return;
     }
 
-    // Peers change this node's route only when they have removed it from the cluster. Quorums have
-    // been formed without it since then, so it is no longer in sync.
-    const routed = this.#routingTable.partitionsOf(this.self.id);
-    if (routed !== ownRoute) {
-      this.#states.restore({ routed, inSync: PartitionSet.of([]) });
+    // Peers change this node's registration only when they have removed it from the cluster.
+    // Quorums have been formed without it since then, so it is no longer in sync.
+    const registered = this.#routingTable.partitionsOf(this.self.id);
+    if (registered !== ownRegistration) {
+      this.#states.restore({ registered, inSync: PartitionSet.of([]) });
     }
 
     this.membersChanged();
     await this.save();
   }
 
-  /** Clears the route of a member that has left the cluster or was forgotten. */
+  /** Clears the registration of a member that has left the cluster or was forgotten. */
   removeMember(id: string): void {
     if (id === this.self.id) {
       this.transition("release", ALL_PARTITIONS);
     } else {
-      this.#routingTable.setRoute(id, PartitionSet.of([]));
+      this.#routingTable.setRegistration(id, PartitionSet.of([]));
     }
     this.membersChanged();
   }
@@ -300,7 +301,7 @@ export class Placement {
     }
 
     this.#states.restore({
-      routed: this.#routingTable.partitionsOf(this.self.id),
+      registered: this.#routingTable.partitionsOf(this.self.id),
       inSync: PartitionSet.fromBytes(inSyncPartitions),
     });
 

@@ -52,13 +52,13 @@ describe("Placement", () => {
       peers = [{ id: "b", address: "b:5000", isAlive: true }];
       placement.membersChanged();
 
-      expect(placement.states.routed.size).to.equal(0);
+      expect(placement.states.registered.size).to.equal(0);
       expect(placement.routingTable.partitionsOf("a").size).to.equal(0);
     });
 
     it("has no partitions after a restart", async () => {
       await placement.save();
-      expect(new Placement({ ...options, snapshot }).states.routed.size).to.equal(0);
+      expect(new Placement({ ...options, snapshot }).states.registered.size).to.equal(0);
     });
 
     it("does not pass its replication factor to a peer", async () => {

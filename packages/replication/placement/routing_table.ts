@@ -2,14 +2,16 @@
 // assignment that rendezvous hashing computes while partitions are being transferred, and quorums
 // are formed from it so that they include both the old and the new replicas.
 //
-// A member's *route* is its row in the table: the set of partitions that it accepts writes for. The
-// table is a state-based CRDT. Each route has a revision, the replication factor has a version, and
-// the higher one wins a merge. Nodes therefore converge, in whatever order they exchange the table.
+// A member's *registration* is its row in the table: the set of partitions that it accepts writes
+// for. The table is a state-based CRDT. Each registration has a revision, the replication factor
+// has a version, and the higher one wins a merge. Nodes therefore converge, in whatever order they
+// exchange the table.
 //
-// The empty route of a departed member is a tombstone: it clears the old route from the table of a
-// node that has missed the departure. So that the table does not grow with the cluster's history,
-// only the latest tombstones are kept, and they are no part of the digest. A route that outlives
-// all its tombstones belongs to no member, and rebalance/replacement.ts clears it again.
+// The empty registration of a departed member is a tombstone: it clears the old registration from
+// the table of a node that has missed the departure. So that the table does not grow with the
+// cluster's history, only the latest tombstones are kept, and they are no part of the digest. A
+// registration that outlives all its tombstones belongs to no member, and rebalance/replacement.ts
+// clears it again.
 import { hash } from "node:crypto";
 import { DndError } from "@dnd/api";
 import type { RoutingTable as RoutingTableMessage } from "@dnd/protocol";
@@ -21,27 +23,27 @@ import type { ReplicationFactor } from "./consistent_hashing.ts";
 const ALL_ON_THE_WIRE = 0;
 
 /** As many as the members that gossip keeps track of. */
-const MAX_ROUTES = 16_384;
+const MAX_REGISTRATIONS = 16_384;
 
 const MAX_TOMBSTONES = 256;
 
 /** Applies to member ids and to the version of the replication factor. */
 const MAX_ID_LENGTH = 64;
 
-interface Route {
+interface Registration {
   revision: number;
   partitions: PartitionSet;
 }
 
-const NO_ROUTE: Route = { revision: 0, partitions: PartitionSet.of([]) };
+const NO_REGISTRATION: Registration = { revision: 0, partitions: PartitionSet.of([]) };
 
 /** One node's copy of the routing table. */
 export class RoutingTable {
   readonly #selfId: string;
-  /** The routes that have partitions. */
-  readonly #routes = new Map<string, Route>();
-  /** The empty routes, oldest first. */
-  readonly #tombstones = new Map<string, Route>();
+  /** The registrations that have partitions. */
+  readonly #registrations = new Map<string, Registration>();
+  /** The empty registrations, oldest first. */
+  readonly #tombstones = new Map<string, Registration>();
   #replicationFactor: ReplicationFactor | undefined;
   #replicationFactorVersion = "";
   #digest: number | undefined;
@@ -52,12 +54,14 @@ export class RoutingTable {
 
   /** The ids of the members that accept writes for any partition. */
   get memberIds(): string[] {
-    return [...this.#routes.keys()];
+    return [...this.#registrations.keys()];
   }
 
-  /** Whether any other member has ever had a route. */
+  /** Whether any other member has ever had a registration. */
   get hasEverHadPeers(): boolean {
-    return [...this.#routes.keys(), ...this.#tombstones.keys()].some((id) => id !== this.#selfId);
+    return [...this.#registrations.keys(), ...this.#tombstones.keys()].some(
+      (id) => id !== this.#selfId,
+    );
   }
 
   /** Undefined until the cluster has chosen one and this node has learned it. */
@@ -74,7 +78,7 @@ export class RoutingTable {
   /** Returns the ids of the members that accept writes for a partition. */
   replicasOf(partition: number): string[] {
     const memberIds: string[] = [];
-    for (const [memberId, { partitions }] of this.#routes) {
+    for (const [memberId, { partitions }] of this.#registrations) {
       if (partitions.has(partition)) {
         memberIds.push(memberId);
       }
@@ -84,15 +88,15 @@ export class RoutingTable {
 
   /** Returns the partitions for which a member accepts writes. */
   partitionsOf(memberId: string): PartitionSet {
-    return this.#routeOf(memberId).partitions;
+    return this.#registrationOf(memberId).partitions;
   }
 
   /**
-   * Replaces a member's route. A member changes only its own route, except that any member clears
-   * the route of one that was removed from the cluster.
+   * Replaces a member's registration. A member changes only its own registration, except that any
+   * member clears the registration of one that was removed from the cluster.
    */
-  setRoute(memberId: string, partitions: PartitionSet): void {
-    const current = this.#routeOf(memberId);
+  setRegistration(memberId: string, partitions: PartitionSet): void {
+    const current = this.#registrationOf(memberId);
     if (Buffer.compare(current.partitions.toBytes(), partitions.toBytes()) !== 0) {
       this.#store(memberId, { revision: current.revision + 1, partitions });
     }
@@ -106,16 +110,21 @@ export class RoutingTable {
 
   /**
    * Checks that a peer's table can be merged. It is refused as a whole, because a quorum that is
-   * formed from a part of the routes may miss replicas.
+   * formed from a part of the registrations may miss replicas.
    *
    * @throws {DndError} `invalid-request` if the table exceeds a limit
    */
-  checkLimits({ routes, replicationFactorVersion }: RoutingTableMessage): void {
-    const newIds = routes
-      .filter(({ memberId, partitions }) => !this.#routes.has(memberId) && !isEmpty(partitions))
+  checkLimits({ registrations, replicationFactorVersion }: RoutingTableMessage): void {
+    const newIds = registrations
+      .filter(
+        ({ memberId, partitions }) => !this.#registrations.has(memberId) && !isEmpty(partitions),
+      )
       .map(({ memberId }) => memberId);
-    if (newIds.length > 0 && this.#routes.size + newIds.length > MAX_ROUTES) {
-      throw new DndError("invalid-request", `A routing table is limited to ${MAX_ROUTES} routes`);
+    if (newIds.length > 0 && this.#registrations.size + newIds.length > MAX_REGISTRATIONS) {
+      throw new DndError(
+        "invalid-request",
+        `A routing table is limited to ${MAX_REGISTRATIONS} registrations`,
+      );
     }
     if ([...newIds, replicationFactorVersion].some(({ length }) => length > MAX_ID_LENGTH)) {
       const message = `A member id or a version exceeds ${MAX_ID_LENGTH} characters`;
@@ -126,11 +135,13 @@ export class RoutingTable {
   /** Adopts whatever is newer in another node's table. Returns whether this table changed. */
   merge(table: RoutingTableMessage): boolean {
     // Adopting the tombstones of unknown members would bring back those that were dropped here.
-    const routes = table.routes.filter(
+    const registrations = table.registrations.filter(
       ({ memberId, partitions }) =>
-        this.#routeOf(memberId) !== NO_ROUTE || memberId === this.#selfId || !isEmpty(partitions),
+        this.#registrationOf(memberId) !== NO_REGISTRATION ||
+        memberId === this.#selfId ||
+        !isEmpty(partitions),
     );
-    return this.restore({ ...table, routes });
+    return this.restore({ ...table, registrations });
   }
 
   /** Like {@linkcode merge}, but for this node's own saved table, with all its tombstones. */
@@ -145,10 +156,10 @@ export class RoutingTable {
       hasChanged = true;
     }
 
-    for (const { memberId, revision, partitions } of table.routes) {
-      const route = { revision, partitions: PartitionSet.fromBytes(partitions) };
-      if (supersedes(route, this.#routeOf(memberId))) {
-        this.#store(memberId, route);
+    for (const { memberId, revision, partitions } of table.registrations) {
+      const registration = { revision, partitions: PartitionSet.fromBytes(partitions) };
+      if (supersedes(registration, this.#registrationOf(memberId))) {
+        this.#store(memberId, registration);
         hasChanged = true;
       }
     }
@@ -158,7 +169,7 @@ export class RoutingTable {
   toMessage(): RoutingTableMessage {
     const factor = this.#replicationFactor;
     return {
-      routes: [...this.#tombstones, ...this.#routes].map(
+      registrations: [...this.#tombstones, ...this.#registrations].map(
         ([memberId, { revision, partitions }]) => ({
           memberId,
           revision,
@@ -170,25 +181,25 @@ export class RoutingTable {
     };
   }
 
-  #routeOf(memberId: string): Route {
-    return this.#routes.get(memberId) ?? this.#tombstones.get(memberId) ?? NO_ROUTE;
+  #registrationOf(memberId: string): Registration {
+    return this.#registrations.get(memberId) ?? this.#tombstones.get(memberId) ?? NO_REGISTRATION;
   }
 
-  #store(memberId: string, route: Route): void {
+  #store(memberId: string, registration: Registration): void {
     this.#digest = undefined;
     this.#tombstones.delete(memberId);
-    if (!isEmpty(route.partitions.toBytes())) {
-      this.#routes.set(memberId, route);
+    if (!isEmpty(registration.partitions.toBytes())) {
+      this.#registrations.set(memberId, registration);
       return;
     }
 
-    this.#routes.delete(memberId);
-    this.#tombstones.set(memberId, route);
+    this.#registrations.delete(memberId);
+    this.#tombstones.set(memberId, registration);
     for (const oldestId of this.#tombstones.keys()) {
       if (this.#tombstones.size <= MAX_TOMBSTONES) {
         break;
       }
-      // This node's next route has to continue from its last revision.
+      // This node's next registration has to continue from its last revision.
       if (oldestId !== this.#selfId) {
         this.#tombstones.delete(oldestId);
       }
@@ -196,7 +207,7 @@ export class RoutingTable {
   }
 
   #computeDigest(): number {
-    const lines = [...this.#routes].map(([memberId, { revision, partitions }]) => {
+    const lines = [...this.#registrations].map(([memberId, { revision, partitions }]) => {
       const bitmap = Buffer.from(partitions.toBytes()).toString("hex");
       return `${memberId} ${revision} ${bitmap}`;
     });
@@ -210,12 +221,12 @@ function isEmpty(bitmap: Uint8Array): boolean {
 }
 
 /**
- * Two routes can have the same revision if a member changes its route while its peers remove it.
- * The smaller bitmap then wins, which is the empty one of the removal.
+ * Two registrations can have the same revision if a member changes its registration while its peers
+ * remove it. The smaller bitmap then wins, which is the empty one of the removal.
  */
-function supersedes(route: Route, other: Route): boolean {
-  if (route.revision !== other.revision) {
-    return route.revision > other.revision;
+function supersedes(registration: Registration, other: Registration): boolean {
+  if (registration.revision !== other.revision) {
+    return registration.revision > other.revision;
   }
-  return Buffer.compare(route.partitions.toBytes(), other.partitions.toBytes()) < 0;
+  return Buffer.compare(registration.partitions.toBytes(), other.partitions.toBytes()) < 0;
 }

@@ -5,9 +5,9 @@ import { RoutingTable } from "./routing_table.ts";
 describe("RoutingTable", () => {
   it("converges whatever the order of the merges", () => {
     const source = new RoutingTable("self");
-    source.setRoute("a", PartitionSet.of([1]));
+    source.setRegistration("a", PartitionSet.of([1]));
     const older = source.toMessage();
-    source.setRoute("a", PartitionSet.of([2]));
+    source.setRegistration("a", PartitionSet.of([2]));
     source.setReplicationFactor("all", Date.now());
     const newer = source.toMessage();
 
@@ -27,11 +27,11 @@ describe("RoutingTable", () => {
   it("lets a removal win over a concurrent change by the member itself", () => {
     const member = new RoutingTable("self");
     const peer = new RoutingTable("self");
-    member.setRoute("a", PartitionSet.of([1]));
+    member.setRegistration("a", PartitionSet.of([1]));
     peer.merge(member.toMessage());
 
-    member.setRoute("a", PartitionSet.of([1, 2]));
-    peer.setRoute("a", PartitionSet.of([]));
+    member.setRegistration("a", PartitionSet.of([1, 2]));
+    peer.setRegistration("a", PartitionSet.of([]));
     expect(member.digest).not.to.equal(peer.digest);
 
     peer.merge(member.toMessage());
@@ -42,30 +42,30 @@ describe("RoutingTable", () => {
   it("does not grow with the number of members that have left", () => {
     const table = new RoutingTable("self");
     const peer = new RoutingTable("peer");
-    table.setRoute("self", PartitionSet.of([1]));
-    table.setRoute("self", PartitionSet.of([]));
+    table.setRegistration("self", PartitionSet.of([1]));
+    table.setRegistration("self", PartitionSet.of([]));
 
     for (let index = 0; index < 20_000; index++) {
-      table.setRoute(`member${index}`, PartitionSet.of([1]));
-      table.setRoute(`member${index}`, PartitionSet.of([]));
+      table.setRegistration(`member${index}`, PartitionSet.of([1]));
+      table.setRegistration(`member${index}`, PartitionSet.of([]));
     }
 
     const message = table.toMessage();
-    expect(message.routes).to.have.length(256);
-    expect(message.routes[0]).to.include({ memberId: "self", revision: 2 });
+    expect(message.registrations).to.have.length(256);
+    expect(message.registrations[0]).to.include({ memberId: "self", revision: 2 });
     expect(peer.merge(message)).to.equal(false);
     expect(peer.digest).to.equal(table.digest);
   });
 
-  it("changes its digest only when a route changes", () => {
+  it("changes its digest only when a registration changes", () => {
     const table = new RoutingTable("self");
-    table.setRoute("a", PartitionSet.of([1]));
+    table.setRegistration("a", PartitionSet.of([1]));
     const { digest } = table;
 
-    table.setRoute("a", PartitionSet.of([1]));
+    table.setRegistration("a", PartitionSet.of([1]));
     expect(table.digest).to.equal(digest);
 
-    table.setRoute("a", PartitionSet.of([1, 2]));
+    table.setRegistration("a", PartitionSet.of([1, 2]));
     expect(table.digest).not.to.equal(digest);
   });
 });

@@ -56,8 +56,8 @@ export class SnapshotSeal {
       this.#expectsPeers = sealed.expectsPeers;
 
       if (sealed.nodeId !== options.self.id) {
-        // The old id's route would be a replica that never answers. But if the node had peers, it
-        // must not found a cluster of its own with their data.
+        // The old id's registration would be a replica that never answers. But if the node had
+        // peers, it must not found a cluster of its own with their data.
         this.#expectsPeers ||= hasOtherReplicas(snapshot, sealed.nodeId);
         snapshot.table = undefined;
       }
@@ -123,7 +123,7 @@ export class SnapshotSeal {
 }
 
 function hasOtherReplicas({ table }: PlacementSnapshot, nodeId: string): boolean {
-  return (table?.routes ?? []).some(
+  return (table?.registrations ?? []).some(
     ({ memberId, partitions }) =>
       memberId !== nodeId && PartitionSet.fromBytes(partitions).size > 0,
   );

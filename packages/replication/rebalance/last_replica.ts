@@ -19,12 +19,12 @@ export async function partitionsAtRisk(context: NodeContext, memberId: string): 
     ),
   );
   const inSyncSets = [placement.states.inSync, ...peersInSync];
-  const routed = placement.routingTable.partitionsOf(memberId);
+  const registered = placement.routingTable.partitionsOf(memberId);
 
   return ALL_PARTITIONS.filter((partition) => {
-    // The assignment covers a member whose route has not reached this node.
+    // The assignment covers a member whose registration has not reached this node.
     const isReplica =
-      routed.has(partition) || placement.preferenceList(partition).includes(memberId);
+      registered.has(partition) || placement.preferenceList(partition).includes(memberId);
     return isReplica && !inSyncSets.some((inSync) => inSync.has(partition));
   });
 }

@@ -157,7 +157,7 @@ export class Rebalancer {
       : hasSyncedWithMajority(placement, transfer);
   }
 
-  /** Removes partitions from this node's route, and deletes their data. */
+  /** Removes partitions from this node's registration, and deletes their data. */
   async #release(partitions: readonly number[], signal: AbortSignal): Promise<void> {
     const { placement } = this.#context;
     placement.transition("release", partitions);

@@ -10,8 +10,9 @@
 // - enough members are reachable to restore the replication factor;
 // - each of its partitions has a reachable in-sync majority, which has every quorum write.
 //
-// A route whose member gossip does not know is cleared under the same rules. It is left over from a
-// departure that is too long ago for the routing table to remember, and would count in quorums.
+// A registration whose member gossip does not know is cleared under the same rules. It is left over
+// from a departure that is too long ago for the routing table to remember, and would count in
+// quorums.
 import type { NodeContext } from "../context.ts";
 import { fetchStatus } from "../diagnostics.ts";
 import type { Issue } from "../issue.ts";
@@ -21,7 +22,10 @@ import { PartitionSet } from "../placement/partition_set.ts";
 /** How often a blocked replacement is checked again. */
 const RECHECK_INTERVAL_MS = 2_000;
 
-/** Gossip reports a new member within seconds, so a route that is unknown this long is orphaned. */
+/**
+ * Gossip reports a new member within seconds, so a registration that is unknown this long is
+ * orphaned.
+ */
 const ORPHANED_AFTER_MS = 60_000;
 
 /** Options of automatic re-replication. */
@@ -43,14 +47,14 @@ export class ReplacementMonitor {
   readonly #options: ReplacementOptions | undefined;
   /** Measured by this process, so a restart delays a replacement and never hastens it. */
   readonly #downSince = new Map<string, number>();
-  /** Since when each route has been without a known member. */
+  /** Since when each registration has been without a known member. */
   #unknownSince = new Map<string, number>();
   /** Why each overdue member has not been replaced. */
   readonly #blockedBy = new Map<string, string>();
   #hadMajority = true;
   #nextCheckAt = 0;
 
-  /** @param options without them, only orphaned routes are cleared */
+  /** @param options without them, only orphaned registrations are cleared */
   constructor(context: NodeContext, options: ReplacementOptions | undefined) {
     this.#context = context;
     this.#options = options;
@@ -123,8 +127,8 @@ export class ReplacementMonitor {
     }
   }
 
-  /** Clears the routes that have been without a known member for too long. */
-  async clearOrphanedRoutes(): Promise<void> {
+  /** Clears the registrations that have been without a known member for too long. */
+  async clearOrphanedRegistrations(): Promise<void> {
     const { placement } = this.#context;
     if (this.#orphanedIds().length === 0) {
       return;
@@ -213,8 +217,8 @@ export class ReplacementMonitor {
 
   /** As in a quorum, silent replicas count towards the total, and bootstrapping ones do not. */
   #hasInSyncMajority(partition: number, census: Census, ignoredIds = new Set<string>()): boolean {
-    const routed = this.#context.placement.routingTable.replicasOf(partition);
-    const replicaIds = routed.filter((id) => !ignoredIds.has(id));
+    const registered = this.#context.placement.routingTable.replicasOf(partition);
+    const replicaIds = registered.filter((id) => !ignoredIds.has(id));
     const inSync = replicaIds.filter((id) => census.get(id)?.has(partition) === true).length;
     const silent = replicaIds.filter((id) => !census.has(id)).length;
     return inSync > silent;

@@ -30,7 +30,7 @@ export type Transfers = ReadonlyMap<number, PartitionTransfer>;
 
 /**
  * Whether a partition needs a bootstrap, because this node should replicate it and is not in sync,
- * or a handoff, because this node should not and has a route or data for it.
+ * or a handoff, because this node should not and has a registration or data for it.
  */
 export function needsTransfer({ map, placement }: NodeContext, partition: number): boolean {
   if (placement.replicationFactor === undefined) {

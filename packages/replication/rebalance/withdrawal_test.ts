@@ -28,14 +28,15 @@ describe("withdraw", () => {
   });
   afterEach(() => cluster[Symbol.asyncDispose]());
 
-  /** How many partitions an established member routes to the newcomer. */
-  const routedCount = () => cluster.node(0).placement.routingTable.partitionsOf(newcomer.id).size;
+  /** How many partitions an established member has registered for the newcomer. */
+  const registeredCount = () =>
+    cluster.node(0).placement.routingTable.partitionsOf(newcomer.id).size;
 
   it("hands off accepted writes, then gives up unfinished bootstraps", async () => {
     await withdraw(newcomer, { isNewcomer: false });
 
     expect(cluster.node(0).map.get(key)).to.equal("accepted");
-    expect(routedCount()).to.equal(0);
+    expect(registeredCount()).to.equal(0);
   });
 
   it("undoes a newcomer's finished bootstraps while the previous replicas remain", async () => {
@@ -43,7 +44,7 @@ describe("withdraw", () => {
     await withdraw(newcomer, { isNewcomer: true });
 
     expect(cluster.node(0).map.get(key)).to.equal("accepted");
-    expect(routedCount()).to.equal(0);
+    expect(registeredCount()).to.equal(0);
   });
 
   it("undoes a bootstrap in favour of replicas that stand in for members that are down", async () => {
@@ -53,8 +54,8 @@ describe("withdraw", () => {
 
     await withdraw(newcomer, { isNewcomer: true });
 
-    const { routed } = newcomer.placement.states;
-    expect(stillAssigned.filter((partition) => routed.has(partition))).to.deep.equal([]);
+    const { registered } = newcomer.placement.states;
+    expect(stillAssigned.filter((partition) => registered.has(partition))).to.deep.equal([]);
   });
 
   it("keeps a partition that its previous replica has released", async () => {
@@ -66,14 +67,14 @@ describe("withdraw", () => {
 
     // The newcomer's routing table does not show the release yet.
     await withdraw(newcomer, { isNewcomer: true });
-    expect(newcomer.placement.states.routed.toArray()).to.deep.equal([partition]);
+    expect(newcomer.placement.states.registered.toArray()).to.deep.equal([partition]);
   });
 
   it("keeps the in-sync partitions of an established member", async () => {
     newcomer.placement.transition("finishBootstrap", assigned);
     await withdraw(newcomer, { isNewcomer: false });
 
-    expect(routedCount()).to.equal(assigned.length);
+    expect(registeredCount()).to.equal(assigned.length);
   });
 
   it("keeps everything if no peer responds", async () => {
@@ -82,6 +83,6 @@ describe("withdraw", () => {
     };
     await withdraw(newcomer, { isNewcomer: true });
 
-    expect(newcomer.placement.states.routed.size).to.equal(assigned.length);
+    expect(newcomer.placement.states.registered.size).to.equal(assigned.length);
   });
 });

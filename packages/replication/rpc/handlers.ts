@@ -69,7 +69,7 @@ const handlers: Handlers = {
 
   async Read({ map, placement }, { keys, headersOnly, requireCaughtUp }) {
     const { states } = placement;
-    const eligiblePartitions = () => (requireCaughtUp ? states.readable : states.inSync);
+    const eligiblePartitions = () => (requireCaughtUp ? states.caughtUp : states.inSync);
 
     // A partition counts only if it was eligible both before and after the read.
     const before = eligiblePartitions();

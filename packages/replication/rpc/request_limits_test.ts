@@ -26,14 +26,17 @@ describe("decodeRequest", () => {
 });
 
 describe("RoutingTable.checkLimits", () => {
-  it("refuses a table with too many routes", () => {
+  it("refuses a table with too many registrations", () => {
     const table = new RoutingTable("self");
-    const routes = Array.from({ length: 16_385 }, (_, index) => ({
+    const registrations = Array.from({ length: 16_385 }, (_, index) => ({
       memberId: `member${index}`,
       revision: 1,
       partitions: Uint8Array.of(1),
     }));
 
-    assert.throws(() => table.checkLimits({ ...table.toMessage(), routes }), /16384 routes/);
+    assert.throws(
+      () => table.checkLimits({ ...table.toMessage(), registrations }),
+      /16384 registrations/,
+    );
   });
 });

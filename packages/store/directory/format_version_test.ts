@@ -61,7 +61,7 @@ describe("The on-disk format version", () => {
     expect(readFileSync(formatFile, "utf8")).to.equal(CURRENT_FORMAT);
   });
 
-  it("is present in both the store and its quarantine after a reset", async () => {
+  it("is present in both the store and the files that a reset has set aside", async () => {
     const map = await VersionedMap.open(directory);
     await map.set("user1", "before reset");
     map.on("corruption", () => {});

@@ -11,7 +11,7 @@
 //   again after that, the database is *unrecoverable*. It stays in use, because this may be the
 //   last replica of the keys that are still readable.
 // - Reset, on request from the replication layer, which knows whether other replicas have the data.
-//   The files are quarantined and the database starts empty.
+//   The files are set aside and the database starts empty.
 import { ClassicLevel } from "classic-level";
 import type { DiskSpace } from "../leveldb/disk_space.ts";
 import {
@@ -24,7 +24,7 @@ import {
 } from "../leveldb/level.ts";
 import { type FileDamage, findFileDamage, isBlank, salvageTables } from "./file_check.ts";
 import { assertNoIgnoredError, holdLogs, releaseLogs } from "./held_logs.ts";
-import { quarantineDatabase } from "./quarantine.ts";
+import { setAsideDatabase } from "./set_aside.ts";
 import type { DataLoss, Witness } from "./witness.ts";
 
 /** Bounds the startup time of a large store. The scrub verifies the remaining tables later. */
@@ -134,7 +134,7 @@ export class DatabaseRecovery {
 
     if (action === "reset") {
       if (directory !== undefined) {
-        await quarantineDatabase(directory);
+        await setAsideDatabase(directory);
       }
       this.#isUnrecoverable = false;
     }

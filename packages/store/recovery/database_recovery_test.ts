@@ -149,7 +149,7 @@ describe("Database recovery", () => {
       expect(map.get("key0")).to.deep.equal(store.entries[0]?.value);
     });
 
-    it("quarantines the files on reset, and continues with a healthy map", async () => {
+    it("sets the files aside on reset, and continues with a healthy map", async () => {
       await map.reset();
 
       expect(map.isUnrecoverable).to.equal(false);

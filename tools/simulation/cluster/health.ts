@@ -48,10 +48,10 @@ async function findProblem(nodes: readonly SimulatedNode[]): Promise<string | un
 async function describeRoutes({ replicator }: SimulatedNode): Promise<string> {
   const request = encode("SyncRoutingTableRequest", {});
   const response = await replicator.handleRpc("SyncRoutingTable", request);
-  const routes = decode("SyncRoutingTableResponse", response).table?.routes ?? [];
+  const registrations = decode("SyncRoutingTableResponse", response).table?.registrations ?? [];
 
-  // Each node keeps its own selection of empty routes.
-  return routes
+  // Each node keeps its own selection of empty registrations.
+  return registrations
     .filter(({ partitions }) => partitions.some((byte) => byte !== 0))
     .map(({ memberId, partitions }) => `${memberId} ${Buffer.from(partitions).toString("hex")}`)
     .sort()

@@ -240,13 +240,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   // Startup
   "a stale replica serves plain reads alone": {
     file: "replication/placement/partition_state.ts",
-    original: 'this.stateOf(partition) === "serving"',
+    original: 'this.stateOf(partition) === "caught-up"',
     replacement: "this.isInSync(partition)",
     caughtBy: "stale-primary",
   },
   "a stale replica tells a coordinator that it has caught up": {
     file: "replication/rpc/handlers.ts",
-    original: "requireCaughtUp ? states.readable : states.inSync",
+    original: "requireCaughtUp ? states.caughtUp : states.inSync",
     replacement: "states.inSync",
     caughtBy: "stale-primary",
   },
@@ -404,13 +404,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/replicator.ts",
     original: "this.memberRemoved(this.#context.placement.self.id)",
     replacement: "Promise.resolve()",
-    caughtBy: "return-with-newer-route",
+    caughtBy: "return-with-newer-registration",
   },
-  "an orphaned route is never cleared": {
+  "an orphaned registration is never cleared": {
     file: "replication/maintenance.ts",
-    original: "await this.#replacement.clearOrphanedRoutes();",
+    original: "await this.#replacement.clearOrphanedRegistrations();",
     replacement: "",
-    caughtBy: "orphaned-routes",
+    caughtBy: "orphaned-registrations",
   },
 
   // Quarantine

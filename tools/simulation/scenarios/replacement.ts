@@ -181,7 +181,8 @@ export const REPLACEMENT_SCENARIOS: readonly Scenario[] = [
       await assertBlocked(isolated, /not a majority/);
       await assertHealth(isolated, "unavailable");
 
-      // The node now changes its route too, to the revision that the majority used to clear it.
+      // The node now changes its registration too, to the revision that the majority used to clear
+      // it.
       await isolated.replicator.setReplicationFactor(4);
       await sleep(2 * SECOND_MS);
       await dataset.assertUpdates(coordinator);
@@ -192,9 +193,11 @@ export const REPLACEMENT_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    // Its route then has a higher revision than its removal, so only the node itself can clear it.
-    id: "return-with-newer-route",
-    title: "does not take a replaced node as in sync, whatever it did to its route while absent",
+    // Its registration then has a higher revision than its removal, so only the node itself can
+    // clear it.
+    id: "return-with-newer-registration",
+    title:
+      "does not take a replaced node as in sync, whatever it did to its registration while absent",
     size: 5,
     ...SELF_HEALING,
     async run(cluster, [isolated, ...majority]) {
@@ -215,15 +218,19 @@ export const REPLACEMENT_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    // A node that was away for long brings back routes whose tombstones are gone.
-    id: "orphaned-routes",
-    title: "clears the routes of members that no node knows",
+    // A node that was away for long brings back registrations whose tombstones are gone.
+    id: "orphaned-registrations",
+    title: "clears the registrations of members that no node knows",
     size: 3,
     replicationFactor: 3,
     async run(_cluster, [coordinator, crashed]) {
       const partitions = new Uint8Array(128).fill(0xff);
-      const routes = ["a", "b", "c"].map((memberId) => ({ memberId, revision: 1, partitions }));
-      const request = encode("SyncRoutingTableRequest", { table: { routes } });
+      const registrations = ["a", "b", "c"].map((memberId) => ({
+        memberId,
+        revision: 1,
+        partitions,
+      }));
+      const request = encode("SyncRoutingTableRequest", { table: { registrations } });
       await coordinator.replicator.handleRpc("SyncRoutingTable", request);
       await sleep(70 * SECOND_MS);
 

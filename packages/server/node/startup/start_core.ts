@@ -92,7 +92,7 @@ function createCore(
 
   gossip.on("conflict", (message) => {
     logger.error({}, message);
-    // Withdrawing would change the route of the other node that has this id.
+    // Withdrawing would change the registration of the other node that has this id.
     closing ??= closeComponents();
   });
 

@@ -9,32 +9,32 @@ const STAYING_FILES = [LOCK_FILE, FORMAT_FILE, WITNESS_FILE];
 
 /**
  * Moves the files of a closed database to `<directory>-corrupted`, where an operator can inspect
- * them. An earlier quarantine is replaced.
+ * them. Files that were set aside earlier are replaced.
  *
  * The lock file, the format file and the witness stay behind, so the directory remains locked
  * throughout, and is recognized as a store that has lost data if the process crashes meanwhile.
  */
-export async function quarantineDatabase(directory: string): Promise<void> {
-  const quarantine = `${directory}-corrupted`;
-  await rm(quarantine, { recursive: true, force: true });
-  await mkdir(quarantine);
+export async function setAsideDatabase(directory: string): Promise<void> {
+  const destination = `${directory}-corrupted`;
+  await rm(destination, { recursive: true, force: true });
+  await mkdir(destination);
 
   const names = await readdir(directory);
   const databaseFiles = names.filter((name) => !STAYING_FILES.includes(name));
 
   for (const name of databaseFiles) {
-    await rename(join(directory, name), join(quarantine, name));
+    await rename(join(directory, name), join(destination, name));
   }
 
   try {
     for (const name of [FORMAT_FILE, WITNESS_FILE]) {
-      await copyFile(join(directory, name), join(quarantine, name));
+      await copyFile(join(directory, name), join(destination, name));
     }
   } catch {
-    // The copies only let an operator open the quarantine as a store. A full disk must not stop
+    // The copies only let an operator open those files as a store. A full disk must not stop
     // the recovery.
   }
 
-  await syncDirectory(quarantine);
+  await syncDirectory(destination);
   await syncDirectory(directory);
 }
