@@ -7,6 +7,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
+import { median } from "@dnd/harness";
 import { VersionedMap } from "@dnd/store";
 import { ClassicLevel } from "classic-level";
 
@@ -115,11 +116,6 @@ async function measureRate(
   await Promise.all(Array.from({ length: writerCount }, runWriter));
 
   return (writeCount / ROUND_MS) * 1000;
-}
-
-function median(values: number[]): number {
-  const sorted = values.toSorted((left, right) => left - right);
-  return sorted[Math.floor(sorted.length / 2)] ?? NaN;
 }
 
 function peakMemoryMegabytes(): number {

@@ -1,7 +1,22 @@
+// What a script sees of the `dnd` command: its output, its ready line and its data directory.
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import process from "node:process";
-import { DND_BIN } from "./node_process.ts";
+import { createInterface } from "node:readline";
+import type { Readable } from "node:stream";
+import { fileURLToPath } from "node:url";
+import { DEADLINE_MS } from "./wait.ts";
+
+/** The path of the `dnd` command. */
+export const DND_BIN: string = fileURLToPath(
+  new URL("../bin/dnd.js", import.meta.resolve("@dnd/server")),
+);
+
+const READY_LINE =
+  /^dnd ready node=(?<id>\S+) gossip=(?<gossip>\S+) http=(?<http>\S+) web=(?<web>\S+)$/;
+
+/** A node's id, and its addresses as `host:port` or `off`. */
+export type ReadyLine = Record<"id" | "gossip" | "http" | "web", string>;
 
 export interface CommandResult {
   exitCode: number | null;
@@ -16,6 +31,19 @@ export function runDnd(...args: string[]): Promise<CommandResult> {
       resolve({ exitCode: child.exitCode, stdout, stderr });
     });
   });
+}
+
+/** Waits for a node's ready line. Returns undefined if the node exits or hangs before it. */
+export async function readReadyLine(stdout: Readable): Promise<ReadyLine | undefined> {
+  const signal = AbortSignal.timeout(DEADLINE_MS);
+
+  for await (const line of createInterface({ input: stdout, signal })) {
+    const fields = READY_LINE.exec(line)?.groups;
+    if (fields !== undefined) {
+      return fields as ReadyLine;
+    }
+  }
+  return undefined;
 }
 
 /** Returns the location of the store within a node's data directory. */

@@ -1,8 +1,53 @@
-export { type CommandResult, runDnd, storePath } from "./dnd_command.ts";
+/**
+ * Starts dnd nodes and clusters in child processes, waits for conditions, and injects faults.
+ *
+ * @example
+ * ```ts
+ * import { Cluster, waitUntilSettled } from "@dnd/harness";
+ *
+ * await using cluster = new Cluster({ flags: ["--profile=local"] });
+ * await cluster.start(3);
+ *
+ * const node = await cluster.addNode();
+ * await node.client.put("user/1", { name: "Jack" }, { w: "quorum" });
+ * await node.kill();
+ * await node.start();
+ * await waitUntilSettled(cluster.nodes);
+ * ```
+ *
+ * @module
+ */
 export {
-  DND_BIN,
-  NodeProcess,
-  type NodeProcessOptions,
-  randomLoopbackHost,
-} from "./node_process.ts";
-export { DEADLINE_MS, eventually, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS, waitUntil } from "./wait.ts";
+  Cluster,
+  type ClusterOptions,
+  startCluster,
+  waitUntilReady,
+  waitUntilSettled,
+} from "./cluster.ts";
+export { Disk, type DiskOptions } from "./disk.ts";
+export { DND_BIN, readReadyLine, runDnd, storePath } from "./dnd_command.ts";
+export { type Fault, FAULTS } from "./faults.ts";
+export {
+  canCreateNamespaces,
+  canFilterPackets,
+  type Host,
+  isIsolated,
+  localHost,
+  NamespaceNetwork,
+  randomLoopbackAddress,
+  rerunIsolated,
+  type TcpBlock,
+} from "./network.ts";
+export { NodeProcess, type NodeProcessOptions } from "./node_process.ts";
+export { anonymousMegabytes, connectedClientPorts, cpuTimeMs } from "./proc.ts";
+export { EXIT_NO_VERDICT, parsePositive, runProgram, select } from "./program.ts";
+export { sample, shuffle } from "./random.ts";
+export { median, percentile } from "./statistics.ts";
+export {
+  becomesTrue,
+  DEADLINE_MS,
+  eventually,
+  GENEROUS_TIMEOUT,
+  TEST_TIMEOUT_MS,
+  waitUntil,
+} from "./wait.ts";

@@ -1,90 +1,145 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { randomInt } from "node:crypto";
-import { once } from "node:events";
+import { on, once } from "node:events";
+import { createWriteStream, openSync } from "node:fs";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
-import { fileURLToPath } from "node:url";
 import { type Client, createClient } from "@dnd/client";
 import { parseHostPort } from "@dnd/gossip";
+import type { AgentMessage } from "./agent.ts";
+import { DND_BIN, readReadyLine } from "./dnd_command.ts";
+import { type Host, localHost, randomLoopbackAddress } from "./network.ts";
 import { DEADLINE_MS } from "./wait.ts";
 
-/** The path of the `dnd` command. */
-export const DND_BIN: string = fileURLToPath(
-  new URL("../bin/dnd.js", import.meta.resolve("@dnd/server")),
-);
-
-const READY_LINE = /^dnd ready node=(?<id>\S+) gossip=(?<gossip>\S+) http=(?<http>\S+)/;
+const AGENT_URL = new URL("agent.js", import.meta.url);
 
 export interface NodeProcessOptions {
-  dataDir: string;
-  /** Default: `error`. Use `silent` if the test provokes errors. */
-  logLevel?: "error" | "silent";
-  /** Additional command-line flags. */
+  /** Default: the node is ephemeral. */
+  dataDir?: string;
+  /** Default: a loopback address of its own. */
+  host?: Host;
+  /** Flags for `dnd`. A later flag overrides an earlier one. */
   flags?: readonly string[];
+  /** Flags for Node.js. */
+  execArgv?: readonly string[];
+  /** The API token of {@linkcode NodeProcess.client}. */
+  token?: string;
+  /** The file to which the node's log is appended. Default: the standard error of this process. */
+  logFile?: string;
+  /** Called if the process ends other than through `stop()` or `kill()`. */
+  onExit?: (node: NodeProcess) => void;
 }
 
-/** What the node reported when it last started. */
-interface Endpoints {
-  id: string;
-  gossipAddress: string;
-  url: string;
-  client: Client;
-}
-
-/** A node in a child process. It keeps its name, data and gossip address across restarts. */
+/**
+ * A node in a child process, which does not outlive this one. It picks free ports at its first
+ * start, and keeps them and its data across restarts.
+ */
 export class NodeProcess {
   readonly name: string;
-  readonly dataDir: string;
+  readonly host: Host;
+  /** The lines that the node has logged. */
+  readonly log: string[] = [];
+
+  /** The id and the ports are known after the first start. */
+  id = "";
+  peerPort = 0;
+  httpPort = 0;
+
   /** How far the node's clock is ahead of real time. Takes effect at the next start. */
   clockOffsetMs = 0;
+  /** The longest stall of the event loop since the last start. */
+  longestStallMs = 0;
 
-  readonly #logLevel: string;
-  readonly #flags: readonly string[];
-  readonly #host = randomLoopbackHost();
-  #gossipPort = 0;
+  readonly #options: NodeProcessOptions;
   #child: ChildProcess | undefined;
-  #endpoints: Endpoints | undefined;
+  #isExitExpected = false;
+  #client: Client | undefined;
 
-  constructor(name: string, { dataDir, logLevel = "error", flags = [] }: NodeProcessOptions) {
+  constructor(name: string, options: NodeProcessOptions = {}) {
     this.name = name;
-    this.dataDir = dataDir;
-    this.#logLevel = logLevel;
-    this.#flags = flags;
+    this.host = options.host ?? localHost(randomLoopbackAddress());
+    this.#options = options;
   }
 
-  get id(): string {
-    return this.#requireEndpoints().id;
+  get dataDir(): string {
+    return this.#options.dataDir ?? this.#fail("is ephemeral");
   }
 
-  /** The base URL of the HTTP API. It changes at every start. */
+  get gossipAddress(): string {
+    return `${this.host.address}:${this.peerPort}`;
+  }
+
+  /** The base URL of the HTTP API and the dashboard. */
   get url(): string {
-    return this.#requireEndpoints().url;
+    return `http://${this.host.address}:${this.httpPort}`;
   }
 
   /** A client that sends all its requests to this node. */
   get client(): Client {
-    return this.#requireEndpoints().client;
+    return this.#client ?? this.#fail("has not been started");
+  }
+
+  get pid(): number {
+    return this.#child?.pid ?? this.#fail("has not been started");
+  }
+
+  get isRunning(): boolean {
+    return this.#child?.exitCode === null && this.#child.signalCode === null;
   }
 
   /** Starts the process and waits until it listens. The node may not have caught up yet. */
   async start(seeds: readonly NodeProcess[] = []): Promise<void> {
-    const child = spawn(process.execPath, this.#commandLine(seeds), {
-      stdio: ["ignore", "pipe", "inherit", "ipc"],
+    const { token, onExit } = this.#options;
+    // Settings that are meant for the user's own nodes must not apply.
+    const env = Object.entries(process.env).filter(([name]) => !name.startsWith("DND_"));
+
+    const child = spawn(...this.host.command(process.execPath, this.#commandLine(seeds)), {
+      env: { ...Object.fromEntries(env), HARNESS_CLOCK_OFFSET_MS: String(this.clockOffsetMs) },
+      stdio: ["ignore", "pipe", "pipe", "ipc"],
     });
     this.#child = child;
+    this.#isExitExpected = false;
 
-    this.#endpoints = await this.#readEndpoints(child.stdout as Readable);
-    this.#gossipPort = parseHostPort(this.#endpoints.gossipAddress).port;
+    this.#recordLog(child.stderr as Readable);
+    child.on("message", (message: AgentMessage) => {
+      if (message.type === "stall") {
+        this.longestStallMs = message.longestMs;
+      }
+    });
+
+    const ready = await readReadyLine(child.stdout as Readable);
+    if (ready === undefined) {
+      await this.kill();
+      this.#fail("did not start");
+    }
+    child.once("exit", () => {
+      if (!this.#isExitExpected) {
+        onExit?.(this);
+      }
+    });
+
+    this.id = ready.id;
+    this.peerPort = parseHostPort(ready.gossip).port;
+    this.httpPort = parseHostPort(ready.http).port;
+    this.#client = createClient({ urls: [this.url], token, timeoutMs: DEADLINE_MS });
   }
 
-  /** Sets how far the clock of the running process is ahead of real time. */
-  async stepClock(offsetMs: number): Promise<void> {
-    this.clockOffsetMs = offsetMs;
-    if (this.#child !== undefined) {
-      this.#child.send(offsetMs);
-      await once(this.#child, "message");
+  /** Shuts the node down gracefully, and returns its exit code. */
+  stop(): Promise<number | undefined> {
+    return this.#terminate("SIGTERM");
+  }
+
+  /** Crashes the node. The signal is sent synchronously. Does nothing if it is not running. */
+  async kill(): Promise<void> {
+    await this.#terminate("SIGKILL");
+  }
+
+  /** Waits until the process has ended, and returns its exit code unless a signal ended it. */
+  async exited(): Promise<number | undefined> {
+    if (this.#child !== undefined && this.isRunning) {
+      await once(this.#child, "exit");
     }
+    return this.#child?.exitCode ?? undefined;
   }
 
   /** Freezes the process, as a long garbage collection or a suspended virtual machine would. */
@@ -96,80 +151,63 @@ export class NodeProcess {
     this.#child?.kill("SIGCONT");
   }
 
-  /** Shuts the node down gracefully, and returns its exit code. */
-  async stop(): Promise<number | undefined> {
-    await this.#terminate("SIGTERM");
-    return this.#child?.exitCode ?? undefined;
+  /** Sets how far the clock of the running process is ahead of real time. */
+  async stepClock(offsetMs: number): Promise<void> {
+    this.clockOffsetMs = offsetMs;
+    const child = this.#child ?? this.#fail("has not been started");
+    child.send(offsetMs);
+
+    for await (const [message] of on(child, "message")) {
+      if ((message as AgentMessage).type === "clock-set") {
+        return;
+      }
+    }
   }
 
-  /** Crashes the node. Does nothing if it is not running. */
-  async kill(): Promise<void> {
-    await this.#terminate("SIGKILL");
-  }
-
-  async #terminate(signal: NodeJS.Signals): Promise<void> {
-    const child = this.#child;
-    const isRunning = child?.exitCode === null && child.signalCode === null;
-    if (isRunning) {
-      child.kill(signal);
-      await once(child, "exit");
+  /** @throws {Error} if the process has exited, which a fault must not hide by restarting it */
+  assertRunning(): void {
+    if (!this.isRunning) {
+      this.#fail("has exited unexpectedly");
     }
   }
 
   #commandLine(seeds: readonly NodeProcess[]): string[] {
-    const seedAddresses = seeds.map((seed) => seed.#requireEndpoints().gossipAddress);
-    const shiftClock = `
-      import { isMainThread } from "node:worker_threads";
-      let offsetMs = ${this.clockOffsetMs};
-      const { now } = Date;
-      Date.now = () => now() + offsetMs;
-      if (isMainThread) {
-        process.on("message", (message) => process.send((offsetMs = message)));
-        process.channel.unref();
-      }`;
+    const { dataDir, flags = [], execArgv = [] } = this.#options;
 
     return [
-      // In a process that lives for seconds, the optimizing compiler costs more than it saves.
-      "--no-opt",
-      `--import=data:text/javascript,${encodeURIComponent(shiftClock)}`,
+      ...execArgv,
+      `--import=${AGENT_URL.href}`,
       DND_BIN,
-      ...(seeds.length > 0 ? ["join", ...seedAddresses] : ["start"]),
+      ...(seeds.length > 0 ? ["join", ...seeds.map((seed) => seed.gossipAddress)] : ["start"]),
       `--name=${this.name}`,
-      `--data-dir=${this.dataDir}`,
-      `--address=${this.#host}`,
-      `--port=${this.#gossipPort}`,
-      "--server-port=0",
+      dataDir === undefined ? "--ephemeral" : `--data-dir=${dataDir}`,
+      `--address=${this.host.address}`,
+      `--port=${this.peerPort}`,
+      // Browsers accept the ports that the operating system picks, so one HTTP port is enough.
+      `--server-port=${this.httpPort}`,
       "--web-port=off",
-      "--profile=local",
-      `--log-level=${this.#logLevel}`,
-      ...this.#flags,
+      ...flags,
     ];
   }
 
-  async #readEndpoints(stdout: Readable): Promise<Endpoints> {
-    const signal = AbortSignal.timeout(DEADLINE_MS);
+  #recordLog(stderr: Readable): void {
+    const { logFile } = this.#options;
+    createInterface(stderr).on("line", (line) => this.log.push(line));
 
-    for await (const line of createInterface({ input: stdout, signal })) {
-      const { id, gossip, http } = READY_LINE.exec(line)?.groups ?? {};
-      if (id !== undefined && gossip !== undefined) {
-        const url = `http://${http}`;
-        const client = createClient({ urls: [url], timeoutMs: DEADLINE_MS });
-        return { id, gossipAddress: gossip, url, client };
-      }
+    if (logFile === undefined) {
+      stderr.on("data", (chunk: Buffer) => process.stderr.write(chunk));
+    } else {
+      stderr.pipe(createWriteStream(logFile, { fd: openSync(logFile, "a") }));
     }
-
-    throw new Error(`Node ${this.name} exited or timed out before it printed its ready line`);
   }
 
-  #requireEndpoints(): Endpoints {
-    if (this.#endpoints === undefined) {
-      throw new Error(`Node ${this.name} has not been started`);
-    }
-    return this.#endpoints;
+  #terminate(signal: NodeJS.Signals): Promise<number | undefined> {
+    this.#isExitExpected = true;
+    this.#child?.kill(signal);
+    return this.exited();
   }
-}
 
-/** With an address of its own, a node that is down cannot lose its port to another test. */
-export function randomLoopbackHost(): string {
-  return `127.${randomInt(1, 255)}.${randomInt(1, 255)}.${randomInt(1, 255)}`;
+  #fail(problem: string): never {
+    throw new Error([`Node ${this.name} ${problem}`, ...this.log.slice(-10)].join("\n"));
+  }
 }

@@ -1,7 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 
 /** Bounds every wait and request. It only ends a failing test, so it can be very generous. */
-export const DEADLINE_MS = 90_000;
+export const DEADLINE_MS = 120_000;
 
 /** For calls to an embedded node, whose default timeout is too short on an overloaded machine. */
 export const GENEROUS_TIMEOUT: { timeoutMs: number } = { timeoutMs: DEADLINE_MS };
@@ -37,4 +37,20 @@ export async function waitUntil(
       throw new Error(`Timed out waiting until ${description}`);
     }
   });
+}
+
+/** Returns whether a condition becomes true within the timeout. Its errors are not caught. */
+export async function becomesTrue(
+  condition: () => boolean | Promise<boolean>,
+  { timeoutMs, signal }: { timeoutMs: number; signal?: AbortSignal },
+): Promise<boolean> {
+  const deadline = performance.now() + timeoutMs;
+
+  while (!(await condition())) {
+    if (performance.now() > deadline) {
+      return false;
+    }
+    await setTimeout(POLL_INTERVAL_MS, undefined, { signal });
+  }
+  return true;
 }

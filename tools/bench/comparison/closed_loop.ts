@@ -3,7 +3,7 @@
 import { createHistogram } from "node:perf_hooks";
 import process from "node:process";
 import { setTimeout } from "node:timers/promises";
-import { cpuTimeMs } from "../soak/proc.ts";
+import { cpuTimeMs } from "@dnd/harness";
 
 /** Keeps operations that fail without any I/O from starving the event loop. */
 const ERROR_PAUSE_MS = 1;

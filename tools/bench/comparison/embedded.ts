@@ -2,9 +2,9 @@
 // without distorting them, so this measures rounds, and alternates them to cancel out drift.
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
+import { Cluster, median } from "@dnd/harness";
 import { createNode } from "@dnd/server";
 import { VersionedMap } from "@dnd/store";
-import { median } from "../measure.ts";
 import type { Timing } from "./closed_loop.ts";
 import { CONCURRENCY } from "./systems/system.ts";
 import { keyOf, randomValue, SMALL_VALUE_BYTES } from "./workloads.ts";
@@ -22,10 +22,9 @@ export interface EmbeddedResult {
 }
 
 /** Compares `node.get` with `map.get` for one hot key, and concurrent `node.put` with `map.set`. */
-export async function measureEmbedded({
-  directory,
-  ...timing
-}: Timing & { directory: string }): Promise<EmbeddedResult[]> {
+export async function measureEmbedded(timing: Timing): Promise<EmbeddedResult[]> {
+  await using cluster = new Cluster();
+  const { directory } = cluster;
   await using map = await VersionedMap.open(join(directory, "map"), { sync: true });
   await using node = await createNode({ dataDir: join(directory, "node"), durability: "sync" });
 

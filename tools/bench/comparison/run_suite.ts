@@ -1,13 +1,11 @@
 // Runs a suite against each installed system, with only one system running at a time.
-import { rmSync } from "node:fs";
-import { join } from "node:path";
+import { Cluster, localHost } from "@dnd/harness";
 import pLimit from "p-limit";
-import { stopAllServers } from "../servers.ts";
 import { type Measurement, runClosedLoop, type Timing } from "./closed_loop.ts";
 import { dnd } from "./systems/dnd.ts";
 import { etcd } from "./systems/etcd.ts";
 import { redis } from "./systems/redis.ts";
-import { type Cluster, CONCURRENCY, type Driver, type Level } from "./systems/system.ts";
+import { CONCURRENCY, type Deployment, type Driver, type Level } from "./systems/system.ts";
 import { keyOf, randomValue, type Suite, type Workload } from "./workloads.ts";
 
 export const SYSTEMS = [dnd, etcd, redis];
@@ -29,7 +27,7 @@ export interface CaseResult extends Measurement {
 /** Prints progress, and returns a result for every case. Failed requests do not end the run. */
 export async function runSuite(
   suite: Suite,
-  { directory, warmUpMs, durationMs }: Timing & { directory: string },
+  { warmUpMs, durationMs }: Timing,
 ): Promise<CaseResult[]> {
   const results: CaseResult[] = [];
 
@@ -40,33 +38,36 @@ export async function runSuite(
     }
 
     console.log(`${system.name}: starting, and loading ${suite.recordCount} records`);
-    const dataDir = join(directory, system.name);
-    const cluster = await system.start(dataDir);
-    await loadRecords(cluster, suite);
+    await using cluster = new Cluster({
+      host: localHost("127.0.0.1"),
+      flags: ["--log-level=error"],
+    });
+    const deployment = await system.start(cluster);
+    await loadRecords(deployment, suite);
 
     const options = {
       warmUpMs: system.hasJit ? warmUpMs : Math.min(warmUpMs, MAX_NATIVE_WARM_UP_MS),
       durationMs,
-      pids: cluster.pids,
+      pids: deployment.pids,
       hasJit: system.hasJit,
     };
-    for (const driver of cluster.drivers) {
+    for (const driver of deployment.drivers) {
       results.push(...(await runWorkloads(driver, suite.workloads, options)));
     }
-
-    await stopAllServers();
-    rmSync(dataDir, { recursive: true });
   }
   return results;
 }
 
-async function loadRecords(cluster: Cluster, { recordCount, valueBytes }: Suite): Promise<void> {
+async function loadRecords(
+  deployment: Deployment,
+  { recordCount, valueBytes }: Suite,
+): Promise<void> {
   const batchCount = Math.ceil(recordCount / LOAD_BATCH_SIZE);
   const batchStarts = Array.from({ length: batchCount }, (_, batch) => batch * LOAD_BATCH_SIZE);
 
   await pLimit(LOAD_CONCURRENCY).map(batchStarts, (start) => {
     const length = Math.min(LOAD_BATCH_SIZE, recordCount - start);
-    return cluster.load(
+    return deployment.load(
       Array.from({ length }, (_, offset) => [keyOf(start + offset), randomValue(valueBytes)]),
     );
   });

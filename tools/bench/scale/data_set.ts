@@ -2,21 +2,17 @@
 // the temporary directory between runs, and each benchmark works on copies.
 import { hash } from "node:crypto";
 import { existsSync } from "node:fs";
-import { cp, mkdir, rename, rm } from "node:fs/promises";
+import { cp, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { storePath } from "@dnd/harness";
+import { type NodeProcess, storePath } from "@dnd/harness";
 import { VersionedMap } from "@dnd/store";
-import { VALUE } from "../workload.ts";
 
 const KEY_BYTES = 40;
 const BATCH_SIZE = 1000;
 
-export interface DataSet {
-  /** A store that was closed cleanly. */
-  path: string;
-  keyCount: number;
-}
+/** The value of every key: a JSON document of about 100 bytes. */
+export const VALUE = JSON.stringify({ name: "Jack", text: "x".repeat(80) });
 
 /** Returns a key of 40 bytes. Most of it is a hash, so that it does not compress. */
 export function keyAt(index: number): string {
@@ -24,28 +20,20 @@ export function keyAt(index: number): string {
   return `user/${digits}/${hash("sha1", digits)}`.slice(0, KEY_BYTES);
 }
 
-/** Returns the data set with the given number of keys, and seeds it if no earlier run has. */
-export async function prepareDataSet(keyCount: number): Promise<DataSet> {
+/** Makes the data set the store of a node that is not running. Seeds it if no earlier run has. */
+export async function copyDataSet(keyCount: number, { dataDir }: NodeProcess): Promise<void> {
   const path = join(tmpdir(), `dnd-bench-data-${keyCount}`);
 
-  if (existsSync(path)) {
-    console.log(`Reusing ${path}`);
-  } else {
+  if (!existsSync(path)) {
     console.log(`Seeding ${path}, which is kept for later runs`);
     const partialPath = `${path}.partial`;
     await rm(partialPath, { recursive: true, force: true });
     await seed(partialPath, keyCount);
     await rename(partialPath, path);
   }
-  return { path, keyCount };
-}
 
-/** Makes the data set the store of a node that has not started yet. */
-export async function copyDataSet({ path }: DataSet, dataDir: string): Promise<void> {
-  const store = storePath(dataDir);
-  await rm(store, { recursive: true, force: true });
-  await mkdir(dataDir, { recursive: true });
-  await cp(path, store, { recursive: true });
+  await rm(storePath(dataDir), { recursive: true, force: true });
+  await cp(path, storePath(dataDir), { recursive: true });
 }
 
 async function seed(path: string, keyCount: number): Promise<void> {

@@ -1,37 +1,26 @@
-import { readFileSync } from "node:fs";
 import { loadavg } from "node:os";
-import { pollUntil } from "../measure.ts";
-import { fetchClusterInfo, type NodeServer, sendControl } from "../servers.ts";
+import { anonymousMegabytes, becomesTrue, type NodeProcess } from "@dnd/harness";
 
 const SAMPLE_INTERVAL_MS = 50;
-
-/** Polling more often would take CPU time away from the nodes. */
-const POLL_INTERVAL_MS = 250;
-
-interface WatchedNode {
-  role: string;
-  node: NodeServer;
-  peakBytes: number;
-}
 
 /** Times one operation from its construction, and watches the nodes that take part in it. */
 export class Measurement {
   readonly #name: string;
   readonly #startedAt = performance.now();
-  readonly #watched: WatchedNode[] = [];
+  readonly #peakMegabytes = new Map<NodeProcess, number>();
   readonly #sampler = setInterval(() => this.#sample(), SAMPLE_INTERVAL_MS).unref();
 
   constructor(name: string) {
     this.#name = name;
   }
 
-  /** Includes a node in the report. Its stalls count from its start or its previous report. */
-  watch(role: string, node: NodeServer): void {
-    this.#watched.push({ role, node, peakBytes: 0 });
+  /** Includes a node in the report. Its stalls count from its start. */
+  watch(node: NodeProcess): void {
+    this.#peakMegabytes.set(node, 0);
   }
 
   /** Ends the measurement and prints it. */
-  async report(): Promise<void> {
+  report(): void {
     const seconds = (performance.now() - this.#startedAt) / 1000;
     clearInterval(this.#sampler);
     this.#sample();
@@ -39,33 +28,25 @@ export class Measurement {
     console.log(
       `${this.#name}: ${seconds.toFixed(1)} s (load average ${loadavg()[0]?.toFixed(1)})`,
     );
-    for (const { role, node, peakBytes } of this.#watched) {
-      const stallMs = await sendControl(node, { type: "longest-stall" });
-      const megabytes = Math.round(peakBytes / 1e6);
-      console.log(
-        `  ${role}: peak memory ${megabytes} MB, longest stall ${Math.round(stallMs)} ms`,
-      );
+    for (const [node, megabytes] of this.#peakMegabytes) {
+      const stall = `longest stall ${node.longestStallMs.toFixed()} ms`;
+      console.log(`  ${node.name}: peak memory ${megabytes.toFixed()} MB, ${stall}`);
     }
   }
 
   #sample(): void {
-    for (const watched of this.#watched) {
-      watched.peakBytes = Math.max(watched.peakBytes, anonymousBytesOf(watched.node));
+    for (const [node, peak] of this.#peakMegabytes) {
+      this.#peakMegabytes.set(node, Math.max(peak, anonymousMegabytes(node.pid)));
     }
   }
 }
 
 /** Waits until a node is ready and, if `keyCount` is given, stores exactly that many keys. */
-export function waitForNode(node: NodeServer, { keyCount }: { keyCount?: number } = {}) {
+export async function waitForNode(node: NodeProcess, keyCount?: number): Promise<void> {
   const isDone = async () => {
-    const { ready, keys } = await fetchClusterInfo(node);
+    node.assertRunning();
+    const { ready, keys } = await node.client.cluster();
     return ready && (keyCount === undefined || keys === keyCount);
   };
-  return pollUntil(isDone, { intervalMs: POLL_INTERVAL_MS });
-}
-
-/** The resident memory without mapped files, which the kernel can drop whenever it needs to. */
-function anonymousBytesOf({ child }: NodeServer): number {
-  const status = readFileSync(`/proc/${child.pid}/status`, "utf8");
-  return Number(/^RssAnon:\s*(\d+) kB/m.exec(status)?.[1]) * 1024;
+  await becomesTrue(isDone, { timeoutMs: Infinity });
 }

@@ -2,65 +2,68 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
-import { createClient } from "@dnd/client";
+import { type Cluster, startCluster, waitUntil } from "@dnd/harness";
 import { TOMBSTONE_GRACE_MS } from "@dnd/store/replica";
-import { pollUntil } from "../measure.ts";
-import { fetchClusterInfo, sendControl, startNode, stopNode, waitUntilReady } from "../servers.ts";
-import { copyDataSet, type DataSet } from "./data_set.ts";
+import { copyDataSet } from "./data_set.ts";
 import { Measurement, waitForNode } from "./measurement.ts";
 
+/** Decommissioning a large store takes far longer than any default timeout. */
+const LEAVE_TIMEOUT_MS = 3_600_000;
+
 /** Measures how long an empty node takes to become a second replica of every key. */
-export async function measureBootstrap(directory: string, dataSet: DataSet): Promise<void> {
-  const dataDir = join(directory, "source");
-  await copyDataSet(dataSet, dataDir);
-  const source = await startNode({ dataDir });
+export async function measureBootstrap(cluster: Cluster, keyCount: number): Promise<void> {
+  const source = cluster.define("source");
+  const joining = cluster.define("joining");
+  await copyDataSet(keyCount, source);
+  await source.start();
   await waitForNode(source);
 
   const measurement = new Measurement("bootstrap");
-  measurement.watch("source", source);
-  const seeds = [source.gossipAddress];
-  const joining = await startNode({ dataDir: join(directory, "joining"), seeds });
-  measurement.watch("joining node", joining);
-  await waitForNode(joining, dataSet);
-  await measurement.report();
+  measurement.watch(source);
+  await joining.start([source]);
+  measurement.watch(joining);
+  await waitForNode(joining, keyCount);
+  measurement.report();
 }
 
 /** Measures how long the only replica takes to hand every key off to an empty node, and leave. */
-export async function measureDecommission(directory: string, dataSet: DataSet): Promise<void> {
-  const dataDir = join(directory, "leaving");
-  await copyDataSet(dataSet, dataDir);
-  const leaving = await startNode({ dataDir, replicas: 1 });
+export async function measureDecommission(cluster: Cluster, keyCount: number): Promise<void> {
+  const leaving = cluster.define("leaving", { flags: ["--replicas=1"] });
+  const remaining = cluster.define("remaining");
+  await copyDataSet(keyCount, leaving);
+  await leaving.start();
   await waitForNode(leaving);
 
   const measurement = new Measurement("decommission");
-  measurement.watch("leaving node", leaving);
-  const seeds = [leaving.gossipAddress];
-  const remaining = await startNode({ dataDir: join(directory, "remaining"), seeds });
-  measurement.watch("remaining node", remaining);
-  await pollUntil(async () => (await fetchClusterInfo(leaving)).members.length === 2);
+  measurement.watch(leaving);
+  await remaining.start([leaving]);
+  measurement.watch(remaining);
+  await waitUntil(
+    "the node has joined",
+    async () => (await leaving.client.cluster()).members.length === 2,
+  );
 
-  await sendControl(leaving, { type: "leave" });
-  await waitForNode(remaining, dataSet);
-  await measurement.report();
+  await leaving.client.leave({ timeoutMs: LEAVE_TIMEOUT_MS });
+  await waitForNode(remaining, keyCount);
+  measurement.report();
 }
 
 /** Measures how long a node that returns after the tombstone grace period takes to rejoin. */
-export async function measureQuarantine(directory: string, dataSet: DataSet): Promise<void> {
-  const seed = await startNode({ dataDir: join(directory, "seed") });
-  const options = { dataDir: join(directory, "returning"), seeds: [seed.gossipAddress] };
-  const absent = await startNode(options);
-  await waitUntilReady([seed, absent]);
-  await stopNode(absent);
-  await createClient({ urls: [`http://${seed.httpAddress}`] }).forget(absent.id);
+export async function measureQuarantine(cluster: Cluster, keyCount: number): Promise<void> {
+  const seed = cluster.define("seed");
+  const returning = cluster.define("returning");
+  await startCluster([seed, returning]);
+  await returning.stop();
+  await seed.client.forget(returning.id);
 
-  await copyDataSet(dataSet, options.dataDir);
-  await backdateAbsence(options.dataDir);
+  await copyDataSet(keyCount, returning);
+  await backdateAbsence(returning.dataDir);
 
   const measurement = new Measurement("quarantine");
-  const returning = await startNode(options);
-  measurement.watch("returning node", returning);
-  await waitForNode(returning, { keyCount: 0 });
-  await measurement.report();
+  await returning.start([seed]);
+  measurement.watch(returning);
+  await waitForNode(returning, 0);
+  measurement.report();
 }
 
 async function backdateAbsence(dataDir: string): Promise<void> {

@@ -1,13 +1,8 @@
-import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { createClient } from "@dnd/client";
-import { storePath } from "@dnd/harness";
+import { type Cluster, type NodeProcess, percentile, storePath } from "@dnd/harness";
 import { VersionedMap } from "@dnd/store";
 import { versionTime } from "@dnd/store/replica";
-import { percentile } from "../measure.ts";
-import { type NodeServer, startNode, stopNode, waitUntilReady } from "../servers.ts";
-import { VALUE } from "../workload.ts";
-import { copyDataSet, type DataSet, keyAt } from "./data_set.ts";
+import { copyDataSet, keyAt, VALUE } from "./data_set.ts";
 import { Measurement, waitForNode } from "./measurement.ts";
 
 const MISSED_WRITE_COUNT = 50_000;
@@ -17,30 +12,29 @@ const BATCH_SIZE = 500;
 const WRITE_PAUSE_MS = 5;
 
 /** Measures how long a restarted replica takes to fetch the writes that it has missed. */
-export async function measureRepair(directory: string, dataSet: DataSet): Promise<void> {
-  const currentDir = join(directory, "current");
-  const staleDir = join(directory, "stale");
-  await copyDataSet(dataSet, currentDir);
-  await copyDataSet(dataSet, staleDir);
+export async function measureRepair(cluster: Cluster, keyCount: number): Promise<void> {
+  const current = cluster.define("current");
+  const stale = cluster.define("stale");
+  await copyDataSet(keyCount, current);
+  await copyDataSet(keyCount, stale);
 
-  const current = await startNode({ dataDir: currentDir });
-  const staleOptions = { dataDir: staleDir, seeds: [current.gossipAddress] };
-  const beforeOutage = await startNode(staleOptions);
-  await waitUntilReady([current, beforeOutage]);
-  await stopNode(beforeOutage);
+  await current.start();
+  await stale.start([current]);
+  await waitForNode(stale);
+  await stale.stop();
 
   const outageStartedAt = Date.now();
-  const missedKeys = scatteredKeys(dataSet);
+  const missedKeys = scatteredKeys(keyCount);
   await overwrite(current, missedKeys);
 
   const writing = new AbortController();
   const latenciesMs = writeUntilAborted(current, writing.signal);
   const measurement = new Measurement(`repair of ${missedKeys.length} missed writes`);
-  measurement.watch("current replica", current);
-  const stale = await startNode(staleOptions);
-  measurement.watch("stale replica", stale);
+  measurement.watch(current);
+  await stale.start([current]);
+  measurement.watch(stale);
   await waitForNode(stale);
-  await measurement.report();
+  measurement.report();
 
   writing.abort();
   const latencies = await latenciesMs;
@@ -49,20 +43,18 @@ export async function measureRepair(directory: string, dataSet: DataSet): Promis
   );
 
   // The stale replica is killed, so that it cannot fetch anything after it has reported ready.
-  await stopNode(stale, "SIGKILL");
-  await stopNode(current);
-  await verifyRepair(missedKeys, { currentDir, staleDir, outageStartedAt });
+  await stale.kill();
+  await current.stop();
+  await verifyRepair(missedKeys, current.dataDir, stale.dataDir, outageStartedAt);
 }
 
 /** Returns evenly spaced keys of the data set. Hashing scatters them over the buckets. */
-function scatteredKeys({ keyCount }: DataSet): string[] {
+function scatteredKeys(keyCount: number): string[] {
   const length = Math.min(MISSED_WRITE_COUNT, keyCount);
   return Array.from({ length }, (_, index) => keyAt(Math.floor((index * keyCount) / length)));
 }
 
-async function overwrite(node: NodeServer, keys: readonly string[]): Promise<void> {
-  const client = createClient({ urls: [`http://${node.httpAddress}`] });
-
+async function overwrite({ client }: NodeProcess, keys: readonly string[]): Promise<void> {
   for (let start = 0; start < keys.length; start += BATCH_SIZE) {
     const batch = keys.slice(start, start + BATCH_SIZE);
     await client.batch(batch.map((key) => ({ op: "put", key, value: VALUE })));
@@ -70,8 +62,7 @@ async function overwrite(node: NodeServer, keys: readonly string[]): Promise<voi
 }
 
 /** Writes new keys one after another, and returns the latencies in milliseconds. */
-async function writeUntilAborted(node: NodeServer, signal: AbortSignal): Promise<number[]> {
-  const client = createClient({ urls: [`http://${node.httpAddress}`] });
+async function writeUntilAborted({ client }: NodeProcess, signal: AbortSignal): Promise<number[]> {
   const latenciesMs: number[] = [];
 
   while (!signal.aborted) {
@@ -86,11 +77,9 @@ async function writeUntilAborted(node: NodeServer, signal: AbortSignal): Promise
 /** Checks the stores themselves, rather than trusting the node's readiness. */
 async function verifyRepair(
   missedKeys: readonly string[],
-  {
-    currentDir,
-    staleDir,
-    outageStartedAt,
-  }: { currentDir: string; staleDir: string; outageStartedAt: number },
+  currentDir: string,
+  staleDir: string,
+  outageStartedAt: number,
 ): Promise<void> {
   await using current = await VersionedMap.open(storePath(currentDir));
   await using stale = await VersionedMap.open(storePath(staleDir));

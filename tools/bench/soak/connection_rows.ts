@@ -1,6 +1,8 @@
 // Connections without credentials that do nothing.
-import { eventually, hold, type Row } from "./harness.ts";
+import { becomesTrue } from "@dnd/harness";
 import { expectDisconnected, openClients, type RawClient } from "./raw_sockets.ts";
+import { statusOf } from "./requests.ts";
+import { hold, type Row } from "./row.ts";
 
 /** A node waits 10 s for the headers of a request, and checks for that periodically. */
 const HEADERS_DEADLINE_MS = 20_000;
@@ -44,14 +46,14 @@ export const CONNECTION_ROWS: Record<string, Row> = {
       async function reachesAllReplicas(): Promise<boolean> {
         await replenish();
         const put = { method: "PUT", body: "1" };
-        const status = await member.statusOf("/kv/a?w=3&timeout=1s", put);
+        const status = await statusOf(member, "/kv/a?w=3&timeout=1s", put);
         return status !== "failed" && status < 300;
       }
 
       await member.kill();
       await replenish();
       await restart(member);
-      const isConnected = await eventually(reachesAllReplicas, { timeoutMs: 8000, signal });
+      const isConnected = await becomesTrue(reachesAllReplicas, { timeoutMs: 8000, signal });
       expect(isConnected, `the restarted member ${isConnected ? "connects" : "is locked out"}`);
     },
   },

@@ -1,26 +1,25 @@
 // Requests that should cost about as much CPU time as similar ones, measured in the same run.
 import { randomBytes } from "node:crypto";
-import type { DndProcess } from "./dnd_process.ts";
-import { type Row, type RowContext, tally } from "./harness.ts";
-import { measureCpuMs } from "./proc.ts";
+import { cpuTimeMs, type NodeProcess } from "@dnd/harness";
 import { awaitStatuses, openClients, requestHead } from "./raw_sockets.ts";
-import { batchRequest } from "./values.ts";
+import { batchRequest, statusOf } from "./requests.ts";
+import { type Row, type RowContext, tally } from "./row.ts";
 
 const MAX_CPU_RATIO = 2;
 
 /** Sends a request repeatedly, and returns the node's CPU time in milliseconds. */
-function cpuMsOf(
-  node: DndProcess,
+async function cpuMsOf(
+  node: NodeProcess,
   { path, init, count }: { path: string; init?: RequestInit; count: number },
 ): Promise<number> {
-  return measureCpuMs(node.pid, async () => {
-    for (let sent = 0; sent < count; sent++) {
-      const status = await node.statusOf(path, init);
-      if (status === "failed" || status >= 300) {
-        throw new Error(`the response to ${path} was ${status}`);
-      }
+  const before = cpuTimeMs(node.pid);
+  for (let sent = 0; sent < count; sent++) {
+    const status = await statusOf(node, path, init);
+    if (status === "failed" || status >= 300) {
+      throw new Error(`the response to ${path} was ${status}`);
     }
-  });
+  }
+  return cpuTimeMs(node.pid) - before;
 }
 
 function expectSimilarCpu(

@@ -1,8 +1,9 @@
 // Generates well-formed load with autocannon, and records the responses.
 import { setTimeout } from "node:timers/promises";
+import type { NodeProcess } from "@dnd/harness";
 import autocannon from "autocannon";
-import { type DndProcess, WRITE_TOKEN } from "./dnd_process.ts";
-import type { RowContext } from "./harness.ts";
+import { WRITE_TOKEN } from "./requests.ts";
+import type { RowContext } from "./row.ts";
 
 const MAX_PACED_CONNECTIONS = 3000;
 const PACED_GROUPS = 48;
@@ -48,7 +49,7 @@ export class Load {
   }
 
   /** Runs a closed loop: each connection sends a request when its previous one has a response. */
-  async run({ url }: DndProcess, schedule: Schedule): Promise<void> {
+  async run({ url }: NodeProcess, schedule: Schedule): Promise<void> {
     const { method, nextPath, body } = this.#workload;
     const request: autocannon.Request = {
       method,
@@ -105,7 +106,7 @@ export class Load {
    * `total`. All connections of a run start their second together, hence the staggered groups.
    */
   async runPaced(
-    nodes: readonly DndProcess[],
+    nodes: readonly NodeProcess[],
     { rate, duration }: { rate: number; duration: number },
   ): Promise<number> {
     const connectionRate = Math.ceil(rate / MAX_PACED_CONNECTIONS);

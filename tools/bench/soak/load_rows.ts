@@ -1,9 +1,9 @@
 // Ordinary requests, in greater numbers than the nodes can serve.
 import { availableParallelism } from "node:os";
-import { percentile } from "../measure.ts";
-import { eventually, type Row, type RowContext } from "./harness.ts";
+import { becomesTrue, percentile } from "@dnd/harness";
 import { Load, type Workload } from "./load.ts";
-import { batchRequest, MEGABYTE_VALUE } from "./values.ts";
+import { batchRequest, MEGABYTE_VALUE, sendRequest, statusOf } from "./requests.ts";
+import type { Row, RowContext } from "./row.ts";
 
 const MIN_GOODPUT_SHARE = 0.8;
 const MAX_P99_MS = 500;
@@ -20,6 +20,7 @@ const PEAK_STEP_SECONDS = 4;
 const MAX_PEAK_ROUNDS = 5;
 
 const VERIFY_BATCH_SIZE = 500;
+const SUSPICION_LOG = / is (suspect|dead|stalled)/;
 
 export const LOAD_ROWS: Record<string, Row> = {
   "frozen-member": {
@@ -28,8 +29,8 @@ export const LOAD_ROWS: Record<string, Row> = {
     expectsFlatMemory: true,
     async run(context) {
       const { node, nodes, expect } = context;
-      await node.statusOf("/kv/a?w=all", { method: "PUT", body: "1" });
-      nodes.at(-1)?.freeze();
+      await statusOf(node, "/kv/a?w=all", { method: "PUT", body: "1" });
+      nodes.at(-1)?.pause();
 
       const load = new Load(context, { method: "GET", nextPath: () => "/kv/a?r=quorum" });
       await load.run(node, { connections: 64, maxOverallRequests: 160_000, duration: 60 });
@@ -141,12 +142,12 @@ async function countLostWrites(
 
     let statuses: number[] = [];
     const readAll = async () => {
-      const response = await node.fetch("/batch?r=all", batchRequest(ops));
+      const response = await sendRequest(node, "/batch?r=all", batchRequest(ops));
       const { results = [] } = (await response.json()) as { results?: { status: number }[] };
       statuses = results.map(({ status }) => status);
       return response.ok && statuses.every((status) => status === 200 || status === 404);
     };
-    if (!(await eventually(readAll, { timeoutMs: 30_000, signal }))) {
+    if (!(await becomesTrue(readAll, { timeoutMs: 30_000, signal }))) {
       throw new Error("the acknowledged writes cannot be read from all replicas");
     }
     lost += statuses.filter((status) => status === 404).length;
@@ -164,7 +165,9 @@ function expectCleanRejections({ nodes, expect, note }: RowContext, load: Load):
     `429 responses without Retry-After: ${load.rejectedWithoutRetryAfter}`,
   );
 
-  const suspicions = nodes.reduce((sum, node) => sum + node.suspicions, 0);
+  const suspicions = nodes
+    .flatMap(({ log }) => log)
+    .filter((line) => SUSPICION_LOG.test(line)).length;
   expect(suspicions === 0, `peers logged as suspect, dead or stalled: ${suspicions}`);
 }
 

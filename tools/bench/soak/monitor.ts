@@ -4,7 +4,7 @@ import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
 import { createClient } from "@dnd/client";
-import { anonymousMegabytes } from "./proc.ts";
+import { anonymousMegabytes } from "@dnd/harness";
 
 const SAMPLE_INTERVAL_MS = 50;
 const PROBE_INTERVAL_MS = 100;

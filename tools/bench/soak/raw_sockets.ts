@@ -1,9 +1,9 @@
 // Clients that misbehave in ways that an HTTP library would not allow.
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
-import { type Status, WRITE_TOKEN } from "./dnd_process.ts";
-import { eventually, type RowContext } from "./harness.ts";
-import { connectedClientPorts } from "./proc.ts";
+import { becomesTrue, connectedClientPorts } from "@dnd/harness";
+import { type Status, WRITE_TOKEN } from "./requests.ts";
+import type { RowContext } from "./row.ts";
 
 /** Connecting in waves keeps the listen backlog from overflowing. */
 const WAVE_SIZE = 100;
@@ -81,7 +81,7 @@ export async function awaitStatuses(
   { timeoutMs = 10_000 } = {},
 ): Promise<RawClient["status"][]> {
   const allResponded = () => clients.every(({ status }) => status !== "pending");
-  await eventually(allResponded, { timeoutMs, signal });
+  await becomesTrue(allResponded, { timeoutMs, signal });
   return clients.map(({ status }) => status);
 }
 
@@ -97,7 +97,7 @@ export async function expectDisconnected(
   }
 
   const startedAt = performance.now();
-  const allClosed = await eventually(() => countOpen() === 0, { timeoutMs, signal });
+  const allClosed = await becomesTrue(() => countOpen() === 0, { timeoutMs, signal });
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(0);
   expect(allClosed, `${countOpen()} of ${clients.length} sockets still open after ${seconds} s`);
 }

@@ -1,8 +1,14 @@
 // Requests that are large, endless or malformed.
-import { READ_TOKEN, type Status } from "./dnd_process.ts";
-import { hold, type Row, tally } from "./harness.ts";
 import { awaitStatuses, openClients, requestHead } from "./raw_sockets.ts";
-import { batchRequest, putLargeValues } from "./values.ts";
+import {
+  batchRequest,
+  putLargeValues,
+  READ_TOKEN,
+  sendRequest,
+  type Status,
+  statusOf,
+} from "./requests.ts";
+import { hold, type Row, tally } from "./row.ts";
 
 const JSON_TYPE = "Content-Type: application/json";
 const CHUNKED = "Transfer-Encoding: chunked";
@@ -53,7 +59,7 @@ export const REQUEST_ROWS: Record<string, Row> = {
       const statuses: (Status | "pending")[] = [];
       for (let round = 0; round < 10; round++) {
         await hold(context, 500);
-        statuses.push(await context.node.statusOf("/kv/a", { method: "PUT", body: "1" }));
+        statuses.push(await statusOf(context.node, "/kv/a", { method: "PUT", body: "1" }));
       }
       const areAccepted = statuses.every((status) => typeof status === "number" && status < 300);
       context.expect(areAccepted, `PUTs without retries: ${tally(statuses)}`);
@@ -105,7 +111,7 @@ export const REQUEST_ROWS: Record<string, Row> = {
       });
 
       const startedAt = performance.now();
-      const response = await node.fetch("/batch", batchRequest(ops));
+      const response = await sendRequest(node, "/batch", batchRequest(ops));
       const { results = [response] } = (await response.json()) as {
         results?: { status: number }[];
       };

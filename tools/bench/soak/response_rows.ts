@@ -1,7 +1,7 @@
 // Small requests that ask for large responses.
-import { hold, type Row, tally } from "./harness.ts";
 import { expectDisconnected, openClients, requestHead } from "./raw_sockets.ts";
-import { batchRequest, putLargeValues } from "./values.ts";
+import { batchRequest, putLargeValues, statusOf } from "./requests.ts";
+import { hold, type Row, tally } from "./row.ts";
 
 /** A node closes a download that has made no progress after 30 to 60 s. */
 const STALL_DEADLINE_MS = 70_000;
@@ -24,7 +24,7 @@ export const RESPONSE_ROWS: Record<string, Row> = {
       await putLargeValues(node, 1);
       const batch = batchRequest(Array<object>(500).fill({ op: "get", key: "large/0" }));
       const statuses = await Promise.all(
-        Array.from({ length: 8 }, () => node.statusOf("/batch", batch)),
+        Array.from({ length: 8 }, () => statusOf(node, "/batch", batch)),
       );
 
       const areAnswered = statuses.every((status) => status !== "failed" && status < 500);

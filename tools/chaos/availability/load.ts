@@ -1,5 +1,5 @@
 import { setTimeout } from "node:timers/promises";
-import type { NodeProcess } from "../node_process.ts";
+import type { NodeProcess } from "@dnd/harness";
 
 const PUT_INTERVAL_MS = 100;
 const REQUEST_TIMEOUT_MS = 15_000;

@@ -1,28 +1,30 @@
 // Measures plain writes on real processes during network faults. CONTRIBUTING.md describes it.
-import { mkdirSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
-import process from "node:process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { parseArgs } from "node:util";
 import {
   canCreateNamespaces,
   canFilterPackets,
+  type Cluster,
   isIsolated,
-  NamespaceNetwork,
+  percentile,
   rerunIsolated,
-} from "../network.ts";
-import { ProcessCluster } from "../process_cluster.ts";
+  runProgram,
+  select,
+  waitUntilReady,
+  waitUntilSettled,
+} from "@dnd/harness";
+import { createReportDirectory, withCluster } from "../experiment.ts";
 import { findUnreadable, type Put, sendPuts } from "./load.ts";
 import { createOutages, type Outage } from "./outages.ts";
-import { fetchPeerReport, type PeerReport, staysReady, waitUntilBalanced } from "./reports.ts";
+import { fetchPeerReport, type PeerReport, staysReady } from "./reports.ts";
 
-const NODE_COUNT = 5;
 const WARM_UP_MS = 3_000;
 /** Long enough to cover the time before and after gossip declares a member dead. */
 const OUTAGE_MS = 12_000;
 const TARGET_P99_MS = 500;
 
 const EXIT_TARGET_MISSED = 1;
-const EXIT_NO_VERDICT = 2;
 
 interface Measurement {
   puts: Put[];
@@ -33,7 +35,7 @@ interface Measurement {
   unreadableKeys: string[];
 }
 
-async function measure(cluster: ProcessCluster, outage: Outage): Promise<Measurement> {
+async function measure(cluster: Cluster, outage: Outage): Promise<Measurement> {
   const { nodes } = cluster;
   const { name, runningNodes } = outage;
 
@@ -48,7 +50,7 @@ async function measure(cluster: ProcessCluster, outage: Outage): Promise<Measure
     runningNodes.map((node) => fetchPeerReport(node, { outage, nodes })),
   );
   await outage.end();
-  await cluster.waitUntilReady();
+  await waitUntilReady(cluster.nodes);
 
   const puts = putsByNode.flat();
   const keys = puts.filter(({ error }) => error === undefined).map(({ key }) => key);
@@ -59,21 +61,19 @@ async function measure(cluster: ProcessCluster, outage: Outage): Promise<Measure
 
 /** Returns one row of the result table. */
 function summarize({ puts, stayedReady, reports, unreadableKeys }: Measurement) {
-  const latenciesMs = puts.map(({ latencyMs }) => Math.round(latencyMs)).sort((a, b) => a - b);
-  const percentile = (fraction: number) =>
-    latenciesMs[Math.ceil(fraction * latenciesMs.length) - 1] ?? Infinity;
+  const latenciesMs = puts.map(({ latencyMs }) => Math.round(latencyMs));
 
   const failed = puts.filter(({ error }) => error !== undefined).length;
   const inRing = reports.every(({ isRingCorrect }) => isRingCorrect);
   const inReadiness = reports.every(({ isReadinessCorrect }) => isReadinessCorrect);
-  const isAvailable = failed === 0 && percentile(0.99) < TARGET_P99_MS && stayedReady;
+  const isAvailable = failed === 0 && percentile(latenciesMs, 0.99) < TARGET_P99_MS && stayedReady;
 
   return {
     puts: puts.length,
     failed,
-    "p50 ms": percentile(0.5),
-    "p99 ms": percentile(0.99),
-    "max ms": percentile(1),
+    "p50 ms": percentile(latenciesMs, 0.5),
+    "p99 ms": percentile(latenciesMs, 0.99),
+    "max ms": percentile(latenciesMs, 1),
     ready: stayedReady,
     "in /ring": inRing,
     "in /health/ready": inReadiness,
@@ -81,18 +81,6 @@ function summarize({ puts, stayedReady, reports, unreadableKeys }: Measurement) 
     unreadable: unreadableKeys.length,
     passed: isAvailable && inRing && inReadiness && unreadableKeys.length === 0,
   };
-}
-
-function selectOutages(outages: Outage[], names: string | undefined): Outage[] {
-  const findOutage = (name: string) => {
-    const outage = outages.find((candidate) => candidate.name === name);
-    if (outage === undefined) {
-      const choices = outages.map((candidate) => candidate.name).join(", ");
-      throw new RangeError(`Unknown fault "${name}": choose from ${choices}`);
-    }
-    return outage;
-  };
-  return names?.split(",").map(findOutage) ?? outages;
 }
 
 async function main(): Promise<number> {
@@ -106,45 +94,24 @@ async function main(): Promise<number> {
     return 0;
   }
 
-  const timestamp = new Date().toISOString().replaceAll(":", "-");
-  const logDirectory = resolve(".reports", "availability", timestamp);
-  mkdirSync(logDirectory, { recursive: true });
-  console.log(`Starting ${NODE_COUNT} nodes. Measurements and logs: ${logDirectory}`);
-
-  const network = await NamespaceNetwork.create();
-  const cluster = new ProcessCluster({ logDirectory, network });
+  const logDirectory = createReportDirectory("availability");
   const rows: Record<string, ReturnType<typeof summarize>> = {};
 
-  try {
-    await cluster.start(NODE_COUNT);
-    const outages = selectOutages(createOutages(network, cluster.nodes), faults);
+  await withCluster({ logDirectory }, async (cluster) => {
+    const outages = select(createOutages(cluster), faults);
     const warmUp = { prefix: "warm-up", durationMs: WARM_UP_MS };
     await Promise.all(cluster.nodes.map((node) => sendPuts(node, warmUp)));
 
     for (const outage of outages) {
-      await waitUntilBalanced(cluster.nodes);
+      await waitUntilSettled(cluster.nodes);
       console.log(`Measuring ${outage.name}`);
       const measurement = await measure(cluster, outage);
       writeFileSync(join(logDirectory, `${outage.name}.json`), JSON.stringify(measurement));
       rows[outage.name] = summarize(measurement);
     }
-  } finally {
-    console.table(rows);
-    await cluster.close();
-    await network.close();
-  }
+  }).finally(() => console.table(rows));
 
   return Object.values(rows).every(({ passed }) => passed) ? 0 : EXIT_TARGET_MISSED;
 }
 
-// Exit explicitly, so that the exit handlers kill the nodes. A paused node would otherwise remain.
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
-  process.on(signal, () => process.exit(EXIT_NO_VERDICT));
-}
-
-try {
-  process.exitCode = await main();
-} catch (error) {
-  console.error(error instanceof RangeError ? error.message : error);
-  process.exitCode = EXIT_NO_VERDICT;
-}
+await runProgram(main);

@@ -1,5 +1,4 @@
-import type { NamespaceNetwork, TcpBlock } from "../network.ts";
-import type { NodeProcess } from "../node_process.ts";
+import type { Cluster, NamespaceNetwork, NodeProcess, TcpBlock } from "@dnd/harness";
 
 /** A fault that lasts until it is ended, and whose effect on each node is known. */
 export interface Outage {
@@ -13,7 +12,11 @@ export interface Outage {
 }
 
 /** Returns the outages of a cluster with five nodes, beginning with a baseline without a fault. */
-export function createOutages(network: NamespaceNetwork, nodes: readonly NodeProcess[]): Outage[] {
+export function createOutages({ network, nodes }: Cluster): Outage[] {
+  if (network === undefined) {
+    throw new Error("Cannot create outages on loopback: give the cluster a NamespaceNetwork");
+  }
+
   const [victim, neighbour] = nodes.slice(-2) as [NodeProcess, NodeProcess];
 
   const tcpOutage = (direction: TcpBlock["direction"]): Outage => ({

@@ -1,27 +1,10 @@
 // What the nodes tell an operator during an outage.
 import { setTimeout } from "node:timers/promises";
-import type { NodeProcess } from "../node_process.ts";
+import type { Issue } from "@dnd/api";
+import type { NodeProcess } from "@dnd/harness";
 import type { Outage } from "./outages.ts";
 
 const POLL_INTERVAL_MS = 500;
-const BALANCE_TIMEOUT_MS = 120_000;
-const REQUEST_TIMEOUT_MS = 15_000;
-
-interface Issue {
-  code: string;
-  member?: string;
-}
-
-interface Readiness {
-  ready: boolean;
-  issues?: Issue[];
-}
-
-interface Ring {
-  health: string;
-  pendingPartitions: number;
-  members: { id: string; name: string; issues?: Issue[] }[];
-}
 
 /** How one node reports the peers that it cannot call. */
 export interface PeerReport {
@@ -32,28 +15,12 @@ export interface PeerReport {
   isReadinessCorrect: boolean;
 }
 
-/** Waits until every node reports a healthy, balanced cluster. Rejects after two minutes. */
-export async function waitUntilBalanced(nodes: readonly NodeProcess[]): Promise<void> {
-  const deadline = performance.now() + BALANCE_TIMEOUT_MS;
-  const isBalanced = ({ health, pendingPartitions }: Ring) =>
-    health === "healthy" && pendingPartitions === 0;
-
-  for (const node of nodes) {
-    while (!isBalanced(await fetchJson<Ring>(node, "/ring"))) {
-      if (performance.now() >= deadline) {
-        throw new Error(`${node.name} does not report a healthy, balanced cluster`);
-      }
-      await setTimeout(POLL_INTERVAL_MS);
-    }
-  }
-}
-
 /** Polls `GET /health/ready`, and returns whether the node was ready every time. */
 export async function staysReady(node: NodeProcess, durationMs: number): Promise<boolean> {
   const deadline = performance.now() + durationMs;
 
   while (performance.now() < deadline) {
-    const { ready } = await fetchJson<Readiness>(node, "/health/ready");
+    const { ready } = await node.client.readiness();
     if (!ready) {
       return false;
     }
@@ -67,8 +34,8 @@ export async function fetchPeerReport(
   { outage, nodes }: { outage: Outage; nodes: readonly NodeProcess[] },
 ): Promise<PeerReport> {
   const [{ health, members }, readiness] = await Promise.all([
-    fetchJson<Ring>(node, "/ring"),
-    fetchJson<Readiness>(node, "/health/ready"),
+    node.client.ring(),
+    node.client.readiness(),
   ]);
   const memberOf = ({ name }: NodeProcess) => members.find((member) => member.name === name);
 
@@ -86,9 +53,4 @@ export async function fetchPeerReport(
     isRingCorrect: namesUnreachablePeers(memberOf(node)?.issues),
     isReadinessCorrect: namesUnreachablePeers(readiness.issues),
   };
-}
-
-async function fetchJson<T>({ url }: NodeProcess, path: string): Promise<T> {
-  const response = await fetch(url + path, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) });
-  return (await response.json()) as T;
 }

@@ -1,20 +1,29 @@
 // Records quorum operations on real processes under faults, and checks that they are linearizable.
 // CONTRIBUTING.md describes the options.
-import { mkdirSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
-import process from "node:process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { type Fault, FAULTS } from "../faults.ts";
+import {
+  canCreateNamespaces,
+  type Cluster,
+  EXIT_NO_VERDICT,
+  type Fault,
+  FAULTS,
+  isIsolated,
+  parsePositive,
+  rerunIsolated,
+  runProgram,
+  select,
+  shuffle,
+  waitUntilReady,
+} from "@dnd/harness";
+import { createReportDirectory, withCluster } from "../experiment.ts";
 import { mutantExecArgv } from "../mutant.ts";
-import { canCreateNamespaces, isIsolated, NamespaceNetwork, rerunIsolated } from "../network.ts";
-import { ProcessCluster } from "../process_cluster.ts";
-import { shuffle } from "../random.ts";
 import { History, type Operation } from "./history.ts";
 import { checkHistory, isGoInstalled, prepareChecker, type Verdict } from "./porcupine.ts";
 import { Workload } from "./workload.ts";
 
-const INITIAL_NODES = 5;
 /** On a slow machine a fault lasts longer, so that each client still has time for many requests. */
 const FAULT_DURATION_IN_LATENCIES = 40;
 const MIN_FAULT_DURATION_MS = 5000;
@@ -24,7 +33,6 @@ const FAULT_INTERVAL_MS = 1000;
 const MIN_SUCCESSES_PER_TYPE = 10;
 
 const EXIT_VIOLATION = 1;
-const EXIT_NO_VERDICT = 2;
 
 interface Options {
   rounds: number;
@@ -41,26 +49,11 @@ function parseOptions(): Options {
     },
   });
 
-  const rounds = Number(values.rounds);
-  if (!Number.isInteger(rounds) || rounds < 1) {
-    throw new RangeError(`--rounds must be a positive integer, not "${values.rounds}"`);
-  }
-
   return {
-    rounds,
-    faults: values.faults?.split(",").map(findFault) ?? FAULTS,
+    rounds: parsePositive("--rounds", values.rounds),
+    faults: select(FAULTS, values.faults),
     execArgv: values.mutant === undefined ? [] : mutantExecArgv(values.mutant),
   };
-}
-
-function findFault(name: string): Fault {
-  const fault = FAULTS.find((candidate) => candidate.name === name);
-  if (fault === undefined) {
-    const names = FAULTS.map((candidate) => candidate.name).join(", ");
-    throw new RangeError(`Unknown fault "${name}": choose from ${names}`);
-  }
-
-  return fault;
 }
 
 function faultDurationMs({ averageLatencyMs }: Workload): number {
@@ -70,7 +63,7 @@ function faultDurationMs({ averageLatencyMs }: Workload): number {
 
 /** Injects each fault once per round, in random order. Logs times on the history's clock. */
 async function injectFaults(
-  cluster: ProcessCluster,
+  cluster: Cluster,
   { rounds, faults, workload }: Options & { workload: Workload },
 ): Promise<void> {
   const seconds = () => (performance.now() / 1000).toFixed(1);
@@ -90,14 +83,14 @@ async function injectFaults(
   }
 }
 
-async function record(cluster: ProcessCluster, options: Options & { history: History }) {
+async function record(cluster: Cluster, options: Options & { history: History }) {
   const workload = new Workload(cluster, options.history);
   const stop = new AbortController();
   const clients = workload.run(stop.signal);
 
   try {
     await injectFaults(cluster, { ...options, workload });
-    await cluster.waitUntilReady();
+    await waitUntilReady(cluster.nodes);
   } finally {
     stop.abort();
     await clients;
@@ -155,37 +148,18 @@ async function main(): Promise<number> {
     }
   }
 
-  const timestamp = new Date().toISOString().replaceAll(":", "-");
-  const logDirectory = resolve(".reports", "linearizability", timestamp);
+  const logDirectory = createReportDirectory("linearizability");
   const historyFile = join(logDirectory, "history.ndjson");
-  mkdirSync(logDirectory, { recursive: true });
-  console.log(`Starting ${INITIAL_NODES} nodes. History and logs: ${logDirectory}`);
-
   const history = new History();
-  const network = isIsolated() ? await NamespaceNetwork.create() : undefined;
-  const flags = ["--profile=local"];
-  const cluster = new ProcessCluster({ logDirectory, network, flags, execArgv: options.execArgv });
 
   try {
-    await cluster.start(INITIAL_NODES);
-    await record(cluster, { ...options, history });
+    const clusterOptions = { logDirectory, flags: ["--profile=local"], execArgv: options.execArgv };
+    await withCluster(clusterOptions, (cluster) => record(cluster, { ...options, history }));
   } finally {
     writeFileSync(historyFile, history.toNdjson());
-    await cluster.close();
-    await network?.close();
   }
 
   return report(history.operations, checkHistory(historyFile));
 }
 
-// Exit explicitly, so that the exit handlers kill the nodes. A paused node would otherwise remain.
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
-  process.on(signal, () => process.exit(EXIT_NO_VERDICT));
-}
-
-try {
-  process.exitCode = await main();
-} catch (error) {
-  console.error(error instanceof RangeError ? error.message : error);
-  process.exitCode = EXIT_NO_VERDICT;
-}
+await runProgram(main);

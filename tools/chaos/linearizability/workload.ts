@@ -7,9 +7,7 @@
 //   later read that does not. That is rare by chance, so probers attempt exactly this sequence.
 import { randomInt } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
-import type { NodeProcess } from "../node_process.ts";
-import type { ProcessCluster } from "../process_cluster.ts";
-import { sample } from "../random.ts";
+import { type Cluster, type NodeProcess, sample } from "@dnd/harness";
 import type { History, Invocation } from "./history.ts";
 
 const WRITERS = 3;
@@ -33,13 +31,13 @@ const FINAL_READ_TIMEOUT_MS = 30_000;
 
 /** Concurrent clients that send quorum operations to random coordinators. */
 export class Workload {
-  readonly #cluster: ProcessCluster;
+  readonly #cluster: Cluster;
   readonly #history: History;
   #writes = 0;
   #probes = 0;
   #averageLatencyMs = INITIAL_LATENCY_MS;
 
-  constructor(cluster: ProcessCluster, history: History) {
+  constructor(cluster: Cluster, history: History) {
     this.#cluster = cluster;
     this.#history = history;
   }

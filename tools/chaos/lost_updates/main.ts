@@ -1,23 +1,27 @@
 // Counts the atomic updates that real processes lose during faults. CONTRIBUTING.md describes it.
-import { mkdirSync } from "node:fs";
-import { resolve } from "node:path";
-import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { waitUntilBalanced } from "../availability/reports.ts";
-import { type Fault, FAULTS } from "../faults.ts";
-import { canCreateNamespaces, isIsolated, NamespaceNetwork, rerunIsolated } from "../network.ts";
-import { ProcessCluster } from "../process_cluster.ts";
+import {
+  canCreateNamespaces,
+  type Cluster,
+  type Fault,
+  FAULTS,
+  isIsolated,
+  rerunIsolated,
+  runProgram,
+  select,
+  waitUntilReady,
+  waitUntilSettled,
+} from "@dnd/harness";
+import { createReportDirectory, withCluster } from "../experiment.ts";
 import { countLosses, type Losses, sendUpdates } from "./workload.ts";
 
-const NODE_COUNT = 5;
 const LEVELS = ["one", "quorum"] as const;
 const WARM_UP_MS = 1_000;
 /** Long enough for gossip to declare a member dead. */
 const FAULT_MS = 8_000;
 
 const EXIT_GUARANTEE_BROKEN = 1;
-const EXIT_NO_VERDICT = 2;
 
 type Row = Losses & { fault: string; w: string };
 
@@ -28,14 +32,14 @@ const ROLLING_RESTART: Fault = {
     for (const node of cluster.nodes) {
       await node.stop();
       await node.start();
-      await cluster.waitUntilReady();
+      await waitUntilReady(cluster.nodes);
     }
     return "restarted every node in turn";
   },
 };
 
 /** Runs both consistency levels on separate keys, so that they meet the same fault. */
-async function measure(cluster: ProcessCluster, fault: Fault, round: number): Promise<Row[]> {
+async function measure(cluster: Cluster, fault: Fault, round: number): Promise<Row[]> {
   const controller = new AbortController();
   const options = { name: `${fault.name}${round}`, signal: controller.signal };
   const workloads = LEVELS.map(async (w) => ({
@@ -46,8 +50,7 @@ async function measure(cluster: ProcessCluster, fault: Fault, round: number): Pr
   try {
     await setTimeout(WARM_UP_MS);
     console.log(await fault.inject(cluster, FAULT_MS));
-    await cluster.waitUntilReady();
-    await waitUntilBalanced(cluster.nodes);
+    await waitUntilSettled(cluster.nodes);
   } finally {
     controller.abort();
   }
@@ -62,16 +65,6 @@ async function measure(cluster: ProcessCluster, fault: Fault, round: number): Pr
   return rows;
 }
 
-function findFault(name: string): Fault {
-  const faults = [ROLLING_RESTART, ...FAULTS];
-  const fault = faults.find((candidate) => candidate.name === name);
-  if (fault === undefined) {
-    const choices = faults.map((candidate) => candidate.name).join(", ");
-    throw new RangeError(`Unknown fault "${name}": choose from ${choices}`);
-  }
-  return fault;
-}
-
 /** Other losses are only reported, because dnd does not promise to avoid them. */
 function breaksGuarantee(row: Row): boolean {
   const mustKeepAll = row.fault === ROLLING_RESTART.name && row.w === "quorum";
@@ -82,7 +75,7 @@ async function main(): Promise<number> {
   const { values } = parseArgs({
     options: { faults: { type: "string", default: "restart,kill,partition,join" } },
   });
-  const faults = values.faults.split(",").map(findFault);
+  const faults = select([ROLLING_RESTART, ...FAULTS], values.faults);
 
   if (!isIsolated() && faults.some(({ needsNetwork }) => needsNetwork)) {
     if (canCreateNamespaces()) {
@@ -92,18 +85,10 @@ async function main(): Promise<number> {
     return 0;
   }
 
-  const timestamp = new Date().toISOString().replaceAll(":", "-");
-  const logDirectory = resolve(".reports", "lost-updates", timestamp);
-  mkdirSync(logDirectory, { recursive: true });
-  console.log(`Starting ${NODE_COUNT} nodes. Logs: ${logDirectory}`);
-
-  const network = isIsolated() ? await NamespaceNetwork.create() : undefined;
-  const cluster = new ProcessCluster({ logDirectory, network });
+  const logDirectory = createReportDirectory("lost-updates");
   const rows: Row[] = [];
 
-  try {
-    await cluster.start(NODE_COUNT);
-    await waitUntilBalanced(cluster.nodes);
+  await withCluster({ logDirectory }, async (cluster) => {
     for (const [round, fault] of faults.entries()) {
       for (const row of await measure(cluster, fault, round)) {
         console.log(
@@ -112,23 +97,9 @@ async function main(): Promise<number> {
         rows.push(row);
       }
     }
-  } finally {
-    console.table(rows);
-    await cluster.close();
-    await network?.close();
-  }
+  }).finally(() => console.table(rows));
 
   return rows.some(breaksGuarantee) ? EXIT_GUARANTEE_BROKEN : 0;
 }
 
-// Exit explicitly, so that the exit handlers kill the nodes. A paused node would otherwise remain.
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
-  process.on(signal, () => process.exit(EXIT_NO_VERDICT));
-}
-
-try {
-  process.exitCode = await main();
-} catch (error) {
-  console.error(error instanceof RangeError ? error.message : error);
-  process.exitCode = EXIT_NO_VERDICT;
-}
+await runProgram(main);

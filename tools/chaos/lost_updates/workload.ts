@@ -2,7 +2,7 @@
 // ones were lost. A counter could hide a loss behind an increment whose outcome is unknown.
 import { randomInt } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
-import type { NodeProcess } from "../node_process.ts";
+import type { NodeProcess } from "@dnd/harness";
 
 /** Few enough for contention, and enough for most nodes to be the primary replica of some key. */
 const KEY_COUNT = 8;

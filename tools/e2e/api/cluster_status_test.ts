@@ -1,8 +1,8 @@
-import { eventually, GENEROUS_TIMEOUT } from "@dnd/harness";
+import { eventually, GENEROUS_TIMEOUT, waitUntilSettled } from "@dnd/harness";
 import type { DndNode } from "@dnd/server";
 import { expect } from "chai";
 import { useEmbeddedNodes } from "../support/fixtures.ts";
-import { memberStatus, waitUntilSettled } from "../support/steps.ts";
+import { memberStatus } from "../support/steps.ts";
 
 describe("The ring status of a cluster", function () {
   const { start } = useEmbeddedNodes(this);

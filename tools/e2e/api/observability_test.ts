@@ -1,13 +1,7 @@
-import { eventually } from "@dnd/harness";
+import { eventually, startCluster } from "@dnd/harness";
 import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
-import {
-  generateKeys,
-  populate,
-  putWithShortTimeout,
-  scrapeMetrics,
-  startCluster,
-} from "../support/steps.ts";
+import { generateKeys, populate, putWithShortTimeout, scrapeMetrics } from "../support/steps.ts";
 
 describe("The health and metrics of three nodes with two replicas", function () {
   const { define } = useNodeProcesses(this);

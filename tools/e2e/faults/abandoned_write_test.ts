@@ -1,7 +1,7 @@
-import { eventually, type NodeProcess } from "@dnd/harness";
+import { eventually, type NodeProcess, startCluster } from "@dnd/harness";
 import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
-import { putWithShortTimeout, startCluster } from "../support/steps.ts";
+import { putWithShortTimeout } from "../support/steps.ts";
 
 const KEY = "contended";
 

@@ -1,10 +1,9 @@
 import { execFile } from "node:child_process";
 import process from "node:process";
 import { promisify } from "node:util";
-import { DEADLINE_MS, DND_BIN, eventually } from "@dnd/harness";
+import { DEADLINE_MS, DND_BIN, eventually, startCluster } from "@dnd/harness";
 import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
-import { startCluster } from "../support/steps.ts";
 
 const HOUR_MS = 3_600_000;
 const TEN_YEARS_MS = 3650 * 24 * HOUR_MS;

@@ -1,8 +1,8 @@
 import { setTimeout } from "node:timers/promises";
-import { eventually } from "@dnd/harness";
+import { eventually, startCluster } from "@dnd/harness";
 import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
-import { generateKeys, readinessIssues, startCluster } from "../support/steps.ts";
+import { generateKeys, readinessIssues } from "../support/steps.ts";
 
 const HOUR_MS = 3_600_000;
 

@@ -1,7 +1,13 @@
 import { existsSync } from "node:fs";
 import { cp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type NodeProcess, storePath, waitUntil } from "@dnd/harness";
+import {
+  type NodeProcess,
+  startCluster,
+  storePath,
+  waitUntil,
+  waitUntilSettled,
+} from "@dnd/harness";
 import { VersionedMap } from "@dnd/store";
 import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
@@ -11,8 +17,6 @@ import {
   populate,
   readinessIssues,
   scrapeMetrics,
-  startCluster,
-  waitUntilSettled,
 } from "../support/steps.ts";
 
 const KEYS = generateKeys(30);
@@ -32,7 +36,7 @@ async function corruptionCount({ client }: NodeProcess): Promise<number | undefi
 
 describe("A replica that has lost writes which only one other replica has", function () {
   const { define } = useNodeProcesses(this);
-  const damaged = define("damaged", { logLevel: "silent" });
+  const damaged = define("damaged", { flags: ["--log-level=silent"] });
   const upToDate = define("up-to-date");
   const outdated = define("outdated");
   const nodes = [damaged, upToDate, outdated];
@@ -95,7 +99,7 @@ describe("A standalone node", function () {
   const { define } = useNodeProcesses(this);
 
   it("reports a loss across restarts, until its report is deleted", async () => {
-    const node = define("damaged", { logLevel: "silent" });
+    const node = define("damaged", { flags: ["--log-level=silent"] });
     await startCluster([node]);
     await populate(node, KEYS);
     await node.stop();

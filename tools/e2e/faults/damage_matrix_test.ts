@@ -11,13 +11,19 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { GENEROUS_TIMEOUT, randomLoopbackHost, storePath, TEST_TIMEOUT_MS } from "@dnd/harness";
+import {
+  GENEROUS_TIMEOUT,
+  randomLoopbackAddress,
+  storePath,
+  TEST_TIMEOUT_MS,
+  waitUntilSettled,
+} from "@dnd/harness";
 import { createNode, type DndNode } from "@dnd/server";
 import { VersionedMap } from "@dnd/store";
 import { expect } from "chai";
 import { temporaryPath } from "../support/fixtures.ts";
 import { recordWarnings } from "../support/log_recorder.ts";
-import { generateKeys, scrapeMetrics, waitUntilSettled } from "../support/steps.ts";
+import { generateKeys, scrapeMetrics } from "../support/steps.ts";
 
 const KEYS = generateKeys(20);
 const RESERVE_BYTES = 16 * 1024 * 1024;
@@ -72,7 +78,7 @@ function copyDirectory(source: string, target: string): void {
 function start(dataDir: string, seed?: DndNode): Promise<DndNode> {
   const { logger } = recordWarnings();
   const seeds = seed === undefined ? [] : [seed.gossipAddress];
-  return createNode({ dataDir, seeds, logger, address: randomLoopbackHost(), profile: "local" });
+  return createNode({ dataDir, seeds, logger, address: randomLoopbackAddress(), profile: "local" });
 }
 
 /** Starts a node. If it refuses, follows the remedy in its error message. */

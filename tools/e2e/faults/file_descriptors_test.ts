@@ -1,36 +1,30 @@
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
-import { once } from "node:events";
+import { execFileSync } from "node:child_process";
 import { connect, type Socket } from "node:net";
-import { DND_BIN, waitUntil } from "@dnd/harness";
-import { expect } from "chai";
+import { devNull } from "node:os";
+import { waitUntil } from "@dnd/harness";
+import { useNodeProcesses } from "../support/fixtures.ts";
 import { requirePrograms } from "../support/prerequisites.ts";
 
-describe("a node that runs out of file descriptors", () => {
+describe("A node that runs out of file descriptors", function () {
+  const { define } = useNodeProcesses(this);
+  const node = define("node", { flags: ["--log-level=info"], logFile: devNull });
   const sockets: Socket[] = [];
-  let node: ChildProcess | undefined;
 
-  after(async () => {
-    sockets.forEach((socket) => socket.destroy());
-    node?.kill("SIGKILL");
-  });
+  after(() => sockets.forEach((socket) => socket.destroy()));
 
   it("logs the cause, and survives connections to both ports", async function () {
     requirePrograms(this, ["prlimit"]);
-    const child = spawn(DND_BIN, ["start", "--ephemeral", "--port=0", "--server-port=0"]);
-    node = child;
-    let log = "";
-    child.stderr.on("data", (chunk: string) => (log += chunk));
-    const [readyLine] = (await once(child.stdout.setEncoding("utf8"), "data")) as [string];
-    execFileSync("prlimit", [`--pid=${child.pid}`, "--nofile=128"]);
+    await node.start();
+    execFileSync("prlimit", [`--pid=${node.pid}`, "--nofile=128"]);
 
-    for (const [, port] of readyLine.matchAll(/(?:gossip|http)=\S+:(\d+)/g)) {
+    for (const port of [node.peerPort, node.httpPort]) {
       for (let count = 0; count < 200; count++) {
         // The node resets the connections that it cannot accept.
-        sockets.push(connect(Number(port), "127.0.0.1").on("error", () => {}));
+        sockets.push(connect(port, node.host.address).on("error", () => {}));
       }
     }
 
-    await waitUntil("the cause is logged", () => /ulimit -n.*EMFILE/.test(log));
-    expect(child.exitCode).to.equal(null);
+    await waitUntil("the cause is logged", () => /ulimit -n.*EMFILE/.test(node.log.join("\n")));
+    node.assertRunning();
   });
 });

@@ -2,11 +2,10 @@ import { rejects } from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { eventually, waitUntil } from "@dnd/harness";
+import { eventually, startCluster, waitUntil } from "@dnd/harness";
 import { expect } from "chai";
-import { useDisk } from "../support/disk.ts";
-import { useNodeProcesses } from "../support/fixtures.ts";
-import { generateKeys, memberStatus, readinessIssues, startCluster } from "../support/steps.ts";
+import { useDisk, useNodeProcesses } from "../support/fixtures.ts";
+import { generateKeys, memberStatus, readinessIssues } from "../support/steps.ts";
 
 const DISK_MEGABYTES = 40;
 const VALUE_BYTES = 500_000;

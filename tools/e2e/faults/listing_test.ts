@@ -1,17 +1,10 @@
 // A listing combines partitions from several replicas, so a single stale or incomplete replica
 // would show up as a missing or resurrected key.
 import { rm } from "node:fs/promises";
-import { eventually } from "@dnd/harness";
+import { eventually, startCluster, waitUntilSettled } from "@dnd/harness";
 import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
-import {
-  expectKeys,
-  generateKeys,
-  listKeys,
-  populate,
-  startCluster,
-  waitUntilSettled,
-} from "../support/steps.ts";
+import { expectKeys, generateKeys, listKeys, populate } from "../support/steps.ts";
 
 describe("Listing keys while one of four nodes is paused", function () {
   const { define } = useNodeProcesses(this);

@@ -1,14 +1,8 @@
 // A month is longer than the tombstone grace period. A cluster that was down as a whole must
 // neither discard its data as too old, nor collect tombstones that a replica has not yet received.
-import type { NodeProcess } from "@dnd/harness";
+import { type NodeProcess, startCluster, waitUntilSettled } from "@dnd/harness";
 import { useNodeProcesses } from "../support/fixtures.ts";
-import {
-  expectKeys,
-  generateKeys,
-  populate,
-  startCluster,
-  waitUntilSettled,
-} from "../support/steps.ts";
+import { expectKeys, generateKeys, populate } from "../support/steps.ts";
 
 const MONTH_MS = 31 * 24 * 3_600_000;
 const DELETED_PREFIX = "key1";

@@ -1,13 +1,7 @@
-import { eventually } from "@dnd/harness";
+import { eventually, startCluster, waitUntilSettled } from "@dnd/harness";
 import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
-import {
-  expectKeys,
-  memberStatus,
-  putWithShortTimeout,
-  startCluster,
-  waitUntilSettled,
-} from "../support/steps.ts";
+import { expectKeys, memberStatus, putWithShortTimeout } from "../support/steps.ts";
 
 describe("A node whose two peers are paused", function () {
   const { define } = useNodeProcesses(this);

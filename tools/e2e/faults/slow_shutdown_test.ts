@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { request } from "node:http";
+import { startCluster } from "@dnd/harness";
 import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
-import { startCluster } from "../support/steps.ts";
 
 describe("A graceful shutdown", function () {
   const { define } = useNodeProcesses(this);

@@ -1,15 +1,12 @@
 import { join } from "node:path";
-import { eventually, waitUntil } from "@dnd/harness";
+import { eventually, startCluster, waitUntil, waitUntilSettled } from "@dnd/harness";
 import { expect } from "chai";
-import { useDisk } from "../support/disk.ts";
-import { useNodeProcesses } from "../support/fixtures.ts";
+import { useDisk, useNodeProcesses } from "../support/fixtures.ts";
 import {
   generateKeys,
   putWithShortTimeout,
   readinessIssues,
   scrapeMetrics,
-  startCluster,
-  waitUntilSettled,
 } from "../support/steps.ts";
 
 /**

@@ -1,11 +1,10 @@
 import { rm, writeFile } from "node:fs/promises";
-import { DEADLINE_MS, eventually, TEST_TIMEOUT_MS, waitUntil } from "@dnd/harness";
+import { DEADLINE_MS, eventually, startCluster, TEST_TIMEOUT_MS, waitUntil } from "@dnd/harness";
 import { createNode, type DndNode } from "@dnd/server";
 import { expect } from "chai";
 import { type Browser, chromium, type Locator, type Page } from "playwright-core";
 import { temporaryPath, useNodeProcesses } from "../support/fixtures.ts";
 import { findProgram, skip } from "../support/prerequisites.ts";
-import { startCluster } from "../support/steps.ts";
 
 const LONG_ZONE = "z".repeat(60);
 

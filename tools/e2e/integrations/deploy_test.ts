@@ -6,12 +6,11 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { readDocs } from "@dnd/docs";
-import { eventually, TEST_TIMEOUT_MS } from "@dnd/harness";
+import { eventually, TEST_TIMEOUT_MS, waitUntilSettled } from "@dnd/harness";
 import { createNode, type DndNode } from "@dnd/server";
 import { expect } from "chai";
 import { temporaryPath } from "../support/fixtures.ts";
 import { requirePrograms } from "../support/prerequisites.ts";
-import { waitUntilSettled } from "../support/steps.ts";
 
 const DEPLOY_DIRECTORY = fileURLToPath(new URL("../../../deploy/", import.meta.url));
 

@@ -3,11 +3,10 @@
 import { promisify } from "node:util";
 import type { KeyValue } from "@dnd/client";
 import { DndStore, koaStore } from "@dnd/client/session";
-import { TEST_TIMEOUT_MS } from "@dnd/harness";
+import { startCluster, TEST_TIMEOUT_MS } from "@dnd/harness";
 import { createTestCluster, type TestCluster } from "@dnd/server/testing";
 import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
-import { startCluster } from "../support/steps.ts";
 
 const SESSION = { user: "Jack", cookie: { originalMaxAge: null } };
 

@@ -7,7 +7,7 @@ import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import process from "node:process";
 import { promisify } from "node:util";
-import { eventually, randomLoopbackHost } from "@dnd/harness";
+import { eventually, randomLoopbackAddress } from "@dnd/harness";
 import { temporaryPath } from "../support/fixtures.ts";
 
 export const CONTROL_PLANE_PROGRAMS: readonly string[] = [
@@ -22,7 +22,7 @@ export const CONTROL_PLANE_PROGRAMS: readonly string[] = [
 export class ControlPlane {
   readonly #directory = temporaryPath();
   readonly #kubeconfig = join(this.#directory, "kubeconfig");
-  readonly #host = randomLoopbackHost();
+  readonly #host = randomLoopbackAddress();
   readonly #children: ChildProcess[] = [];
 
   async start(): Promise<void> {

@@ -6,7 +6,7 @@ import { mkdir, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import process from "node:process";
 import { text } from "node:stream/consumers";
-import { DND_BIN, randomLoopbackHost } from "@dnd/harness";
+import { DND_BIN, randomLoopbackAddress } from "@dnd/harness";
 import { temporaryPath } from "../support/fixtures.ts";
 import type { ControlPlane } from "./control_plane.ts";
 
@@ -65,7 +65,7 @@ export class PodRunner {
   }
 
   addressOf(podName: string): string {
-    const address = this.#addresses.get(podName) ?? randomLoopbackHost();
+    const address = this.#addresses.get(podName) ?? randomLoopbackAddress();
     this.#addresses.set(podName, address);
     return address;
   }

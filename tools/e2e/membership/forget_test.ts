@@ -6,20 +6,15 @@ import {
   eventually,
   type NodeProcess,
   runDnd,
+  startCluster,
   storePath,
   waitUntil,
+  waitUntilSettled,
 } from "@dnd/harness";
 import { VersionedMap } from "@dnd/store";
 import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
-import {
-  expectKeys,
-  generateKeys,
-  listKeys,
-  populate,
-  startCluster,
-  waitUntilSettled,
-} from "../support/steps.ts";
+import { expectKeys, generateKeys, listKeys, populate } from "../support/steps.ts";
 
 const DAY_MS = 24 * 3_600_000;
 

@@ -2,12 +2,12 @@ import { rejects } from "node:assert/strict";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { parseHostPort } from "@dnd/gossip";
-import { eventually, GENEROUS_TIMEOUT, runDnd, waitUntil } from "@dnd/harness";
+import { eventually, GENEROUS_TIMEOUT, runDnd, waitUntil, waitUntilSettled } from "@dnd/harness";
 import type { DndNode, NodeOptions } from "@dnd/server";
 import { expect } from "chai";
 import { useEmbeddedNodes } from "../support/fixtures.ts";
 import { recordWarnings } from "../support/log_recorder.ts";
-import { generateKeys, waitUntilSettled } from "../support/steps.ts";
+import { generateKeys } from "../support/steps.ts";
 
 const UNREACHABLE_SEED = "127.0.0.1:1";
 

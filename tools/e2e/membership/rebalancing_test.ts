@@ -1,7 +1,7 @@
+import { startCluster, waitUntilSettled } from "@dnd/harness";
 import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
 import { QuorumWorkload } from "../support/quorum_workload.ts";
-import { startCluster, waitUntilSettled } from "../support/steps.ts";
 
 describe("A cluster under quorum traffic while nodes join, crash and leave", function () {
   const { define } = useNodeProcesses(this);

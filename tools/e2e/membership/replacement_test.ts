@@ -1,14 +1,7 @@
-import { eventually } from "@dnd/harness";
+import { eventually, startCluster, waitUntilSettled } from "@dnd/harness";
 import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
-import {
-  expectKeys,
-  generateKeys,
-  memberStatus,
-  populate,
-  startCluster,
-  waitUntilSettled,
-} from "../support/steps.ts";
+import { expectKeys, generateKeys, memberStatus, populate } from "../support/steps.ts";
 
 describe("Automatic re-replication in a cluster of four", function () {
   const { define } = useNodeProcesses(this);

@@ -1,8 +1,8 @@
-import { GENEROUS_TIMEOUT } from "@dnd/harness";
+import { GENEROUS_TIMEOUT, waitUntilSettled } from "@dnd/harness";
 import type { DndNode } from "@dnd/server";
 import { expect } from "chai";
 import { useEmbeddedNodes } from "../support/fixtures.ts";
-import { generateKeys, waitUntilSettled } from "../support/steps.ts";
+import { generateKeys } from "../support/steps.ts";
 
 describe("A script that embeds a node, writes one key and closes", function () {
   const { start } = useEmbeddedNodes(this);

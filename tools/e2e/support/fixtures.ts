@@ -5,16 +5,19 @@ import { mkdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
+  Disk,
+  type DiskOptions,
   NodeProcess,
   type NodeProcessOptions,
-  randomLoopbackHost,
+  randomLoopbackAddress,
   TEST_TIMEOUT_MS,
 } from "@dnd/harness";
 import { createNode, type DndNode, type NodeOptions } from "@dnd/server";
+import { skip } from "./prerequisites.ts";
 
 export interface NodeProcesses {
   /** Defines a node without starting it. By default it gets an empty data directory. */
-  define: (name: string, options?: Partial<NodeProcessOptions>) => NodeProcess;
+  define: (name: string, options?: NodeProcessOptions) => NodeProcess;
 }
 
 export interface EmbeddedNodes {
@@ -35,12 +38,37 @@ export function useNodeProcesses(suite: Mocha.Suite): NodeProcesses {
   });
 
   return {
-    define(name, options = {}) {
-      const node = new NodeProcess(name, { dataDir: join(directory, name), ...options });
+    define(name, { flags = [], ...options } = {}) {
+      const node = new NodeProcess(name, {
+        dataDir: join(directory, name),
+        // In a process that lives for seconds, the optimizing compiler costs more than it saves.
+        execArgv: ["--no-opt"],
+        flags: ["--profile=local", "--log-level=error", ...flags],
+        ...options,
+      });
       nodes.push(node);
       return node;
     },
   };
+}
+
+/**
+ * Mounts an empty file system for the duration of a suite, or skips the suite if it cannot. Call
+ * this before `useNodeProcesses()`, so that the disk is released first.
+ */
+export function useDisk(suite: Mocha.Suite, options: DiskOptions): Disk {
+  const disk = new Disk();
+
+  suite.beforeAll(function () {
+    try {
+      disk.mount(options);
+    } catch {
+      skip(this, `this test needs the privilege to mount a file system (${options.type})`);
+    }
+  });
+  suite.afterAll(() => disk.remove());
+
+  return disk;
 }
 
 /** Lets each test of a suite start persistent nodes in this process. They last for one test. */
@@ -58,7 +86,7 @@ export function useEmbeddedNodes(suite: Mocha.Suite): EmbeddedNodes {
   return {
     async start(directoryName, options = {}) {
       const dataDir = join(directory, directoryName);
-      const node = await createNode({ address: randomLoopbackHost(), dataDir, ...options });
+      const node = await createNode({ address: randomLoopbackAddress(), dataDir, ...options });
       nodes.push(node);
       return node;
     },

@@ -1,7 +1,6 @@
 // Steps and observations that many scenarios share.
 import type { AdminApi, BatchOperation, IssueCode, RingMember } from "@dnd/client";
-import { eventually, GENEROUS_TIMEOUT, NodeProcess } from "@dnd/harness";
-import type { DndNode } from "@dnd/server";
+import { eventually, GENEROUS_TIMEOUT, type NodeProcess } from "@dnd/harness";
 import { expect } from "chai";
 
 /** The body of an HTTP error response. */
@@ -9,41 +8,6 @@ interface Problem {
   status: number;
   code: string;
   outcome?: string;
-}
-
-/** Starts the nodes, with the first one as the seed, and waits until the cluster has settled. */
-export async function startCluster(nodes: readonly NodeProcess[]): Promise<void> {
-  const [seed, ...others] = nodes;
-  if (seed === undefined) {
-    throw new RangeError("Cannot start a cluster without nodes");
-  }
-
-  await seed.start();
-  await Promise.all(others.map((node) => node.start([seed])));
-  await waitUntilSettled(nodes);
-}
-
-/**
- * Waits until every node is ready and sees exactly these nodes as members, all of them alive, and
- * until rebalancing has finished.
- */
-export async function waitUntilSettled(nodes: readonly (NodeProcess | DndNode)[]): Promise<void> {
-  const allAlive = nodes.map(() => "alive");
-
-  await eventually(async () => {
-    for (const node of nodes) {
-      const api: AdminApi = node instanceof NodeProcess ? node.client : node;
-      const { name, ready, members } = await api.cluster(GENEROUS_TIMEOUT);
-      const states = members.map(({ state }) => state);
-
-      expect(states, `the members that ${name} sees`).to.deep.equal(allAlive);
-      expect(ready, `whether ${name} is ready`).to.equal(true);
-      expect(await api.ring(GENEROUS_TIMEOUT), `the ring of ${name}`).to.include({
-        health: "healthy",
-        pendingPartitions: 0,
-      });
-    }
-  });
 }
 
 /** Returns the keys `key0`, `key1` and so on, in the order in which a node lists them. */

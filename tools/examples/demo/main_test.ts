@@ -35,8 +35,8 @@ describe("The demo", function () {
   }
 
   it("heals as its instructions say, and leaves nothing behind after SIGKILL", async () => {
-    await waitUntil("the instructions are printed", () => output.includes("Ctrl-C"));
-    const client = createClient({ urls: [printed(/Dashboard: (\S+)/)] });
+    await waitUntil("the instructions are printed", () => output.includes("Documentation"));
+    const client = createClient({ urls: [printed(/Dashboard: +(\S+)/)] });
 
     process.kill(Number(printed(/kill -9 (\d+)/)), "SIGKILL");
     await eventually(async () => {

@@ -2,6 +2,7 @@
 import { randomInt } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
 import type { Client } from "@dnd/client";
+import { sample } from "@dnd/harness";
 
 const PRODUCT_COUNT = 2_000;
 const USER_COUNT = 1_000;
@@ -18,11 +19,11 @@ const NAMES = ["Ada", "Alan", "Barbara", "Edsger", "Grace", "Jack", "Leslie", "R
 export async function loadSampleData(client: Client): Promise<number> {
   const products = Array.from({ length: PRODUCT_COUNT }, (_, id) => ({
     key: `product/${id}`,
-    value: { name: `${pick(COLORS)} ${pick(ARTICLES)}`, priceCents: randomInt(100, 10_000) },
+    value: { name: `${sample(COLORS)} ${sample(ARTICLES)}`, priceCents: randomInt(100, 10_000) },
   }));
   const users = Array.from({ length: USER_COUNT }, (_, id) => ({
     key: `user/${id}`,
-    value: { name: pick(NAMES), email: `user${id}@example.com` },
+    value: { name: sample(NAMES), email: `user${id}@example.com` },
   }));
   const puts = [...products, ...users].map((entry) => ({ op: "put" as const, ...entry }));
 
@@ -45,7 +46,7 @@ function sendRequest(client: Client): Promise<unknown> {
   const user = randomInt(ACTIVE_USER_COUNT);
   const product = randomInt(PRODUCT_COUNT);
 
-  const request = pick([
+  const request = sample([
     () => client.get(`product/${product}`),
     () => client.get(`product/${product}`),
     () => client.get(`user/${user}`),
@@ -55,8 +56,4 @@ function sendRequest(client: Client): Promise<unknown> {
     () => client.delete(`cart/${user}`),
   ]);
   return request();
-}
-
-function pick<T>(choices: readonly T[]): T {
-  return choices[randomInt(choices.length)] as T;
 }

@@ -1,70 +1,39 @@
 // Three `dnd` processes with the default options, so each has a replica of every key.
 import { execFileSync } from "node:child_process";
-import { once } from "node:events";
-import { join } from "node:path";
-import process from "node:process";
-import { createInterface } from "node:readline";
 import { DND_BIN } from "@dnd/harness";
-import { spawnServer, waitUntilReady } from "../../servers.ts";
 import { HttpConnection, postJson } from "./http_connection.ts";
 import {
   type Connection,
   type KeyValuePair,
   NODE_COUNT,
   roundRobin,
-  START_TIMEOUT_MS,
   type System,
 } from "./system.ts";
 
 const LEVELS = ["quorum", "one"] as const;
-
-interface DndProcess {
-  pid: number;
-  gossipAddress: string;
-  httpAddress: string;
-}
 
 export const dnd: System = {
   name: "dnd",
   hasJit: true,
   version: () => execFileSync(DND_BIN, ["--version"], { encoding: "utf8" }).trim(),
 
-  async start(directory) {
-    const seed = await startProcess(join(directory, "0"), ["start"]);
-    const nodes = [seed];
-    for (let index = 1; index < NODE_COUNT; index++) {
-      nodes.push(await startProcess(join(directory, `${index}`), ["join", seed.gossipAddress]));
-    }
-    await waitUntilReady(nodes);
+  async start(cluster) {
+    await cluster.start(NODE_COUNT);
+    const addresses = cluster.nodes.map(({ url }) => new URL(url).host);
 
     return {
-      pids: nodes.map(({ pid }) => pid),
-      load: (records) => load(seed.httpAddress, records),
+      pids: cluster.nodes.map(({ pid }) => pid),
+      load: (records) => load(roundRobin(addresses, 0), records),
       drivers: [
         {
           name: "dnd",
           levels: { get: LEVELS, put: LEVELS, increment: LEVELS },
-          connect: (worker) => connect(roundRobin(nodes, worker).httpAddress),
+          connect: (worker) => connect(roundRobin(addresses, worker)),
         },
       ],
     };
   },
 };
-
-async function startProcess(dataDir: string, command: string[]): Promise<DndProcess> {
-  const { pid, stdout } = spawnServer(process.execPath, [
-    ...[DND_BIN, ...command, "--data-dir", dataDir, "--log-level", "error"],
-    ...["--port", "0", "--server-port", "0", "--web-port", "off", "--durability", "sync"],
-  ]);
-
-  const signal = AbortSignal.timeout(START_TIMEOUT_MS);
-  const [line] = (await once(createInterface(stdout), "line", { signal })) as [string];
-  const [, gossipAddress, httpAddress] = /gossip=(\S+) http=(?:http:\/\/)?(\S+)/.exec(line) ?? [];
-  if (gossipAddress === undefined || httpAddress === undefined) {
-    throw new Error(`Expected dnd's ready line, but got: ${line}`);
-  }
-  return { pid, gossipAddress, httpAddress };
-}
 
 function connect(address: string): Connection {
   const http = new HttpConnection(address);

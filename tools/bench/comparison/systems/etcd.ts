@@ -1,10 +1,9 @@
 // Three etcd members with the default options, which fsync the Raft log before each commit.
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { eventually } from "@dnd/harness";
 import { Client, credentials } from "@grpc/grpc-js";
 import { loadSync, type MethodDefinition } from "@grpc/proto-loader";
-import { pollUntil } from "../../measure.ts";
-import { spawnServer } from "../../servers.ts";
 import { HttpConnection, postJson } from "./http_connection.ts";
 import {
   type Connection,
@@ -15,7 +14,6 @@ import {
   NODE_COUNT,
   REQUEST_TIMEOUT_MS,
   roundRobin,
-  START_TIMEOUT_MS,
   type System,
 } from "./system.ts";
 
@@ -36,16 +34,16 @@ export const etcd: System = {
   hasJit: false,
   version: () => installedVersion("etcd"),
 
-  async start(directory) {
+  async start(cluster) {
     const allAddresses = (await freePorts(2 * NODE_COUNT)).map((port) => `127.0.0.1:${port}`);
     const addresses = allAddresses.slice(0, NODE_COUNT);
     const peerUrls = allAddresses.slice(NODE_COUNT).map((address) => `http://${address}`);
     const initialCluster = peerUrls.map((url, index) => `member${index}=${url}`).join(",");
 
-    const members = peerUrls.map((peerUrl, index) =>
-      spawnServer("etcd", [
+    const pids = peerUrls.map((peerUrl, index) =>
+      cluster.spawnServer("etcd", [
         `--name=member${index}`,
-        `--data-dir=${join(directory, `${index}`)}`,
+        `--data-dir=${join(cluster.directory, `${index}`)}`,
         `--listen-client-urls=http://${addresses[index]}`,
         `--advertise-client-urls=http://${addresses[index]}`,
         `--listen-peer-urls=${peerUrl}`,
@@ -56,12 +54,12 @@ export const etcd: System = {
       ]),
     );
     for (const address of addresses) {
-      await pollUntil(() => servesReads(address), { timeoutMs: START_TIMEOUT_MS });
+      await eventually(() => postJson(address, "/v3/kv/range", { key: toBase64("probe") }));
     }
 
     const service = loadSync(fileURLToPath(PROTO_URL))["etcdserverpb.KV"] as KvService;
     return {
-      pids: members.map(({ pid }) => pid),
+      pids,
       load: (records) => load(roundRobin(addresses, 0), records),
       drivers: [
         {
@@ -78,13 +76,6 @@ export const etcd: System = {
     };
   },
 };
-
-function servesReads(address: string): Promise<boolean> {
-  return postJson(address, "/v3/kv/range", { key: toBase64("probe") }).then(
-    () => true,
-    () => false,
-  );
-}
 
 async function load(address: string, records: KeyValuePair[]): Promise<void> {
   const success = records.map(([key, value]) => ({ requestPut: encodePut(key, value) }));

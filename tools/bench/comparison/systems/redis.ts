@@ -2,9 +2,8 @@
 // every request, and acknowledges a write after its own fsync, like dnd with `w=one`.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { waitUntil } from "@dnd/harness";
 import { createClient } from "@redis/client";
-import { pollUntil } from "../../measure.ts";
-import { spawnServer } from "../../servers.ts";
 import {
   type Connection,
   freePorts,
@@ -12,7 +11,6 @@ import {
   type KeyValuePair,
   NODE_COUNT,
   roundRobin,
-  START_TIMEOUT_MS,
   type System,
 } from "./system.ts";
 
@@ -21,15 +19,15 @@ export const redis: System = {
   hasJit: false,
   version: () => installedVersion("redis-server"),
 
-  async start(directory) {
+  async start(cluster) {
     const ports = await freePorts(NODE_COUNT);
     const primaryPort = roundRobin(ports, 0);
 
-    const servers = ports.map((port) => {
-      const dataDir = join(directory, `${port}`);
+    const pids = ports.map((port) => {
+      const dataDir = join(cluster.directory, `${port}`);
       mkdirSync(dataDir, { recursive: true });
 
-      return spawnServer("redis-server", [
+      return cluster.spawnServer("redis-server", [
         ...["--bind", "127.0.0.1", "--port", `${port}`, "--dir", dataDir],
         ...["--appendonly", "yes", "--appendfsync", "always", "--repl-diskless-sync-delay", "0"],
         // Snapshots and log rewrites run in child processes, whose CPU time would go uncounted.
@@ -37,10 +35,10 @@ export const redis: System = {
         ...(port === primaryPort ? [] : ["--replicaof", "127.0.0.1", `${primaryPort}`]),
       ]);
     });
-    await pollUntil(() => hasAllReplicas(primaryPort), { timeoutMs: START_TIMEOUT_MS });
+    await waitUntil("the replicas are online", () => hasAllReplicas(primaryPort));
 
     return {
-      pids: servers.map(({ pid }) => pid),
+      pids,
       load: (records) => load(primaryPort, records),
       drivers: [
         {
@@ -68,11 +66,9 @@ async function sendOnce<T>(port: number, command: string[]): Promise<T> {
   }
 }
 
-function hasAllReplicas(port: number): Promise<boolean> {
-  return sendOnce<string>(port, ["INFO", "replication"]).then(
-    (info) => info.match(/state=online/g)?.length === NODE_COUNT - 1,
-    () => false,
-  );
+async function hasAllReplicas(port: number): Promise<boolean> {
+  const info = await sendOnce<string>(port, ["INFO", "replication"]);
+  return info.match(/state=online/g)?.length === NODE_COUNT - 1;
 }
 
 async function load(port: number, records: KeyValuePair[]): Promise<void> {

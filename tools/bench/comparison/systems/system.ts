@@ -2,12 +2,12 @@
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
+import type { Cluster } from "@dnd/harness";
 
 /** The number of requests in flight. */
 export const CONCURRENCY = 64;
 export const NODE_COUNT = 3;
 export const REQUEST_TIMEOUT_MS = 15_000;
-export const START_TIMEOUT_MS = 60_000;
 
 /** `quorum` is linearizable. With `one`, a single node acknowledges a write or answers a read. */
 export type Level = "quorum" | "one";
@@ -33,7 +33,7 @@ export interface Driver {
   connect(worker: number): Promise<Connection> | Connection;
 }
 
-export interface Cluster {
+export interface Deployment {
   pids: number[];
   drivers: Driver[];
   /** Writes up to 100 records in one request. */
@@ -46,8 +46,8 @@ export interface System {
   hasJit: boolean;
   /** Returns undefined if the program is not installed. */
   version(): string | undefined;
-  /** Starts NODE_COUNT processes, which `stopAllServers` stops. */
-  start(directory: string): Promise<Cluster>;
+  /** Starts NODE_COUNT processes, which belong to the cluster. */
+  start(cluster: Cluster): Promise<Deployment>;
 }
 
 /** Returns the version that a program prints, or undefined if it is not installed. */

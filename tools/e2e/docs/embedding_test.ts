@@ -2,8 +2,8 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import process from "node:process";
 import { promisify } from "node:util";
+import { canCreateNamespaces } from "@dnd/harness";
 import { expect } from "chai";
-import { canCreateNamespaces } from "../network.ts";
 import { Project } from "./_test_project.ts";
 
 /** A different query string makes Node.js evaluate a module again, as a hot reload does. */

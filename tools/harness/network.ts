@@ -7,11 +7,12 @@
 // A link is cut by a static ARP entry for a MAC address that no host has. Packets then vanish
 // silently, as with a failed switch. A blackhole route would give the sender an immediate error.
 import { type ChildProcess, execFile, spawn, spawnSync } from "node:child_process";
+import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import process from "node:process";
 import { promisify } from "node:util";
 
-const ISOLATED_VARIABLE = "CHAOS_ISOLATED";
+const ISOLATED_VARIABLE = "HARNESS_ISOLATED";
 const SUBNET = "10.0.0";
 const UNUSED_MAC_ADDRESS = "02:00:00:00:00:01";
 const STANDARD_MTU = 1500;
@@ -44,6 +45,16 @@ export interface TcpBlock {
 /** A host in the calling process's own network namespace. */
 export function localHost(address: string): Host {
   return { address, command: (program, args) => [program, args] };
+}
+
+/** With an address of its own, a node that is down cannot lose its ports to another socket. */
+export function randomLoopbackAddress(): string {
+  // Other systems have only one loopback address.
+  if (process.platform !== "linux") {
+    return "127.0.0.1";
+  }
+
+  return `127.${randomInt(1, 255)}.${randomInt(1, 255)}.${randomInt(1, 255)}`;
 }
 
 /** Whether this process can build a network. That requires root, util-linux and iproute2. */

@@ -8,7 +8,7 @@ import { join, resolve } from "node:path";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
-import { type Host, localHost } from "../network.ts";
+import { type Host, localHost } from "@dnd/harness";
 
 const WORKSPACE_ROOT = resolve(import.meta.dirname, "../../../..");
 const PROGRAM_PATTERN = /^```js\n\/\/ (\S+)\n(.*?)^```$/gms;

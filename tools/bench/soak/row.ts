@@ -2,23 +2,19 @@
 import { randomBytes } from "node:crypto";
 import { once, setMaxListeners } from "node:events";
 import { writeFileSync } from "node:fs";
-import { loadavg } from "node:os";
+import { devNull, loadavg } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
-import type { ClusterInfo } from "@dnd/client";
-import { median } from "../measure.ts";
-import { DndProcess, READ_TOKEN, type Status, WRITE_TOKEN } from "./dnd_process.ts";
+import { Cluster, localHost, median, type NodeProcess, startCluster } from "@dnd/harness";
 import type { MonitorOptions, MonitorRequest, Observations, ProbeResult } from "./monitor.ts";
+import { READ_TOKEN, type Status, WRITE_TOKEN } from "./requests.ts";
 
 const MAX_MEMORY_MB = 500;
 const MAX_HEALTH_MS = 1000;
 
 /** The growth that still counts as flat, because the garbage collector resizes the heap. */
 const FLAT_MEMORY_TOLERANCE_MB = 40;
-
-const POLL_INTERVAL_MS = 250;
-const STARTUP_TIMEOUT_MS = 60_000;
 
 /** One kind of abuse, and what a node is expected to do about it. */
 export interface Row {
@@ -36,12 +32,12 @@ export interface Row {
 
 export interface RowContext {
   /** The first of `nodes`, which is the one under attack. */
-  node: DndProcess;
-  nodes: readonly DndProcess[];
+  node: NodeProcess;
+  nodes: readonly NodeProcess[];
   /** Aborts when the row has ended, or a node has died. */
   signal: AbortSignal;
   /** Starts a node that the row has killed. */
-  restart: (node: DndProcess) => Promise<void>;
+  restart: (node: NodeProcess) => Promise<void>;
   /** Prints a finding. The row is a miss unless all its expectations are met. */
   expect: (isMet: boolean, finding: string) => void;
   /** Prints a finding that has no target. */
@@ -49,7 +45,7 @@ export interface RowContext {
 }
 
 /** Runs a row, prints its findings, and returns whether it has passed. */
-export async function runRow(row: Row, directory: string): Promise<boolean> {
+export async function runRow(row: Row): Promise<boolean> {
   const ended = new AbortController();
   const { signal } = ended;
   setMaxListeners(0, signal);
@@ -67,7 +63,8 @@ export async function runRow(row: Row, directory: string): Promise<boolean> {
     ended.abort();
   }
 
-  const nodes = await startNodes(row, { directory, onCrash });
+  await using cluster = new Cluster({ host: localHost("127.0.0.1"), onExit: onCrash });
+  const nodes = await startNodes(cluster, row);
   const [node] = nodes;
   const pids = () => nodes.map(({ pid }) => pid);
   const urls = (row.probesAllNodes === true ? nodes : [node]).map(({ url }) => url);
@@ -76,8 +73,8 @@ export async function runRow(row: Row, directory: string): Promise<boolean> {
   });
   await once(monitor, "message");
 
-  async function restart(stopped: DndProcess): Promise<void> {
-    await stopped.start();
+  async function restart(stopped: NodeProcess): Promise<void> {
+    await stopped.start([node]);
     monitor.postMessage({ type: "set-pids", pids: pids() } satisfies MonitorRequest);
   }
 
@@ -101,43 +98,22 @@ export async function runRow(row: Row, directory: string): Promise<boolean> {
   return hasPassed;
 }
 
+/** Unlike those of the tests, the nodes run with the optimizing compiler and the default profile. */
 async function startNodes(
+  cluster: Cluster,
   { nodeCount = 1, encrypted = false }: Row,
-  { directory, onCrash }: { directory: string; onCrash: () => void },
-): Promise<[DndProcess, ...DndProcess[]]> {
-  const tokenFile = join(directory, "tokens");
-  const keyFile = join(directory, "key");
+): Promise<[NodeProcess, ...NodeProcess[]]> {
+  const tokenFile = join(cluster.directory, "tokens");
+  const keyFile = join(cluster.directory, "key");
   writeFileSync(tokenFile, `read ${READ_TOKEN}\nwrite ${WRITE_TOKEN}\n`, { mode: 0o600 });
   writeFileSync(keyFile, randomBytes(32).toString("base64"), { mode: 0o600 });
 
-  async function startNode(name: string, command: string[]): Promise<DndProcess> {
-    const flags = [
-      `--name=${name}`,
-      `--data-dir=${join(directory, name)}`,
-      `--token-file=${tokenFile}`,
-      ...(encrypted ? [`--key-file=${keyFile}`] : []),
-    ];
-    const node = new DndProcess([...command, ...flags], { onCrash });
-    await node.start();
-    return node;
-  }
-
-  const seed = await startNode("node1", ["start"]);
-  const nodes: [DndProcess, ...DndProcess[]] = [seed];
-  while (nodes.length < nodeCount) {
-    nodes.push(await startNode(`node${nodes.length + 1}`, ["join", `127.0.0.1:${seed.peerPort}`]));
-  }
-
-  for (const node of nodes) {
-    const isReady = async () => {
-      const { ready, members } = (await (await node.fetch("/cluster")).json()) as ClusterInfo;
-      return ready && members.length === nodeCount;
-    };
-    if (!(await eventually(isReady, { timeoutMs: STARTUP_TIMEOUT_MS }))) {
-      throw new Error(`The node at ${node.url} did not become ready`);
-    }
-  }
-  return nodes;
+  const flags = [`--token-file=${tokenFile}`, ...(encrypted ? [`--key-file=${keyFile}`] : [])];
+  const nodes = Array.from({ length: nodeCount }, (_, index) =>
+    cluster.define(`node${index + 1}`, { flags, token: WRITE_TOKEN, logFile: devNull }),
+  );
+  await startCluster(nodes);
+  return nodes as [NodeProcess, ...NodeProcess[]];
 }
 
 function checkTargets(
@@ -165,21 +141,6 @@ function checkTargets(
 function describeProbe({ calls, errors, firstError, slowestMs }: ProbeResult): string {
   const cause = firstError === undefined ? "" : ` (${firstError})`;
   return `${errors} of ${calls} failed${cause}, slowest ${slowestMs.toFixed(0)} ms`;
-}
-
-/** Returns whether a condition becomes true within the timeout. */
-export async function eventually(
-  condition: () => boolean | Promise<boolean>,
-  { timeoutMs, signal }: { timeoutMs: number; signal?: AbortSignal },
-): Promise<boolean> {
-  const deadline = performance.now() + timeoutMs;
-  while (!(await condition())) {
-    if (performance.now() > deadline) {
-      return false;
-    }
-    await setTimeout(POLL_INTERVAL_MS, undefined, { signal });
-  }
-  return true;
 }
 
 /** Keeps the abuse going for long enough that its effects show. */

@@ -1,8 +1,8 @@
 import { randomInt } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
+import type { Cluster } from "./cluster.ts";
 import type { Link, NamespaceNetwork } from "./network.ts";
 import type { NodeProcess } from "./node_process.ts";
-import type { ProcessCluster } from "./process_cluster.ts";
 import { shuffle } from "./random.ts";
 
 /** A disturbance of a cluster with at least three nodes. */
@@ -11,7 +11,7 @@ export interface Fault {
   /** Whether the cluster must run on a `NamespaceNetwork`. */
   needsNetwork: boolean;
   /** Disturbs random nodes, undoes any failure after the duration, and describes what it did. */
-  inject: (cluster: ProcessCluster, durationMs: number) => Promise<string>;
+  inject: (cluster: Cluster, durationMs: number) => Promise<string>;
 }
 
 export const FAULTS: readonly Fault[] = [
@@ -25,7 +25,7 @@ export const FAULTS: readonly Fault[] = [
 ];
 
 /** Crashes nodes with SIGKILL, then restarts them on their data directories. */
-async function kill(cluster: ProcessCluster, durationMs: number): Promise<string> {
+async function kill(cluster: Cluster, durationMs: number): Promise<string> {
   const victims = randomMinority(cluster);
   for (const node of victims) {
     node.assertRunning();
@@ -39,7 +39,7 @@ async function kill(cluster: ProcessCluster, durationMs: number): Promise<string
 }
 
 /** Freezes nodes with SIGSTOP. They later execute requests that their clients have abandoned. */
-async function pause(cluster: ProcessCluster, durationMs: number): Promise<string> {
+async function pause(cluster: Cluster, durationMs: number): Promise<string> {
   const victims = randomMinority(cluster);
 
   victims.forEach((node) => node.pause());
@@ -50,7 +50,7 @@ async function pause(cluster: ProcessCluster, durationMs: number): Promise<strin
 }
 
 /** Many short pauses, which interrupt writes midway and make successive quorums differ. */
-async function stutter(cluster: ProcessCluster, durationMs: number): Promise<string> {
+async function stutter(cluster: Cluster, durationMs: number): Promise<string> {
   const deadline = performance.now() + durationMs;
   let pauses = 0;
 
@@ -63,13 +63,13 @@ async function stutter(cluster: ProcessCluster, durationMs: number): Promise<str
 }
 
 /** Adds a node and returns at once, so that the next fault strikes during rebalancing. */
-async function join(cluster: ProcessCluster): Promise<string> {
+async function join(cluster: Cluster): Promise<string> {
   const node = await cluster.addNode();
   return `added ${node.name}`;
 }
 
 /** Separates a minority of the nodes from the rest. */
-async function partition(cluster: ProcessCluster, durationMs: number): Promise<string> {
+async function partition(cluster: Cluster, durationMs: number): Promise<string> {
   const minority = randomMinority(cluster);
   const hosts = new Set(minority.map(({ host }) => host));
   const crossing = allLinks(cluster).filter(({ from, to }) => hosts.has(from) !== hosts.has(to));
@@ -80,7 +80,7 @@ async function partition(cluster: ProcessCluster, durationMs: number): Promise<s
 }
 
 /** Repeatedly cuts random links in one direction, so that each node reaches different peers. */
-async function flap(cluster: ProcessCluster, durationMs: number): Promise<string> {
+async function flap(cluster: Cluster, durationMs: number): Promise<string> {
   const deadline = performance.now() + durationMs;
   let cuts = 0;
 
@@ -98,7 +98,7 @@ async function flap(cluster: ProcessCluster, durationMs: number): Promise<string
  * Drops large packets only (RFC 2923, section 2.1). Failure detection and version queries still
  * work, but large values are not replicated, so a write stays on its coordinator alone.
  */
-async function mtuBlackHole(cluster: ProcessCluster, durationMs: number): Promise<string> {
+async function mtuBlackHole(cluster: Cluster, durationMs: number): Promise<string> {
   const network = networkOf(cluster);
 
   await network.setJumboFrames(false);
@@ -109,7 +109,7 @@ async function mtuBlackHole(cluster: ProcessCluster, durationMs: number): Promis
 }
 
 async function cutLinks(
-  cluster: ProcessCluster,
+  cluster: Cluster,
   { links, durationMs }: { links: Link[]; durationMs: number },
 ): Promise<void> {
   const network = networkOf(cluster);
@@ -119,7 +119,7 @@ async function cutLinks(
   await network.heal();
 }
 
-function networkOf({ network }: ProcessCluster): NamespaceNetwork {
+function networkOf({ network }: Cluster): NamespaceNetwork {
   if (network === undefined) {
     throw new Error("Cannot drop packets on loopback: give the cluster a NamespaceNetwork");
   }
@@ -127,13 +127,13 @@ function networkOf({ network }: ProcessCluster): NamespaceNetwork {
   return network;
 }
 
-function allLinks({ nodes }: ProcessCluster): Link[] {
+function allLinks({ nodes }: Cluster): Link[] {
   const hosts = nodes.map(({ host }) => host);
   return hosts.flatMap((from) => hosts.filter((to) => to !== from).map((to) => ({ from, to })));
 }
 
 /** A minority of the nodes can still be a majority of a key's replicas. */
-function randomMinority({ nodes }: ProcessCluster): NodeProcess[] {
+function randomMinority({ nodes }: Cluster): NodeProcess[] {
   return shuffle(nodes).slice(0, randomInt(1, Math.ceil(nodes.length / 2)));
 }
 

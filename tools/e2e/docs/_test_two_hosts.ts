@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { isIsolated, NamespaceNetwork, rerunIsolated } from "../network.ts";
+import { isIsolated, NamespaceNetwork, rerunIsolated } from "@dnd/harness";
 import { PAGE, type Program, Project } from "./_test_project.ts";
 
 /** Runs the page's command for a host, such as `host1$ ADDRESS=10.0.0.1 node service.mjs`. */

@@ -9,16 +9,9 @@ export function anonymousMegabytes(pid: number): number {
     const status = readFileSync(`/proc/${pid}/status`, "utf8");
     return (Number(/^RssAnon:\s*(\d+) kB/m.exec(status)?.[1] ?? 0) * 1024) / 1e6;
   } catch {
-    // The harness reports the exit.
+    // The owner of the process reports its exit.
     return 0;
   }
-}
-
-/** Returns the CPU time that a process uses during a workload, in milliseconds. */
-export async function measureCpuMs(pid: number, workload: () => Promise<void>): Promise<number> {
-  const before = cpuTimeMs(pid);
-  await workload();
-  return cpuTimeMs(pid) - before;
 }
 
 /** Returns the user and system time that a process has used, in milliseconds. */

@@ -1,0 +1,33 @@
+// Benchmarks of the operations whose cost grows with the store, on real processes. Each reports its
+// duration, and the peak memory and the longest event-loop stall of every node. Linux only.
+//
+//     npx nx run bench:scale                                   all, with 5 million keys
+//     npx nx run bench:scale -- --keys 200000 --only repair    some of BENCHMARKS
+import { parseArgs } from "node:util";
+import { Cluster, parsePositive, runProgram, select } from "@dnd/harness";
+import { measureBootstrap, measureDecommission, measureQuarantine } from "./membership.ts";
+import { measurePlacementStall } from "./placement.ts";
+import { measureRepair } from "./repair.ts";
+import { measureExport, measureStartup } from "./single_node.ts";
+
+const BENCHMARKS = [
+  { name: "placement", measure: measurePlacementStall },
+  { name: "repair", measure: measureRepair },
+  { name: "startup", measure: measureStartup },
+  { name: "export", measure: measureExport },
+  { name: "bootstrap", measure: measureBootstrap },
+  { name: "decommission", measure: measureDecommission },
+  { name: "quarantine", measure: measureQuarantine },
+];
+
+await runProgram(async () => {
+  const { keys, only } = parseArgs({
+    options: { keys: { type: "string", default: "5000000" }, only: { type: "string" } },
+  }).values;
+  const keyCount = Math.ceil(parsePositive("--keys", keys));
+
+  for (const { measure } of select(BENCHMARKS, only)) {
+    await using cluster = new Cluster({ flags: ["--log-level=error"] });
+    await measure(cluster, keyCount);
+  }
+});

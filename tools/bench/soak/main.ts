@@ -1,0 +1,45 @@
+// Checks that no client can exhaust a node. Each row abuses fresh `dnd` processes in one way, while
+// a monitor watches their memory, `/health` and a well-behaved client. Exits with code 1 if a row
+// misses a target. Linux only; needs a limit of at least 8,192 open files.
+//
+//     npx nx run bench:soak                                    all rows
+//     npx nx run bench:soak -- --only pipelining,peer-port     some rows
+//     npx nx run bench:soak -- --only overload --minutes 0.5   a shorter overload
+import { parseArgs } from "node:util";
+import { parsePositive, runProgram, select } from "@dnd/harness";
+import { CONNECTION_ROWS } from "./connection_rows.ts";
+import { CPU_ROWS } from "./cpu_rows.ts";
+import { LOAD_ROWS, overloadRow } from "./load_rows.ts";
+import { REQUEST_ROWS } from "./request_rows.ts";
+import { RESPONSE_ROWS } from "./response_rows.ts";
+import { runRow } from "./row.ts";
+
+await runProgram(async () => {
+  const { minutes, only } = parseArgs({
+    options: { minutes: { type: "string", default: "5" }, only: { type: "string" } },
+  }).values;
+
+  const allRows = Object.entries({
+    ...RESPONSE_ROWS,
+    ...REQUEST_ROWS,
+    ...CONNECTION_ROWS,
+    ...CPU_ROWS,
+    ...LOAD_ROWS,
+    overload: overloadRow(parsePositive("--minutes", minutes)),
+  }).map(([name, row]) => ({ name, ...row }));
+  const rows = select(allRows, only);
+
+  const missed: string[] = [];
+  for (const row of rows) {
+    console.log(`${row.name}: ${row.description}`);
+    if (!(await runRow(row))) {
+      missed.push(row.name);
+    }
+  }
+
+  console.log(`\n${rows.length - missed.length} of ${rows.length} rows passed`);
+  if (missed.length > 0) {
+    console.log(`Missed: ${missed.join(",")}`);
+  }
+  return missed.length > 0 ? 1 : 0;
+});

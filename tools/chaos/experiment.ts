@@ -1,0 +1,30 @@
+import { mkdirSync } from "node:fs";
+import { resolve } from "node:path";
+import { Cluster, type ClusterOptions, isIsolated, NamespaceNetwork } from "@dnd/harness";
+
+const NODE_COUNT = 5;
+
+/** Creates a directory below `.reports` for the logs and the results of one run of a program. */
+export function createReportDirectory(program: string): string {
+  const directory = resolve(".reports", program, new Date().toISOString().replaceAll(":", "-"));
+  mkdirSync(directory, { recursive: true });
+  console.log(`Logs and results: ${directory}`);
+  return directory;
+}
+
+/** Runs an experiment on a new cluster, whose network can be cut if this process is isolated. */
+export async function withCluster(
+  options: ClusterOptions,
+  experiment: (cluster: Cluster) => Promise<void>,
+): Promise<void> {
+  const network = isIsolated() ? await NamespaceNetwork.create() : undefined;
+
+  try {
+    console.log(`Starting ${NODE_COUNT} nodes`);
+    await using cluster = new Cluster({ ...options, network });
+    await cluster.start(NODE_COUNT);
+    await experiment(cluster);
+  } finally {
+    await network?.close();
+  }
+}
