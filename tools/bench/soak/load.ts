@@ -1,7 +1,8 @@
 // Generates well-formed load with autocannon, and records the responses.
+import type { EventEmitter } from "node:events";
 import { setTimeout } from "node:timers/promises";
 import type { NodeProcess } from "@dnd/harness";
-import autocannon from "autocannon";
+import { loadClient } from "../clients.ts";
 import { WRITE_TOKEN } from "./requests.ts";
 import type { RowContext } from "./row.ts";
 
@@ -14,10 +15,21 @@ export interface Workload {
   body?: Buffer;
 }
 
-type Schedule = Pick<
-  autocannon.Options,
-  "connections" | "connectionRate" | "duration" | "maxOverallRequests"
->;
+interface Schedule {
+  connections: number;
+  /** The requests per second of each connection. */
+  connectionRate?: number;
+  /** In seconds. */
+  duration: number;
+  maxOverallRequests?: number;
+}
+
+type Autocannon = (
+  options: object,
+  done: (error?: Error) => void,
+) => EventEmitter & { stop(): void };
+
+const autocannon = loadClient<Autocannon>("autocannon");
 
 /** Sends a workload, and accumulates the results of all its runs. */
 export class Load {
@@ -51,26 +63,31 @@ export class Load {
   /** Runs a closed loop: each connection sends a request when its previous one has a response. */
   async run({ url }: NodeProcess, schedule: Schedule): Promise<void> {
     const { method, nextPath, body } = this.#workload;
-    const request: autocannon.Request = {
+    const request = {
       method,
       body,
-      setupRequest: (template, context) => {
+      setupRequest: (template: object, context: object) => {
         const path = nextPath();
         Object.assign(context, { path });
         return { ...template, path };
       },
-      onResponse: (status, _body, context, headers) => {
+      onResponse: (
+        status: number,
+        _body: string,
+        context: { path: string },
+        headers?: Record<string, string>,
+      ) => {
         if (headers?.Connection === "close") {
           this.announcedCloses++;
         }
         if (status < 300 && method === "PUT") {
-          this.acknowledgedPaths.push((context as { path: string }).path);
+          this.acknowledgedPaths.push(context.path);
         } else if (status === 429 && !Object.keys(headers ?? {}).some(isRetryAfter)) {
           this.rejectedWithoutRetryAfter++;
         }
       },
     };
-    const options: autocannon.Options = {
+    const options = {
       ...schedule,
       ...(schedule.connectionRate === undefined ? {} : { ignoreCoordinatedOmission: true }),
       url,
@@ -85,7 +102,7 @@ export class Load {
       const instance = autocannon(options, (error?: Error) => (error ? reject(error) : resolve()));
       this.#signal.addEventListener("abort", () => instance.stop());
       instance.on("reqError", () => this.failed++);
-      instance.on("response", (_client, status, _bytes, latencyMs) => {
+      instance.on("response", (_client, status: number, _bytes, latencyMs: number) => {
         if (status < 300) {
           this.acceptedLatenciesMs.push(latencyMs);
         } else if (status === 429) {

@@ -1,4 +1,4 @@
-import type { Cluster, NamespaceNetwork, NodeProcess, TcpBlock } from "@dnd/harness";
+import type { Cluster, NodeProcess, TcpBlock } from "@dnd/harness";
 
 /** A fault that lasts until it is ended, and whose effect on each node is known. */
 export interface Outage {

@@ -17,14 +17,16 @@ describe("A node that runs out of file descriptors", function () {
     await node.start();
     execFileSync("prlimit", [`--pid=${node.pid}`, "--nofile=128"]);
 
-    for (const port of [node.peerPort, node.httpPort]) {
-      for (let count = 0; count < 200; count++) {
-        // The node resets the connections that it cannot accept.
-        sockets.push(connect(port, node.host.address).on("error", () => {}));
+    // A descriptor can become free at any time, so each attempt opens more connections.
+    await waitUntil("the cause is logged", () => {
+      for (const port of [node.peerPort, node.httpPort]) {
+        for (let count = 0; count < 20; count++) {
+          // The node resets the connections that it cannot accept.
+          sockets.push(connect(port, node.host.address).on("error", () => {}));
+        }
       }
-    }
-
-    await waitUntil("the cause is logged", () => /ulimit -n.*EMFILE/.test(node.log.join("\n")));
+      return node.log.some((line) => /ulimit -n.*EMFILE/.test(line));
+    });
     node.assertRunning();
   });
 });

@@ -1,8 +1,8 @@
 // The results of a run, and the environment that produced them.
 import { spawnSync } from "node:child_process";
-import { createRequire } from "node:module";
 import os from "node:os";
 import process from "node:process";
+import { loadClient } from "../../clients.ts";
 import type { Timing } from "../closed_loop.ts";
 import type { EmbeddedResult } from "../embedded.ts";
 import { type CaseResult, SYSTEMS } from "../run_suite.ts";
@@ -40,7 +40,6 @@ export interface Report extends Environment, Results {
 }
 
 export function describeEnvironment(): Environment {
-  const require = createRequire(import.meta.url);
   const versions: Record<string, string> = {};
 
   for (const system of SYSTEMS) {
@@ -52,7 +51,7 @@ export function describeEnvironment(): Environment {
   }
   versions["Node.js"] = process.versions.node;
   for (const name of CLIENT_PACKAGES) {
-    versions[name] = (require(`${name}/package.json`) as { version: string }).version;
+    versions[name] = loadClient<{ version: string }>(`${name}/package.json`).version;
   }
 
   return {

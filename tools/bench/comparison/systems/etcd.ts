@@ -2,8 +2,7 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { eventually } from "@dnd/harness";
-import { Client, credentials } from "@grpc/grpc-js";
-import { loadSync, type MethodDefinition } from "@grpc/proto-loader";
+import { loadClient } from "../../clients.ts";
 import { HttpConnection, postJson } from "./http_connection.ts";
 import {
   type Connection,
@@ -27,7 +26,23 @@ interface RangeResponse<Bytes> {
   kvs?: { value: Bytes }[];
 }
 
-type KvService = Record<"Range" | "Put", MethodDefinition<object, object>>;
+type KvService = Record<
+  "Range" | "Put",
+  Record<"path" | "requestSerialize" | "responseDeserialize", unknown>
+>;
+
+interface GrpcClient {
+  makeUnaryRequest(...args: [...unknown[], (error: Error | null, response?: object) => void]): void;
+  close(): void;
+}
+
+const { Client, credentials } = loadClient<{
+  Client: new (address: string, credentials: object, options: object) => GrpcClient;
+  credentials: { createInsecure(): object };
+}>("@grpc/grpc-js");
+const { loadSync } = loadClient<{ loadSync: (path: string) => Record<string, unknown> }>(
+  "@grpc/proto-loader",
+);
 
 export const etcd: System = {
   name: "etcd",

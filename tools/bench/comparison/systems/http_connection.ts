@@ -1,12 +1,21 @@
-import { Client } from "undici";
+import { loadClient } from "../../clients.ts";
 import { REQUEST_TIMEOUT_MS } from "./system.ts";
+
+interface UndiciClient {
+  request(options: object): Promise<{ statusCode: number; body: { text(): Promise<string> } }>;
+  destroy(): Promise<void>;
+}
+
+const { Client } = loadClient<{ Client: new (url: string, options: object) => UndiciClient }>(
+  "undici",
+);
 
 const JSON_HEADERS = { "content-type": "application/json" };
 const MAX_ERROR_LENGTH = 200;
 
 /** One keep-alive connection without pipelining. dnd and etcd's JSON gateway both use it. */
 export class HttpConnection {
-  readonly #client: Client;
+  readonly #client: UndiciClient;
 
   constructor(address: string) {
     this.#client = new Client(`http://${address}`, {

@@ -3,7 +3,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { waitUntil } from "@dnd/harness";
-import { createClient } from "@redis/client";
+import { loadClient } from "../../clients.ts";
 import {
   type Connection,
   freePorts,
@@ -13,6 +13,19 @@ import {
   roundRobin,
   type System,
 } from "./system.ts";
+
+interface RedisClient {
+  on(event: "error", listener: () => void): this;
+  connect(): Promise<this>;
+  sendCommand<T>(command: string[]): Promise<T>;
+  get(key: string): Promise<string | null>;
+  set(key: string, value: string): Promise<unknown>;
+  destroy(): void;
+}
+
+const { createClient } = loadClient<{ createClient: (options: object) => RedisClient }>(
+  "@redis/client",
+);
 
 export const redis: System = {
   name: "redis-server",
