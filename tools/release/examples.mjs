@@ -3,7 +3,6 @@ import { spawn } from "node:child_process";
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { createInterface } from "node:readline";
 import { ROOT } from "../workspace.mjs";
 import { run } from "./run.mjs";
 
@@ -102,16 +101,16 @@ export function runPrograms(programs, project) {
 
 /** Starts an ephemeral node with a `dnd` command, and returns the URL of its web port. */
 export async function startNode(command = [process.execPath, DND_SCRIPT]) {
+  run(process.execPath, ["tools/build.mjs", "tools/harness"], { cwd: ROOT });
+  const { readReadyLine } = await import("@dnd/harness");
+
   const [program, ...args] = command;
   const flags = ["--ephemeral", "--port", "0", "--server-port", "0", "-q"];
   const node = spawn(program, [...args, ...flags], { stdio: ["ignore", "pipe", "inherit"] });
 
-  for await (const line of createInterface(node.stdout)) {
-    const address = /web=(\S+)/.exec(line)?.[1];
-    if (address !== undefined) {
-      return { url: `http://${address}`, stop: () => node.kill() };
-    }
+  const ready = await readReadyLine(node.stdout);
+  if (ready === undefined) {
+    throw new Error("The node for the examples exited before it was ready");
   }
-
-  throw new Error('The node for the examples exited before it was ready: run "npm run build"');
+  return { url: `http://${ready.web}`, stop: () => node.kill() };
 }

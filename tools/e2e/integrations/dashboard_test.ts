@@ -2,9 +2,9 @@ import { rm, writeFile } from "node:fs/promises";
 import { DEADLINE_MS, eventually, startCluster, TEST_TIMEOUT_MS, waitUntil } from "@dnd/harness";
 import { createNode, type DndNode } from "@dnd/server";
 import { expect } from "chai";
-import { type Browser, chromium, type Locator, type Page } from "playwright-core";
+import type { Browser, Locator, Page } from "playwright-core";
+import { launchBrowser } from "../support/browser.ts";
 import { temporaryPath, useNodeProcesses } from "../support/fixtures.ts";
-import { findProgram, skip } from "../support/prerequisites.ts";
 
 const LONG_ZONE = "z".repeat(60);
 
@@ -15,12 +15,7 @@ describe("The dashboard in a browser", function () {
   let pageProblems: string[];
 
   before(async function () {
-    const executablePath =
-      findProgram("chromium") ??
-      findProgram("google-chrome") ??
-      skip(this, "this test needs chromium or google-chrome");
-
-    browser = await chromium.launch({ executablePath });
+    browser = await launchBrowser(this);
   });
 
   after(() => browser?.close());

@@ -1,9 +1,9 @@
 // Writes a run into @dnd/docs: the raw results, the chart and the generated part of the page.
 import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { joinBlocks } from "@dnd/reference/markdown";
 import { format, resolveConfig } from "prettier";
 import { renderChart } from "./chart.ts";
-import { joinBlocks } from "./markdown.ts";
 import type { Report } from "./results.ts";
 import { renderEnvironment, renderResults } from "./tables.ts";
 

@@ -1,7 +1,7 @@
 // Renders results as Markdown, for the terminal and for the benchmarks page.
+import { codeBlock, joinBlocks, table } from "@dnd/reference/markdown";
 import type { EmbeddedResult } from "../embedded.ts";
 import type { CaseResult } from "../run_suite.ts";
-import { codeBlock, joinBlocks, table } from "./markdown.ts";
 import { DEFAULT_SETTINGS, formatNumber, type Report, type Results } from "./results.ts";
 
 /** Renders a section for each benchmark that ran, followed by the ratios and the losses. */

@@ -1,15 +1,14 @@
-// Renders the reference page of @dnd/docs from the definitions that the server itself uses, so that
-// the page cannot drift from the implementation.
+// Renders the reference page of @dnd/docs from the running program, so that the page cannot
+// drift from the implementation.
 import { STATUS_CODES } from "node:http";
 import { HTTP_STATUS_BY_CODE } from "@dnd/api";
-import { createNode } from "../node/create_node.ts";
-import { describeOptions, type OptionInfo } from "../options_schema.ts";
-import { renderCommands } from "./cli_reference.ts";
+import { createNode } from "@dnd/server";
+import { renderCommands, renderOptions } from "./cli_reference.ts";
 import { type OpenApiDocument, renderHttpApi } from "./http_reference.ts";
 import { inlineCode, joinBlocks, table } from "./markdown.ts";
 
 /** The location of the generated page. */
-export const REFERENCE_PAGE_URL = new URL("../reference.md", import.meta.resolve("@dnd/docs"));
+export const REFERENCE_PAGE_URL: URL = new URL("../reference.md", import.meta.resolve("@dnd/docs"));
 
 /**
  * Captures the name, the help text and the type of a metric in the Prometheus text format. The
@@ -23,9 +22,9 @@ export async function renderReference(): Promise<string> {
 
   const page = joinBlocks([
     "# Reference",
-    "This page is generated from the server's source code by `npx nx run server:reference`.",
+    "This page is generated from the running server by `npx nx run reference:generate`.",
     renderOptions(),
-    await renderCommands(),
+    renderCommands(),
     renderHttpApi(openApi),
     renderErrorCodes(),
     renderMetrics(metricsText),
@@ -39,37 +38,6 @@ async function inspectNode(): Promise<{ openApi: OpenApiDocument; metricsText: s
   const response = await fetch(`http://${node.httpAddress}/openapi.json`);
   const openApi = (await response.json()) as OpenApiDocument;
   return { openApi, metricsText: await node.metrics() };
-}
-
-function renderOptions(): string {
-  const rows = Object.entries(describeOptions()).map(([name, option]) => [
-    name === "seeds" ? "arguments of `dnd join`" : inlineCode(formatFlag(name, option)),
-    formatDefault(option),
-    option.description,
-  ]);
-
-  return joinBlocks([
-    "## Options",
-    "These options configure a node. Each flag has a corresponding environment variable: " +
-      "`--data-dir` is `DND_DATA_DIR`, and the seeds are `DND_SEEDS`, separated by commas. " +
-      "Flags take precedence over the environment. `createNode()` takes the options in camel " +
-      "case, such as `dataDir`, and has [different defaults](embedding.md#long-running-services).",
-    table(["Option", "Default", "Description"], rows),
-  ]);
-}
-
-/** Formats an option as it is typed, such as `-p, --port <port>`. */
-function formatFlag(name: string, option: OptionInfo): string {
-  const shortFlag = option.shortFlag === undefined ? "" : `-${option.shortFlag}, `;
-  const longFlag = `--${name.replace(/[A-Z]/g, "-$&").toLowerCase()}`;
-  const placeholder = option.enum?.join("|") ?? option.placeholder;
-
-  return shortFlag + longFlag + (placeholder === undefined ? "" : ` <${placeholder}>`);
-}
-
-function formatDefault(option: OptionInfo): string {
-  const text = option.defaultDescription ?? String(option.default ?? "");
-  return text === "" ? "" : inlineCode(text);
 }
 
 function renderErrorCodes(): string {

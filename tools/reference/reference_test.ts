@@ -1,5 +1,5 @@
-import { expect } from "chai";
 import { readFile } from "node:fs/promises";
+import { expect } from "chai";
 import { REFERENCE_PAGE_URL, renderReference } from "./reference.ts";
 
 describe("reference.md", () => {
@@ -7,6 +7,6 @@ describe("reference.md", () => {
     const committed = await readFile(REFERENCE_PAGE_URL, "utf8");
     const rendered = await renderReference();
 
-    expect(committed).to.equal(rendered, "run `npx nx run server:reference`");
+    expect(committed).to.equal(rendered, "run `npx nx run reference:generate`");
   });
 });

@@ -1,8 +1,8 @@
 import { DEADLINE_MS, TEST_TIMEOUT_MS } from "@dnd/harness";
 import { createNode, type DndNode } from "@dnd/server";
 import { expect } from "chai";
-import { type Browser, chromium, type Page } from "playwright-core";
-import { findProgram, skip } from "../support/prerequisites.ts";
+import type { Browser, Page } from "playwright-core";
+import { launchBrowser } from "../support/browser.ts";
 
 describe("The documentation in a browser", function () {
   this.timeout(TEST_TIMEOUT_MS);
@@ -11,12 +11,7 @@ describe("The documentation in a browser", function () {
   let page: Page;
 
   before(async function () {
-    const executablePath =
-      findProgram("chromium") ??
-      findProgram("google-chrome") ??
-      skip(this, "this test needs chromium or google-chrome");
-
-    browser = await chromium.launch({ executablePath });
+    browser = await launchBrowser(this);
     node = await createNode({ http: {} });
     page = await browser.newPage();
     page.setDefaultTimeout(DEADLINE_MS);

@@ -1,4 +1,4 @@
-// The adapters are tested with their frameworks in `adapters/`. These tests cover what a single
+// The adapters are tested with their frameworks beside this file. These tests cover what a single
 // node cannot: that by default, a session is replicated before the store returns.
 import { promisify } from "node:util";
 import type { KeyValue } from "@dnd/client";

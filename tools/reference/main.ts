@@ -1,4 +1,4 @@
-// Rewrites reference.md in @dnd/docs. Run it with `npx nx run server:reference`.
+// Rewrites reference.md in @dnd/docs. Run it with `npx nx run reference:generate`.
 import { writeFile } from "node:fs/promises";
 import { REFERENCE_PAGE_URL, renderReference } from "./reference.ts";
 
