@@ -1,13 +1,15 @@
-// Clusters of real components in one process, connected by an in-memory transport.
+// Clusters of real components in one process, with an in-memory transport and in-memory stores.
+//
+// While a cluster exists, time is virtual: it advances only when nothing else is left to do. No
+// timeout of the code under test therefore depends on the speed of the machine.
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
 import { DndError } from "@dnd/api";
+import { sleep } from "@dnd/async";
 import { type Entry, partitionOf, type RpcName } from "@dnd/protocol";
 import { VersionedMap } from "@dnd/store";
+import { install } from "@sinonjs/fake-timers";
+import { MemoryLevel } from "memory-level";
 import { Claims } from "./atomic/claims.ts";
 import { ChangeFeed } from "./change_feed.ts";
 import type { NodeContext } from "./context.ts";
@@ -24,6 +26,38 @@ import { notDeliveredError, type Transport, type TransportRequest } from "./rpc/
 
 const DEADLINE_MS = 60_000;
 const POLL_INTERVAL_MS = 20;
+
+const realSetImmediate = setImmediate;
+
+/** Replaces the timers and clocks of the process. Returns a function that restores them. */
+function startVirtualTime(): () => void {
+  const clock = install({
+    now: Date.now(),
+    toFake: [
+      "setTimeout",
+      "clearTimeout",
+      "setInterval",
+      "clearInterval",
+      "setImmediate",
+      "Date",
+      "performance",
+    ],
+  });
+
+  let isRunning = true;
+  const advance = () => {
+    if (isRunning) {
+      clock.next();
+      realSetImmediate(advance);
+    }
+  };
+  realSetImmediate(advance);
+
+  return () => {
+    isRunning = false;
+    clock.uninstall();
+  };
+}
 
 export interface RecordedRpc extends TransportRequest {
   from: string;
@@ -100,7 +134,7 @@ export interface TestNode extends NodeContext {
 export class StaticCluster {
   readonly network: TestNetwork = new TestNetwork();
   readonly nodes: TestNode[] = [];
-  readonly #directory = mkdtempSync(join(tmpdir(), "dnd-test-"));
+  readonly #stopVirtualTime = startVirtualTime();
 
   static async create(
     size: number,
@@ -126,7 +160,7 @@ export class StaticCluster {
   async add(): Promise<TestNode> {
     const { network } = this;
     const id = `node${this.nodes.length}`;
-    const map = await VersionedMap.open(join(this.#directory, id), { sync: false });
+    const map = await VersionedMap.open(new MemoryLevel());
     const placement = new Placement({
       self: { id },
       peers: () => network.peersOf(id),
@@ -207,7 +241,7 @@ export class StaticCluster {
       changeFeed.close();
       await map.close();
     }
-    rmSync(this.#directory, { recursive: true });
+    this.#stopVirtualTime();
   }
 }
 
@@ -225,6 +259,7 @@ export class LiveCluster {
   /** Runs whenever a node has saved its placement snapshot. */
   onSave: (node: LiveNode) => void = () => {};
   readonly #replicationFactor: ReplicationFactor;
+  readonly #stopVirtualTime = startVirtualTime();
   #addedCount = 0;
 
   constructor(replicationFactor: ReplicationFactor = 3) {
@@ -242,7 +277,10 @@ export class LiveCluster {
 
   /** Starts a node. The first one founds the cluster, and is in sync when this resolves. */
   async add(): Promise<LiveNode> {
-    const node = { id: `node${this.#addedCount++}`, map: await VersionedMap.open() } as LiveNode;
+    const node = {
+      id: `node${this.#addedCount++}`,
+      map: await VersionedMap.open(new MemoryLevel()),
+    } as LiveNode;
     this.nodes.push(node);
     this.start(node);
     if (this.nodes.length === 1) {
@@ -298,6 +336,7 @@ export class LiveCluster {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.nodes.map(({ replicator }) => replicator.close()));
     await Promise.all(this.nodes.map(({ map }) => map.close()));
+    this.#stopVirtualTime();
   }
 }
 
@@ -314,18 +353,25 @@ export async function until(
   const deadline = Date.now() + DEADLINE_MS;
   while (!(await condition())) {
     assert(Date.now() < deadline, `Timed out waiting until ${description}`);
-    await setTimeout(POLL_INTERVAL_MS);
+    await sleep(POLL_INTERVAL_MS);
   }
+}
+
+/** Like `AbortSignal.timeout`, whose timer is internal to Node.js and so cannot be replaced. */
+function abortAfter(delayMs: number): AbortSignal {
+  const controller = new AbortController();
+  setTimeout(() => controller.abort(), delayMs).unref();
+  return controller.signal;
 }
 
 /** Request options for a request that should succeed. */
 export function patiently(): { signal: AbortSignal } {
-  return { signal: AbortSignal.timeout(DEADLINE_MS) };
+  return { signal: abortAfter(DEADLINE_MS) };
 }
 
 /** Request options for a request that can only time out. */
 export function briefly(): { signal: AbortSignal } {
-  return { signal: AbortSignal.timeout(1_000) };
+  return { signal: abortAfter(1_000) };
 }
 
 /** Resolves to the error of a request that must fail. */

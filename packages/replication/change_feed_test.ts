@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { DndError } from "@dnd/api";
+import { sleep } from "@dnd/async";
 import { ChangeType } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
@@ -51,6 +52,7 @@ describe("ChangeFeed", () => {
 
   it("emits all changes of a member that started after the subscription", async () => {
     await watcher.changeFeed.subscribe();
+    await sleep(10);
     await put(await cluster.add(), "first");
     watcher.changeFeed.membersChanged();
 
@@ -71,13 +73,9 @@ describe("ChangeFeed", () => {
 
   it("reports a gap after the subscription has lapsed", async () => {
     await watcher.changeFeed.subscribe();
-    const now = performance.now.bind(performance);
-    performance.now = () => now() + 61_000;
-    try {
-      await watcher.changeFeed.subscribe();
-    } finally {
-      performance.now = now;
-    }
+    await sleep(61_000);
+    await watcher.changeFeed.subscribe();
+
     expect(gapCount).to.equal(1);
   });
 

@@ -13,6 +13,11 @@ describe("rebuildFromReplicas", () => {
     b = cluster.node(1);
     await a.map.set("a", "only copy");
     await b.map.set("b", "only copy");
+
+    // Only a store in a directory loses its data in a reset, which the store's own tests cover.
+    for (const { map } of [a, b]) {
+      map.reset = () => map.purge(["a", "b"].flatMap((key) => map.entry(key) ?? []));
+    }
   });
   afterEach(() => cluster[Symbol.asyncDispose]());
 

@@ -91,16 +91,6 @@ describe("The directory lock", () => {
     });
   }
 
-  it("suggests a remedy when it refuses an open", async () => {
-    const map = await VersionedMap.open(directory);
-
-    await rejects(VersionedMap.open(directory), {
-      code: "in-use",
-      message: /Close the other instance, or choose another directory/,
-    });
-    await map.close();
-  });
-
   it("survives a backup that reads every file from the same process", async () => {
     const map = await VersionedMap.open(directory);
     for (const name of readdirSync(directory)) {

@@ -10,6 +10,7 @@ import {
   createPopulatedStore,
   editFile,
   expectRestoredByMerge,
+  finishScrub,
   openRawLevel,
   watchCorruption,
 } from "./_test_utils.ts";
@@ -89,7 +90,7 @@ describe("Key repair", () => {
 
       // Complete the initial scrub, so that it does not find the corruption first.
       await map.digestsReady;
-      await map.collectGarbage();
+      await finishScrub(map);
       return { level, map, intact, victim, [Symbol.asyncDispose]: () => map.close() };
     }
 

@@ -5,7 +5,7 @@ import { createDirectory, DAY_MS } from "../_test_utils.ts";
 import type { LiveEntry } from "../model/entry.ts";
 import { indexRow, valueRow } from "../storage/row_layout.ts";
 import { VersionedMap } from "../versioned_map.ts";
-import { expectRestoredByMerge } from "./_test_utils.ts";
+import { expectRestoredByMerge, finishScrub } from "./_test_utils.ts";
 
 describe("Scrubber", () => {
   let now: number;
@@ -22,28 +22,21 @@ describe("Scrubber", () => {
 
   afterEach(() => map.close());
 
-  /** A scrub is split into time slices, so a busy machine may need several maintenance runs. */
-  async function finishScrub(): Promise<void> {
-    for (let run = 0; run < 10; run++) {
-      await map.collectGarbage();
-    }
-  }
-
   it("finds a corrupted value that is never read, soon after the map is opened", async () => {
     await level.put(valueRow("user1"), "corrupted");
 
-    await finishScrub();
+    await finishScrub(map);
 
     await expectRestoredByMerge(map, [entry]);
   });
 
   it("runs again after a day, and reports a vanished row as unrecoverable", async () => {
-    await finishScrub();
+    await finishScrub(map);
     // A corrupted name has this effect: LevelDB silently skips a row that is out of order.
     await level.del(indexRow("user1"));
 
     now += DAY_MS;
-    await finishScrub();
+    await finishScrub(map);
 
     expect(map.isUnrecoverable).to.equal(true);
   });
