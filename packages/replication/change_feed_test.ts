@@ -1,11 +1,10 @@
 import { once } from "node:events";
 import { DndError } from "@dnd/api";
 import { sleep } from "@dnd/async";
-import { ChangeType } from "@dnd/protocol";
+import { ChangeType, type Entry } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import { StaticCluster, type TestNode, textEntry, textOf, until } from "./_test_utils.ts";
-import { applyLocal } from "./context.ts";
 
 describe("ChangeFeed", () => {
   let cluster: StaticCluster;
@@ -27,8 +26,10 @@ describe("ChangeFeed", () => {
   });
   afterEach(() => cluster[Symbol.asyncDispose]());
 
+  const store = async ({ map, changeFeed }: TestNode, entry: Entry) =>
+    changeFeed.publish(await map.merge([entry]));
   const put = (node: TestNode, key: string) =>
-    applyLocal(node, createEntry(textEntry(key, "value"), node.map.clock.now()));
+    store(node, createEntry(textEntry(key, "value"), node.map.clock.now()));
   const untilEmitted = (key: string) => until(`${key} is emitted`, () => changedKeys.includes(key));
 
   it("emits a peer's changes from the subscription onwards", async () => {
@@ -43,7 +44,7 @@ describe("ChangeFeed", () => {
   it("emits a write once, however many replicas store it", async () => {
     await watcher.changeFeed.subscribe();
     const entry = createEntry(textEntry("k", "value"), peer.map.clock.now());
-    await Promise.all([applyLocal(watcher, entry), applyLocal(peer, entry)]);
+    await Promise.all([store(watcher, entry), store(peer, entry)]);
     await put(peer, "last");
 
     await untilEmitted("last");

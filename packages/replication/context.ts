@@ -20,11 +20,6 @@ export interface NodeContext {
   readonly events: ReplicationEmitter;
 }
 
-/** Stores a write that this node coordinates, and publishes it to watchers. */
-export async function applyLocal({ map, changeFeed }: NodeContext, entry: Entry): Promise<void> {
-  changeFeed.publish(await map.merge([entry]));
-}
-
 /**
  * Stores entries that other replicas already have. If the disk rejects them, this node is no longer
  * in sync for their partitions.

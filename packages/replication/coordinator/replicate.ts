@@ -1,6 +1,6 @@
 // The two ways of sending an entry to the replicas of its partition.
 import { type Entry, partitionOf } from "@dnd/protocol";
-import { applyLocal, mergeReplicated, type NodeContext } from "../context.ts";
+import { mergeReplicated, type NodeContext } from "../context.ts";
 import { drainingError } from "../rpc/transport.ts";
 import { awaitQuorum, type QuorumResult } from "./quorum.ts";
 
@@ -11,7 +11,7 @@ export function replicateToQuorum(
   required: number,
   signal: AbortSignal,
 ): Promise<QuorumResult> {
-  const { placement, rpc } = context;
+  const { map, placement, rpc, changeFeed } = context;
   const partition = partitionOf(entry.key);
 
   return awaitQuorum(context, {
@@ -23,7 +23,7 @@ export function replicateToQuorum(
       if (placement.states.isDraining(partition)) {
         throw drainingError(partition);
       }
-      await applyLocal(context, entry);
+      changeFeed.publish(await map.merge([entry]));
       return { isInSync: placement.states.isInSync(partition) };
     },
   });

@@ -7,7 +7,7 @@
 import { DndError, hasCode } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
-import { applyLocal, isDiskError, type NodeContext } from "../context.ts";
+import { isDiskError, type NodeContext } from "../context.ts";
 import { gatherResponses } from "../gather_responses.ts";
 import { HEDGE_DELAY_MS } from "./read.ts";
 
@@ -116,6 +116,11 @@ async function writeToFallback(
   const reason = `no reachable node accepts partition ${partition}`;
   const message = `Cannot write ${JSON.stringify(entry.key)}: ${reason}`;
   throw new DndError("not-ready", message, { outcome: "unknown" });
+}
+
+/** Stores a write that this node coordinates, and publishes it to watchers. */
+async function applyLocal({ map, changeFeed }: NodeContext, entry: Entry): Promise<void> {
+  changeFeed.publish(await map.merge([entry]));
 }
 
 /** Once a write was sent to a peer, a local storage error does not prove that it had no effect. */
