@@ -4,7 +4,7 @@
 //   placement.pb       the routing table, and the partitions for which this node is in sync
 //   map/               the store
 //   DATA-LOSS          a report for the operator, if any (see data_loss_report.ts)
-//   quarantine-<time>/ outdated entries, if any (see membership/quarantine.ts)
+//   quarantine-<time>/ outdated entries, if any (see quarantine.ts in @dnd/replication)
 //
 // A lock file ensures that only one node uses the directory at a time.
 import { readdir, readFile, rm, rmdir } from "node:fs/promises";
