@@ -2,13 +2,10 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
-import { type Cluster, startCluster, waitUntil } from "@dnd/harness";
+import { type Cluster, runDnd, startCluster, waitUntil } from "@dnd/harness";
 import { TOMBSTONE_GRACE_MS } from "@dnd/store/replica";
 import { copyDataSet } from "./data_set.ts";
 import { Measurement, waitForNode } from "./measurement.ts";
-
-/** Decommissioning a large store takes far longer than any default timeout. */
-const LEAVE_TIMEOUT_MS = 3_600_000;
 
 /** Measures how long an empty node takes to become a second replica of every key. */
 export async function measureBootstrap(cluster: Cluster, keyCount: number): Promise<void> {
@@ -43,7 +40,11 @@ export async function measureDecommission(cluster: Cluster, keyCount: number): P
     async () => (await leaving.client.cluster()).members.length === 2,
   );
 
-  await leaving.client.leave({ timeoutMs: LEAVE_TIMEOUT_MS });
+  // A client would use fetch(), which gives up on a response after five minutes.
+  const { exitCode, stderr } = await runDnd("leave", `--url=${leaving.url}`, "--timeout=2h");
+  if (exitCode !== 0) {
+    throw new Error(stderr);
+  }
   await waitForNode(remaining, keyCount);
   measurement.report();
 }

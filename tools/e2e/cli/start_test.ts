@@ -113,6 +113,9 @@ describe("dnd start and dnd join", function () {
       await running.start();
       await running.stop();
       await cp(running.dataDir, copy.dataDir, { recursive: true });
+
+      // At a new address, the copy can notice the original only after it has joined.
+      running.peerPort = 0;
       await running.start();
     });
 
