@@ -3,7 +3,7 @@
 import { DndError } from "@dnd/api";
 import { resultWithin, withTimeout } from "@dnd/async";
 import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
-import { isLive, type RecordForm, type Records, supersedes } from "@dnd/store/replica";
+import { checkKey, isLive, type RecordForm, type Records, supersedes } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { gatherResponses } from "../gather_responses.ts";
 import type { Member } from "../member.ts";
@@ -40,6 +40,7 @@ export async function read(
   key: string,
   { r = "one", signal }: ReadOptions & { signal: AbortSignal },
 ): Promise<Entry | undefined> {
+  checkKey(key);
   const { clock } = context.map;
   const partition = partitionOf(key);
 

@@ -1,8 +1,8 @@
 // Assembles the middleware and the routes. A request passes through three stages:
 //
-//   1. Common middleware: request id, resource limits, metrics, error handling, request target.
+//   1. Common middleware: connection limits, request id and metrics, errors, request target.
 //   2. Access control, except on public routes: Host, CORS, authentication, authorization.
-//   3. The route: input validation, admission control, then the handler.
+//   3. The resource limits, which read and validate the input and call the route's handler.
 //
 // The API runs either as a standalone Koa app or mounted in the app of a program that embeds the
 // node. A mounted API must leave that program's requests alone, so it runs the first stage per
@@ -15,10 +15,10 @@ import type { ApiContext } from "./api_context.ts";
 import { cors } from "./middleware/cors.ts";
 import { handleErrors } from "./middleware/errors.ts";
 import { checkHost, checkRequestTarget } from "./middleware/host.ts";
-import { assignRequestId, recordRequest } from "./middleware/observability.ts";
+import { observeRequests } from "./middleware/observability.ts";
 import { openApiRoute } from "./openapi.ts";
 import type { Middleware, RequestContext, RequestState } from "./request_context.ts";
-import { type Route, toMiddleware } from "./route.ts";
+import type { Route } from "./route.ts";
 import { atomicRoutes } from "./routes/atomic.ts";
 import { backupRoutes } from "./routes/backup.ts";
 import { batchRoute } from "./routes/batch.ts";
@@ -30,26 +30,20 @@ import { ringRoutes } from "./routes/ring.ts";
 import { dashboardRoutes, docsRoutes } from "./routes/static.ts";
 import { watchRoute } from "./routes/watch.ts";
 
-interface RouterOptions {
-  api: ApiContext;
-  /** Middleware to run first on each route. */
-  before?: Middleware[];
-}
-
 /** Creates a Koa app that serves the API and nothing else. */
 export function createApp(api: ApiContext): Koa<RequestState> {
   const { logger } = api.core;
-  const { keyRoutes, otherRoutes } = createRoutes(api, { standalone: true });
+  const { keyRoutes, otherRoutes } = createRoutes(api);
   const app = new Koa<RequestState>();
 
-  for (const middleware of commonMiddleware(api, { standalone: true })) {
+  for (const middleware of commonMiddleware(api)) {
     app.use(middleware);
   }
 
   // A router tests every one of its routes against each request. Most requests address a single
   // key, so those routes get a small router of their own.
-  app.use(createRouter(keyRoutes, { api }).routes());
-  app.use(createRouter(otherRoutes, { api }).routes());
+  app.use(createRouter(api, keyRoutes).routes());
+  app.use(createRouter(api, otherRoutes).routes());
   app.use(rejectUnmatched);
 
   // Errors from routes never get here. What remains is socket errors, such as a client hanging up.
@@ -60,30 +54,21 @@ export function createApp(api: ApiContext): Koa<RequestState> {
 
 /** Creates the API as router middleware, which another Koa app or router can mount. */
 export function createMountableApi(api: ApiContext): Middleware {
-  const { keyRoutes, otherRoutes } = createRoutes(api, { standalone: false });
-  const router = createRouter([...keyRoutes, ...otherRoutes], {
-    api,
-    before: commonMiddleware(api, { standalone: false }),
-  });
-  return router.routes();
+  const { keyRoutes, otherRoutes } = createRoutes(api);
+  return createRouter(api, [...keyRoutes, ...otherRoutes], commonMiddleware(api)).routes();
 }
 
-function commonMiddleware(api: ApiContext, { standalone }: { standalone: boolean }): Middleware[] {
+function commonMiddleware(api: ApiContext): Middleware[] {
   return [
-    assignRequestId(api.core.id),
-    ...(standalone ? [api.limits.shedEarly] : []),
-    api.limits.middleware,
-    recordRequest(api),
+    api.limits.connections.guard,
+    observeRequests(api),
     handleErrors(api.core),
     checkRequestTarget,
   ];
 }
 
-function createRoutes(
-  api: ApiContext,
-  options: { standalone: boolean },
-): { keyRoutes: Route[]; otherRoutes: Route[] } {
-  const keyRoutes = [...kvRoutes(api, options), ...atomicRoutes(api)];
+function createRoutes(api: ApiContext): { keyRoutes: Route[]; otherRoutes: Route[] } {
+  const keyRoutes = [...kvRoutes(api), ...atomicRoutes(api)];
   const otherRoutes = [
     ...listRoutes(api),
     batchRoute(api),
@@ -99,8 +84,12 @@ function createRoutes(
   return { keyRoutes, otherRoutes };
 }
 
-function createRouter(routes: readonly Route[], options: RouterOptions): Router<RequestState> {
-  const { api, before = [] } = options;
+/** @param before middleware to run first on each route */
+function createRouter(
+  api: ApiContext,
+  routes: readonly Route[],
+  before: Middleware[] = [],
+): Router<RequestState> {
   const { settings } = api.core;
   const browserChecks = [checkHost(settings), cors(settings)];
 
@@ -112,7 +101,7 @@ function createRouter(routes: readonly Route[], options: RouterOptions): Router<
       route.role === "public" ? [] : [...browserChecks, api.access.authorize(route.role)];
 
     // Compose the middleware once here. Otherwise the router would do it for every request.
-    const middleware = compose([...before, ...accessControl, toMiddleware(route, api.limits)]);
+    const middleware = compose([...before, ...accessControl, api.limits.middleware(route)]);
     router[route.method](toRouterPath(route), middleware);
   }
 

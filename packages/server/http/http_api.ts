@@ -66,8 +66,13 @@ export class HttpApi {
     const context = { ...components, access: this.#access };
     this.#context = context;
     const callback = createApp(context).callback();
-    // Koa handles its own errors, so the promise never rejects.
-    this.#listener = context.limits.holdPipelined((req, res) => void callback(req, res));
+    this.#listener = (request, response) => {
+      // Node.js goes on parsing the pipelined requests that it has read from a closed connection.
+      if (!request.socket.destroyed) {
+        // Koa handles its own errors, so the promise never rejects.
+        void callback(request, response);
+      }
+    };
   }
 
   /** Returns the API as middleware for another Koa app or router. Other requests pass through. */
@@ -126,7 +131,7 @@ export class HttpApi {
     const server = new HttpServer(this.handler, {
       tls: this.#tls,
       getNodeId: () => this.#context?.core.id,
-      onConnection: () => this.#context?.limits.connectionAccepted(),
+      onConnection: () => this.#context?.limits.admission.connectionAccepted(),
       onError: (error) => this.#context?.core.failures.report("accepting a connection", error),
     });
     const address = await server.listen(port, this.#settings.serverAddress);

@@ -131,27 +131,6 @@ describe("HttpApi in another server", () => {
       expect(socket.timeout).to.equal(30_000);
     });
 
-    it("stops parsing the requests of a pipeline that it has no memory for", async () => {
-      let lateRequests = 0;
-      serve((req, res) => {
-        lateRequests += req.socket.destroyed ? 1 : 0;
-        node.handler(req, res);
-      });
-
-      // The watch never ends, so all the other requests have to wait.
-      const requests = ["/watch", ...Array<string>(1500).fill("/health")]
-        .map((path) => `GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`)
-        .join("");
-      const clients = Array.from({ length: 12 }, () => connect().resume());
-      clients.forEach((client) => client.write(requests));
-      await waitUntil("one is closed", () => clients.some((client) => client.destroyed));
-      const put = await request("PUT /kv/a", JSON.stringify("x".repeat(1_000_000)));
-      clients.forEach((client) => client.destroy());
-
-      expect(put.status).to.equal(200);
-      expect(lateRequests).to.equal(0);
-    });
-
     it("does not log an aborted import as an error", async () => {
       serve(node.handler);
       const client = connect();

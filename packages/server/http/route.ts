@@ -1,13 +1,9 @@
 // A route is declared as data: its schemas validate requests here, and generate the OpenAPI
 // document in openapi.ts, so the documentation cannot disagree with the implementation.
-import { DndError } from "@dnd/api";
-import { LRUCache } from "lru-cache";
+import { DndError, isFormType } from "@dnd/api";
 import { z } from "zod";
 import { validate } from "../services/validation.ts";
-import { awaitedReplicas, type Workload } from "./limits/lanes.ts";
-import type { ResourceLimits } from "./limits/resource_limits.ts";
-import { readBody, readJson } from "./request_body.ts";
-import type { Middleware, RequestContext } from "./request_context.ts";
+import type { RequestContext } from "./request_context.ts";
 import type { Role } from "./tokens.ts";
 
 /** One operation of the HTTP API. */
@@ -22,14 +18,10 @@ export interface Route<Query = unknown, Headers = unknown, Body = unknown> {
   /** The minimum role of the client. A `public` route skips all access control. */
   role: Role | "public";
   /**
-   * The requests that this route competes with for admission. Default: `admin`.
-   * An `exempt` route is never queued or rejected, and cannot have a body.
+   * What the handler needs, if that is more than its request body and one value. An `exempt` route
+   * is never queued.
    */
-  workload?: Workload | "exempt";
-  /** Whether every request waits for its key's primary replica. Default: false. */
-  waitsForPrimary?: boolean;
-  /** The most memory that the handler uses, in bytes, apart from the request body. Default: 0. */
-  workingBytes?(input: RouteInput<Query, Headers, Body>): number;
+  cost?: Cost<RouteInput<Query, Headers, Body>> | "exempt";
   /** The meaning of `{key}`, if it is not a key of the store. */
   pathParameterDescription?: string;
   /** The query parameters. By default, the route accepts none. */
@@ -46,7 +38,18 @@ export interface Route<Query = unknown, Headers = unknown, Body = unknown> {
   rawBody?: { description: string; required: boolean; content: Record<string, object> };
   /** The responses by status code, apart from problem documents. */
   responses: Record<number, RouteResponse>;
-  handle(ctx: RequestContext, input: RouteInput<Query, Headers, Body>): Promise<void> | void;
+  /** Sets the response on `ctx`. A generator streams it, and is paused while the client lags. */
+  handle(
+    ctx: RequestContext,
+    input: RouteInput<Query, Headers, Body>,
+  ): void | Promise<void> | AsyncGenerator<string | Buffer, void>;
+}
+
+interface Cost<Input> {
+  /** The most memory that one request uses while its handler runs, including the response. */
+  bytes(input: Input): number;
+  /** How many requests may run at once, if they can take arbitrarily long. */
+  maxRunning?: number;
 }
 
 /** The validated parts of a request. */
@@ -54,8 +57,10 @@ export interface RouteInput<Query, Headers, Body> {
   query: Query;
   headers: Headers;
   body: Body;
-  /** The request body if the route has `maxValueBytes`, and otherwise empty. */
-  value: Buffer;
+  /** The body as it was received, if the route has `body` or `maxValueBytes`. */
+  bytes: Buffer;
+  /** Streams any other body as lines, with an error in place of a line that is unreadable. */
+  lines: () => AsyncGenerator<string | DndError, void>;
 }
 
 /** The documentation of one response of a route. */
@@ -70,9 +75,6 @@ export interface RouteResponse {
 }
 
 const NO_QUERY = z.strictObject({});
-const MAX_CACHED_QUERIES = 32;
-const NO_VALUE = Buffer.alloc(0);
-const DEFAULT_MAX_BODY_BYTES = 64 * 1024;
 
 /** A `.` or `..` between slashes, which clients and proxies remove (RFC 3986, section 5.2.4). */
 const DOT_SEGMENT = /(^|\/)\.\.?(\/|$)/;
@@ -87,67 +89,29 @@ export function jsonResponse(description: string, schema: z.ZodType): RouteRespo
   return { description, contentType: "application/json", schema };
 }
 
-/** Returns middleware that validates a request against the route's schemas, then handles it. */
-export function toMiddleware(route: Route, limits: ResourceLimits): Middleware {
-  const { workload = "admin", maxBodyBytes = DEFAULT_MAX_BODY_BYTES, maxValueBytes } = route;
-  const unsupportedPreconditions = findUnsupportedPreconditions(route);
-
-  // Most requests repeat one of a few query strings, such as `w=quorum`.
-  const queries = new LRUCache<string, object>({
-    max: MAX_CACHED_QUERIES,
-    memoMethod: (text) =>
-      Object.freeze(validate(route.query ?? NO_QUERY, parseQuery(text)) as object),
-  });
-
-  return async (ctx) => {
-    ctx.state.routePath = route.path;
-
-    // Ignoring a precondition would silently turn a conditional write into an unconditional one.
-    for (const name of unsupportedPreconditions) {
-      if (ctx.get(name) !== "") {
-        const message = `${ctx.method} ${route.path} does not support the ${name} header`;
-        throw new DndError("invalid-argument", message);
-      }
+/**
+ * Validates the query and the headers of a request against the schemas of its route.
+ *
+ * @throws {DndError} `invalid-argument`
+ */
+export function parseHead(route: Route, ctx: RequestContext): { query: unknown; headers: unknown } {
+  // Ignoring a precondition would silently turn a conditional write into an unconditional one. Of
+  // the routes that write, only those that support conditional writes declare `headers`.
+  if (route.method !== "get") {
+    const etagHeaders = route.headers === undefined ? ["If-Match", "If-None-Match"] : [];
+    const unsupported = ["If-Unmodified-Since", ...etagHeaders].find(
+      (name) => ctx.get(name) !== "",
+    );
+    if (unsupported !== undefined) {
+      const message = `${ctx.method} ${route.path} does not support the ${unsupported} header`;
+      throw new DndError("invalid-argument", message);
     }
+  }
 
-    const query = queries.memo(ctx.querystring);
-    const headers = route.headers && validate(route.headers, ctx.headers);
-
-    if (workload === "exempt") {
-      await route.handle(ctx, { query, headers, body: undefined, value: NO_VALUE });
-      return;
-    }
-
-    const kind = { workload, waitsFor: awaitedReplicas(ctx, query, route) };
-    limits.checkLoad(ctx, kind);
-
-    // The body is read before admission, so that a slow client cannot occupy a slot.
-    const body =
-      route.body && (await readJson(ctx, { schema: route.body, maxBytes: maxBodyBytes }));
-    const value =
-      maxValueBytes === undefined
-        ? NO_VALUE
-        : await readBody(ctx, { maxBytes: maxValueBytes, errorCode: "value-too-large" });
-
-    const input = { query, headers, body, value };
-    await limits.admit(ctx, {
-      kind,
-      workingBytes: route.workingBytes?.(input) ?? 0,
-      timeoutMs: (query as { timeout?: number }).timeout,
-      handle: async () => route.handle(ctx, input),
-    });
+  return {
+    query: validate(route.query ?? NO_QUERY, parseQuery(ctx.querystring)),
+    headers: route.headers && validate(route.headers, ctx.headers),
   };
-}
-
-/** Of the routes that write, only those that support conditional writes declare `headers`. */
-function findUnsupportedPreconditions({ method, headers }: Route): string[] {
-  if (method === "get") {
-    return [];
-  }
-  if (headers !== undefined) {
-    return ["If-Unmodified-Since"];
-  }
-  return ["If-Unmodified-Since", "If-Match", "If-None-Match"];
 }
 
 /** A stricter `ctx.query`, which rejects malformed percent-encoding and repeated parameters. */
@@ -198,4 +162,13 @@ export function keyFromPath(ctx: RequestContext): string {
     );
   }
   return key;
+}
+
+/**
+ * Returns the media type of the request body. A missing type and a form type both count as JSON,
+ * so that `curl -d '{}'` works without a `Content-Type` header.
+ */
+export function bodyContentType(ctx: RequestContext): string {
+  const contentType = ctx.get("content-type").trim();
+  return contentType === "" || isFormType(contentType) ? "application/json" : contentType;
 }

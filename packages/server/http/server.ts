@@ -11,7 +11,7 @@ import { DndError, type DndErrorCode, invalidArgument } from "@dnd/api";
 import { formatHostPort } from "@dnd/gossip";
 import type { NodeSettings } from "../options.ts";
 import { ClientCa } from "./client_ca.ts";
-import { STALL_TIMEOUT_MS } from "./limits/resource_limits.ts";
+import { STALL_TIMEOUT_MS } from "./limits/connections.ts";
 import { rawProblemResponse } from "./problem.ts";
 
 const KEEP_ALIVE_TIMEOUT_MS = 75_000;
@@ -26,9 +26,6 @@ const TOO_MANY_CONNECTIONS = new DndError(
 
 /** How many connections the kernel queues. Node's default of 511 overflows in ordinary bursts. */
 const ACCEPT_BACKLOG = 4_096;
-
-/** A pipeline counts as moving for this long after one of its responses has been flushed. */
-const PIPELINE_PROGRESS_MS = 5_000;
 
 /** Closing a socket with unread data resets it, so the client first gets time to read its error. */
 const LINGER_MS = 1_000;
@@ -74,8 +71,9 @@ export class HttpServer {
   readonly #sockets = new Set<Duplex>();
   /** The response to the latest request of each connection, until it has been flushed. */
   readonly #pendingResponses = new Map<Duplex, http.ServerResponse>();
-  /** When each connection last flushed a response that had others waiting behind it. */
-  readonly #pipelineAdvancedAt = new WeakMap<Duplex, number>();
+  /** The connections that carry HTTP: with TLS, these wrap the TCP connections. */
+  readonly #httpSockets = new Set<Duplex>();
+  #isReadingPaused = false;
   #isClosing = false;
 
   constructor(listener: RequestListener, options: HttpServerOptions) {
@@ -96,15 +94,14 @@ export class HttpServer {
       this.#server.closeIdleConnections();
     });
     this.#server.on(tls === undefined ? "connection" : "secureConnection", (socket: Duplex) => {
-      socket.on("close", () => this.#pendingResponses.delete(socket));
+      this.#httpSockets.add(socket);
+      socket.on("close", () => {
+        this.#httpSockets.delete(socket);
+        this.#pendingResponses.delete(socket);
+      });
     });
 
     this.#server.on("clientError", (error: NodeJS.ErrnoException, socket: Duplex) => {
-      // Backpressure can pause a connection halfway through the headers of a later request.
-      if (error.code === "ERR_HTTP_REQUEST_TIMEOUT" && this.#isPipelineMoving(socket)) {
-        return;
-      }
-
       if (error.code !== "ECONNRESET" && this.#canRespond(socket)) {
         rejectConnection(socket, rawProblemResponse(translateClientError(error), getNodeId()));
       } else if (!socket.writableEnded) {
@@ -113,6 +110,11 @@ export class HttpServer {
     });
 
     this.#server.prependListener("request", ({ socket }, response) => {
+      if (socket.destroyed) {
+        this.#pauseReading();
+        return;
+      }
+
       if (this.#isClosing) {
         response.setHeader("Connection", "close");
       }
@@ -120,8 +122,6 @@ export class HttpServer {
       response.on("close", () => {
         if (this.#pendingResponses.get(socket) === response) {
           this.#pendingResponses.delete(socket);
-        } else {
-          this.#pipelineAdvancedAt.set(socket, performance.now());
         }
       });
     });
@@ -182,9 +182,23 @@ export class HttpServer {
     this.#server.close();
   }
 
-  #isPipelineMoving(socket: Duplex): boolean {
-    const advancedAt = this.#pipelineAdvancedAt.get(socket) ?? -Infinity;
-    return performance.now() - advancedAt < PIPELINE_PROGRESS_MS;
+  /**
+   * Stops reading from all connections until the event-loop iteration ends. Node.js parses all the
+   * data that it has read, even after the connection was closed for pipelining too deeply, and keeps
+   * those thousands of requests until then. A few hundred such connections would take gigabytes.
+   */
+  #pauseReading(): void {
+    if (this.#isReadingPaused) {
+      return;
+    }
+
+    const sockets = [...this.#httpSockets].filter((socket) => !socket.isPaused());
+    sockets.forEach((socket) => socket.pause());
+    this.#isReadingPaused = true;
+    setImmediate(() => {
+      this.#isReadingPaused = false;
+      sockets.forEach((socket) => socket.resume());
+    });
   }
 
   /** Whether the client would not mistake an error for the response to an earlier request. */

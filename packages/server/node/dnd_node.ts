@@ -1,21 +1,28 @@
 import type { RequestListener } from "node:http";
 import type * as client from "@dnd/api";
-import { checkIncrementOptions, DndError, encodePatch, encodeValue } from "@dnd/api";
+import {
+  checkAmount,
+  checkIncrementOptions,
+  hasCode,
+  DndError,
+  encodePatch,
+  encodeValue,
+} from "@dnd/api";
 import { runUpdate } from "@dnd/async";
+import type { WriteResult } from "@dnd/replication";
 import pLimit from "p-limit";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
-import { incrementKey, patchKey } from "../services/atomic.ts";
-import { importLines, toExportLine } from "../services/backup.ts";
+import { exportLines, importLines } from "../services/backup.ts";
 import { runBatch } from "../services/batch.ts";
 import type { ChangeLog } from "../services/change_log.ts";
 import { describeCluster, forgetMember, joinCluster } from "../services/cluster.ts";
 import { DEFAULT_TIMEOUT_MS, withDeadline } from "../services/deadline.ts";
 import { explainKey } from "../services/explain.ts";
 import { toDecodedItem } from "../services/item.ts";
-import { deleteKey, getEntry, putValue, touchKey } from "../services/kv.ts";
 import { deletePrefix, listPage, scanEntries } from "../services/list.ts";
 import type { Metrics } from "../metrics/metrics.ts";
 import { describeRing, updateRing } from "../services/ring.ts";
+import { checkValueSize } from "../services/validation.ts";
 import { watchEvents } from "../services/watch.ts";
 import {
   toBatchResult,
@@ -98,12 +105,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     options: client.PutOptions = {},
   ): Promise<client.WriteResult> {
     checkKeyType(key);
-    const encoded = encodeValue(value, options.contentType);
-    const result = await withDeadline(
-      (signal) => putValue(this.#core, { key, ...encoded }, { ...options, signal }),
-      options,
-    );
-    return toWriteResult(result);
+    return toWriteResult(await this.#write(key, value, options));
   }
 
   async get<T = unknown>(key: string, options?: client.ReadOptions): Promise<T | undefined> {
@@ -117,7 +119,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   ): Promise<client.Item<T> | undefined> {
     checkKeyType(key);
     const entry = await withDeadline(
-      (signal) => getEntry(this.#core, key, { r: options.r, signal }),
+      (signal) => this.#core.replicator.read(key, { r: options.r, signal }),
       options,
     );
     return entry && toDecodedItem<T>(entry, { raw: options.raw });
@@ -126,7 +128,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   async delete(key: string, options: client.WriteOptions = {}): Promise<client.DeleteResult> {
     checkKeyType(key);
     const result = await withDeadline(
-      (signal) => deleteKey(this.#core, key, { ...options, signal }),
+      (signal) => this.#core.replicator.write({ key }, { ...options, signal }),
       options,
     );
     return { ...toWriteResult(result), existed: result.existed };
@@ -137,11 +139,18 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     options: client.TouchOptions = {},
   ): Promise<client.WriteResult | undefined> {
     checkKeyType(key);
-    const result = await withDeadline(
-      (signal) => touchKey(this.#core, key, { ...options, signal }),
-      options,
-    );
-    return result && toWriteResult(result);
+    try {
+      const result = await withDeadline(
+        (signal) => this.#core.replicator.touch(key, { ...options, signal }),
+        options,
+      );
+      return toWriteResult(result);
+    } catch (error) {
+      if (hasCode(error, "not-found")) {
+        return undefined;
+      }
+      throw error;
+    }
   }
 
   async increment(
@@ -150,8 +159,10 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   ): Promise<client.UpdateResult<number>> {
     checkKeyType(key);
     checkIncrementOptions(options);
+    const { by = 1, ttlMs, w } = options;
+    checkAmount(by);
     const result = await withDeadline(
-      (signal) => incrementKey(this.#core, { key, by: options.by }, { ...options, signal }),
+      (signal) => this.#core.replicator.increment({ key, by }, { ttlMs, w, signal }),
       options,
     );
     return toUpdateResult(result);
@@ -163,9 +174,11 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     options: client.PatchOptions = {},
   ): Promise<client.UpdateResult<T>> {
     checkKeyType(key);
-    const request = { key, patch: encodePatch(patch) };
+    const { maxValueBytes } = this.#core.settings;
+    const request = { key, patch: encodePatch(patch), maxValueBytes };
+    checkValueSize(request.patch, maxValueBytes);
     const result = await withDeadline(
-      (signal) => patchKey(this.#core, request, { ...options, signal }),
+      (signal) => this.#core.replicator.patch(request, { ...options, signal }),
       options,
     );
     return toUpdateResult(result, options);
@@ -177,11 +190,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     options: client.UpdateOptions = {},
   ): Promise<client.UpdateResult<T>> {
     const write = async (value: unknown, writeOptions: client.PutOptions) => {
-      const entry = { key, ...encodeValue(value, writeOptions.contentType) };
-      const result = await withDeadline(
-        (signal) => putValue(this.#core, entry, { ...writeOptions, keepTtl: true, signal }),
-        writeOptions,
-      );
+      const result = await this.#write(key, value, { ...writeOptions, keepTtl: true });
       return { ...toWriteResult(result), ...toExpiry(result) };
     };
 
@@ -263,11 +272,8 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     return withDeadline(() => explainKey(this.#core, key), options);
   }
 
-  async *export(options: client.ExportOptions = {}): AsyncGenerator<client.ExportLine, void> {
-    const chunks = scanEntries(this.#core, options.prefix ?? "", { ...options, values: true });
-    for await (const entries of chunks) {
-      yield* entries.map(toExportLine);
-    }
+  export(options: client.ExportOptions = {}): AsyncGenerator<client.ExportLine, void> {
+    return exportLines(this.#core, options.prefix ?? "", options);
   }
 
   /** Stores the lines of an export. `timeoutMs` applies to each batch of up to 500 lines. */
@@ -324,6 +330,20 @@ export class DndNode implements client.KeyValue, client.AdminApi {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #write(
+    key: string,
+    value: unknown,
+    options: client.PutOptions & { keepTtl?: boolean },
+  ): Promise<WriteResult> {
+    const { replicator, settings } = this.#core;
+    const { bytes, contentType } = encodeValue(value, options.contentType);
+    checkValueSize(bytes, settings.maxValueBytes);
+    return withDeadline(
+      (signal) => replicator.write({ key, value: bytes, contentType }, { ...options, signal }),
+      options,
+    );
   }
 
   async #close(reason?: DndError): Promise<void> {

@@ -18,8 +18,8 @@ import type { Operation } from "./batch.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
 import { toDndError } from "./errors.ts";
 import { decodeBytes, toItem } from "./item.ts";
-import { checkValueSize } from "./kv.ts";
-import { type JsonLimits, parseJson, validate } from "./validation.ts";
+import { scanEntries } from "./list.ts";
+import { checkValueSize, type JsonLimits, parseJson, validate } from "./validation.ts";
 
 /** An import writes a batch as soon as it reaches either of these limits. */
 const MAX_BATCH_LINES = 500;
@@ -45,8 +45,18 @@ export const exportLineSchema = z.union([
   z.strictObject({ dnd: z.literal("end"), entries: z.int() }),
 ]);
 
-/** Converts an entry, which must include its value, to a line of an export. */
-export function toExportLine(entry: ListedEntry): ExportLine {
+/** Yields a line for each entry with a key prefix. `timeoutMs` applies to each page of entries. */
+export async function* exportLines(
+  core: Core,
+  prefix: string,
+  options?: CallOptions,
+): AsyncGenerator<ExportLine, void> {
+  for await (const entries of scanEntries(core, prefix, { ...options, values: true })) {
+    yield* entries.map(toExportLine);
+  }
+}
+
+function toExportLine(entry: ListedEntry): ExportLine {
   const { key, version, contentType, expiresAt } = toItem(entry);
   const { encoding, value } = bytesToText(entry.value ?? new Uint8Array());
 
@@ -149,7 +159,7 @@ export async function importLines(
 function parseEntryLine({ settings, map }: Core, text: string): Operation {
   const line = validate(exportEntrySchema, parseJson(text, LINE_LIMITS));
   const bytes = decodeBytes(line);
-  checkValueSize(bytes, settings);
+  checkValueSize(bytes, settings.maxValueBytes);
   const value = encodeValue(bytes, line.contentType);
   const ttlMs = line.expires === undefined ? undefined : Date.parse(line.expires) - map.clock.now();
   return { op: "put", key: line.key, value: () => value, ttlMs };

@@ -1,13 +1,12 @@
 import { setImmediate } from "node:timers/promises";
-import { DndError, type EncodedValue, hasCode } from "@dnd/api";
+import { checkAmount, DndError, type EncodedValue, hasCode } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import type { ReadOptions, WriteOptions, WriteResult } from "@dnd/replication";
 import { checkKey } from "@dnd/store/replica";
 import pLimit from "p-limit";
 import type { Core } from "../node/core.ts";
-import { incrementKey, patchKey } from "./atomic.ts";
 import { keyNotFoundError, toDndError } from "./errors.ts";
-import { deleteKey, getEntry, putValue, touchKey } from "./kv.ts";
+import { checkValueSize } from "./validation.ts";
 
 export const MAX_OPERATIONS = 1000;
 
@@ -15,7 +14,7 @@ export const MAX_OPERATIONS = 1000;
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 
 /** The approximate memory use of a running operation, apart from its value. */
-export const OPERATION_WORKING_BYTES = 8 * 1024;
+const OPERATION_WORKING_BYTES = 8 * 1024;
 
 /** A batch yields to the event loop after starting this many operations. */
 const OPERATIONS_PER_TICK = 50;
@@ -62,14 +61,7 @@ export interface OperationResult {
   error?: DndError;
 }
 
-interface BatchOptions extends ReadOptions, WriteOptions {
-  /** Schedules the operations that load a value. Default: a fixed number run at a time. */
-  limitReads?: (read: () => Promise<OperationResult>) => Promise<OperationResult>;
-  /** Receives the entry of each get, which the result then omits. Throwing fails the get. */
-  takeEntry?: (entry: Entry, operation: Operation) => void;
-  /** Returns whether a patched document of this size may be kept in the results. Default: yes. */
-  reserveDocument?: (bytes: number) => boolean;
-}
+type BatchOptions = ReadOptions & Pick<WriteOptions, "w">;
 
 /**
  * Runs operations concurrently, so that their writes share disk flushes. Operations on the same key
@@ -90,45 +82,40 @@ export async function runBatch(
     );
   }
 
+  // The size of a value is unknown until it has been read, so only as many are read at a time as
+  // would fit into the rest of the response.
   let remainingBytes = MAX_RESPONSE_BYTES;
-  const checkResponseSize = () => {
+  const readConcurrency = () =>
+    Math.max(1, Math.floor(remainingBytes / core.settings.maxValueBytes));
+  const limitReads = pLimit(readConcurrency());
+
+  const addToResponse = (bytes: number) => {
+    remainingBytes -= bytes;
+    limitReads.concurrency = readConcurrency();
     if (remainingBytes < 0) {
-      throw new DndError(
-        "body-too-large",
-        `The batch response would exceed ${MAX_RESPONSE_BYTES} bytes: read this key separately`,
-      );
+      const message = `The batch response would exceed ${MAX_RESPONSE_BYTES} bytes: read this key separately`;
+      throw new DndError("body-too-large", message);
     }
   };
 
   const run = async (operation: Operation): Promise<OperationResult> => {
     try {
-      if (operation.op === "increment") {
-        return await runOperation(core, operation, options);
-      }
-      if (operation.op === "patch") {
-        // The patch has been applied, so a full response drops the document instead of failing.
+      if (operation.op === "get") {
+        // Once the response is full, the remaining keys are not even read.
+        addToResponse(0);
         const result = await runOperation(core, operation, options);
-        const bytes = result.write?.entry.value?.length ?? 0;
-        if (bytes > remainingBytes || options.reserveDocument?.(bytes) === false) {
-          return withoutValue(result);
-        }
-        remainingBytes -= bytes;
+        addToResponse(result.entry?.value?.length ?? 0);
         return result;
-      }
-      if (operation.op !== "get") {
-        return withoutValue(await runOperation(core, operation, options));
       }
 
-      // Once the response is full, the remaining keys are not even read.
-      checkResponseSize();
       const result = await runOperation(core, operation, options);
-      remainingBytes -= result.entry?.value?.length ?? 0;
-      checkResponseSize();
-      if (options.takeEntry === undefined || result.entry === undefined) {
+      const bytes = result.write?.entry.value?.length ?? 0;
+      // A patch has been applied by now, so a full response drops the document instead of failing.
+      if (operation.op === "patch" && bytes <= remainingBytes) {
+        addToResponse(bytes);
         return result;
       }
-      options.takeEntry(result.entry, operation);
-      return { status: result.status };
+      return operation.op === "increment" ? result : withoutValue(result);
     } catch (thrown) {
       const error = toDndError(thrown);
       // If the caller has cancelled the batch, the remaining operations are not failures.
@@ -139,8 +126,6 @@ export async function runBatch(
     }
   };
 
-  // The size of a value is unknown until it has been read, so few are read at a time.
-  const limitReads = options.limitReads ?? pLimit(readConcurrency(core));
   const runWithinLimit = (operation: Operation) =>
     readsValue(operation) ? limitReads(() => run(operation)) : run(operation);
 
@@ -164,18 +149,19 @@ function isCancelled(signal: AbortSignal | undefined): boolean {
   return signal?.aborted === true && !hasCode(signal.reason, "timeout");
 }
 
-/** Returns the most values that a batch may read at a time. */
-export function maxConcurrentReads(core: Core, operations: readonly OperationKind[]): number {
-  return Math.min(operations.filter(readsValue).length, readConcurrency(core));
+/** Estimates the most memory that a batch can take, in bytes, apart from its first value. */
+export function batchWorkingBytes(
+  { settings }: Core,
+  operations: readonly OperationKind[],
+): number {
+  const furtherReads = Math.max(0, operations.filter(readsValue).length - 1);
+  const valueBytes = Math.min(furtherReads * settings.maxValueBytes, MAX_RESPONSE_BYTES);
+  return operations.length * OPERATION_WORKING_BYTES + valueBytes;
 }
 
 /** Whether an operation loads the stored value. A plain put or delete needs only its version. */
 function readsValue({ op, ifMatch, ifNoneMatch }: OperationKind): boolean {
   return (op !== "put" && op !== "delete") || ifMatch !== undefined || ifNoneMatch !== undefined;
-}
-
-function readConcurrency({ settings }: Core): number {
-  return Math.max(1, Math.floor(MAX_RESPONSE_BYTES / settings.maxValueBytes));
 }
 
 /** A touch returns the whole entry, which the batch must not keep until it ends. */
@@ -184,7 +170,7 @@ function withoutValue({ status, write }: OperationResult): OperationResult {
 }
 
 async function runOperation(
-  core: Core,
+  { replicator, settings: { maxValueBytes } }: Core,
   operation: Operation,
   { r, w, signal }: BatchOptions,
 ): Promise<OperationResult> {
@@ -201,35 +187,35 @@ async function runOperation(
 
   switch (operation.op) {
     case "get": {
-      const entry = await getEntry(core, key, options);
+      const entry = await replicator.read(key, options);
       if (entry === undefined) {
         throw keyNotFoundError(key);
       }
       return { status: 200, entry };
     }
     case "put": {
+      const { bytes: value, contentType } = operation.value();
+      checkValueSize(value, maxValueBytes);
       const putOptions = { ...options, keepTtl: operation.keepTtl };
       return {
         status: 200,
-        write: await putValue(core, { key, ...operation.value() }, putOptions),
+        write: await replicator.write({ key, value, contentType }, putOptions),
       };
     }
-    case "increment":
-      return { status: 200, write: await incrementKey(core, operation, options) };
-    case "patch":
-      return {
-        status: 200,
-        write: await patchKey(core, { key, patch: operation.patch() }, options),
-      };
+    case "increment": {
+      const { by = 1 } = operation;
+      checkAmount(by);
+      return { status: 200, write: await replicator.increment({ key, by }, { ttlMs, w, signal }) };
+    }
+    case "patch": {
+      const patch = operation.patch();
+      checkValueSize(patch, maxValueBytes);
+      return { status: 200, write: await replicator.patch({ key, patch, maxValueBytes }, options) };
+    }
     case "delete":
-      return { status: 204, write: await deleteKey(core, key, options) };
-    case "touch": {
-      const write = await touchKey(core, key, options);
-      if (write === undefined) {
-        throw keyNotFoundError(key);
-      }
-      return { status: 200, write };
-    }
+      return { status: 204, write: await replicator.write({ key }, options) };
+    case "touch":
+      return { status: 200, write: await replicator.touch(key, options) };
     default: {
       const name = JSON.stringify((operation as Operation).op);
       throw new DndError(

@@ -1,6 +1,29 @@
 import assert from "node:assert/strict";
+import { setImmediate } from "node:timers/promises";
 import type { BatchOperation } from "@dnd/api";
+import type { Core } from "../node/core.ts";
 import { createNode } from "../node/create_node.ts";
+import { batchWorkingBytes, type Operation, runBatch } from "./batch.ts";
+
+describe("runBatch", () => {
+  it("loads at most one value more than its estimate covers", async () => {
+    const value = new Uint8Array(1024 * 1024);
+    let loadedBytes = 0;
+    const read = (key: string) => {
+      loadedBytes += value.length;
+      return setImmediate({ key, value });
+    };
+    const core = {
+      replicator: { read },
+      settings: { maxValueBytes: value.length },
+    } as unknown as Core;
+    const gets = Array.from({ length: 50 }, (_, key): Operation => ({ op: "get", key: `${key}` }));
+
+    await runBatch(core, gets);
+
+    assert.ok(loadedBytes <= batchWorkingBytes(core, gets) + value.length, `${loadedBytes} bytes`);
+  });
+});
 
 describe("DndNode.batch", () => {
   it("reports malformed operations as not applied, and runs the rest", async () => {

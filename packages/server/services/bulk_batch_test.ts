@@ -12,7 +12,7 @@ describe("an import on an overloaded node", () => {
         throw new DndError("too-many-requests", "Overloaded");
       }
       stored.push(key + Buffer.from(value).toString());
-      return Promise.resolve({});
+      return Promise.resolve({ entry: { key } });
     };
     const core = { replicator: { write }, settings: { maxValueBytes: 100 } } as unknown as Core;
     const lines = ["a", "b", "a"].map((key, index) => JSON.stringify({ key, value: `${index}` }));

@@ -88,7 +88,7 @@ export function toWireValue(
 }
 
 /** Unlike `Buffer.from(bytes)`, this does not copy. */
-function asBuffer({ buffer, byteOffset, length }: Uint8Array): Buffer {
+export function asBuffer({ buffer, byteOffset, length }: Uint8Array): Buffer {
   return Buffer.from(buffer, byteOffset, length);
 }
 

@@ -8,16 +8,14 @@ const MAX_LISTED_FIELDS = 5;
 /** Far above the limit for values, so that a deep value fails only its own operation. */
 const MAX_DOCUMENT_DEPTH = 200_000;
 
-/** Otherwise zod describes every invalid element of an array, of which there may be millions. */
-const STOP_AT_FIRST_ISSUE: z.core.ParseContextInternal<z.core.$ZodIssue> = { abortEarly: true };
-
 /**
- * Validates untrusted input against a schema, and returns the parsed value.
+ * Validates untrusted input against a schema, and returns the parsed value. zod describes every
+ * invalid element of an array, so a schema for a large input must limit its arrays first.
  *
  * @throws {DndError} `invalid-argument`, naming the first invalid field
  */
 export function validate<T>(schema: z.ZodType<T>, input: unknown): T {
-  const result = schema.safeParse(input, STOP_AT_FIRST_ISSUE);
+  const result = schema.safeParse(input);
   if (result.success) {
     return result.data;
   }
@@ -25,6 +23,18 @@ export function validate<T>(schema: z.ZodType<T>, input: unknown): T {
   const [issue] = result.error.issues;
   const message = issue === undefined ? result.error.message : describeIssue(issue, input);
   throw new DndError("invalid-argument", message);
+}
+
+/**
+ * Call this before validating an untrusted value, because validating JSON means parsing it.
+ *
+ * @throws {DndError} `value-too-large` if the value exceeds the `maxValueBytes` setting
+ */
+export function checkValueSize(bytes: Uint8Array, maxValueBytes: number): void {
+  if (bytes.length > maxValueBytes) {
+    const message = `Cannot store a value of ${bytes.length} bytes: the limit is ${maxValueBytes} bytes`;
+    throw new DndError("value-too-large", message);
+  }
 }
 
 /** The limit on the cost of parsing a JSON text. */

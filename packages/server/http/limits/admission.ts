@@ -1,89 +1,87 @@
 // Admission control: excess requests are rejected before they start, so that the accepted ones
 // stay fast.
 //
-// A request starts when its lane has a free slot, the byte budget has room for it, and the current
-// event-loop iteration has not run for too long. Otherwise it waits in its lane's queue. Lanes are
-// bulkheads: requests that wait for an unavailable quorum cannot use up the slots or the memory of
-// requests that need only one replica.
+// A request starts when its lane has a free slot, the byte budget has room for its cost, and the
+// current event-loop iteration has not run for too long. Otherwise it waits in its lane's queue.
 //
 // Queue length cannot distinguish a burst, which should be absorbed, from overload, which should
 // be shed. As in CoDel (Nichols and Jacobson, "Controlling Queue Delay", 2012), the signal is a
 // standing delay: a lane is overloaded if requests keep arriving while its oldest one is overdue.
+import { DndError } from "@dnd/api";
 import type { Lease } from "./byte_budget.ts";
 
-/** The limits that {@linkcode Admission} enforces. */
-export interface AdmissionLimits {
-  /** The most requests that may wait in one lane. */
-  queueCapacity: number;
-  /** A request is overdue after waiting this long. */
-  targetDelayMs: number;
-  /** The burst allowance is restored after this long without a late arrival. */
-  recoveryMs: number;
-  /** A request that has not started after this long is rejected. */
-  maxDelayMs: number;
-  /** After this long, no more requests are started until the event loop has polled for I/O. */
-  timeSliceMs: number;
-  /** How long requests may be held back so that pending connections are accepted. */
-  acceptPauseMs: number;
-  /** Estimates are capped at this size, so that any request can start on an idle node. */
-  maxEstimateBytes: number;
-  /**
-   * The most that queued requests may hold while they wait for more memory. Without this limit,
-   * their bodies could fill the budget, and none of them could ever start. Together with
-   * `maxEstimateBytes`, it must fit into the part of the budget that large requests may use.
-   */
-  maxQueuedBytes: number;
-}
+const MIB = 1024 * 1024;
 
-export const ADMISSION_LIMITS: AdmissionLimits = {
-  queueCapacity: 4_096,
+export const ADMISSION_LIMITS = {
+  /** A request is overdue after waiting this long. */
   targetDelayMs: 100,
+  /** How many requests per slot may arrive behind an overdue one before a lane sheds load. */
+  burstPerSlot: 8,
+  /** That allowance is restored after this long without a late arrival. */
   recoveryMs: 2_000,
+  /** A request that has not started after this long is rejected. */
   maxDelayMs: 5_000,
+  /** After this long, no more requests are started until the event loop has polled for I/O. */
   timeSliceMs: 10,
+  /** How long requests may be held back so that pending connections are accepted. */
   acceptPauseMs: 100,
-  maxEstimateBytes: 48 * 1024 * 1024,
-  maxQueuedBytes: 48 * 1024 * 1024,
+  /** The total cost of the running requests of a lane, so that a stuck one leaves room. */
+  maxLaneBytes: 64 * MIB,
+  /** No lease is enlarged beyond this size, so that any request can start on an idle node. */
+  maxLeaseBytes: 48 * MIB,
+  /** The total of the bodies that wait for more memory, which could otherwise take all of it. */
+  maxQueuedBytes: 48 * MIB,
 };
 
 /** How often queues are checked for expired requests, and for memory that was freed. */
 const SWEEP_INTERVAL_MS = 25;
 
-/** Identifies a group of requests that compete with each other. */
-export interface LaneSpec {
+/**
+ * The errors of rejected requests, by their reason in the metrics. They are shared, because creating
+ * an error would cost more than the rejection.
+ */
+export const REJECTIONS = {
+  overloaded: new DndError(
+    "too-many-requests",
+    "The node is overloaded; retry later, or use another node",
+  ),
+  "queue-timeout": new DndError(
+    "too-many-requests",
+    "The node is too busy to start the request in time; retry later",
+  ),
+  memory: new DndError(
+    "too-many-requests",
+    "The node has no memory to spare for a request of this size; retry later",
+  ),
+};
+
+/** A group of requests that share a queue. */
+export interface Lane {
   name: string;
-  /** How many of its requests may run at once. */
-  concurrency: number;
-  /** How many requests may arrive late, behind an overdue one, before the lane sheds load. */
-  burstSize: number;
-  /** Limits the total `workingBytes` of its running requests, unless only one is running. */
-  maxWorkingBytes?: number;
+  maxRunning: number;
 }
 
 export interface AdmissionRequest {
-  lane: LaneSpec;
+  lane: Lane;
   lease: Lease;
   /** The memory that the request needs while it runs, in addition to what its lease holds. */
-  workingBytes: number;
+  costBytes: number;
   /** The client's own deadline, if it has one. */
-  timeoutMs?: number | undefined;
+  timeoutMs?: number;
   /** Whether the client has gone, in which case the request is dropped. */
   isAbandoned: () => boolean;
 }
 
-/** Why a request was not started. */
-export type RejectionReason = "overloaded" | "queue-timeout" | "abandoned";
-
-interface Waiter extends AdmissionRequest {
+interface Waiter {
+  request: AdmissionRequest;
   queuedAt: number;
   start: () => void;
-  reject: (reason: RejectionReason) => void;
+  reject: (error: DndError) => void;
 }
 
-interface Lane {
+interface LaneState {
   running: number;
-  /** The total of the running requests. */
-  workingBytes: number;
+  runningBytes: number;
   queue: Waiter[];
   /** How many requests have recently arrived behind an overdue one. */
   lateArrivals: number;
@@ -92,244 +90,192 @@ interface Lane {
 
 /** Decides when each request starts, or that it is rejected. */
 export class Admission {
-  readonly #limits: AdmissionLimits;
-  readonly #createError: (reason: RejectionReason) => Error;
-  readonly #lanes = new Map<string, Lane>();
+  readonly #limits: typeof ADMISSION_LIMITS;
+  readonly #lanes = new Map<string, LaneState>();
+  /** The lanes whose queues are not empty, in the order of their turns. */
+  readonly #backlog = new Set<LaneState>();
   #sliceStartedAt: number | undefined;
-  /** When the current run of iterations that each accepted a connection began. */
-  #acceptingSince: number | undefined;
-  #hasJustAccepted = false;
-  #isShedding = false;
+  #lastStartAt = 0;
+  #hasAcceptedConnection = false;
   #sweepTimer: NodeJS.Timeout | undefined;
 
-  /** @param createError is called once for each rejected request */
-  constructor(
-    createError: (reason: RejectionReason) => Error,
-    limits: AdmissionLimits = ADMISSION_LIMITS,
-  ) {
-    this.#createError = createError;
+  constructor(limits = ADMISSION_LIMITS) {
     this.#limits = limits;
-  }
-
-  /** Whether some lane has been overloaded since the queues were last empty. */
-  get isShedding(): boolean {
-    return this.#isShedding;
   }
 
   /** The number of requests that are waiting to start. */
   get queuedCount(): number {
-    return [...this.#lanes.values()].reduce((count, { queue }) => count + queue.length, 0);
+    return [...this.#backlog].reduce((count, { queue }) => count + queue.length, 0);
+  }
+
+  /** Records the arrival of a request, and returns whether its lane is overloaded. */
+  shouldShed(lane: Lane): boolean {
+    const { targetDelayMs, recoveryMs, burstPerSlot } = this.#limits;
+    const state = this.#stateOf(lane);
+    const [oldest] = state.queue;
+    const now = performance.now();
+    if (oldest === undefined || now - oldest.queuedAt <= targetDelayMs) {
+      return false;
+    }
+
+    const hasRecovered = now - state.lastLateArrivalAt > recoveryMs;
+    state.lateArrivals = hasRecovered ? 1 : state.lateArrivals + 1;
+    state.lastLateArrivalAt = now;
+    return state.lateArrivals > burstPerSlot * lane.maxRunning;
   }
 
   /**
-   * Records the arrival of a request. Call this before spending anything on it, such as reading its
-   * body.
+   * Calls `work` once the request is admitted.
    *
-   * @returns whether its lane is overloaded, in which case the request should be rejected
+   * @throws {DndError} `too-many-requests`, without having called `work`
    */
-  shouldShed(spec: LaneSpec): boolean {
-    const { targetDelayMs, recoveryMs } = this.#limits;
-    const lane = this.#laneOf(spec);
-    const [oldest] = lane.queue;
-    if (oldest === undefined || performance.now() - oldest.queuedAt <= targetDelayMs) {
-      return false;
-    }
+  run(work: () => Promise<void>, request: AdmissionRequest): Promise<void> {
+    const state = this.#stateOf(request.lane);
+    const runInLane = async () => {
+      state.running++;
+      state.runningBytes += request.costBytes;
+      this.#lastStartAt = performance.now();
+      this.#openTimeSlice();
+      try {
+        await work();
+      } finally {
+        state.running--;
+        state.runningBytes -= request.costBytes;
+        this.#openTimeSlice();
+      }
+    };
 
-    const now = performance.now();
-    if (now - lane.lastLateArrivalAt > recoveryMs) {
-      lane.lateArrivals = 0;
+    if (state.queue.length === 0 && this.#tryReserve(state, request)) {
+      return runInLane();
     }
-    lane.lateArrivals++;
-    lane.lastLateArrivalAt = now;
-    if (lane.lateArrivals <= spec.burstSize) {
-      return false;
-    }
-
-    this.#isShedding = true;
-    return true;
-  }
-
-  /** Runs `work` once the request is admitted. If it is rejected, `work` is never called. */
-  run(request: AdmissionRequest, work: () => Promise<void>): Promise<void> {
-    const lane = this.#laneOf(request.lane);
-    if (lane.queue.length === 0 && this.#tryAcquire(lane, request)) {
-      return this.#runInLane(lane, request, work);
-    }
-    if (lane.queue.length >= this.#limits.queueCapacity) {
-      return Promise.reject(this.#createError("overloaded"));
+    if (!this.#mayQueue(request)) {
+      return Promise.reject(REJECTIONS.overloaded);
     }
 
     return new Promise((resolve, reject) => {
-      lane.queue.push({
-        ...request,
-        queuedAt: performance.now(),
-        start: () => resolve(this.#runInLane(lane, request, work)),
-        reject: (reason) => reject(this.#createError(reason)),
-      });
+      const start = () => resolve(runInLane());
+      state.queue.push({ request, queuedAt: performance.now(), start, reject });
+      this.#backlog.add(state);
       this.#sweepTimer ??= setInterval(() => this.#sweep(), SWEEP_INTERVAL_MS);
-      if (this.#missingBytes(request) > 0) {
-        this.#limitQueuedBytes();
-      }
     });
   }
 
   /**
    * Call this for each new connection. Node.js accepts only one per event-loop iteration, so under
    * load the others would wait in the kernel for seconds, including those of health checks. While
-   * connections keep arriving, requests are therefore held back, which keeps the iterations short.
+   * connections keep arriving, queued requests therefore wait, which keeps the iterations short.
    */
   connectionAccepted(): void {
-    this.#hasJustAccepted = true;
-    if (this.#acceptingSince === undefined) {
-      this.#acceptingSince = performance.now();
-      this.#pauseWhileAccepting(this.#acceptingSince);
-    }
+    this.#hasAcceptedConnection = true;
+    this.#openTimeSlice();
   }
 
-  #pauseWhileAccepting(since: number): void {
+  #stateOf({ name }: Lane): LaneState {
+    let state = this.#lanes.get(name);
+    if (state === undefined) {
+      state = { running: 0, runningBytes: 0, queue: [], lateArrivals: 0, lastLateArrivalAt: 0 };
+      this.#lanes.set(name, state);
+    }
+    return state;
+  }
+
+  #tryReserve({ running, runningBytes }: LaneState, request: AdmissionRequest): boolean {
+    const { timeSliceMs, maxLaneBytes } = this.#limits;
+    const sliceMs = performance.now() - (this.#sliceStartedAt ?? Infinity);
+    const exceedsShare = running > 0 && runningBytes + request.costBytes > maxLaneBytes;
+    if (sliceMs > timeSliceMs || running >= request.lane.maxRunning || exceedsShare) {
+      return false;
+    }
+    return request.lease.tryResize(request.lease.bytes + this.#missingBytes(request));
+  }
+
+  /** How much the lease of a request has to grow before the request can start. */
+  #missingBytes({ lease, costBytes }: AdmissionRequest): number {
+    return Math.max(0, Math.min(costBytes, this.#limits.maxLeaseBytes - lease.bytes));
+  }
+
+  #mayQueue(request: AdmissionRequest): boolean {
+    if (this.#missingBytes(request) === 0) {
+      return true;
+    }
+
+    let queuedBytes = request.lease.bytes;
+    for (const { queue } of this.#backlog) {
+      for (const { request: queued } of queue) {
+        queuedBytes += this.#missingBytes(queued) > 0 ? queued.lease.bytes : 0;
+      }
+    }
+    return queuedBytes <= this.#limits.maxQueuedBytes;
+  }
+
+  /** A time slice ends with the event-loop iteration. Queued requests then get their turn. */
+  #openTimeSlice(): void {
+    if (this.#sliceStartedAt !== undefined) {
+      return;
+    }
+
+    this.#sliceStartedAt = performance.now();
     setImmediate(() => {
-      const mayContinue = performance.now() - since < this.#limits.acceptPauseMs;
-      if (this.#hasJustAccepted && mayContinue) {
-        this.#hasJustAccepted = false;
-        this.#pauseWhileAccepting(since);
+      const mayPause = performance.now() - this.#lastStartAt < this.#limits.acceptPauseMs;
+      const isAccepting = this.#hasAcceptedConnection;
+      this.#hasAcceptedConnection = false;
+      this.#sliceStartedAt = undefined;
+
+      if (isAccepting && mayPause) {
+        this.#openTimeSlice();
       } else {
-        this.#acceptingSince = undefined;
         this.#startWaiters();
       }
     });
   }
 
-  #laneOf({ name }: LaneSpec): Lane {
-    let lane = this.#lanes.get(name);
-    if (lane === undefined) {
-      lane = { running: 0, workingBytes: 0, queue: [], lateArrivals: 0, lastLateArrivalAt: 0 };
-      this.#lanes.set(name, lane);
-    }
-    return lane;
-  }
-
-  async #runInLane(
-    lane: Lane,
-    { workingBytes }: AdmissionRequest,
-    work: () => Promise<void>,
-  ): Promise<void> {
-    lane.running++;
-    lane.workingBytes += workingBytes;
-    this.#openTimeSlice();
-    try {
-      await work();
-    } finally {
-      lane.running--;
-      lane.workingBytes -= workingBytes;
-      this.#openTimeSlice();
-    }
-  }
-
-  #tryAcquire(lane: Lane, request: AdmissionRequest): boolean {
-    const { lease, workingBytes } = request;
-    const { concurrency, maxWorkingBytes = Infinity } = request.lane;
-    const sliceMs =
-      this.#sliceStartedAt === undefined ? 0 : performance.now() - this.#sliceStartedAt;
-    const isLoopBusy = sliceMs > this.#limits.timeSliceMs || this.#acceptingSince !== undefined;
-    const exceedsShare = lane.running > 0 && lane.workingBytes + workingBytes > maxWorkingBytes;
-    if (isLoopBusy || lane.running >= concurrency || exceedsShare) {
-      return false;
-    }
-
-    const missingBytes = this.#missingBytes(request);
-    return missingBytes === 0 || lease.tryResize(lease.bytes + missingBytes);
-  }
-
-  /** How much the lease of a request has to grow before the request can start. */
-  #missingBytes({ lease, workingBytes }: AdmissionRequest): number {
-    return Math.max(0, Math.min(workingBytes, this.#limits.maxEstimateBytes - lease.bytes));
-  }
-
-  /** Enforces `maxQueuedBytes`, by rejecting the newest requests of the lane that holds most. */
-  #limitQueuedBytes(): void {
-    const heldBytes = (waiter: Waiter) => (this.#missingBytes(waiter) > 0 ? waiter.lease.bytes : 0);
-
-    while (true) {
-      const queues = [...this.#lanes.values()].map(({ queue }) => queue);
-      const sizes = queues.map((queue) => sum(queue.map(heldBytes)));
-      if (sum(sizes) <= this.#limits.maxQueuedBytes) {
-        return;
-      }
-      queues[sizes.indexOf(Math.max(...sizes))]?.pop()?.reject("overloaded");
-    }
-  }
-
-  /** A time slice ends with the event-loop iteration. Waiting requests then get their turn. */
-  #openTimeSlice(): void {
-    if (this.#sliceStartedAt === undefined) {
-      this.#sliceStartedAt = performance.now();
-      setImmediate(() => {
-        this.#sliceStartedAt = undefined;
-        this.#startWaiters();
-      });
-    }
-  }
-
   /** Takes requests from the lanes in turn, so that a busy lane cannot use every time slice. */
   #startWaiters(): void {
-    if (this.#sweepTimer === undefined) {
-      return;
-    }
-
-    let hasAdvanced = true;
-    while (hasAdvanced) {
-      hasAdvanced = false;
-      for (const [name, lane] of [...this.#lanes]) {
-        if (this.#advance(lane)) {
-          hasAdvanced = true;
-          this.#lanes.delete(name);
-          this.#lanes.set(name, lane);
+    // The loop reaches a lane again after it has been moved to the end of the set.
+    for (const state of this.#backlog) {
+      if (this.#advance(state)) {
+        this.#backlog.delete(state);
+        if (state.queue.length > 0) {
+          this.#backlog.add(state);
         }
       }
     }
   }
 
   /** Starts or drops the first request of a queue. Returns false if it has to keep waiting. */
-  #advance(lane: Lane): boolean {
-    const [next] = lane.queue;
-    if (next !== undefined && this.#rejectIfExpired(next)) {
-      lane.queue.shift();
+  #advance(state: LaneState): boolean {
+    const [next] = state.queue;
+    if (next === undefined || this.#rejectIfExpired(next)) {
+      state.queue.shift();
       return true;
     }
-    if (next === undefined || !this.#tryAcquire(lane, next)) {
+    if (!this.#tryReserve(state, next.request)) {
       return false;
     }
 
-    lane.queue.shift();
+    state.queue.shift();
     next.start();
     return true;
   }
 
-  #rejectIfExpired({ isAbandoned, queuedAt, timeoutMs = Infinity, reject }: Waiter): boolean {
-    if (isAbandoned()) {
-      reject("abandoned");
-      return true;
+  #rejectIfExpired({ request, queuedAt, reject }: Waiter): boolean {
+    const maxDelayMs = Math.min(this.#limits.maxDelayMs, request.timeoutMs ?? Infinity);
+    const hasExpired = request.isAbandoned() || performance.now() - queuedAt > maxDelayMs;
+    if (hasExpired) {
+      reject(REJECTIONS["queue-timeout"]);
     }
-    if (performance.now() - queuedAt > Math.min(this.#limits.maxDelayMs, timeoutMs)) {
-      reject("queue-timeout");
-      return true;
-    }
-    return false;
+    return hasExpired;
   }
 
   #sweep(): void {
-    for (const lane of this.#lanes.values()) {
-      lane.queue = lane.queue.filter((waiter) => !this.#rejectIfExpired(waiter));
+    for (const state of this.#backlog) {
+      state.queue = state.queue.filter((waiter) => !this.#rejectIfExpired(waiter));
     }
-    this.#startWaiters();
-    if (this.queuedCount === 0) {
+    this.#openTimeSlice();
+
+    if (this.#backlog.size === 0) {
       clearInterval(this.#sweepTimer);
       this.#sweepTimer = undefined;
-      this.#isShedding = false;
     }
   }
-}
-
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, number) => total + number, 0);
 }

@@ -1,20 +1,21 @@
-import { setImmediate } from "node:timers/promises";
 import { expect } from "chai";
-import {
-  Admission,
-  ADMISSION_LIMITS,
-  type AdmissionLimits,
-  type AdmissionRequest,
-} from "./admission.ts";
+import { Admission, ADMISSION_LIMITS, type AdmissionRequest, REJECTIONS } from "./admission.ts";
 import { BUDGET_LIMITS, ByteBudget } from "./byte_budget.ts";
 
 type SubmitOptions = Partial<AdmissionRequest> & { bodyBytes?: number };
 
-/** Each request resolves to "done" or to the reason for its rejection. */
-function createAdmission(limits: Partial<AdmissionLimits> = {}) {
+/**
+ * Each request resolves to "done" or to the reason for its rejection. No limit depends on time
+ * unless a test sets it.
+ */
+function createAdmission(limits: Partial<typeof ADMISSION_LIMITS> = {}) {
   const budget = new ByteBudget({ ...BUDGET_LIMITS, totalBytes: 100, headroomBytes: 0 });
-  const admission = new Admission((reason) => new Error(reason), {
+  const admission = new Admission({
     ...ADMISSION_LIMITS,
+    targetDelayMs: Infinity,
+    recoveryMs: Infinity,
+    maxDelayMs: Infinity,
+    timeSliceMs: Infinity,
     ...limits,
   });
 
@@ -27,18 +28,21 @@ function createAdmission(limits: Partial<AdmissionLimits> = {}) {
     const { bodyBytes = 0, ...request } = options;
     const lease = budget.lease(() => {});
     lease.forceResize(bodyBytes);
-    const lane = { name: "default", concurrency: 1, burstSize: 1 };
+    const lane = { name: "default", maxRunning: 1 };
     try {
       if (admission.shouldShed(request.lane ?? lane)) {
         return "overloaded";
       }
-      await admission.run(
-        { lane, lease, workingBytes: 0, isAbandoned: () => false, ...request },
-        work,
-      );
+      await admission.run(work, {
+        lane,
+        lease,
+        costBytes: 0,
+        isAbandoned: () => false,
+        ...request,
+      });
       return "done";
     } catch (error) {
-      return (error as Error).message;
+      return Object.entries(REJECTIONS).find(([, rejection]) => rejection === error)?.[0] ?? error;
     } finally {
       lease.release();
     }
@@ -51,12 +55,13 @@ const mustNotRun = () => Promise.reject(new Error("the request has started"));
 
 describe("Admission", () => {
   it("absorbs a burst, and starts its requests in order", async () => {
-    const { submit } = createAdmission({ targetDelayMs: Infinity });
+    const { submit } = createAdmission({ targetDelayMs: -1 });
+    const lane = { name: "default", maxRunning: 128 };
     const started: number[] = [];
     const indexes = Array.from({ length: 1000 }, (_, index) => index);
 
     const results = await Promise.all(
-      indexes.map((index) => submit(() => Promise.resolve(void started.push(index)))),
+      indexes.map((index) => submit(() => Promise.resolve(void started.push(index)), { lane })),
     );
 
     expect(new Set(results)).to.deep.equal(new Set(["done"]));
@@ -64,32 +69,19 @@ describe("Admission", () => {
   });
 
   it("sheds load once too many requests have arrived behind an overdue one", async () => {
-    const { submit, block, unblock } = createAdmission({ targetDelayMs: 0 });
-    const accepted = [submit(block), submit(finishAtOnce)];
-    await setImmediate();
-    accepted.push(submit(finishAtOnce));
+    const { submit, block, unblock } = createAdmission({ targetDelayMs: -1, burstPerSlot: 1 });
+    const accepted = [submit(block), submit(finishAtOnce), submit(finishAtOnce)];
 
     expect(await submit(mustNotRun)).to.equal("overloaded");
     unblock();
     expect(await Promise.all(accepted)).to.deep.equal(["done", "done", "done"]);
   });
 
-  it("rejects a request if its queue is full", async () => {
-    const { submit, block, unblock } = createAdmission({ queueCapacity: 1 });
-    void submit(block);
-    void submit(finishAtOnce);
-
-    expect(await submit(mustNotRun)).to.equal("overloaded");
-    unblock();
-  });
-
   it("serves one lane while another is stuck", async () => {
     const { submit, block, unblock } = createAdmission();
     void submit(block);
 
-    expect(
-      await submit(finishAtOnce, { lane: { name: "other", concurrency: 1, burstSize: 1 } }),
-    ).to.equal("done");
+    expect(await submit(finishAtOnce, { lane: { name: "other", maxRunning: 1 } })).to.equal("done");
     unblock();
   });
 
@@ -98,15 +90,15 @@ describe("Admission", () => {
     void submit(block);
 
     expect(await submit(mustNotRun, { timeoutMs: 1 })).to.equal("queue-timeout");
-    expect(await submit(mustNotRun, { isAbandoned: () => true })).to.equal("abandoned");
+    expect(await submit(mustNotRun, { isAbandoned: () => true })).to.equal("queue-timeout");
     unblock();
   });
 
   it("does not let queued bodies take the memory that their requests need to start", async () => {
-    const { submit, block, unblock } = createAdmission({ maxQueuedBytes: 50, maxDelayMs: 500 });
+    const { submit, block, unblock } = createAdmission({ maxQueuedBytes: 50 });
     void submit(block);
 
-    const request = { bodyBytes: 20, workingBytes: 30 };
+    const request = { bodyBytes: 20, costBytes: 30 };
     const results = Array.from({ length: 5 }, () => submit(finishAtOnce, request));
     unblock();
 
@@ -116,20 +108,20 @@ describe("Admission", () => {
   });
 
   it("leaves memory for other lanes while one is stuck", async () => {
-    const { submit, block, unblock } = createAdmission({ maxDelayMs: 500 });
-    const lane = { name: "stuck", concurrency: 10, burstSize: 10, maxWorkingBytes: 50 };
+    const { submit, block, unblock } = createAdmission({ maxLaneBytes: 50 });
+    const lane = { name: "stuck", maxRunning: 10 };
     for (let count = 0; count < 5; count++) {
-      void submit(block, { lane, workingBytes: 20 });
+      void submit(block, { lane, costBytes: 20 });
     }
 
-    const result = await submit(finishAtOnce, { workingBytes: 20 });
+    const result = await submit(finishAtOnce, { costBytes: 20 });
     unblock();
     expect(result).to.equal("done");
   });
 
   it("holds a request back until the budget has room for it", async () => {
     const { submit, block, unblock } = createAdmission();
-    const request = { lane: { name: "bulk", concurrency: 10, burstSize: 1 }, workingBytes: 60 };
+    const request = { lane: { name: "bulk", maxRunning: 10 }, costBytes: 60 };
     void submit(block, request);
 
     expect(await submit(mustNotRun, { ...request, timeoutMs: 1 })).to.equal("queue-timeout");

@@ -1,7 +1,7 @@
 import { expect } from "chai";
-import { type BudgetLimits, ByteBudget } from "./byte_budget.ts";
+import { type BUDGET_LIMITS, ByteBudget } from "./byte_budget.ts";
 
-const LIMITS: BudgetLimits = {
+const LIMITS: typeof BUDGET_LIMITS = {
   totalBytes: 1000,
   smallLeaseBytes: 10,
   headroomBytes: 200,
@@ -9,7 +9,7 @@ const LIMITS: BudgetLimits = {
   slowClientMs: 0,
 };
 
-function createBudget(limits: Partial<BudgetLimits> = {}) {
+function createBudget(limits: Partial<typeof LIMITS> = {}) {
   const budget = new ByteBudget({ ...LIMITS, ...limits });
   const disconnected: string[] = [];
   const open = (name: string, bytes = 0) => {
@@ -39,6 +39,17 @@ describe("ByteBudget", () => {
     expect(disconnected).to.deep.equal(["first"]);
   });
 
+  it("counts a wait from the client's latest progress", () => {
+    const { open, disconnected } = createBudget();
+    const reading = open("reading", 400);
+    reading.startWaiting();
+    open("stalled", 400).startWaiting();
+    reading.startWaiting();
+
+    expect(open("new").tryResize(100)).to.equal(true);
+    expect(disconnected).to.deep.equal(["stalled"]);
+  });
+
   it("tolerates slow clients that hold only a small share", () => {
     const { open, disconnected } = createBudget();
     open("slow export", 200).startWaiting();
@@ -62,23 +73,8 @@ describe("ByteBudget", () => {
     open("reader", 600).startWaiting();
 
     open("response", 600);
-    open("stream").startWaiting({ chunk: Buffer.alloc(100) });
 
     expect(disconnected).to.deep.equal([]);
-  });
-
-  it("charges a shared chunk once, until the last client has taken it", () => {
-    const { budget, open } = createBudget();
-    const chunk = Buffer.alloc(300);
-    const [first, second] = [open("first"), open("second")];
-
-    first.startWaiting({ chunk });
-    second.startWaiting({ chunk });
-    expect(budget.usedBytes).to.equal(300);
-    first.stopWaiting();
-    expect(budget.usedBytes).to.equal(300);
-    second.release();
-    expect(budget.usedBytes).to.equal(0);
   });
 
   it("does not charge a lease after its release", () => {
@@ -87,7 +83,7 @@ describe("ByteBudget", () => {
 
     lease.release();
     lease.forceResize(100);
-    lease.startWaiting({ chunk: Buffer.alloc(100) });
+    lease.startWaiting();
 
     expect(budget.usedBytes).to.equal(0);
   });

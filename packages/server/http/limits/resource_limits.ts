@@ -1,246 +1,211 @@
-// Applies the byte budget, admission control and the pipelining limit to HTTP requests.
-import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
-import type { Socket } from "node:net";
-import { DndError } from "@dnd/api";
+// Resource limits: the middleware that keeps a node's memory bounded, whatever its clients send.
+//
+// A client can make a node hold memory in three ways: by sending a body, by asking for work, and by
+// not reading the response. Limiting each request is not enough, because there may be thousands.
+// Four rules bound the total:
+//
+//   1. Every request holds a lease on one byte budget, from the first byte of its body until its
+//      response is flushed. A body is charged as it arrives, so merely declaring one costs nothing.
+//   2. A handler starts only once the budget has room for the cost that its route declares. It is
+//      never interrupted afterwards, so a 429 always means that the request had no effect.
+//   3. The size of a value is unknown until it has been read, so each handler may load one value
+//      for free, and only so many handlers run at once. The response to a read is dropped if it
+//      does not fit. The response to a write overdraws the budget, which stops further admissions.
+//   4. Memory that waits for a slow client is taken back when others need it, and the last part of
+//      the budget is kept for small requests. Otherwise a few idle sockets could hold all of it.
+//
+// A request that cannot start waits in a queue (admission.ts), and a queue that does not drain
+// rejects new requests before their bodies are read. Because a connection runs one request at a
+// time (connections.ts), the limit on connections bounds everything that the budget does not see.
+import { Readable } from "node:stream";
+import { type ConsistencyLevel, needsQuorum } from "@dnd/replication";
 import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
-import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";
 import type { Middleware, RequestContext } from "../request_context.ts";
-import { Admission, type RejectionReason } from "./admission.ts";
+import { parseHead, type Route } from "../route.ts";
+import { Admission, type Lane, REJECTIONS } from "./admission.ts";
 import { ByteBudget, type Lease } from "./byte_budget.ts";
-import { awaitedReplicas, laneFor, type RequestKind } from "./lanes.ts";
-import { Pipeline, PIPELINE_BUDGET_LIMITS } from "./pipelining.ts";
-import { PROGRESS_BYTES, trackProgress } from "./progress.ts";
-import { READ_AHEAD_BUDGET_LIMITS, ReadWindow, type ReadWindowLimits } from "./read_window.ts";
-import { SMALL_BODY_BYTES, UnreadBodies } from "./unread_bodies.ts";
+import { Connections } from "./connections.ts";
+import { readBody, readLines } from "./request_body.ts";
 
-/** A connection is closed if the node has waited this long for the client to send or read. */
-export const STALL_TIMEOUT_MS = 30_000;
+const MAX_RUNNING_REQUESTS = 128;
 
-/** Rejections share their errors, because creating one would cost more than the rejection. */
-const REJECTIONS = {
-  overloaded: new DndError(
-    "too-many-requests",
-    "The node is overloaded; retry later, or use another node",
-  ),
-  "queue-timeout": new DndError(
-    "too-many-requests",
-    "The node is too busy to start the request in time; retry later",
-  ),
-  memory: new DndError(
-    "too-many-requests",
-    "The node has no memory to spare for a request of this size; retry later",
-  ),
-};
+/** A larger body is copied for the log and for each replica, so few of them are handled at once. */
+const UPLOAD_THRESHOLD_BYTES = 256 * 1024;
+const MAX_RUNNING_UPLOADS = 8;
 
-const SHED_READ_BODY = JSON.stringify(toProblem(REJECTIONS.overloaded, { isWrite: false }));
-const SHED_WRITE_BODY = JSON.stringify(toProblem(REJECTIONS.overloaded, { isWrite: true }));
+/** A client has made progress each time it has read this much of a response. */
+const PROGRESS_BYTES = 1024 * 1024;
 
-interface AdmitOptions {
-  kind: RequestKind;
-  workingBytes: number;
-  timeoutMs: number | undefined;
-  handle: () => Promise<void>;
+/** The query parameters that determine how long a request may wait, and for whom. */
+interface WaitParameters {
+  r?: ConsistencyLevel;
+  w?: ConsistencyLevel;
+  timeout?: number;
 }
 
 /** The limits that all HTTP requests of one node share, on whichever port they arrive. */
 export class ResourceLimits {
-  readonly #metrics: LimitMetrics;
+  readonly connections: Connections;
+  readonly admission = new Admission();
   readonly #budget = new ByteBudget();
-  readonly #pipelineBudget = new ByteBudget(PIPELINE_BUDGET_LIMITS);
-  readonly #readAheadBudget = new ByteBudget(READ_AHEAD_BUDGET_LIMITS);
-  readonly #admission = new Admission((reason) => this.#rejection(reason));
-  readonly #pipelines = new WeakMap<Socket, Pipeline>();
-  readonly #unreadBodies = new UnreadBodies((socket) => this.#disconnect(socket, "stalled"));
+  readonly #metrics: LimitMetrics;
 
   constructor(metrics: LimitMetrics) {
+    this.connections = new Connections(metrics);
     this.#metrics = metrics;
     metrics.track({
-      bufferedBytes: () => this.#budget.usedBytes + this.#pipelineBudget.usedBytes,
-      queuedRequests: () => this.#admission.queuedCount,
+      bufferedBytes: () => this.#budget.usedBytes + this.connections.pipelinedBytes,
+      queuedRequests: () => this.admission.queuedCount,
     });
   }
 
-  /** Wraps a listener so that a pipelined request costs nothing more until it is its turn. */
-  holdPipelined(listener: RequestListener): RequestListener {
-    return (request, response) => {
-      if (response.socket !== null) {
-        listener(request, response);
-        return;
-      }
+  /** Returns the middleware that reads a request, and calls the route's handler when it may run. */
+  middleware(route: Route): Middleware {
+    return async (ctx) => {
+      ctx.state.routePath = route.path;
+      const head = parseHead(route, ctx);
+      const query = head.query as WaitParameters;
+      const lease = this.#budget.lease(() => this.connections.close(ctx.socket, "memory"));
 
-      void this.#pipelineOf(request.socket)
-        .awaitTurn(response)
-        .then((isOpen) => isOpen && listener(request, response));
+      try {
+        if (this.admission.shouldShed(laneOf(route, ctx, query, ctx.request.length ?? 0))) {
+          throw REJECTIONS.overloaded;
+        }
+
+        // The body is read before admission, so that a slow client cannot occupy a slot.
+        const { body, bytes } = await readBody(route, ctx, lease);
+        const input = { ...head, body, bytes, lines: () => readLines(ctx, lease) };
+        const handle = async () => {
+          const chunks = await route.handle(ctx, input);
+          if (chunks === undefined) {
+            holdUntilFlushed(ctx, lease);
+          } else {
+            await stream(ctx, lease, chunks);
+          }
+        };
+
+        if (route.cost === "exempt") {
+          await handle();
+          return;
+        }
+        await this.admission.run(handle, {
+          lane: laneOf(route, ctx, query, bytes.length),
+          lease,
+          costBytes: route.cost?.bytes(input) ?? 0,
+          timeoutMs: query.timeout,
+          isAbandoned: () => !ctx.writable,
+        });
+      } catch (error) {
+        lease.release();
+        for (const [reason, rejection] of Object.entries(REJECTIONS)) {
+          if (error === rejection) {
+            this.#metrics.rejections.inc({ reason });
+          }
+        }
+        throw error;
+      }
     };
   }
+}
 
-  /**
-   * Sheds requests for single keys before they are routed or authenticated. Under overload these
-   * rejections compete with the accepted requests for CPU, so they have to be as cheap as possible.
-   */
-  readonly shedEarly: Middleware = (ctx, next) => {
-    if (!this.#admission.isShedding || !isSimpleKeyRequest(ctx)) {
-      return next();
-    }
+/**
+ * Each route has its own queue, so that a flood of one kind of request does not delay the others.
+ * Uploads are kept apart, and so are the requests that an unresponsive replica can hold up.
+ */
+function laneOf(
+  { method, path, cost }: Route,
+  ctx: RequestContext,
+  { r = "one", w = "one" }: WaitParameters,
+  bodyBytes: number,
+): Lane {
+  const isConditional = ctx.get("if-match") !== "" || ctx.get("if-none-match") !== "";
+  const needsPeers = needsQuorum(r) || needsQuorum(w) || (isConditional && method !== "get");
+  const name = `${method} ${path}${needsPeers ? " with peers" : ""}`;
 
-    const waitsFor = awaitedReplicas(ctx, ctx.querystring === "" ? {} : ctx.query, {
-      waitsForPrimary: ctx.method === "PATCH" || ctx.url.startsWith("/increment/"),
-    });
-    if (!this.#admission.shouldShed(laneFor({ workload: "key", waitsFor }, 0))) {
-      return next();
-    }
+  if (typeof cost === "object" && cost.maxRunning !== undefined) {
+    return { name, maxRunning: cost.maxRunning };
+  }
+  if (bodyBytes > UPLOAD_THRESHOLD_BYTES && cost !== "exempt") {
+    return { name: `${name} upload`, maxRunning: MAX_RUNNING_UPLOADS };
+  }
+  return { name, maxRunning: MAX_RUNNING_REQUESTS };
+}
 
-    const body = ctx.method === "GET" ? SHED_READ_BODY : SHED_WRITE_BODY;
-    this.#metrics.rejections.inc({ reason: "overloaded" });
-    ctx.respond = false;
-    ctx.res.writeHead(429, {
-      ...ctx.state.responseHeaders,
-      "Retry-After": "1",
-      "Content-Type": PROBLEM_CONTENT_TYPE,
-      "Content-Length": body.length,
-    });
-    ctx.res.end(body);
-    return undefined;
-  };
-
-  /** Gives each request a lease, which covers its response until that has been flushed. */
-  readonly middleware: Middleware = async (ctx, next) => {
-    const { req, res } = ctx;
-    // Only routes that are mounted in another Koa app can get here before their turn.
-    const isPipelined = res.socket === null;
-    if (isPipelined && !(await this.#pipelineOf(req.socket).awaitTurn(res))) {
-      ctx.respond = false;
-      return;
-    }
-
-    const lease = this.#openLease(this.#budget, req.socket);
-    ctx.state.lease = lease;
-    ctx.state.outOfMemory = () => this.#rejection("memory");
-    ensureStallTimeout(req, res);
-    // An idle socket is normal while the node is working. This listener overrides the default.
-    res.on("timeout", () => {
-      if (lease.isWaitingForClient) {
-        this.#disconnect(req.socket, "stalled");
-      }
-    });
-
-    try {
-      await next();
-    } finally {
-      this.#holdUntilFlushed(ctx);
-      this.#unreadBodies.dispose(ctx);
-    }
-  };
-
-  /**
-   * Rejects a request that would not be admitted soon, before its body is read.
-   *
-   * @throws {DndError} `too-many-requests`
-   */
-  checkLoad(ctx: RequestContext, kind: RequestKind): void {
-    if (this.#admission.shouldShed(laneFor(kind, ctx.request.length ?? 0))) {
-      throw this.#rejection("overloaded");
-    }
+/**
+ * Charges the response instead of the body and the cost, until the client has taken it.
+ *
+ * @throws {DndError} `too-many-requests` if the response to a read does not fit
+ */
+function holdUntilFlushed(ctx: RequestContext, lease: Lease): void {
+  if (!ctx.socket.writable) {
+    lease.release();
+    return;
   }
 
-  /**
-   * Runs the handler of a request once admission control allows it.
-   *
-   * @throws {DndError} `too-many-requests`, without having called `handle`
-   */
-  admit(ctx: RequestContext, options: AdmitOptions): Promise<void> {
-    const { kind, workingBytes, timeoutMs, handle } = options;
-    const { lease } = ctx.state;
-    const lane = laneFor(kind, ctx.request.length ?? lease.bytes);
-    const isAbandoned = () => !ctx.writable;
-    return this.#admission.run({ lane, lease, workingBytes, timeoutMs, isAbandoned }, handle);
+  // Koa would serialize the body only later, when it is too late to measure it.
+  if (typeof ctx.body === "object" && ctx.body !== null && !Buffer.isBuffer(ctx.body)) {
+    ctx.body = Buffer.from(JSON.stringify(ctx.body));
   }
 
-  /** Opens the read window of a batch, which the caller must close. */
-  openReadWindow({ req }: RequestContext, limits: ReadWindowLimits): ReadWindow {
-    return new ReadWindow(this.#openLease(this.#readAheadBudget, req.socket), limits);
-  }
-
-  /** Call this for each new connection; see {@linkcode Admission.connectionAccepted}. */
-  connectionAccepted(): void {
-    this.#admission.connectionAccepted();
-  }
-
-  #holdUntilFlushed(ctx: RequestContext): void {
-    const { res, state } = ctx;
-    if (!ctx.req.socket.writable) {
-      state.lease.release();
-      return;
+  const length = ctx.method === "HEAD" ? 0 : (ctx.length ?? 0);
+  if (ctx.method === "GET" && !lease.tryResize(length)) {
+    // These headers describe the response that is being dropped.
+    for (const name of ["ETag", "Last-Modified", "Dnd-Expires", "Content-Encoding"]) {
+      ctx.remove(name);
     }
-
-    // Koa would serialize the body only after this middleware, when it is too late to measure it.
-    const body: unknown = ctx.body;
-    if (typeof body === "object" && body !== null && !Buffer.isBuffer(body)) {
-      ctx.body = Buffer.from(JSON.stringify(body));
-    }
-
-    // A handler that has bypassed Koa has already written its response.
-    const isWritten = ctx.respond === false;
-    if (isWritten && res.writableFinished) {
-      state.lease.release();
-      return;
-    }
-    state.lease.forceResize(isWritten ? res.writableLength : (ctx.length ?? 0));
-    state.lease.startWaiting();
-    res.on("close", () => state.lease.release());
-
-    if (!isWritten && Buffer.isBuffer(ctx.body) && ctx.body.length > PROGRESS_BYTES) {
-      const { length } = ctx.body;
-      ctx.body = trackProgress(ctx.body, state.lease);
-      ctx.length = length;
-    }
+    throw REJECTIONS.memory;
   }
+  lease.forceResize(length);
+  lease.startWaiting();
+  ctx.res.on("close", () => lease.release());
 
-  #pipelineOf(socket: Socket): Pipeline {
-    let pipeline = this.#pipelines.get(socket);
-    if (pipeline === undefined) {
-      const onOverflow = () => this.#disconnect(socket, "memory");
-      const lease = this.#openLease(this.#pipelineBudget, socket);
-      pipeline = new Pipeline(socket, { lease, onOverflow });
-      this.#pipelines.set(socket, pipeline);
-    }
-    return pipeline;
-  }
-
-  #openLease(budget: ByteBudget, socket: Socket): Lease {
-    return budget.lease(() => this.#disconnect(socket, "memory"));
-  }
-
-  #disconnect(socket: Socket, reason: "memory" | "stalled"): void {
-    if (!socket.destroyed) {
-      this.#metrics.disconnections.inc({ reason });
-      socket.destroy();
-    }
-  }
-
-  #rejection(cause: RejectionReason | "memory"): DndError {
-    // The client of an abandoned request has reached its own timeout.
-    const reason = cause === "abandoned" ? "queue-timeout" : cause;
-    this.#metrics.rejections.inc({ reason });
-    return REJECTIONS[reason];
+  if (length > PROGRESS_BYTES && Buffer.isBuffer(ctx.body)) {
+    ctx.body = Readable.from(slices(ctx.body, lease), { objectMode: false });
+    ctx.length = length;
   }
 }
 
-/** The server of a program that embeds the node has no socket timeout by default. */
-function ensureStallTimeout({ socket }: IncomingMessage, response: ServerResponse): void {
-  if ((socket.timeout ?? 0) === 0) {
-    socket.setTimeout(STALL_TIMEOUT_MS);
-    // This has to run before Node's own listener, which starts the keep-alive timeout.
-    response.prependListener("finish", () => socket.setTimeout(0));
+/** Node.js reports nothing until a write is flushed, so a prompt client would look like a slow one. */
+function* slices(body: Buffer, lease: Lease): Generator<Buffer, void> {
+  for (let start = 0; start < body.length; start += PROGRESS_BYTES) {
+    lease.startWaiting();
+    yield body.subarray(start, start + PROGRESS_BYTES);
   }
 }
 
-/** Excludes requests that need CORS headers, and those whose body is expensive to discard. */
-function isSimpleKeyRequest({ req: { url = "", headers } }: RequestContext): boolean {
-  return (
-    (url.startsWith("/kv/") || url.startsWith("/increment/")) &&
-    headers.origin === undefined &&
-    headers["transfer-encoding"] === undefined &&
-    Number(headers["content-length"] ?? 0) <= SMALL_BODY_BYTES
-  );
+/**
+ * Streams a 200 response with backpressure, until it ends or the client disconnects.
+ *
+ * Assigning a stream to `ctx.body` would commit to the status before the handler has produced
+ * anything. Waiting for the first chunk lets an immediate failure result in a problem document.
+ */
+async function stream(
+  ctx: RequestContext,
+  lease: Lease,
+  chunks: AsyncGenerator<string | Buffer, void>,
+): Promise<void> {
+  const { res } = ctx;
+  ctx.status = 200;
+
+  for await (const chunk of chunks) {
+    if (ctx.method === "HEAD" || res.destroyed) {
+      break;
+    }
+
+    if (!res.write(chunk)) {
+      lease.startWaiting();
+      await new Promise<void>((resolve) => {
+        const finish = () => {
+          res.off("drain", finish).off("close", finish);
+          resolve();
+        };
+        res.on("drain", finish).on("close", finish);
+      });
+      lease.stopWaiting();
+    }
+  }
+
+  ctx.respond = false;
+  res.end();
+  lease.release();
 }

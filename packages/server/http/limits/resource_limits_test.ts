@@ -1,15 +1,84 @@
-import { once } from "node:events";
-import type { Socket } from "node:net";
-import type { WireResult } from "@dnd/api";
+import { EventEmitter, once } from "node:events";
+import type { Server } from "node:http";
+import type { AddressInfo, Socket } from "node:net";
 import { expect } from "chai";
+import Koa from "koa";
+import { Registry } from "prom-client";
 import { eventually } from "../../_test_utils.ts";
+import { LimitMetrics } from "../../metrics/limit_metrics.ts";
 import { openSocket, sendRaw, useNode } from "../_test_utils.ts";
+import type { RequestContext, RequestState } from "../request_context.ts";
+import type { Route } from "../route.ts";
 import { BUDGET_LIMITS } from "./byte_budget.ts";
+import { MAX_PIPELINE_DEPTH } from "./connections.ts";
+import { ResourceLimits } from "./resource_limits.ts";
 
 const MIB = 1024 * 1024;
 const GET_LARGE = "GET /kv/large HTTP/1.1\r\nHost: localhost\r\n\r\n";
+const GET_WATCH = "GET /watch HTTP/1.1\r\nHost: localhost\r\n\r\n";
 
-describe("resource limits", () => {
+function closed(socket: Socket): Promise<void> {
+  return new Promise((resolve) => socket.resume().on("close", () => resolve()));
+}
+
+describe("ResourceLimits", () => {
+  let server: Server;
+  let limits: ResourceLimits;
+
+  /** Serves every request with one route, and returns a function that sends a request. */
+  async function serve(route: Pick<Route, "method" | "cost" | "handle">) {
+    limits = new ResourceLimits(new LimitMetrics(new Registry()));
+    const app = new Koa<RequestState>();
+    app.silent = true;
+    app.use(limits.middleware({ path: "/", summary: "", role: "public", responses: {}, ...route }));
+    server = app.listen(0, "127.0.0.1");
+    await once(server, "listening");
+
+    const { port } = server.address() as AddressInfo;
+    return () => fetch(`http://127.0.0.1:${port}`, { method: route.method });
+  }
+
+  function respondBeyondBudget(ctx: RequestContext): void {
+    ctx.body = Buffer.alloc(BUDGET_LIMITS.totalBytes + 1);
+  }
+
+  afterEach(() => server.close().closeAllConnections());
+
+  it("starts a handler only once there is room for its cost", async () => {
+    const gate = new EventEmitter();
+    let started = 0;
+    const send = await serve({
+      method: "post",
+      cost: { bytes: () => 40 * MIB },
+      async handle(ctx) {
+        if (++started === 1) {
+          await once(gate, "open");
+        }
+        ctx.body = "OK";
+      },
+    });
+
+    const responses = Promise.all([send(), send()]);
+    await eventually(() => expect([started, limits.admission.queuedCount]).to.deep.equal([1, 1]));
+    gate.emit("open");
+
+    expect((await responses).map(({ status }) => status)).to.deep.equal([200, 200]);
+  });
+
+  it("drops the response to a read if it does not fit", async () => {
+    const send = await serve({ method: "get", handle: respondBeyondBudget });
+
+    expect((await send()).status).to.equal(429);
+  });
+
+  it("sends the response to a write even if it does not fit", async () => {
+    const send = await serve({ method: "post", handle: respondBeyondBudget });
+
+    expect((await send()).status).to.equal(200);
+  });
+});
+
+describe("a node with abusive clients", () => {
   const api = useNode();
   const sockets: Socket[] = [];
 
@@ -71,7 +140,7 @@ describe("resource limits", () => {
       metric(
         'dnd_http_request_duration_seconds_count{method="GET",status="200",route="/kv/{key}"}',
       );
-    openAbusiveSockets(1, GET_LARGE.repeat(1500));
+    openAbusiveSockets(1, GET_LARGE.repeat(MAX_PIPELINE_DEPTH));
 
     await eventually(async () => expect(await served()).to.be.above(0));
     await expectWritesToSucceed();
@@ -79,8 +148,8 @@ describe("resource limits", () => {
     expect(await served()).to.be.below(100);
   });
 
-  it("runs pipelined requests in order, however many there are", async () => {
-    const requests = Array.from({ length: 200 }, (_, index) => {
+  it("runs pipelined requests in order", async () => {
+    const requests = Array.from({ length: 100 }, (_, index) => {
       const value = String(1000 + index);
       const put = `PUT /kv/p HTTP/1.1\r\nHost: localhost\r\nContent-Length: 4\r\n\r\n${value}`;
       return `${put}GET /kv/p HTTP/1.1\r\nHost: localhost\r\nX-Pad: ${"x".repeat(999)}\r\n\r\n`;
@@ -93,12 +162,18 @@ describe("resource limits", () => {
     expect(values).to.deep.equal(requests.map((_, index) => 1000 + index));
   });
 
-  it("serves 1,000 concurrent small requests", async () => {
-    const responses = await Promise.all(
-      Array.from({ length: 1000 }, (_, index) => api.request(`PUT /kv/${index}`, { body: "1" })),
-    );
+  it("closes a connection that pipelines too deeply", async () => {
+    // The watch never ends, so all the other requests have to wait.
+    openAbusiveSockets(1, GET_WATCH + GET_LARGE.repeat(MAX_PIPELINE_DEPTH + 1));
 
-    expect(new Set(responses.map(({ status }) => status))).to.deep.equal(new Set([200]));
+    await Promise.all(sockets.map(closed));
+  });
+
+  it("limits the waiting requests of all connections together", async () => {
+    openAbusiveSockets(30, GET_WATCH + GET_LARGE.repeat(MAX_PIPELINE_DEPTH));
+
+    await Promise.race(sockets.map(closed));
+    await expectWritesToSucceed();
   });
 
   it("stops reading the values of a batch when its response is full", async () => {
@@ -163,21 +238,6 @@ describe("resource limits", () => {
     const response = await api.request("POST /import", { body: '{"key":"a","value":"1"}' });
 
     expect(response.status).to.equal(200);
-  });
-
-  it("fails single gets, and not the connection, if batch responses do not fit", async () => {
-    // The raw values would fit into the budget, but not their base64 encoding.
-    const gets = Array.from({ length: 16 }, () => ({ op: "get", key: "large" }));
-    const body = JSON.stringify({ ops: [{ op: "put", key: "a", value: 1 }, ...gets] });
-
-    const responses = await Promise.all(
-      Array.from({ length: 6 }, () => api.request("POST /batch", { body })),
-    );
-
-    const statuses = responses
-      .flatMap((response) => (JSON.parse(response.body) as { results: WireResult[] }).results)
-      .map(({ status }) => status);
-    expect(new Set(statuses)).to.deep.equal(new Set([200, 429]));
   });
 
   it("closes a malformed connection even if the client keeps its side open", async () => {

@@ -73,7 +73,7 @@ export class AccessControl {
     }
     if (!this.#acceptsConnection(ctx.socket)) {
       // The client can present another certificate only on a new connection.
-      ctx.res.shouldKeepAlive = false;
+      ctx.set("Connection", "close");
     }
     throw decision;
   }

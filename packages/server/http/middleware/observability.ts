@@ -7,10 +7,11 @@ import type { Middleware } from "../request_context.ts";
 const VALID_REQUEST_ID = /^[\w.-]{1,64}$/;
 
 /**
- * Adds `Dnd-Node` and `X-Request-Id` to every response, so that a client can find its request in
- * the right node's log. A valid `X-Request-Id` from the client is kept.
+ * Records each request in the duration histogram and, if enabled, in the access log. Adds `Dnd-Node`
+ * and `X-Request-Id` to every response, so that a client can find its request in the right node's
+ * log. A valid `X-Request-Id` from the client is kept.
  */
-export function assignRequestId(nodeId: string): Middleware {
+export function observeRequests({ core, metrics }: ApiContext): Middleware {
   // A random prefix and a counter are unique enough, and cheaper than a UUID per request.
   const prefix = randomBytes(4).toString("hex");
   let counter = 0;
@@ -20,26 +21,15 @@ export function assignRequestId(nodeId: string): Middleware {
     const suppliedId = ctx.get("x-request-id");
     const requestId = VALID_REQUEST_ID.test(suppliedId) ? suppliedId : generateId();
     ctx.state.requestId = requestId;
-    ctx.state.responseHeaders = { "Dnd-Node": nodeId, "X-Request-Id": requestId };
+    ctx.set("Dnd-Node", core.id);
+    ctx.set("X-Request-Id", requestId);
 
-    await next();
-
-    // Setting the headers last lets a handler write all of its headers in one `writeHead()` call.
-    if (!ctx.headerSent) {
-      ctx.set(ctx.state.responseHeaders);
-    }
-  };
-}
-
-/** Records each request in the duration histogram and, if enabled, in the access log. */
-export function recordRequest({ core, metrics }: ApiContext): Middleware {
-  return async (ctx, next) => {
     const startedAt = performance.now();
     await next();
     const durationMs = performance.now() - startedAt;
 
     const { method, url, status } = ctx;
-    const { routePath = "", requestId } = ctx.state;
+    const { routePath = "" } = ctx.state;
 
     // A watch lasts until the client disconnects, so its duration says nothing about latency.
     if (routePath !== "/watch") {

@@ -3,12 +3,11 @@ import { DndError, encodePatch, isJsonType } from "@dnd/api";
 import type { WriteResult } from "@dnd/replication";
 import { z } from "zod";
 import type { Core } from "../../node/core.ts";
-import { incrementKey, patchKey } from "../../services/atomic.ts";
 import { withDeadline } from "../../services/deadline.ts";
+import { asBuffer } from "../../services/item.ts";
 import type { ApiContext } from "../api_context.ts";
-import { bodyContentType } from "../request_body.ts";
 import type { RequestContext } from "../request_context.ts";
-import { defineRoute, jsonResponse, keyFromPath, type Route } from "../route.ts";
+import { bodyContentType, defineRoute, jsonResponse, keyFromPath, type Route } from "../route.ts";
 import { amountField, timeoutParam, ttlParam, writeConsistencyParam } from "../schemas.ts";
 import {
   preconditionsSchema,
@@ -48,8 +47,6 @@ function incrementRoute(core: Core): Route {
       "409 `wrong-type`, and a number beyond the safe integers in 409 `overflow`. Do not resend " +
       "a request that failed, unless its `outcome` is `not-applied`.",
     role: "write",
-    workload: "key",
-    waitsForPrimary: true,
     maxValueBytes: core.settings.maxValueBytes,
     query: z.strictObject({
       by: amountParam.optional().describe("The amount to add, which may be negative. Default: 1"),
@@ -58,16 +55,16 @@ function incrementRoute(core: Core): Route {
       timeout: timeoutParam,
     }),
     responses: { 200: { ...jsonResponse("The new number", z.int()), headers: UPDATE_HEADERS } },
-    async handle(ctx, { query, value }) {
+    async handle(ctx, { query, bytes }) {
       const key = keyFromPath(ctx);
       // Ignoring a body such as {"by": 5} would silently add the wrong amount.
-      if (value.length > 0) {
+      if (bytes.length > 0) {
         throw new DndError("invalid-argument", "An increment has no body: pass the amount as ?by=");
       }
 
       const options = { ttlMs: query.ttl, w: query.w };
       const result = await withDeadline(
-        (signal) => incrementKey(core, { key, by: query.by }, { signal, ...options }),
+        (signal) => core.replicator.increment({ key, by: query.by ?? 1 }, { signal, ...options }),
         { timeoutMs: query.timeout },
       );
       respondWithValue(ctx, result);
@@ -85,8 +82,6 @@ function patchRoute(core: Core): Route {
       "an absent key, unless `If-Match` is given. A stored value that is not JSON results in 409 " +
       "`wrong-type`, and a result above the size limit in 413.",
     role: "write",
-    workload: "key",
-    waitsForPrimary: true,
     maxValueBytes: core.settings.maxValueBytes,
     query: z.strictObject({
       ttl: ttlParam.describe("A new time to live. Default: the key keeps its expiry time"),
@@ -102,14 +97,18 @@ function patchRoute(core: Core): Route {
     responses: {
       200: { ...jsonResponse("The new document", z.unknown()), headers: UPDATE_HEADERS },
     },
-    async handle(ctx, { query, headers, value }) {
+    async handle(ctx, { query, headers, bytes }) {
       const key = keyFromPath(ctx);
       checkPatchType(ctx);
-      const patch = encodePatch(value);
+      const request = {
+        key,
+        patch: encodePatch(bytes),
+        maxValueBytes: core.settings.maxValueBytes,
+      };
 
       const options = { ttlMs: query.ttl, w: query.w, ...toPreconditions(headers) };
       const result = await withDeadline(
-        (signal) => patchKey(core, { key, patch }, { signal, ...options }),
+        (signal) => core.replicator.patch(request, { signal, ...options }),
         { timeoutMs: query.timeout },
       );
       respondWithValue(ctx, result);
@@ -126,10 +125,6 @@ function checkPatchType(ctx: RequestContext): void {
   }
 }
 
-/**
- * The update has been applied, so this must not `charge` the body, which could fail with 429. The
- * byte budget accounts for it once the handler has returned.
- */
 function respondWithValue(ctx: RequestContext, result: WriteResult): void {
   const { value = new Uint8Array(), expiresAt } = result.entry;
 
@@ -138,5 +133,5 @@ function respondWithValue(ctx: RequestContext, result: WriteResult): void {
     ctx.set("Dnd-Expires", new Date(expiresAt).toISOString());
   }
   ctx.set("Content-Type", "application/json");
-  ctx.body = Buffer.from(value.buffer, value.byteOffset, value.length);
+  ctx.body = asBuffer(value);
 }

@@ -1,19 +1,16 @@
 // `/export` and `/import`: streaming backup and restore, as newline-delimited JSON.
-import { type ExportLine, type ImportResult, serializeExport } from "@dnd/api";
+import { type ImportResult, serializeExport } from "@dnd/api";
 import { z } from "zod";
 import type { Core } from "../../node/core.ts";
-import { exportLineSchema, importLines, toExportLine } from "../../services/backup.ts";
-import { scanEntries } from "../../services/list.ts";
+import { exportLines, exportLineSchema, importLines } from "../../services/backup.ts";
 import type { ApiContext } from "../api_context.ts";
-import { readLines } from "../request_body.ts";
-import { streamResponse } from "../response_stream.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import { errorCodeSchema, outcomeSchema, prefixParam } from "../schemas.ts";
 
 const NDJSON = "application/x-ndjson";
 
 /** One page of an export or one batch of an import, both as text and as entries. */
-const WORKING_BYTES = 8 * 1024 * 1024;
+const COST = { bytes: () => 8 * 1024 * 1024, maxRunning: 4 };
 
 const importResultSchema = z.toZod<ImportResult>()(
   z.strictObject({
@@ -46,8 +43,7 @@ function exportRoute(core: Core): Route {
       "Streams a header line, one line per entry in key order, and a trailer line with the " +
       "number of entries. An export is not a snapshot: it may include concurrent writes.",
     role: "read",
-    workload: "export",
-    workingBytes: () => WORKING_BYTES,
+    cost: COST,
     query: z.strictObject({ prefix: prefixParam }),
     responses: {
       200: {
@@ -56,17 +52,11 @@ function exportRoute(core: Core): Route {
         schema: exportLineSchema,
       },
     },
-    async handle(ctx, { query }) {
+    async *handle(ctx, { query }) {
       ctx.type = NDJSON;
-      await streamResponse(ctx, serializeExport(scanExportLines(core, query.prefix)));
+      yield* serializeExport(exportLines(core, query.prefix));
     },
   });
-}
-
-async function* scanExportLines(core: Core, prefix: string): AsyncGenerator<ExportLine, void> {
-  for await (const entries of scanEntries(core, prefix, { values: true })) {
-    yield* entries.map(toExportLine);
-  }
 }
 
 function importRoute(core: Core): Route {
@@ -78,16 +68,15 @@ function importRoute(core: Core): Route {
       "Stores each entry of an export as a new write. Invalid lines are skipped and listed in " +
       "`failed`. A truncated export results in 400, but earlier lines may already be stored.",
     role: "write",
-    workload: "import",
-    workingBytes: () => WORKING_BYTES,
+    cost: COST,
     rawBody: {
       description: "The output of `GET /export`, of any size",
       required: false,
       content: { [NDJSON]: {}, "*/*": {} },
     },
     responses: { 200: jsonResponse("Import result", importResultSchema) },
-    async handle(ctx) {
-      ctx.body = await importLines(core, readLines(ctx), { signal: ctx.state.revocation.signal });
+    async handle(ctx, { lines }) {
+      ctx.body = await importLines(core, lines(), { signal: ctx.state.revocation.signal });
     },
   });
 }

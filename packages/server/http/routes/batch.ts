@@ -7,23 +7,19 @@ import {
   type WireResult,
   writeEtag,
 } from "@dnd/api";
-import type { Entry } from "@dnd/protocol";
 import { z } from "zod";
 import type { Core } from "../../node/core.ts";
 import {
+  batchWorkingBytes,
   MAX_OPERATIONS,
-  maxConcurrentReads,
-  OPERATION_WORKING_BYTES,
   type Operation,
   type OperationResult,
   runBatch,
 } from "../../services/batch.ts";
 import { withDeadline } from "../../services/deadline.ts";
-import { decodeBytes, toItem, toWireItem, toWireValue } from "../../services/item.ts";
-import { checkValueSize } from "../../services/kv.ts";
+import { asBuffer, decodeBytes, toItem, toWireItem, toWireValue } from "../../services/item.ts";
+import { checkValueSize } from "../../services/validation.ts";
 import type { ApiContext } from "../api_context.ts";
-import { initialWindowBytes } from "../limits/read_window.ts";
-import { charge } from "../request_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   ackedSchema,
@@ -119,14 +115,7 @@ const resultSchema = z.toZod<WireResult>()(
   }),
 );
 
-export function batchRoute({ core, limits, access }: ApiContext): Route {
-  const windowLimits = (ops: WireOperation[]) => ({
-    maxReads: maxConcurrentReads(core, ops),
-    maxValueBytes: core.settings.maxValueBytes,
-  });
-  const workingBytes = (ops: WireOperation[]) =>
-    ops.length * OPERATION_WORKING_BYTES + initialWindowBytes(windowLimits(ops));
-
+export function batchRoute({ core, access }: ApiContext): Route {
   return defineRoute({
     method: "post",
     path: "/batch",
@@ -135,12 +124,10 @@ export function batchRoute({ core, limits, access }: ApiContext): Route {
       "Runs up to 1,000 operations. A batch is not atomic: each operation succeeds or fails on " +
       "its own. Operations on the same key run in order, and all others run concurrently. " +
       "`touch` replaces a key's TTL and keeps its value. `increment` and `patch` return the new " +
-      "`value`, but a patched document is left out if the response would exceed 16 MiB or the " +
-      "node is short of memory. A batch with any operation other than `get` also needs the " +
-      "`write` role.",
+      "`value`, but a patched document is left out if the response would exceed 16 MiB. A batch " +
+      "with any operation other than `get` also needs the `write` role.",
     role: "read",
-    workload: "bulk",
-    workingBytes: ({ body }) => workingBytes(body.ops),
+    cost: { bytes: ({ body }) => batchWorkingBytes(core, body.ops) },
     maxBodyBytes: MAX_BODY_BYTES,
     query: z.strictObject({
       w: writeConsistencyParam,
@@ -154,54 +141,27 @@ export function batchRoute({ core, limits, access }: ApiContext): Route {
         z.strictObject({ results: z.array(resultSchema) }),
       ),
     },
-    async handle(ctx, { query, body: { ops } }) {
+    async handle(ctx, { query, body: { ops }, bytes }) {
       if (ops.some(({ op }) => op !== "get")) {
         access.requireRole(ctx, "write");
       }
 
-      const sourceTexts = findInexactValues(ctx.state.bodyText ?? "");
+      const sourceTexts = findInexactValues(bytes.toString());
       const operations = ops.map((op, index) => toOperation(core, op, sourceTexts.get(index)));
 
-      const window = limits.openReadWindow(ctx, windowLimits(ops));
-
-      // Values are encoded and charged as they are read. Afterwards it would be too late to refuse
-      // the response, because the writes of the batch have been applied.
-      const encodedGets = new Map<Operation | undefined, Buffer>();
-      let prepaidBytes = workingBytes(ops);
-      const takeEntry = (entry: Entry, get: Operation) => {
-        const raw = "raw" in get && get.raw === true;
-        const encoded = Buffer.from(JSON.stringify(toGetResult(entry, { raw })));
-        window.recordValue(encoded.length);
-        charge(ctx, Math.max(0, encoded.length - prepaidBytes));
-        prepaidBytes = Math.max(0, prepaidBytes - encoded.length);
-        encodedGets.set(get, encoded);
-      };
-
-      const { lease } = ctx.state;
-      const reserveDocument = (bytes: number) => lease.tryResize(lease.bytes + bytes);
-
-      const limitReads = window.run.bind(window);
-      const options = { w: query.w, r: query.r, limitReads, takeEntry, reserveDocument };
       const results = await withDeadline(
-        (signal) => runBatch(core, operations, { ...options, signal }),
+        (signal) => runBatch(core, operations, { w: query.w, r: query.r, signal }),
         { timeoutMs: query.timeout, signal: ctx.state.revocation.signal },
-      ).finally(() => window.close());
-
-      ctx.type = "json";
-      ctx.body = joinResults(
-        results.map(
-          (result, index) =>
-            encodedGets.get(operations[index]) ?? Buffer.from(JSON.stringify(toWireResult(result))),
-        ),
       );
+
+      // Once parsed, a JSON value can take twenty times its size, so each is serialized at once.
+      const serialized = results.map((result, index) =>
+        JSON.stringify(toWireResult(result, ops[index])),
+      );
+      ctx.type = "json";
+      ctx.body = Buffer.from(`{"results":[${serialized.join(",")}]}`);
     },
   });
-}
-
-function joinResults(results: readonly Buffer[]): Buffer {
-  const comma = Buffer.from(",");
-  const elements = results.flatMap((result) => [comma, result]).slice(1);
-  return Buffer.concat([Buffer.from('{"results":['), ...elements, Buffer.from("]}")]);
 }
 
 function toOperation(core: Core, operation: WireOperation, sourceText?: string): Operation {
@@ -247,7 +207,7 @@ function encodePutValue(
       );
     }
     const bytes = decodeBytes({ encoding, value });
-    checkValueSize(bytes, core.settings);
+    checkValueSize(bytes, core.settings.maxValueBytes);
     return encodeValue(bytes, contentType);
   }
 
@@ -261,17 +221,18 @@ function encodePutValue(
   return encodeValue(json, contentType);
 }
 
-function toGetResult(entry: Entry, { raw }: { raw: boolean }): WireResult {
-  const item = toItem(entry);
-  if (raw && entry.value !== undefined) {
-    const value = Buffer.from(entry.value).toString("base64");
-    return { status: 200, ...toWireItem(item), encoding: "base64", value };
-  }
-  return { status: 200, ...toWireItem(item, entry.value) };
-}
+function toWireResult(result: OperationResult, operation?: WireOperation): WireResult {
+  const { status, entry, write, error } = result;
 
-/** Converts the result of a write, or of any operation that has failed. */
-function toWireResult({ status, write, error }: OperationResult): WireResult {
+  if (entry?.value !== undefined) {
+    const item = toItem(entry);
+    if (operation?.op === "get" && operation.raw === true) {
+      const value = asBuffer(entry.value).toString("base64");
+      return { status, ...toWireItem(item), encoding: "base64", value };
+    }
+    return { status, ...toWireItem(item, entry.value) };
+  }
+
   if (write !== undefined) {
     const { existed, acked, required, replicas } = write;
     const { version, value, expiresAt } = write.entry;

@@ -24,7 +24,7 @@ export function healthRoutes({ core, metrics }: ApiContext): Route[] {
       summary: "Check liveness",
       description: "Succeeds whenever the node is running, even if it is not ready.",
       role: "public",
-      workload: "exempt",
+      cost: "exempt",
       responses: { 200: { description: "The node is running", contentType: "text/plain" } },
       handle(ctx) {
         ctx.body = "OK";
@@ -40,7 +40,7 @@ export function healthRoutes({ core, metrics }: ApiContext): Route[] {
         "is full or stalled. Other members never make it unready; `GET /ring` reports the health " +
         "of the cluster. Use it for load balancer checks and rolling restarts.",
       role: "public",
-      workload: "exempt",
+      cost: "exempt",
       responses: {
         200: jsonResponse("The node is ready", readinessSchema),
         503: jsonResponse("The node is not ready", readinessSchema),

@@ -6,12 +6,10 @@ import { z } from "zod";
 import type { Core } from "../../node/core.ts";
 import { withDeadline } from "../../services/deadline.ts";
 import { keyNotFoundError } from "../../services/errors.ts";
-import { toItem } from "../../services/item.ts";
-import { deleteKey, getEntry, putValue } from "../../services/kv.ts";
+import { asBuffer, toItem } from "../../services/item.ts";
 import type { ApiContext } from "../api_context.ts";
-import { bodyContentType } from "../request_body.ts";
-import { charge, type RequestContext } from "../request_context.ts";
-import { defineRoute, keyFromPath, type Route } from "../route.ts";
+import type { RequestContext } from "../request_context.ts";
+import { bodyContentType, defineRoute, keyFromPath, type Route } from "../route.ts";
 import {
   preconditionHeader,
   readConsistencyParam,
@@ -19,11 +17,6 @@ import {
   ttlParam,
   writeConsistencyParam,
 } from "../schemas.ts";
-
-export interface KvRouteOptions {
-  /** Whether dnd owns the Koa app, so that no foreign middleware needs to see the response. */
-  standalone: boolean;
-}
 
 export const preconditionsSchema = z.object({
   "if-match": preconditionHeader.describe(
@@ -41,13 +34,8 @@ export const WRITE_RESULT_HEADERS = {
     "consistency level requires, and how many the key has",
 };
 
-export function kvRoutes({ core }: ApiContext, options: KvRouteOptions): Route[] {
-  return [
-    putRoute(core, "put"),
-    putRoute(core, "post"),
-    getRoute(core, options),
-    deleteRoute(core),
-  ];
+export function kvRoutes({ core }: ApiContext): Route[] {
+  return [putRoute(core, "put"), putRoute(core, "post"), getRoute(core), deleteRoute(core)];
 }
 
 function putRoute(core: Core, method: "put" | "post"): Route {
@@ -59,7 +47,6 @@ function putRoute(core: Core, method: "put" | "post"): Route {
       "Stores the request body byte for byte, with its `Content-Type`, and replaces any previous " +
       "value and TTL. PUT and POST are equivalent. A failed precondition results in 412.",
     role: "write",
-    workload: "key",
     maxValueBytes: core.settings.maxValueBytes,
     query: z.strictObject({ ttl: ttlParam, w: writeConsistencyParam, timeout: timeoutParam }),
     headers: preconditionsSchema,
@@ -75,13 +62,13 @@ function putRoute(core: Core, method: "put" | "post"): Route {
         headers: WRITE_RESULT_HEADERS,
       },
     },
-    async handle(ctx, { query, headers, value }) {
+    async handle(ctx, { query, headers, bytes }) {
       const key = keyFromPath(ctx);
-      const { bytes, contentType } = encodeValue(value, bodyContentType(ctx));
+      const { bytes: value, contentType } = encodeValue(bytes, bodyContentType(ctx));
 
       const options = { ttlMs: query.ttl, w: query.w, ...toPreconditions(headers) };
       const result = await withDeadline(
-        (signal) => putValue(core, { key, bytes, contentType }, { signal, ...options }),
+        (signal) => core.replicator.write({ key, value, contentType }, { signal, ...options }),
         { timeoutMs: query.timeout },
       );
 
@@ -91,7 +78,7 @@ function putRoute(core: Core, method: "put" | "post"): Route {
   });
 }
 
-function getRoute(core: Core, { standalone }: KvRouteOptions): Route {
+function getRoute(core: Core): Route {
   return defineRoute({
     method: "get",
     path: "/kv/{key}",
@@ -100,7 +87,6 @@ function getRoute(core: Core, { standalone }: KvRouteOptions): Route {
       "Returns the newest version among the replicas that respond, or 404 if the key is absent, " +
       "deleted or expired. Supports `HEAD` and `If-None-Match`.",
     role: "read",
-    workload: "key",
     query: z.strictObject({ r: readConsistencyParam, timeout: timeoutParam }),
     responses: {
       200: {
@@ -120,33 +106,21 @@ function getRoute(core: Core, { standalone }: KvRouteOptions): Route {
     async handle(ctx, { query }) {
       const key = keyFromPath(ctx);
 
-      const entry = await withDeadline((signal) => getEntry(core, key, { r: query.r, signal }), {
-        timeoutMs: query.timeout,
-      });
+      const entry = await withDeadline(
+        (signal) => core.replicator.read(key, { r: query.r, signal }),
+        { timeoutMs: query.timeout },
+      );
       if (entry?.value === undefined) {
         throw keyNotFoundError(key);
       }
 
-      const headers = entryHeaders(entry);
-      const body = Buffer.from(entry.value.buffer, entry.value.byteOffset, entry.value.length);
-      charge(ctx, ctx.method === "HEAD" ? 0 : body.length);
-      const isConditional = ctx.get("if-none-match") !== "";
-
-      if (standalone && !isConditional) {
-        // Fast path: one `writeHead()` call is much cheaper than setting each header through Koa.
-        ctx.respond = false;
-        Object.assign(headers, ctx.state.responseHeaders, { "Content-Length": body.length });
-        ctx.res.writeHead(200, headers).end(body);
-        return;
-      }
-
       // `ctx.fresh` depends on the status and the ETag, so set those first.
       ctx.status = 200;
-      ctx.set(headers);
-      if (isConditional && ctx.fresh) {
+      ctx.set(entryHeaders(entry));
+      if (ctx.get("if-none-match") !== "" && ctx.fresh) {
         ctx.status = 304;
       } else {
-        ctx.body = body;
+        ctx.body = asBuffer(entry.value);
       }
     },
   });
@@ -160,7 +134,6 @@ function deleteRoute(core: Core): Route {
     description:
       "Writes a tombstone, whether or not the key exists. A failed precondition results in 412.",
     role: "write",
-    workload: "key",
     query: z.strictObject({ w: writeConsistencyParam, timeout: timeoutParam }),
     headers: preconditionsSchema,
     responses: {
@@ -172,9 +145,13 @@ function deleteRoute(core: Core): Route {
     async handle(ctx, { query, headers }) {
       const key = keyFromPath(ctx);
       const options = { w: query.w, ...toPreconditions(headers) };
-      const result = await withDeadline((signal) => deleteKey(core, key, { signal, ...options }), {
-        timeoutMs: query.timeout,
-      });
+      // An entry without a value is a tombstone.
+      const result = await withDeadline(
+        (signal) => core.replicator.write({ key }, { signal, ...options }),
+        {
+          timeoutMs: query.timeout,
+        },
+      );
 
       setWriteResultHeaders(ctx, result);
       ctx.set("Dnd-Existed", String(result.existed));

@@ -7,7 +7,6 @@ import type { WatchEvent } from "../../services/watch_event.ts";
 import { toWireItem } from "../../services/item.ts";
 import { watchEvents, type WatcherOptions } from "../../services/watch.ts";
 import type { ApiContext } from "../api_context.ts";
-import { streamResponse } from "../response_stream.ts";
 import { defineRoute, type Route } from "../route.ts";
 import { booleanParam, prefixParam } from "../schemas.ts";
 
@@ -43,36 +42,26 @@ export function watchRoute(api: ApiContext): Route {
       "`reason`, means that changes may have been missed: the client should list the keys again. " +
       "A client that reads too slowly is disconnected, and can resume after its last event.",
     role: "read",
-    workload: "exempt",
+    cost: "exempt",
     query: watchQuerySchema,
     headers: watchHeadersSchema,
     responses: {
       200: { description: "A stream of server-sent events", contentType: "text/event-stream" },
     },
-    async handle(ctx, { query, headers }) {
-      const { req, res } = ctx;
+    handle(ctx, { query, headers }) {
       const disconnected = new AbortController();
-      const stop = () => disconnected.abort();
-      // The response to a pipelined request is not told when its connection closes.
-      req.socket.on("close", stop);
-      res.on("close", stop);
-      if (req.socket.destroyed) {
-        stop();
+      ctx.res.on("close", () => disconnected.abort());
+      if (ctx.socket.destroyed) {
+        disconnected.abort();
       }
 
-      const chunks = eventStream(api.changes, {
+      ctx.set({ "Content-Type": "text/event-stream", "Cache-Control": "no-store" });
+      return eventStream(api.changes, {
         ...query,
         after: headers["last-event-id"] ?? query.after,
         signal: disconnected.signal,
-        onTooSlow: () => res.destroy(),
+        onTooSlow: () => ctx.res.destroy(),
       });
-      ctx.set({ "Content-Type": "text/event-stream", "Cache-Control": "no-store" });
-      try {
-        await streamResponse(ctx, chunks);
-      } finally {
-        req.socket.off("close", stop);
-        stop();
-      }
     },
   });
 }

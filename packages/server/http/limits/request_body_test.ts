@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { sendRaw, useNode } from "./_test_utils.ts";
+import { sendRaw, useNode } from "../_test_utils.ts";
 
 describe("request bodies", () => {
   const api = useNode({ maxValueBytes: 2000 });

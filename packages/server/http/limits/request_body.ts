@@ -1,11 +1,15 @@
-// Reads request bodies. Values are stored byte for byte, so the routes need the raw body rather
-// than the output of a body parser.
+// Reads request bodies, and charges them to the byte budget as they arrive. Values are stored byte
+// for byte, so the routes need the raw body rather than the output of a body parser.
 import { isUtf8 } from "node:buffer";
-import { DndError, isFormType, isJsonType } from "@dnd/api";
-import type { z } from "zod";
-import { parseJson, validate } from "../services/validation.ts";
-import type { Lease } from "./limits/byte_budget.ts";
-import { charge, type RequestContext } from "./request_context.ts";
+import { DndError, isJsonType } from "@dnd/api";
+import { parseJson, validate } from "../../services/validation.ts";
+import type { RequestContext } from "../request_context.ts";
+import { bodyContentType, type Route } from "../route.ts";
+import { REJECTIONS } from "./admission.ts";
+import type { Lease } from "./byte_budget.ts";
+
+const DEFAULT_MAX_BODY_BYTES = 64 * 1024;
+const NO_BYTES = Buffer.alloc(0);
 
 /** Limits the total time for a body that is buffered rather than streamed. */
 const BODY_TIMEOUT_MS = 30_000;
@@ -23,7 +27,7 @@ const JSON_TOKEN_BYTES = 32;
 const MAX_LINE_BYTES = 24 * 1024 * 1024;
 const PARTS_PER_MERGE = 1_024;
 
-/** The working memory of an import covers this much of a line. The rest is charged. */
+/** The cost of an import covers this much of a line. The rest is charged. */
 const PREPAID_LINE_BYTES = 2 * 1024 * 1024;
 
 /** A line is in memory both as bytes and as text. */
@@ -36,52 +40,56 @@ const LINE_TOO_LONG = new DndError(
 const LINE_NOT_UTF8 = new DndError("invalid-json", "The line is not valid UTF-8");
 
 /** The size limit of a body, and the error code for exceeding it. */
-export interface BodyLimit {
+interface BodyLimit {
   maxBytes: number;
   errorCode: "body-too-large" | "value-too-large";
 }
 
-/**
- * Returns the media type of the request body. A missing type and a form type both count as JSON,
- * so that `curl -d '{}'` works without a `Content-Type` header.
- */
-export function bodyContentType(ctx: RequestContext): string {
-  const contentType = ctx.get("content-type").trim();
-  return contentType === "" || isFormType(contentType) ? "application/json" : contentType;
-}
-
-/** Reads a JSON body and validates it. An empty body is validated as `undefined`. */
-export async function readJson<T>(
+/** Reads the whole body, if the route declares one. A JSON body is also parsed and validated. */
+export async function readBody(
+  route: Route,
   ctx: RequestContext,
-  { schema, maxBytes }: { schema: z.ZodType<T>; maxBytes: number },
-): Promise<T> {
+  lease: Lease,
+): Promise<{ bytes: Buffer; body?: unknown }> {
+  const { body: schema, maxBodyBytes = DEFAULT_MAX_BODY_BYTES, maxValueBytes } = route;
+  if (maxValueBytes !== undefined) {
+    const limit: BodyLimit = { maxBytes: maxValueBytes, errorCode: "value-too-large" };
+    return { bytes: await receiveBody(ctx, lease, limit) };
+  }
+  if (schema === undefined) {
+    return { bytes: NO_BYTES };
+  }
+
   const contentType = bodyContentType(ctx);
   if (!isJsonType(contentType)) {
     const message = `Unsupported Content-Type ${contentType}: expected application/json`;
     throw new DndError("unsupported-media-type", message);
   }
 
-  const body = await readBody(ctx, { maxBytes, errorCode: "body-too-large" });
-  if (!isUtf8(body)) {
+  const limit: BodyLimit = { maxBytes: maxBodyBytes, errorCode: "body-too-large" };
+  const bytes = await receiveBody(ctx, lease, limit);
+  return { bytes, body: validate(schema, bytes.length === 0 ? undefined : toJson(bytes, lease)) };
+}
+
+function toJson(bytes: Buffer, lease: Lease): unknown {
+  if (!isUtf8(bytes)) {
     throw new DndError("invalid-json", "Invalid JSON: the request body is not valid UTF-8");
   }
 
-  const text = body.toString();
-  ctx.state.bodyText = text;
-  if (text === "") {
-    return validate(schema, undefined);
-  }
-
-  const json = parseJson(text, {
+  return parseJson(bytes.toString(), {
     maxTokens: MAX_JSON_TOKENS,
     remedy: "split the batch, or send the values as text with the encoding utf8",
-    beforeParse: (tokenCount) => charge(ctx, text.length + tokenCount * JSON_TOKEN_BYTES),
+    beforeParse(tokenCount) {
+      if (!lease.tryResize(lease.bytes + bytes.length + tokenCount * JSON_TOKEN_BYTES)) {
+        throw REJECTIONS.memory;
+      }
+    },
   });
-  return validate(schema, json);
 }
 
-/** Reads the whole request body into memory, and charges it to the byte budget as it arrives. */
-export async function readBody(ctx: RequestContext, limit: BodyLimit): Promise<Buffer> {
+/** The raw-body package is not used here, because it cannot be told to give up halfway. */
+function receiveBody(ctx: RequestContext, lease: Lease, limit: BodyLimit): Promise<Buffer> {
+  const { req } = ctx;
   rejectContentEncoding(ctx);
 
   const bufferedBody = bodyFromUpstreamParser(ctx);
@@ -89,8 +97,43 @@ export async function readBody(ctx: RequestContext, limit: BodyLimit): Promise<B
   if (declaredBytes > limit.maxBytes) {
     throw tooLargeError(declaredBytes, limit);
   }
+  if (bufferedBody !== undefined) {
+    return Promise.resolve(bufferedBody);
+  }
 
-  return bufferedBody ?? receiveBody(ctx, limit);
+  return new Promise((resolve, reject) => {
+    const chunks: Buffer[] = [];
+    let receivedBytes = 0;
+
+    const timer = setTimeout(() => {
+      const message = `Timed out after ${BODY_TIMEOUT_MS} ms reading the request body`;
+      finish(new DndError("timeout", message, { outcome: "not-applied" }));
+    }, BODY_TIMEOUT_MS);
+    const onClose = () => finish(connectionClosedError());
+    lease.startWaiting(() => finish(REJECTIONS.memory));
+    req.on("data", onData).on("end", finish).on("close", onClose);
+
+    function onData(chunk: Buffer): void {
+      chunks.push(chunk);
+      receivedBytes += chunk.length;
+      if (receivedBytes > limit.maxBytes) {
+        finish(tooLargeError(receivedBytes, limit));
+      } else if (!lease.tryResize(lease.bytes + chunk.length + CHUNK_OVERHEAD_BYTES)) {
+        finish(REJECTIONS.memory);
+      }
+    }
+
+    function finish(error?: DndError): void {
+      clearTimeout(timer);
+      lease.stopWaiting();
+      req.off("data", onData).off("end", finish).off("close", onClose);
+      if (error === undefined) {
+        resolve(Buffer.concat(chunks));
+      } else {
+        reject(error);
+      }
+    }
+  });
 }
 
 /**
@@ -99,13 +142,16 @@ export async function readBody(ctx: RequestContext, limit: BodyLimit): Promise<B
  *
  * @throws {DndError} `invalid-argument` if the connection closes before the body has ended
  */
-export async function* readLines(ctx: RequestContext): AsyncGenerator<string | DndError, void> {
+export async function* readLines(
+  ctx: RequestContext,
+  lease: Lease,
+): AsyncGenerator<string | DndError, void> {
   rejectContentEncoding(ctx);
 
   const bufferedBody = bodyFromUpstreamParser(ctx);
-  const chunks = bufferedBody === undefined ? receiveChunks(ctx) : [bufferedBody];
+  const chunks = bufferedBody === undefined ? receiveChunks(ctx, lease) : [bufferedBody];
 
-  const line = new LineBuffer(ctx.state);
+  const line = new LineBuffer(lease);
   for await (const chunk of chunks) {
     let start = 0;
     for (let end = chunk.indexOf("\n"); end !== -1; end = chunk.indexOf("\n", start)) {
@@ -118,26 +164,25 @@ export async function* readLines(ctx: RequestContext): AsyncGenerator<string | D
   yield line.flush();
 }
 
-async function* receiveChunks({ req, state }: RequestContext): AsyncGenerator<Buffer, void> {
+async function* receiveChunks({ req }: RequestContext, lease: Lease): AsyncGenerator<Buffer, void> {
   try {
-    state.lease.startWaiting();
+    lease.startWaiting();
     for await (const chunk of req.iterator({ destroyOnReturn: false })) {
-      state.lease.stopWaiting();
+      lease.stopWaiting();
       yield chunk as Buffer;
-      state.lease.startWaiting();
+      lease.startWaiting();
     }
   } catch {
     // A request stream fails only if its connection does, which is not an error of the node.
     throw connectionClosedError();
   } finally {
-    state.lease.stopWaiting();
+    lease.stopWaiting();
   }
 }
 
 /** Collects a line that may span chunks, within `MAX_LINE_BYTES` and the byte budget. */
 class LineBuffer {
   readonly #lease: Lease;
-  readonly #outOfMemory: () => DndError;
   /** The size of the lease without a line. */
   readonly #baseBytes: number;
   #parts: Buffer[] = [];
@@ -147,9 +192,8 @@ class LineBuffer {
   /** Why the rest of the line is being discarded. */
   #error: DndError | undefined;
 
-  constructor({ lease, outOfMemory }: RequestContext["state"]) {
+  constructor(lease: Lease) {
     this.#lease = lease;
-    this.#outOfMemory = outOfMemory;
     this.#baseBytes = lease.bytes;
   }
 
@@ -164,7 +208,7 @@ class LineBuffer {
 
     const chargedBytes = LINE_COPIES * Math.max(0, this.#byteCount - PREPAID_LINE_BYTES);
     if (!this.#lease.tryResize(this.#baseBytes + chargedBytes)) {
-      this.#discard(this.#outOfMemory());
+      this.#discard(REJECTIONS.memory);
       return;
     }
 
@@ -227,66 +271,6 @@ function bodyFromUpstreamParser({ req, request }: RequestContext): Buffer | unde
     });
   }
   return body;
-}
-
-/** The raw-body package is not used here, because it cannot be told to give up halfway. */
-function receiveBody({ req: request, state }: RequestContext, limit: BodyLimit): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    const chunks: Buffer[] = [];
-    let receivedBytes = 0;
-
-    const timer = setTimeout(() => {
-      fail(
-        new DndError("timeout", `Timed out after ${BODY_TIMEOUT_MS} ms reading the request body`, {
-          outcome: "not-applied",
-        }),
-      );
-    }, BODY_TIMEOUT_MS);
-    state.lease.startWaiting({ onReclaim: failForLackOfMemory });
-    request.on("data", onData).on("end", onEnd).on("close", onClose);
-
-    function onData(chunk: Buffer): void {
-      receivedBytes += chunk.length;
-      if (receivedBytes > limit.maxBytes) {
-        fail(tooLargeError(receivedBytes, limit));
-        return;
-      }
-
-      chunks.push(chunk);
-      if (!state.lease.tryResize(state.lease.bytes + chunk.length + CHUNK_OVERHEAD_BYTES)) {
-        failForLackOfMemory();
-      }
-    }
-
-    function onEnd(): void {
-      cleanUp();
-      resolve(Buffer.concat(chunks));
-    }
-
-    function onClose(): void {
-      fail(connectionClosedError());
-    }
-
-    function failForLackOfMemory(): void {
-      // The lease may have been reclaimed during the attempt to enlarge it.
-      if (chunks.length > 0) {
-        fail(state.outOfMemory());
-      }
-    }
-
-    function fail(error: DndError): void {
-      chunks.length = 0;
-      cleanUp();
-      state.lease.forceResize(0);
-      reject(error);
-    }
-
-    function cleanUp(): void {
-      clearTimeout(timer);
-      state.lease.stopWaiting();
-      request.off("data", onData).off("end", onEnd).off("close", onClose);
-    }
-  });
 }
 
 function connectionClosedError(): DndError {

@@ -1,0 +1,163 @@
+// What a single connection may do, with or without a token: pipeline requests, stall, and send a
+// body that the node does not want.
+import type { Socket } from "node:net";
+import { setImmediate } from "node:timers/promises";
+import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
+import type { Middleware, RequestContext } from "../request_context.ts";
+
+/** A connection is closed if the node has waited this long for the client to send or read. */
+export const STALL_TIMEOUT_MS = 30_000;
+
+/** A connection is closed if its waiting requests, or those of all connections, exceed these. */
+export const MAX_PIPELINE_DEPTH = 256;
+const MAX_PIPELINED_BYTES = 24 * 1024 * 1024;
+
+/** The approximate memory use of a parsed request that has not started. */
+const WAITING_REQUEST_BYTES = 4 * 1024;
+
+/** Node.js stops reading a body that nothing consumes after about this much. */
+const SOCKET_READ_BYTES = 64 * 1024;
+
+const DISCARDED_BYTES_PER_SECOND = 16 * 1024 * 1024;
+
+/** How long a client may take to send the rest of a body that is being discarded. */
+const DISCARD_TIMEOUT_MS = 10_000;
+
+/** Closing a socket with unread data resets it, so the client first gets time for the response. */
+const LINGER_MS = 2_000;
+
+/** Runs the requests of each connection one at a time, and closes abusive connections. */
+export class Connections {
+  readonly #metrics: LimitMetrics;
+  /** For each waiting request of a connection, a function that ends its wait. */
+  readonly #pipelines = new WeakMap<Socket, Set<() => void>>();
+  #pipelinedBytes = 0;
+  #discardWindow = { startedAt: 0, bytes: 0 };
+
+  constructor(metrics: LimitMetrics) {
+    this.#metrics = metrics;
+  }
+
+  /** The approximate memory use of all waiting requests. */
+  get pipelinedBytes(): number {
+    return this.#pipelinedBytes;
+  }
+
+  readonly guard: Middleware = async (ctx, next) => {
+    // Node.js gives a response its socket once the previous responses have been flushed.
+    if (ctx.res.socket === null) {
+      await this.#awaitTurn(ctx);
+      if (ctx.socket.destroyed) {
+        ctx.respond = false;
+        return;
+      }
+    }
+
+    this.#closeIfStalled(ctx);
+    await next();
+    this.#disposeOfUnreadBody(ctx);
+  };
+
+  close(socket: Socket, reason: "memory" | "stalled"): void {
+    if (!socket.destroyed) {
+      this.#metrics.disconnections.inc({ reason });
+      socket.destroy();
+    }
+  }
+
+  /** Node.js would run all pipelined requests at once, and buffer all of their responses. */
+  async #awaitTurn({ socket, request, res }: RequestContext): Promise<void> {
+    const waiting = this.#pipelines.get(socket) ?? new Set();
+    if (!this.#pipelines.has(socket)) {
+      this.#pipelines.set(socket, waiting);
+      socket.on("close", () => waiting.forEach((endWait) => endWait()));
+    }
+
+    const bytes = WAITING_REQUEST_BYTES + Math.min(request.length ?? 0, SOCKET_READ_BYTES);
+    if (waiting.size >= MAX_PIPELINE_DEPTH || this.#pipelinedBytes + bytes > MAX_PIPELINED_BYTES) {
+      this.close(socket, "memory");
+    }
+    if (socket.destroyed) {
+      return;
+    }
+
+    this.#pipelinedBytes += bytes;
+    await new Promise<void>((resolve) => {
+      const endWait = () => {
+        waiting.delete(endWait);
+        resolve();
+      };
+      waiting.add(endWait);
+      res.once("socket", endWait);
+    });
+    this.#pipelinedBytes -= bytes;
+
+    // Responses that need no I/O would otherwise follow each other without yielding.
+    await setImmediate();
+  }
+
+  #closeIfStalled({ socket, req, res }: RequestContext): void {
+    // The server of a program that embeds the node has no socket timeout by default.
+    if ((socket.timeout ?? 0) === 0) {
+      socket.setTimeout(STALL_TIMEOUT_MS);
+      // This has to run before Node's own listener, which starts the keep-alive timeout.
+      res.prependListener("finish", () => socket.setTimeout(0));
+    }
+
+    // An idle socket is normal while the node is working. This listener overrides the default.
+    res.on("timeout", () => {
+      const isWaitingToReceive = !req.complete && req.readableLength === 0;
+      if (isWaitingToReceive || socket.writableLength > 0) {
+        this.close(socket, "stalled");
+      } else {
+        socket.setTimeout(socket.timeout ?? STALL_TIMEOUT_MS);
+      }
+    });
+  }
+
+  /**
+   * Discarding the body of a rejected request keeps the connection usable, and lets a client that
+   * reads only after it has sent everything see the response. But discarding costs nearly as much
+   * CPU as receiving, so beyond an allowance, the connections of shed uploads are closed.
+   */
+  #disposeOfUnreadBody(ctx: RequestContext): void {
+    const { socket, req, res, body } = ctx;
+    const hasBody = "content-length" in req.headers || "transfer-encoding" in req.headers;
+    if (!hasBody || req.complete) {
+      return;
+    }
+
+    // A chunked body may be of any size.
+    const bytes = ctx.request.length ?? DISCARDED_BYTES_PER_SECOND;
+    if (ctx.status === 429 && Buffer.isBuffer(body) && !this.#mayDiscard(bytes)) {
+      ctx.respond = false;
+      ctx.set("Connection", "close");
+      req.pause();
+      // If the response were ended, Node.js would close the connection at once.
+      res.write(body);
+      setTimeout(() => socket.destroy(), LINGER_MS).unref();
+      return;
+    }
+
+    req.resume();
+    const timer = setTimeout(() => {
+      if (!req.complete) {
+        this.close(socket, "stalled");
+      }
+    }, DISCARD_TIMEOUT_MS).unref();
+    req.on("close", () => clearTimeout(timer));
+  }
+
+  #mayDiscard(bytes: number): boolean {
+    // Discarding a small body is cheaper than a new connection.
+    if (bytes <= SOCKET_READ_BYTES) {
+      return true;
+    }
+
+    if (performance.now() - this.#discardWindow.startedAt > 1000) {
+      this.#discardWindow = { startedAt: performance.now(), bytes: 0 };
+    }
+    this.#discardWindow.bytes += bytes;
+    return this.#discardWindow.bytes <= DISCARDED_BYTES_PER_SECOND;
+  }
+}
