@@ -1,6 +1,7 @@
 /**
  * How many replicas must respond to a read or acknowledge a write: R and W in section 4.5 of the
- * Dynamo paper. `quorum` is a majority of the key's replicas. A number must be at least 1.
+ * Dynamo paper. `quorum` is a majority of the key's replicas. A number must be at least 1, and
+ * every level above one also waits for a majority.
  */
 export type ConsistencyLevel = number | "one" | "quorum" | "all";
 

@@ -21,7 +21,7 @@ export { type GossipEvents, GossipNode } from "./node/gossip_node.ts";
 export type { GossipLogger } from "./node/logger.ts";
 export {
   type DepartedMember,
-  type Member,
+  type GossipMember,
   type MemberStateName,
   memberStates,
   type Metadata,

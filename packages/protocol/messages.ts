@@ -121,7 +121,6 @@ export type ListVersionsResponse = Messages["ListVersionsResponse"];
 export type KeyVersion = Messages["KeyVersion"];
 export type GetStatusRequest = Messages["GetStatusRequest"];
 export type GetStatusResponse = Messages["GetStatusResponse"];
-export type Issue = Messages["Issue"];
 
 // storage.proto
 export type PlacementSnapshot = Messages["PlacementSnapshot"];

@@ -38,7 +38,6 @@ export type {
   GetStatusRequest,
   GetStatusResponse,
   Invitation,
-  Issue,
   KeyVersion,
   ListedEntry,
   ListRequest,

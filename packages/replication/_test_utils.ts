@@ -14,7 +14,7 @@ import { Claims } from "./atomic/claims.ts";
 import { ChangeFeed } from "./change_feed.ts";
 import type { NodeContext } from "./context.ts";
 import type { ReplicationEmitter } from "./events.ts";
-import type { Member } from "./member.ts";
+import type { Peer } from "./peer.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import { Placement } from "./placement/placement.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
@@ -65,7 +65,7 @@ export interface RecordedRpc extends TransportRequest {
 }
 
 interface Endpoint {
-  member: Member;
+  member: Peer;
   handleRpc(name: RpcName, body: Uint8Array): Promise<Uint8Array>;
   membersChanged(): void;
 }
@@ -89,14 +89,14 @@ export class TestNetwork {
   }
 
   /** Changes what gossip reports about a member. One that is not alive also refuses RPCs. */
-  update(id: string, change: Partial<Member>): void {
+  update(id: string, change: Partial<Peer>): void {
     const endpoint = this.#endpoints.get(id);
     assert(endpoint, `${id} is not attached`);
     endpoint.member = { ...endpoint.member, ...change };
     this.#notifyAll();
   }
 
-  peersOf(id: string): Member[] {
+  peersOf(id: string): Peer[] {
     return [...this.#endpoints.values()]
       .map(({ member }) => member)
       .filter((peer) => peer.id !== id);

@@ -17,7 +17,7 @@ import {
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { gatherResponses } from "./gather_responses.ts";
-import type { Member } from "./member.ts";
+import type { Peer } from "./peer.ts";
 import type { Placement } from "./placement/placement.ts";
 import type { RpcClient } from "./rpc/client.ts";
 
@@ -183,7 +183,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
    */
   async fetchEntry({ key, version }: Pick<Change, "key" | "version">): Promise<Entry | undefined> {
     const isRecent = (entry?: Entry) => entry !== undefined && entry.version >= version;
-    const fetchFrom = async (peers: Member[]) => {
+    const fetchFrom = async (peers: Peer[]) => {
       const reads = peers.map(async (peer) => (await this.#rpc.to(peer).read(key, "entry")).record);
       return (await gatherResponses(reads, { isSufficient: isRecent })).find(isRecent);
     };

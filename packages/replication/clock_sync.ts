@@ -2,9 +2,9 @@
 //
 // Gossip also measures clock offsets, but only of one member per protocol period, and not at all
 // while this node is forgotten, which is when it needs the time to decide on a quarantine.
+import type { Issue } from "@dnd/api";
 import type { Clock } from "@dnd/store/replica";
-import type { Issue } from "./issue.ts";
-import type { Member } from "./member.ts";
+import type { Peer } from "./peer.ts";
 import type { Placement } from "./placement/placement.ts";
 import type { RpcClient } from "./rpc/client.ts";
 
@@ -37,7 +37,7 @@ export class ClockSync {
 
   /** Whether the time is as good as it will get for now, so that requests need not wait for it. */
   get isSettled(): boolean {
-    const isKnown = ({ id }: Member) => this.#contacts.get(id) === "known";
+    const isKnown = ({ id }: Peer) => this.#contacts.get(id) === "known";
     return this.#clock.isConfirmed || this.#components.placement.livePeers.every(isKnown);
   }
 
@@ -99,7 +99,7 @@ export class ClockSync {
     }
   }
 
-  async #sample(peer: Member): Promise<void> {
+  async #sample(peer: Peer): Promise<void> {
     if (this.#isClosed) {
       return;
     }

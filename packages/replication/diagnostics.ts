@@ -1,4 +1,5 @@
 // What operators see of replication: the status of each member, and the replicas of a key.
+import type { Issue } from "@dnd/api";
 import { withTimeout } from "@dnd/async";
 import { type EntryHeader, partitionOf, type RpcResponse } from "@dnd/protocol";
 import { headerOf, isLive } from "@dnd/store/replica";
@@ -6,8 +7,7 @@ import type { NodeContext } from "./context.ts";
 import { readLocal } from "./coordinator/read.ts";
 import type { DiskSample } from "./disk_sampler.ts";
 import { assessHealth, type ClusterHealth } from "./health.ts";
-import type { Issue } from "./issue.ts";
-import { displayName, type Member } from "./member.ts";
+import { displayName, type Peer } from "./peer.ts";
 import { PartitionSet } from "./placement/partition_set.ts";
 import { inSyncPartitionsOf } from "./rpc/peer_channel.ts";
 
@@ -92,7 +92,7 @@ export async function collectClusterStatus(
   const { placement } = context;
   const responses = new Map([[placement.self.id, localStatus]]);
 
-  const collect = async (peer: Member) => {
+  const collect = async (peer: Peer) => {
     const status = await fetchStatus(context, peer);
     if (status !== undefined) {
       responses.set(peer.id, status);
@@ -110,7 +110,7 @@ export async function collectClusterStatus(
 /** Returns the partitions for which a peer confirms that it is in sync: none if it is silent. */
 export async function fetchInSyncPartitions(
   context: NodeContext,
-  peer: Member,
+  peer: Peer,
   options: { timeoutMs?: number } = {},
 ): Promise<PartitionSet> {
   const status = await fetchStatus(context, peer, options);
@@ -159,7 +159,7 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
 /** Returns undefined if the peer does not respond in time. */
 export async function fetchStatus(
   { rpc }: NodeContext,
-  peer: Member,
+  peer: Peer,
   { timeoutMs = STATUS_TIMEOUT_MS }: { timeoutMs?: number } = {},
 ): Promise<StatusResponse | undefined> {
   try {

@@ -1,6 +1,6 @@
 import type { EventEmitter } from "node:events";
 import type { RpcName } from "@dnd/protocol";
-import type { Member } from "./member.ts";
+import type { Peer } from "./peer.ts";
 
 /**
  * Why work from or for a peer was refused:
@@ -27,7 +27,7 @@ export type RejectionReason = (typeof REJECTION_REASONS)[number];
 /** What `Replicator.events` emits, for metrics and logs. Listeners must not throw. */
 export interface ReplicationEvents {
   /** An RPC to a peer has succeeded, or failed with `error`. */
-  rpc: [{ name: RpcName; peer: Member; durationMs: number; error: Error | undefined }];
+  rpc: [{ name: RpcName; peer: Peer; durationMs: number; error: Error | undefined }];
   /** A limit has refused an RPC, or closed a connection to the peer port. */
   rejection: [reason: RejectionReason];
   /** A client request has failed with `quorum-unavailable`. */
@@ -35,13 +35,13 @@ export interface ReplicationEvents {
   /** A quorum read has found outdated replicas, and is repairing them. */
   readRepair: [];
   /** An anti-entropy session has succeeded. Its deferred partitions still need a repair. */
-  sync: [{ peer: Member; deferredPartitions: number }];
+  sync: [{ peer: Peer; deferredPartitions: number }];
   /** Anti-entropy has stored `count` entries on this node (`pulled`) or on a peer (`pushed`). */
   entriesRepaired: [{ direction: "pulled" | "pushed"; count: number }];
   /** This node was forgotten, and is rejoining. After too long an absence, it quarantines data. */
   rejoin: [{ absentMs: number; quarantined?: { count: number; cutoff: number } }];
   /** Background work has failed and will be retried. Without a `peer`, the cause is local. */
-  syncFailure: [{ peer?: Member; error: Error }];
+  syncFailure: [{ peer?: Peer; error: Error }];
 }
 
 export type ReplicationEmitter = EventEmitter<ReplicationEvents>;

@@ -5,12 +5,12 @@
 // Rebalancing has no data path of its own. It tells anti-entropy which partitions to sync with
 // which peers, and decides from the results which transfers are complete.
 import { setMaxListeners } from "node:events";
+import type { Issue } from "@dnd/api";
 import { detectPauses } from "./anti_entropy/pause_detector.ts";
 import { rebuildFromReplicas } from "./anti_entropy/rebuild.ts";
 import { AntiEntropyScheduler } from "./anti_entropy/scheduler.ts";
 import type { NodeContext } from "./context.ts";
-import type { Issue } from "./issue.ts";
-import { displayName } from "./member.ts";
+import { displayName } from "./peer.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
 import { Discovery } from "./rebalance/discovery.ts";

@@ -47,14 +47,13 @@ export { DndError } from "@dnd/api";
 export type { ListedEntry } from "@dnd/protocol";
 export type { ChangeFeed } from "./change_feed.ts";
 export type { ListRequest, ListResult } from "./coordinator/list.ts";
-export { type ConsistencyLevel, needsQuorum } from "./coordinator/quorum.ts";
-export type { ReadOptions } from "./coordinator/read.ts";
-export type { NewEntry, WriteOptions, WriteResult } from "./coordinator/write.ts";
+export { needsQuorum } from "./coordinator/quorum.ts";
+export type { CoordinatorReadOptions } from "./coordinator/read.ts";
+export type { NewEntry, CoordinatorWriteOptions, WriteResult } from "./coordinator/write.ts";
 export type { ClusterStatus, MemberStatus, ReplicaReport } from "./diagnostics.ts";
 export { REJECTION_REASONS, type RejectionReason, type ReplicationEvents } from "./events.ts";
 export type { ClusterHealth, Health } from "./health.ts";
-export type { Issue, IssueCode } from "./issue.ts";
-export type { Member } from "./member.ts";
+export type { Peer } from "./peer.ts";
 export type { SnapshotProblem } from "./placement/snapshot_seal.ts";
 export {
   type PlacementMember,

@@ -1,5 +1,5 @@
 import { EventEmitter } from "node:events";
-import { DndError } from "@dnd/api";
+import { DndError, type Issue } from "@dnd/api";
 import { MAX_QUEUED_ITEMS, SharedDeadlines } from "@dnd/async";
 import { type Entry, partitionOf, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
@@ -9,9 +9,14 @@ import { ChangeFeed } from "./change_feed.ts";
 import { ClockSync } from "./clock_sync.ts";
 import type { NodeContext } from "./context.ts";
 import { list, type ListRequest, type ListResult } from "./coordinator/list.ts";
-import { read, type ReadOptions } from "./coordinator/read.ts";
+import { type CoordinatorReadOptions, read } from "./coordinator/read.ts";
 import { StartupGate } from "./coordinator/startup_gate.ts";
-import { type NewEntry, write, type WriteOptions, type WriteResult } from "./coordinator/write.ts";
+import {
+  type CoordinatorWriteOptions,
+  type NewEntry,
+  write,
+  type WriteResult,
+} from "./coordinator/write.ts";
 import {
   type ClusterStatus,
   collectClusterStatus,
@@ -22,7 +27,6 @@ import {
 } from "./diagnostics.ts";
 import { DiskSampler } from "./disk_sampler.ts";
 import type { ReplicationEmitter } from "./events.ts";
-import type { Issue } from "./issue.ts";
 import { MaintenanceLoop, type MaintenanceOptions } from "./maintenance.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import { Placement } from "./placement/placement.ts";
@@ -192,7 +196,7 @@ export class Replicator {
    * @returns undefined if the key is absent, deleted or expired
    * @throws {DndError} `not-ready`, `quorum-unavailable`, `timeout`, `invalid-argument`
    */
-  read(key: string, options: ReadOptions = {}): Promise<Entry | undefined> {
+  read(key: string, options: CoordinatorReadOptions = {}): Promise<Entry | undefined> {
     this.#readRate.record();
     return this.#coordinate((signal) => read(this.#context, key, { ...options, signal }), {
       signal: options.signal,
@@ -206,7 +210,7 @@ export class Replicator {
    * `invalid-argument`, `storage-full` or `storage-failed`, each with the `outcome` of the write
    * @throws {DndError} if the entry is invalid, or this node is its only replica and fails
    */
-  write(entry: NewEntry, options: WriteOptions = {}): Promise<WriteResult> {
+  write(entry: NewEntry, options: CoordinatorWriteOptions = {}): Promise<WriteResult> {
     if (options.ifMatch !== undefined || options.ifNoneMatch !== undefined) {
       const { key, value, contentType } = entry;
       const replace = { value, contentType, keepTtl: options.keepTtl };
@@ -226,7 +230,7 @@ export class Replicator {
    *
    * @throws {DndError} `not-found` if the key is absent; otherwise as {@linkcode write}
    */
-  touch(key: string, options: WriteOptions = {}): Promise<WriteResult> {
+  touch(key: string, options: CoordinatorWriteOptions = {}): Promise<WriteResult> {
     return this.#modify({ key, touch: {} }, options);
   }
 
@@ -237,7 +241,7 @@ export class Replicator {
    */
   increment(
     { key, by }: { key: string; by: number },
-    options: WriteOptions = {},
+    options: CoordinatorWriteOptions = {},
   ): Promise<WriteResult> {
     return this.#modify({ key, increment: { by } }, options);
   }
@@ -251,7 +255,7 @@ export class Replicator {
    */
   patch(
     { key, ...mergePatch }: { key: string; patch: Uint8Array; maxValueBytes: number },
-    options: WriteOptions = {},
+    options: CoordinatorWriteOptions = {},
   ): Promise<WriteResult> {
     return this.#modify({ key, mergePatch }, options);
   }
@@ -389,7 +393,7 @@ export class Replicator {
     await this.#context.placement.save().catch(() => undefined);
   }
 
-  #modify(operation: Operation, options: WriteOptions): Promise<WriteResult> {
+  #modify(operation: Operation, options: CoordinatorWriteOptions): Promise<WriteResult> {
     this.#writeRate.record();
     return this.#coordinate(
       (signal) => readModifyWrite(this.#context, operation, { ...options, signal }),

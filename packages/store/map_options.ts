@@ -25,7 +25,7 @@ export interface MapOptions {
 }
 
 /** Options for `VersionedMap.delete` and `VersionedMap.set`. */
-export interface WriteOptions {
+export interface ConditionOptions {
   /**
    * Makes the write conditional. The function receives the current version, or undefined if the key
    * has no live value. If it returns false, the write fails with `precondition-failed`.
@@ -34,7 +34,7 @@ export interface WriteOptions {
 }
 
 /** Options for `VersionedMap.set`. */
-export interface SetOptions extends WriteOptions {
+export interface SetOptions extends ConditionOptions {
   /** Time to live in milliseconds. Default: no expiry. */
   ttlMs?: number;
   /**

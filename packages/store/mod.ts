@@ -28,7 +28,7 @@ export type {
   Modification,
   ReadModifyWriteOptions,
   SetOptions,
-  WriteOptions,
+  ConditionOptions,
 } from "./map_options.ts";
 export type { LiveEntry } from "./model/entry.ts";
 export type { DataLoss, WitnessStorage } from "./recovery/witness.ts";

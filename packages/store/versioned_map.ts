@@ -5,12 +5,12 @@ import type { Database } from "./leveldb/database.ts";
 import type { Level } from "./leveldb/level.ts";
 import { openDatabase } from "./leveldb/open_database.ts";
 import type {
+  ConditionOptions,
   EntriesOptions,
   MapOptions,
   Modification,
   ReadModifyWriteOptions,
   SetOptions,
-  WriteOptions,
 } from "./map_options.ts";
 import { Clock, RESOLUTION_MS } from "./model/clock.ts";
 import { createEntry, type LiveEntry, mergeEntry } from "./model/entry.ts";
@@ -179,7 +179,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    * @returns the tombstone, which other replicas can merge
    * @throws {DndError} `invalid-key`, `key-too-large` or `precondition-failed`
    */
-  async delete(key: string, options: WriteOptions = {}): Promise<Entry> {
+  async delete(key: string, options: ConditionOptions = {}): Promise<Entry> {
     return this.#write({ key }, options);
   }
 

@@ -1,6 +1,6 @@
 import type { EngineThread } from "./engine/engine_thread.ts";
 import type { GossipLogger } from "./logger.ts";
-import type { Member } from "./member.ts";
+import type { GossipMember } from "./member.ts";
 import type { GossipOptions } from "./options.ts";
 
 const FALLBACK_PROBE_TIMEOUT_MS = 1_000;
@@ -27,7 +27,7 @@ export class ApplicationHooks {
   }
 
   /** Runs the fallback probe, and clears the suspicion if the member responds. */
-  async probeSuspect(member: Member): Promise<void> {
+  async probeSuspect(member: GossipMember): Promise<void> {
     try {
       const signal = AbortSignal.timeout(FALLBACK_PROBE_TIMEOUT_MS);
       const isReachable = await this.#hooks.probe?.(member, signal);
@@ -40,7 +40,7 @@ export class ApplicationHooks {
   }
 
   /** Forgets a member that the protocol proposes to remove, if the application agrees. */
-  async forgetIfAllowed(member: Member): Promise<void> {
+  async forgetIfAllowed(member: GossipMember): Promise<void> {
     if (this.#pendingRemovals.has(member.id)) {
       return;
     }

@@ -9,14 +9,14 @@ import { ApplicationHooks } from "./application_hooks.ts";
 import { type EngineEvent, monotonicMs } from "./engine/engine.ts";
 import { EngineThread } from "./engine/engine_thread.ts";
 import { type GossipLogger, safeLogger } from "./logger.ts";
-import type { DepartedMember, Member, Metadata, Seed } from "./member.ts";
+import type { DepartedMember, GossipMember, Metadata, Seed } from "./member.ts";
 import { MemberCache } from "./member_cache.ts";
 import { checkKeys, type GossipOptions, resolveOptions, serializeMetadata } from "./options.ts";
 
 /** The events of a {@linkcode GossipNode}. */
 export interface GossipEvents {
   /** Another member has joined, or its state, address, metadata or `stalled` flag has changed. */
-  change: [member: Member | DepartedMember];
+  change: [member: GossipMember | DepartedMember];
 
   /** An older process has this node's id. This node is no longer a member and should be stopped. */
   conflict: [message: string];
@@ -101,7 +101,7 @@ export class GossipNode extends EventEmitter<GossipEvents> {
   }
 
   /** Returns the members, including this node and those that are dead or stopped. */
-  members(): Member[] {
+  members(): GossipMember[] {
     return this.#cache.members();
   }
 
@@ -316,7 +316,7 @@ export class GossipNode extends EventEmitter<GossipEvents> {
     }
   }
 
-  #findMember(id: string): Member | undefined {
+  #findMember(id: string): GossipMember | undefined {
     return this.members().find((member) => member.id === id);
   }
 

@@ -8,7 +8,7 @@ export interface Metadata {
 }
 
 /** A member of the cluster, as this node sees it. */
-export interface Member {
+export interface GossipMember {
   /** 32 lowercase hexadecimal digits. */
   readonly id: string;
 
@@ -45,13 +45,13 @@ export interface Member {
 }
 
 /** A former member. It appears in a `change` event, but not in `members()`. */
-export interface DepartedMember extends Omit<Member, "state"> {
+export interface DepartedMember extends Omit<GossipMember, "state"> {
   /** `left`: the member removed itself. `forgotten`: another member removed it. */
   readonly state: "left" | "forgotten";
 }
 
 /** The state of a current or former member. */
-export type MemberStateName = Member["state"] | DepartedMember["state"];
+export type MemberStateName = GossipMember["state"] | DepartedMember["state"];
 
 /** A seed, and the outcome of the latest attempt to contact it. */
 export interface Seed {
@@ -89,7 +89,7 @@ export function memberStates(snapshot: MembershipSnapshot): Map<string, MemberSt
 }
 
 /** Converts the protocol's record of a member to its public form. */
-export function toMember(record: MemberRecord, selfId: string): Member | DepartedMember {
+export function toMember(record: MemberRecord, selfId: string): GossipMember | DepartedMember {
   const { update, clockOffsetMs, rttMs } = record;
 
   return {
@@ -106,7 +106,7 @@ export function toMember(record: MemberRecord, selfId: string): Member | Departe
   };
 }
 
-export function isCurrentMember(member: Member | DepartedMember): member is Member {
+export function isCurrentMember(member: GossipMember | DepartedMember): member is GossipMember {
   return member.state !== "left" && member.state !== "forgotten";
 }
 

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { SavedIdentity } from "../swim/discovery/cluster_identity.ts";
 import type { MemberRecord } from "../swim/membership/member_record.ts";
 import type { MembershipSnapshot, SnapshotMember } from "../swim/snapshot.ts";
-import { type DepartedMember, isCurrentMember, type Member, toMember } from "./member.ts";
+import { type DepartedMember, type GossipMember, isCurrentMember, toMember } from "./member.ts";
 
 type SnapshotAddresses = Pick<MembershipSnapshot, "seeds" | "memberSeeds" | "ownAddresses">;
 
@@ -37,7 +37,7 @@ export class MemberCache {
   }
 
   /** Returns the current members, including this node. */
-  members(): Member[] {
+  members(): GossipMember[] {
     return [...this.#records.values()]
       .map((record) => toMember(record, this.#selfId))
       .filter(isCurrentMember);
@@ -49,7 +49,7 @@ export class MemberCache {
    * @returns the member for a `change` event, or `undefined` if the record is this node's own or
    * nothing public has changed
    */
-  applyChange(record: MemberRecord): Member | DepartedMember | undefined {
+  applyChange(record: MemberRecord): GossipMember | DepartedMember | undefined {
     const member = toMember(record, this.#selfId);
     const previous = this.#records.get(member.id) ?? this.#tombstones.get(member.id);
     this.#isInCluster ||= !member.self;

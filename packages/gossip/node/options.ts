@@ -10,7 +10,7 @@ import {
 import type { MembershipSnapshot } from "../swim/snapshot.ts";
 import { type Profile, TIMINGS } from "../swim/timing.ts";
 import type { GossipLogger } from "./logger.ts";
-import type { Member, Metadata } from "./member.ts";
+import type { GossipMember, Metadata } from "./member.ts";
 
 /** Options of {@linkcode GossipNode}. */
 export interface GossipOptions {
@@ -76,14 +76,14 @@ export interface GossipOptions {
    * has failed this node's UDP probe. If it resolves to true, that failure does not lead to the
    * member being declared dead. The signal aborts after one second.
    */
-  readonly probe?: (member: Member, signal: AbortSignal) => Promise<boolean>;
+  readonly probe?: (member: GossipMember, signal: AbortSignal) => Promise<boolean>;
 
   /**
    * Decides whether this node may forget a member that has been down for six days (one hour if it
    * is ephemeral), or that is down and has this node's name. It is called repeatedly until it
    * resolves to true. Default: always true.
    */
-  readonly mayForget?: (member: Member) => Promise<boolean>;
+  readonly mayForget?: (member: GossipMember) => Promise<boolean>;
 
   /**
    * Called when this node learns that it was forgotten while it was down or unreachable, or that it

@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
 import { MemberState, type Packet } from "@dnd/protocol";
-import type { DepartedMember, Member, Metadata } from "../node/member.ts";
+import type { DepartedMember, GossipMember, Metadata } from "../node/member.ts";
 import { MemberCache } from "../node/member_cache.ts";
 import { type GossipOptions, serializeMetadata } from "../node/options.ts";
 import type { Environment, ForeignNode, OutgoingPacket, SwimEvent } from "../swim/environment.ts";
@@ -26,7 +26,7 @@ export type SimulatedNodeOptions = Pick<
 /** The events of a {@linkcode SimulatedNode}. */
 export interface SimulatedNodeEvents {
   /** The same as the `change` event of a `GossipNode`. */
-  change: [member: Member | DepartedMember];
+  change: [member: GossipMember | DepartedMember];
 
   /** The node has learned that the cluster has removed it, and is about to rejoin. */
   forgotten: [];
@@ -124,7 +124,7 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
   }
 
   /** See `GossipNode.members`. */
-  members(): Member[] {
+  members(): GossipMember[] {
     return this.#cache.members();
   }
 

@@ -4,7 +4,7 @@
 // per round. A partition that is being transferred, or is stale, is synced in every round. The
 // remaining peers are only pinged, which detects broken connections and spreads the routing table.
 import type { NodeContext } from "../context.ts";
-import type { Member } from "../member.ts";
+import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { type SyncResult, syncWithPeer } from "./sync.ts";
 
@@ -124,7 +124,7 @@ export class AntiEntropyScheduler {
   }
 
   async #runSession(
-    peer: Member,
+    peer: Peer,
     round: Round,
     shouldCompare: (partition: number) => boolean,
   ): Promise<void> {
@@ -185,7 +185,7 @@ export class AntiEntropyScheduler {
     events.emit("sync", { peer, deferredPartitions: result.deferred.filter(isDue).length });
   }
 
-  async #pingIfIdle(peer: Member, signal: AbortSignal): Promise<void> {
+  async #pingIfIdle(peer: Peer, signal: AbortSignal): Promise<void> {
     const { placement, rpc } = this.#context;
     const state = this.#stateOf(peer);
     const intervalMs = PING_INTERVAL_PER_PEER_MS * placement.peers.length;
@@ -205,7 +205,7 @@ export class AntiEntropyScheduler {
   }
 
   /** Of the live peers that share a partition with this node, the one synced least recently. */
-  #chooseRoutinePeer(): Member | undefined {
+  #chooseRoutinePeer(): Peer | undefined {
     const { routingTable, self, livePeers } = this.#context.placement;
     const ownRegistration = routingTable.partitionsOf(self.id);
     return livePeers
@@ -217,7 +217,7 @@ export class AntiEntropyScheduler {
     return this.#context.placement.states.stateOf(partition) === "stale";
   }
 
-  #stateOf({ id }: Member): PeerSyncState {
+  #stateOf({ id }: Peer): PeerSyncState {
     let state = this.#peerStates.get(id);
     if (state === undefined) {
       state = {

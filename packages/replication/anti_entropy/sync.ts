@@ -15,7 +15,7 @@ import {
   type RpcResponse,
 } from "@dnd/protocol";
 import { mergeReplicated, type NodeContext } from "../context.ts";
-import { displayName, type Member } from "../member.ts";
+import { displayName, type Peer } from "../peer.ts";
 import { ALL_PARTITIONS, type PartitionSet } from "../placement/partition_set.ts";
 import { inSyncPartitionsOf } from "../rpc/peer_channel.ts";
 import { readBatch } from "../rpc/read_batch.ts";
@@ -67,7 +67,7 @@ interface Page {
 }
 
 interface Session extends NodeContext {
-  peer: Member;
+  peer: Peer;
   peerDigests: BigUint64Array;
   shouldPull: SyncOptions["shouldPull"];
   signal: AbortSignal | undefined;
@@ -80,7 +80,7 @@ interface Session extends NodeContext {
  */
 export async function syncWithPeer(
   context: NodeContext,
-  peer: Member,
+  peer: Peer,
   { shouldCompare, shouldRepair, shouldPull, shouldMerge, signal }: SyncOptions,
 ): Promise<SyncResult> {
   const { map, rpc } = context;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { bucketOf, decode, partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import { fill, StaticCluster, type TestNode } from "../_test_utils.ts";
-import type { Member } from "../member.ts";
+import type { Peer } from "../peer.ts";
 import { type SyncOptions, syncWithPeer } from "./sync.ts";
 
 /**
@@ -34,7 +34,7 @@ describe("syncWithPeer", () => {
 
   function sync(options: Partial<SyncOptions> = {}) {
     const always = () => true;
-    const peer = local.placement.findPeer(remote.id) as Member;
+    const peer = local.placement.findPeer(remote.id) as Peer;
     const defaults = { shouldCompare: always, shouldRepair: always, shouldPull: always };
     return syncWithPeer(local, peer, { ...defaults, ...options });
   }

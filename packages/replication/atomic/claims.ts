@@ -13,7 +13,7 @@ import { batched, resultWithin, sleep } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import pLimit from "p-limit";
-import type { Member } from "../member.ts";
+import type { Peer } from "../peer.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { RpcClient } from "../rpc/client.ts";
 
@@ -154,7 +154,7 @@ export class Claims {
   /** Sends one RPC to each replica of the keys. Returns for each key whether none has refused. */
   async #announceAll(keys: string[]): Promise<boolean[]> {
     const { placement } = this.#components;
-    const requests = new Map<string, { peer: Member; keys: string[] }>();
+    const requests = new Map<string, { peer: Peer; keys: string[] }>();
     for (const key of keys) {
       for (const peer of placement.liveReplicas(partitionOf(key))) {
         const request = requests.get(peer.id) ?? { peer, keys: [] };
@@ -171,7 +171,7 @@ export class Claims {
   }
 
   /** Returns the keys that the peer refuses. A peer that fails or is silent refuses none. */
-  async #announceTo(peer: Member, keys: string[]): Promise<string[]> {
+  async #announceTo(peer: Peer, keys: string[]): Promise<string[]> {
     const { placement, rpc } = this.#components;
     if (this.#silentPeers.has(peer.id)) {
       return [];
@@ -187,7 +187,7 @@ export class Claims {
   }
 
   /** Stops modifying a key, and sends its entry to the peers if this node may have changed it. */
-  async #handOver(key: string, peers: readonly Member[]): Promise<void> {
+  async #handOver(key: string, peers: readonly Peer[]): Promise<void> {
     const { map, rpc } = this.#components;
     const claim = this.#claims.get(key);
     if (claim === undefined || ageOf(claim) >= RETENTION_MS) {

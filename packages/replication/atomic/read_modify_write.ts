@@ -16,8 +16,8 @@ import type { NodeContext } from "../context.ts";
 import { needsQuorum, requiredResponses } from "../coordinator/quorum.ts";
 import { queryQuorum } from "../coordinator/read.ts";
 import { replicateAsync, replicateToQuorum } from "../coordinator/replicate.ts";
-import { countAcks, type WriteOptions, type WriteResult } from "../coordinator/write.ts";
-import { displayName } from "../member.ts";
+import { type CoordinatorWriteOptions, countAcks, type WriteResult } from "../coordinator/write.ts";
+import { displayName } from "../peer.ts";
 import type { PlacementMember } from "../placement/consistent_hashing.ts";
 import { isNotDelivered, isOverload } from "../rpc/transport.ts";
 import { findNewestKnown } from "./newest_known.ts";
@@ -45,7 +45,13 @@ interface Applied {
 export async function readModifyWrite(
   context: NodeContext,
   operation: Operation,
-  { w = "one", ttlMs, ifMatch, ifNoneMatch, signal }: WriteOptions & { signal: AbortSignal },
+  {
+    w = "one",
+    ttlMs,
+    ifMatch,
+    ifNoneMatch,
+    signal,
+  }: CoordinatorWriteOptions & { signal: AbortSignal },
 ): Promise<WriteResult> {
   const { map, placement } = context;
   const { key } = operation;

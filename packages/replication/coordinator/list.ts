@@ -4,7 +4,7 @@ import { DndError } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type ListedEntry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
-import type { Member } from "../member.ts";
+import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import { inSyncPartitionsOf } from "../rpc/peer_channel.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
@@ -149,7 +149,7 @@ export async function listLocal(
 
 async function listRemote(
   { rpc }: NodeContext,
-  peer: Member,
+  peer: Peer,
   request: ListRequest,
   partitions: PartitionSet,
 ): Promise<PartialList> {
@@ -166,9 +166,9 @@ async function listRemote(
 function bestPeerFor(
   context: NodeContext,
   partitions: readonly number[],
-  candidates: ReadonlySet<Member>,
-): Member | undefined {
-  let best: { peer: Member; score: number } | undefined;
+  candidates: ReadonlySet<Peer>,
+): Peer | undefined {
+  let best: { peer: Peer; score: number } | undefined;
   for (const peer of candidates) {
     const registered = context.placement.routingTable.partitionsOf(peer.id);
     const coverage = partitions.filter((partition) => registered.has(partition)).length;

@@ -7,19 +7,13 @@
 //
 // A coordinator waits only while a quorum may still form: for a response, for a transfer, or to
 // learn the state of a member. Once too many replicas are known to have failed, it gives up.
-import { DndError } from "@dnd/api";
+import { type ConsistencyLevel, DndError } from "@dnd/api";
 import { offAbort, onAbort, sleep } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
-import { displayName, type Member } from "../member.ts";
+import { displayName, type Peer } from "../peer.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { ReplicaResponse } from "../rpc/peer_channel.ts";
 import { isOverload, isRpcError } from "../rpc/transport.ts";
-
-/**
- * How many replicas must respond to a request (Dynamo's R and W): `one`, a majority (`quorum`),
- * `all`, or a number. Every level above one also waits for a majority.
- */
-export type ConsistencyLevel = number | "one" | "quorum" | "all";
 
 export interface QuorumResult<T = ReplicaResponse> {
   responses: T[];
@@ -43,7 +37,7 @@ interface QuorumRequest<T = ReplicaResponse> {
   /** Executes the request on this node. */
   local: () => Promise<T>;
   /** Sends the request to a peer. It may be repeated, so it must be idempotent. */
-  remote: (peer: Member) => Promise<T>;
+  remote: (peer: Peer) => Promise<T>;
   /** Contacts only as many replicas as needed, at first. Default: all of them at once. */
   hedging?: Hedging;
 }
@@ -52,7 +46,7 @@ interface QuorumRequest<T = ReplicaResponse> {
 interface Hedging {
   /** The remaining replicas are contacted after this delay, or when one of the first has failed. */
   delayMs: number;
-  isResponsive: (peer: Member) => boolean;
+  isResponsive: (peer: Peer) => boolean;
 }
 
 const RETRY_DELAY_MS = 200;

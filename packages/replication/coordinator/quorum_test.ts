@@ -1,3 +1,4 @@
+import type { ConsistencyLevel } from "@dnd/api";
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import {
@@ -8,7 +9,7 @@ import {
   StaticCluster,
   type TestNode,
 } from "../_test_utils.ts";
-import { awaitQuorum, type ConsistencyLevel, requiredResponses } from "./quorum.ts";
+import { awaitQuorum, requiredResponses } from "./quorum.ts";
 
 const partition = partitionOf("k");
 

@@ -1,27 +1,21 @@
 // The read path (Dynamo, section 4.5). A plain read uses one replica, the local one if possible. A
 // quorum read compares several, and returns the newest version.
-import { DndError } from "@dnd/api";
+import { type ConsistencyLevel, DndError } from "@dnd/api";
 import { resultWithin, withTimeout } from "@dnd/async";
 import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
 import { checkKey, isLive, type RecordForm, type Records, supersedes } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { gatherResponses } from "../gather_responses.ts";
-import type { Member } from "../member.ts";
+import type { Peer } from "../peer.ts";
 import type { ReadResponse } from "../rpc/peer_channel.ts";
-import {
-  awaitQuorum,
-  type ConsistencyLevel,
-  countInSync,
-  needsQuorum,
-  requiredResponses,
-} from "./quorum.ts";
+import { awaitQuorum, countInSync, needsQuorum, requiredResponses } from "./quorum.ts";
 import { readRepair } from "./read_repair.ts";
 
 /** How long the coordinator waits for its preferred replica before it also uses the others. */
 export const HEDGE_DELAY_MS = 100;
 
 /** Options of `Replicator.read`. */
-export interface ReadOptions {
+export interface CoordinatorReadOptions {
   /** How many replicas must respond. Default: `one`. */
   r?: ConsistencyLevel;
   /** Ends the wait for replicas. Default: a timeout of 10 s. */
@@ -38,7 +32,7 @@ interface PlainLookupOptions {
 export async function read(
   context: NodeContext,
   key: string,
-  { r = "one", signal }: ReadOptions & { signal: AbortSignal },
+  { r = "one", signal }: CoordinatorReadOptions & { signal: AbortSignal },
 ): Promise<Entry | undefined> {
   checkKey(key);
   const { clock } = context.map;
@@ -177,7 +171,7 @@ async function queryPeers<F extends RecordForm>(
   const partition = partitionOf(key);
   let isDecided = false;
   const isNeeded = () => !isDecided;
-  const readFrom = (peer: Member) =>
+  const readFrom = (peer: Peer) =>
     rpc.to(peer).read(key, form, { requireCaughtUp: true, signal, isNeeded });
   const replicas = placement.liveReplicas(partition);
   const requests = new Map<string, Promise<ReadResponse<Records[F]>>>();

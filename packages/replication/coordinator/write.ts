@@ -3,23 +3,17 @@
 //
 // The version is fixed before the entry is sent to any replica. A request that is delayed in the
 // network is therefore still the same, old write when it arrives.
-import { DndError } from "@dnd/api";
+import { type ConsistencyLevel, DndError } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { createEntry, isLive } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
-import {
-  type ConsistencyLevel,
-  countInSync,
-  needsQuorum,
-  type QuorumResult,
-  requiredResponses,
-} from "./quorum.ts";
+import { countInSync, needsQuorum, type QuorumResult, requiredResponses } from "./quorum.ts";
 import { queryOne, queryQuorum } from "./read.ts";
 import { replicateToQuorum } from "./replicate.ts";
 import { sloppyWrite } from "./sloppy_write.ts";
 
 /** Options of `Replicator.write` and `Replicator.touch`. */
-export interface WriteOptions {
+export interface CoordinatorWriteOptions {
   /** Time to live in milliseconds. Default: no expiry. */
   ttlMs?: number;
   /** For a conditional write without `ttlMs`: keeps the key's expiry time. Default: false. */
@@ -55,7 +49,7 @@ export type NewEntry = Pick<Entry, "key" | "value" | "contentType">;
 export async function write(
   context: NodeContext,
   newEntry: NewEntry,
-  options: Pick<WriteOptions, "w" | "ttlMs"> & { signal: AbortSignal },
+  options: Pick<CoordinatorWriteOptions, "w" | "ttlMs"> & { signal: AbortSignal },
 ): Promise<WriteResult> {
   const { key } = newEntry;
   const { map, placement } = context;

@@ -8,7 +8,7 @@
 // needs no recovery protocol of its own.
 import { isDeepStrictEqual } from "node:util";
 import { decode, encode, type RoutingTable as RoutingTableMessage } from "@dnd/protocol";
-import type { Member } from "../member.ts";
+import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS, PartitionSet } from "./partition_set.ts";
 import { PartitionStates, type Transition } from "./partition_state.ts";
 import {
@@ -25,7 +25,7 @@ export interface PlacementOptions {
   /** This node. */
   self: PlacementMember;
   /** Returns the other members, including those that are down, but not those that were removed. */
-  peers(): readonly Member[];
+  peers(): readonly Peer[];
   /** Returns whether this node has seeds other than itself, and so expects to meet peers. */
   hasSeeds(): boolean;
   /** The bytes last passed to `saveSnapshot`. Absent for a new node. */
@@ -74,11 +74,11 @@ export class Placement {
     return this.#states;
   }
 
-  get peers(): readonly Member[] {
+  get peers(): readonly Peer[] {
     return this.#options.peers();
   }
 
-  get livePeers(): Member[] {
+  get livePeers(): Peer[] {
     return this.peers.filter(({ isAlive }) => isAlive);
   }
 
@@ -116,11 +116,11 @@ export class Placement {
     return this.#hasUnsavedChanges;
   }
 
-  findPeer(id: string): Member | undefined {
+  findPeer(id: string): Peer | undefined {
     return this.peers.find((peer) => peer.id === id);
   }
 
-  isPeer(member: PlacementMember): member is Member {
+  isPeer(member: PlacementMember): member is Peer {
     return member.id !== this.self.id;
   }
 
@@ -180,7 +180,7 @@ export class Placement {
   }
 
   /** Returns the live peers that accept writes for a partition, the most preferred one first. */
-  liveReplicas(partition: number): Member[] {
+  liveReplicas(partition: number): Peer[] {
     const [preferredId] = this.preferenceList(partition);
     return this.livePeers
       .filter(({ id }) => this.#routingTable.partitionsOf(id).has(partition))

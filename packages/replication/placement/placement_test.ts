@@ -1,10 +1,10 @@
 import { expect } from "chai";
-import type { Member } from "../member.ts";
+import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS } from "./partition_set.ts";
 import { Placement } from "./placement.ts";
 
 describe("Placement", () => {
-  let peers: Member[];
+  let peers: Peer[];
   let snapshot: Uint8Array;
   let placement: Placement;
 

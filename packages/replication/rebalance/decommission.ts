@@ -4,7 +4,7 @@ import { DndError } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
 import { fetchInSyncPartitions } from "../diagnostics.ts";
-import type { Member } from "../member.ts";
+import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { preferenceList } from "../placement/consistent_hashing.ts";
 
@@ -30,7 +30,7 @@ export async function handoffShares(context: NodeContext): Promise<Map<string, n
     targets: preferenceList(partition, { members, replicationFactor }),
   }));
 
-  const shareOf = async (peer: Member): Promise<[string, number]> => {
+  const shareOf = async (peer: Peer): Promise<[string, number]> => {
     const alreadyInSync = await fetchInSyncPartitions(context, peer);
     const incoming = handoffs.filter(
       ({ partition, targets }) =>

@@ -19,7 +19,7 @@ import {
 import { type Level, VersionedMap } from "@dnd/store";
 import { TOMBSTONE_GRACE_MS, versionTime } from "@dnd/store/replica";
 import type { ReplicationEmitter } from "../events.ts";
-import type { Member } from "../member.ts";
+import type { Peer } from "../peer.ts";
 import { readBatch } from "../rpc/read_batch.ts";
 
 /** The end of the grace period is reserved for finishing the merge, and for clock skew. */
@@ -78,7 +78,7 @@ export class Quarantine {
    *
    * Call this periodically, but not at startup, when the states of the peers come from disk.
    */
-  observePeers(peers: readonly Member[]): void {
+  observePeers(peers: readonly Peer[]): void {
     const { clock } = this.#map;
     const now = clock.now();
     const memberCount = 1 + peers.length;

@@ -4,12 +4,12 @@ import { VersionedMap } from "@dnd/store";
 import { Clock, createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import { failureOf, StaticCluster } from "../_test_utils.ts";
-import type { Member } from "../member.ts";
+import type { Peer } from "../peer.ts";
 import { Quarantine } from "./quarantine.ts";
 
 const DAY_MS = 24 * 3_600_000;
 
-function createPeers({ alive, dead }: { alive: number; dead: number }): Member[] {
+function createPeers({ alive, dead }: { alive: number; dead: number }): Peer[] {
   return Array.from({ length: alive + dead }, (_, index) => ({
     id: `peer${index}`,
     address: `peer${index}:5000`,
@@ -100,8 +100,8 @@ describe("A rejoining node", () => {
   it("neither sends nor serves RPCs until its quarantine is decided", async () => {
     await using cluster = await StaticCluster.create(2);
     const [node, peer] = [cluster.node(0), cluster.node(1)];
-    const send = () => node.rpc.to(node.placement.peers[0] as Member).ping();
-    const receive = () => peer.rpc.to(peer.placement.peers[0] as Member).ping();
+    const send = () => node.rpc.to(node.placement.peers[0] as Peer).ping();
+    const receive = () => peer.rpc.to(peer.placement.peers[0] as Peer).ping();
 
     // The decision waits for a confirmed time.
     node.map.clock.setPeers(undefined);

@@ -13,10 +13,10 @@
 // A registration whose member gossip does not know is cleared under the same rules. It is left over
 // from a departure that is too long ago for the routing table to remember, and would count in
 // quorums.
+import type { Issue } from "@dnd/api";
 import type { NodeContext } from "../context.ts";
 import { fetchStatus } from "../diagnostics.ts";
-import type { Issue } from "../issue.ts";
-import { displayName, type Member } from "../member.ts";
+import { displayName, type Peer } from "../peer.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 
 /** How often a blocked replacement is checked again. */
@@ -36,7 +36,7 @@ export interface ReplacementOptions {
    * Removes the member from the cluster's membership. Each node must then call
    * `Replicator.memberRemoved`. If this rejects, it is called again later.
    */
-  removeMember(member: Member): Promise<void>;
+  removeMember(member: Peer): Promise<void>;
 }
 
 /** The partitions for which each reachable member is in sync, by member id. */
@@ -162,7 +162,7 @@ export class ReplacementMonitor {
     return unknownIds.filter((id) => now - (this.#unknownSince.get(id) ?? now) > ORPHANED_AFTER_MS);
   }
 
-  #overdueMembers(): Member[] {
+  #overdueMembers(): Peer[] {
     const cutoff = performance.now() - (this.#options?.afterMs ?? Infinity);
     return this.#context.placement.peers.filter(
       ({ id, isAlive }) => !isAlive && (this.#downSince.get(id) ?? Infinity) <= cutoff,
@@ -173,7 +173,7 @@ export class ReplacementMonitor {
     const { placement } = this.#context;
     const census = new Map([[placement.self.id, placement.states.inSync]]);
 
-    const query = async (peer: Member) => {
+    const query = async (peer: Peer) => {
       const status = await fetchStatus(this.#context, peer);
       if (status !== undefined) {
         census.set(peer.id, PartitionSet.fromBytes(status.inSyncPartitions));
@@ -183,7 +183,7 @@ export class ReplacementMonitor {
     return census;
   }
 
-  #findReasonToKeep(member: Member, census: Census): string | undefined {
+  #findReasonToKeep(member: Peer, census: Census): string | undefined {
     const { peers, routingTable } = this.#context.placement;
     const { replicationFactor } = routingTable;
     const memberCount = countPossiblyRunning(peers);
@@ -232,6 +232,6 @@ export class ReplacementMonitor {
  * count. If it did, a few short-lived members could block their own replacement forever. Should it
  * restart unnoticed, the in-sync majority of each partition still protects the data.
  */
-function countPossiblyRunning(peers: readonly Member[]): number {
+function countPossiblyRunning(peers: readonly Peer[]): number {
   return 1 + peers.filter(({ isStopped }) => isStopped !== true).length;
 }

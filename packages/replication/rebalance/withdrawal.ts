@@ -10,7 +10,7 @@ import { EMPTY_DIGEST } from "../anti_entropy/digests.ts";
 import { type SyncResult, syncWithPeer } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
 import { fetchInSyncPartitions } from "../diagnostics.ts";
-import type { Member } from "../member.ts";
+import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import {
@@ -88,7 +88,7 @@ async function pushToPartners(
 ): Promise<Map<string, SyncResult>> {
   const sessions = new Map<string, SyncResult>();
 
-  const pushTo = async (peer: Member, signal: AbortSignal) => {
+  const pushTo = async (peer: Peer, signal: AbortSignal) => {
     // Writes that were accepted before the drain must be in the digests.
     await context.map.writer.flush();
     const result = await syncWithPeer(context, peer, {

@@ -1,4 +1,4 @@
-import type { Member } from "../member.ts";
+import type { Peer } from "../peer.ts";
 import { type ChannelOptions, PeerChannel } from "./peer_channel.ts";
 
 /** The client side of the peer RPCs: one {@linkcode PeerChannel} for each peer. */
@@ -15,7 +15,7 @@ export class RpcClient {
     return this.#isClosed;
   }
 
-  to(peer: Member): PeerChannel {
+  to(peer: Peer): PeerChannel {
     let channel = this.#channels.get(channelKey(peer));
     if (channel === undefined) {
       channel = new PeerChannel(peer, this.#options);
@@ -28,12 +28,12 @@ export class RpcClient {
   }
 
   /** Whether it is pointless to keep waiting for these peers. */
-  areAllUnresponsive(peers: readonly Member[]): boolean {
+  areAllUnresponsive(peers: readonly Peer[]): boolean {
     return peers.every((peer) => !this.to(peer).isResponsive);
   }
 
   /** Returns the first responsive peer or, if there is none, the first peer. */
-  preferredOf(peers: readonly Member[]): Member | undefined {
+  preferredOf(peers: readonly Peer[]): Peer | undefined {
     return peers.find((peer) => this.to(peer).isResponsive) ?? peers[0];
   }
 
@@ -61,6 +61,6 @@ export class RpcClient {
 }
 
 /** A member can move to another address, and an address can pass to another member. */
-function channelKey({ id, address }: Member): string {
+function channelKey({ id, address }: Peer): string {
   return `${id} ${address}`;
 }

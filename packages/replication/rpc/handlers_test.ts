@@ -3,7 +3,7 @@ import { partitionOf, type RpcResponse } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import { fill, patiently, StaticCluster, type TestNode, textEntry } from "../_test_utils.ts";
-import type { Member } from "../member.ts";
+import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import type { PeerChannel } from "./peer_channel.ts";
 import { MAX_MESSAGE_BYTES, MAX_MESSAGE_ENTRIES } from "./transport.ts";
@@ -16,7 +16,7 @@ describe("RPC handlers", () => {
   beforeEach(async () => {
     cluster = await StaticCluster.create(2);
     server = cluster.node(1);
-    channel = cluster.node(0).rpc.to(cluster.node(0).placement.findPeer(server.id) as Member);
+    channel = cluster.node(0).rpc.to(cluster.node(0).placement.findPeer(server.id) as Peer);
   });
   afterEach(() => cluster[Symbol.asyncDispose]());
 

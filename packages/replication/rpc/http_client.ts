@@ -12,7 +12,7 @@ import {
   type RpcErrorCode,
   rpcPath,
 } from "@dnd/protocol";
-import { displayName, type Member } from "../member.ts";
+import { displayName, type Peer } from "../peer.ts";
 import { type PeerIdentity, readResponseBody, TLS_OPTIONS } from "./http.ts";
 import { notDeliveredError, type Transport, type TransportRequest } from "./transport.ts";
 
@@ -48,7 +48,7 @@ export class PeerClient {
   };
 
   /** Checks whether the member with this id responds at this address. */
-  async probe(member: Pick<Member, "id" | "address">, signal: AbortSignal): Promise<boolean> {
+  async probe(member: Pick<Peer, "id" | "address">, signal: AbortSignal): Promise<boolean> {
     try {
       // An empty body is a read of no keys.
       await this.send({ ...member, isAlive: true }, { name: "Read", body: Buffer.of(), signal });
@@ -82,7 +82,7 @@ export class PeerClient {
     return agent;
   }
 
-  async #post(peer: Member, request: TransportRequest): Promise<IncomingMessage> {
+  async #post(peer: Peer, request: TransportRequest): Promise<IncomingMessage> {
     if (this.#isClosed) {
       throw new Error("Cannot send an RPC: this node is shutting down");
     }
@@ -156,7 +156,7 @@ function destroyAgent(agent: http.Agent): void {
   agent.destroy();
 }
 
-function decodeError(peer: Member, response: IncomingMessage, body: Uint8Array): Error {
+function decodeError(peer: Peer, response: IncomingMessage, body: Uint8Array): Error {
   const peerName = displayName(peer);
   if (response.headers["content-type"] !== RPC_CONTENT_TYPE) {
     return new Error(`${peerName} is not a dnd peer port: it returned HTTP ${response.statusCode}`);

@@ -14,7 +14,7 @@ import {
 } from "@dnd/protocol";
 import { headerOf, type RecordForm, type Records } from "@dnd/store/replica";
 import type { ReplicationEmitter } from "../events.ts";
-import { displayName, type Member } from "../member.ts";
+import { displayName, type Peer } from "../peer.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { Quarantine } from "../rebalance/quarantine.ts";
@@ -79,7 +79,7 @@ export function inSyncPartitionsOf({ status }: { status?: ReplicaStatus }): Part
  * kind is in flight share the next one. Each kind has a queue of 100,000 requests or 64 MiB.
  */
 export class PeerChannel {
-  #peer: Member;
+  #peer: Peer;
   readonly #placement: Placement;
   readonly #transport: Transport;
   readonly #events: ReplicationEmitter;
@@ -107,7 +107,7 @@ export class PeerChannel {
   /** When gossip reported the peer as down. */
   #downAt: number | undefined;
 
-  constructor(peer: Member, { placement, transport, events, quarantine }: ChannelOptions) {
+  constructor(peer: Peer, { placement, transport, events, quarantine }: ChannelOptions) {
     this.#peer = peer;
     this.#placement = placement;
     this.#transport = transport;
@@ -133,7 +133,7 @@ export class PeerChannel {
   }
 
   /** Applies news from gossip. A peer that has come back gets a closed circuit breaker. */
-  update(peer: Member): void {
+  update(peer: Peer): void {
     if (peer.isAlive && !this.#peer.isAlive) {
       this.#breaker.reset();
     }

@@ -5,7 +5,7 @@ import { failureOf, patiently, StaticCluster, textEntry, textOf, until } from ".
 import { readModifyWrite } from "../atomic/read_modify_write.ts";
 import { read } from "../coordinator/read.ts";
 import { write } from "../coordinator/write.ts";
-import type { Member } from "../member.ts";
+import type { Peer } from "../peer.ts";
 
 describe("PeerChannel", () => {
   let cluster: StaticCluster;
@@ -42,7 +42,7 @@ describe("PeerChannel", () => {
     const [reader, holder] = [cluster.node(0), cluster.node(1)];
     const keys = ["a", "b", "c"];
     await Promise.all(keys.map((key) => holder.map.set(key, Buffer.alloc(3_000_000))));
-    const channel = reader.rpc.to(reader.placement.findPeer(holder.id) as Member);
+    const channel = reader.rpc.to(reader.placement.findPeer(holder.id) as Peer);
 
     const rpcCounts = keys.map(async (key) => {
       await channel.read(key, "entry");
@@ -74,7 +74,7 @@ describe("PeerChannel", () => {
     const error = await failureOf(write(first, textEntry("key", "1"), patiently()));
 
     expect(error).to.include({ code: "too-many-requests", outcome: "not-applied" });
-    await first.rpc.to(first.placement.findPeer(second.id) as Member).awaitPendingWrites();
+    await first.rpc.to(first.placement.findPeer(second.id) as Peer).awaitPendingWrites();
     expect(rpcsTo(second.id, "Replicate")).to.have.length(0);
   });
 });

@@ -1,6 +1,6 @@
 import { DndError, hasCode } from "@dnd/api";
 import { RPC_ERROR_STATUS, type RpcErrorCode, type RpcName } from "@dnd/protocol";
-import type { Member } from "../member.ts";
+import type { Peer } from "../peer.ts";
 
 /** The approximate size limit of one RPC message. A single entry may exceed it. */
 export const MAX_MESSAGE_BYTES: number = 4 * 1024 * 1024;
@@ -20,7 +20,7 @@ export interface TransportRequest {
  * Delivers a request to a peer and resolves to its encoded response. `PeerClient.send` does this
  * over HTTP; tests and the simulator call the peer's `Replicator.handleRpc` directly.
  */
-export type Transport = (peer: Member, request: TransportRequest) => Promise<Uint8Array>;
+export type Transport = (peer: Peer, request: TransportRequest) => Promise<Uint8Array>;
 
 /**
  * Resolves to the encoded response to an encoded request.

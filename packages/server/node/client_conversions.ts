@@ -1,5 +1,5 @@
-// Converts between the types of the services and the public types of `@dnd/client`, so that an
-// embedded node returns exactly what the HTTP client returns.
+// The services work on encoded entries, and `KeyValue` on decoded values. These conversions make an
+// embedded node return exactly what the HTTP client returns.
 import type * as client from "@dnd/api";
 import { encodePatch, encodeValue } from "@dnd/api";
 import type { ListedEntry, WriteResult } from "@dnd/replication";

@@ -4,7 +4,7 @@
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import type { Issue } from "@dnd/replication";
+import type { Issue } from "@dnd/api";
 import type { Logger } from "../options.ts";
 
 const REPORT_FILE = "DATA-LOSS";

@@ -1,7 +1,11 @@
 import { setImmediate } from "node:timers/promises";
 import { checkAmount, DndError, type EncodedValue, hasCode } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
-import type { ReadOptions, WriteOptions, WriteResult } from "@dnd/replication";
+import type {
+  CoordinatorReadOptions,
+  CoordinatorWriteOptions,
+  WriteResult,
+} from "@dnd/replication";
 import { checkKey } from "@dnd/store/replica";
 import pLimit from "p-limit";
 import type { Core } from "../node/core.ts";
@@ -19,7 +23,7 @@ const OPERATION_WORKING_BYTES = 8 * 1024;
 /** A batch yields to the event loop after starting this many operations. */
 const OPERATIONS_PER_TICK = 50;
 
-interface OperationBase extends Pick<WriteOptions, "ifMatch" | "ifNoneMatch" | "ttlMs"> {
+interface OperationBase extends Pick<CoordinatorWriteOptions, "ifMatch" | "ifNoneMatch" | "ttlMs"> {
   key: string;
 }
 
@@ -61,7 +65,7 @@ export interface OperationResult {
   error?: DndError;
 }
 
-type BatchOptions = ReadOptions & Pick<WriteOptions, "w">;
+type BatchOptions = CoordinatorReadOptions & Pick<CoordinatorWriteOptions, "w">;
 
 /**
  * Runs operations concurrently, so that their writes share disk flushes. Operations on the same key

@@ -1,6 +1,6 @@
 import type { CallOptions } from "@dnd/api";
 import { Backoff, sleep } from "@dnd/async";
-import type { WriteOptions } from "@dnd/replication";
+import type { CoordinatorWriteOptions } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
 import { type Operation, type OperationResult, runBatch } from "./batch.ts";
 import { withDeadline } from "./deadline.ts";
@@ -18,7 +18,7 @@ const OVERLOAD_TIMEOUT_MS = 30_000;
 export async function runBulkBatch(
   core: Core,
   operations: readonly Operation[],
-  options: CallOptions & Pick<WriteOptions, "w"> = {},
+  options: CallOptions & Pick<CoordinatorWriteOptions, "w"> = {},
 ): Promise<OperationResult[]> {
   const { w, signal, timeoutMs = OVERLOAD_TIMEOUT_MS } = options;
   const results: OperationResult[] = [];

@@ -1,14 +1,8 @@
 // Administrative operations on the membership of the cluster.
 import { createHash } from "node:crypto";
-import {
-  type ClusterInfo,
-  DndError,
-  type ForgetOptions,
-  hasCode,
-  type Member as MemberInfo,
-} from "@dnd/api";
+import { type ClusterInfo, DndError, type ForgetOptions, hasCode, type Member } from "@dnd/api";
 import { withTimeout } from "@dnd/async";
-import type { Member } from "@dnd/gossip";
+import type { GossipMember } from "@dnd/gossip";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import type { Core } from "../node/core.ts";
@@ -58,7 +52,7 @@ async function waitBrieflyForDigests(map: VersionedMap): Promise<void> {
   }
 }
 
-function describeMember(member: Member): MemberInfo {
+function describeMember(member: GossipMember): Member {
   return {
     id: member.id,
     name: member.name,

@@ -1,7 +1,7 @@
 // Administrative operations on placement. The API calls it the "ring", as Dynamo does, although
 // dnd assigns partitions by rendezvous hashing.
 import type { Ring, RingMember } from "@dnd/api";
-import type { Member } from "@dnd/gossip";
+import type { GossipMember } from "@dnd/gossip";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import type { MemberStatus } from "@dnd/replication";
 import { z } from "zod";
@@ -54,7 +54,7 @@ export async function describeRing({ gossip, replicator }: Core): Promise<Ring> 
 
 /** If the member did not respond, `status` is undefined and the fields it supplies are null. */
 function describeMember(
-  member: Member,
+  member: GossipMember,
   { assigned, status }: { assigned: number; status: MemberStatus | undefined },
 ): RingMember {
   const { zone, weight } = readMetadata(member);

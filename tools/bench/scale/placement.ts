@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { DndError } from "@dnd/api";
-import { type Member, Replicator } from "@dnd/replication";
+import { type Peer, Replicator } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
 
 const MEMBER_COUNT = 100;
@@ -15,7 +15,7 @@ const CHANGE_INTERVAL_MS = 200;
 /** Measures one replicator while its members change. The peers exist only in its member list. */
 export async function measurePlacementStall(): Promise<void> {
   await using map = await VersionedMap.open();
-  let peers: Member[] = [];
+  let peers: Peer[] = [];
   const replicator = new Replicator({
     map,
     self: { id: randomUUID(), zone: "zone-0" },
@@ -46,7 +46,7 @@ export async function measurePlacementStall(): Promise<void> {
   console.log(`placement for ${MEMBER_COUNT} members: longest stall ${stallMs} ms`);
 }
 
-function randomMember(index: number): Member {
+function randomMember(index: number): Peer {
   const id = randomUUID();
   return { id, address: id, zone: `zone-${index % ZONE_COUNT}`, isAlive: true };
 }

@@ -1,4 +1,4 @@
-import { type Member, type ReplicationFactor, Replicator } from "@dnd/replication";
+import { type Peer, type ReplicationFactor, Replicator } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
 import { Clock } from "@dnd/store/replica";
 import { randomInt } from "../prng.ts";
@@ -34,7 +34,7 @@ export class SimulatedNode {
   readonly zone: string | undefined;
   readonly members: MemberTable = new MemberTable((id) => this.#onRemoval(id));
   /** The member list that the replicator sees. `SimulatedMembership` keeps it up to date. */
-  peers: readonly Member[] = [];
+  peers: readonly Peer[] = [];
   /** Whether the peers are told that this node is being decommissioned. */
   isLeaving = false;
   /** How far the node's wall clock is ahead of the virtual time. A change is a step. */
@@ -93,7 +93,7 @@ export class SimulatedNode {
       return lastSave;
     };
 
-    const removeMember = async ({ id }: Member) => {
+    const removeMember = async ({ id }: Peer) => {
       assertRunning();
       this.members.remove(id);
       this.#options.onReplace(id);

@@ -1,6 +1,6 @@
 // Keys, entries and setup steps that the scenarios share.
 import { type Entry, partitionOf } from "@dnd/protocol";
-import { type NewEntry, preferenceList, type WriteOptions } from "@dnd/replication";
+import { type CoordinatorWriteOptions, type NewEntry, preferenceList } from "@dnd/replication";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
@@ -19,7 +19,7 @@ export function textEntry(key: string, text: string = VALUE): NewEntry {
 /** Writes {@linkcode VALUE} through a coordinator, and returns the stored entry. */
 export async function put(
   coordinator: SimulatedNode,
-  { key, ...options }: WriteOptions & { key: string },
+  { key, ...options }: CoordinatorWriteOptions & { key: string },
 ): Promise<Entry> {
   const { entry } = await coordinator.replicator.write(textEntry(key), options);
   return entry;

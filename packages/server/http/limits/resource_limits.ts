@@ -18,7 +18,8 @@
 // rejects new requests before their bodies are read. Because a connection runs one request at a
 // time (connections.ts), the limit on connections bounds everything that the budget does not see.
 import { Readable } from "node:stream";
-import { type ConsistencyLevel, needsQuorum } from "@dnd/replication";
+import type { ConsistencyLevel } from "@dnd/api";
+import { needsQuorum } from "@dnd/replication";
 import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
 import type { Middleware, RequestContext } from "../request_context.ts";
 import { parseHead, type Route } from "../route.ts";

@@ -1,7 +1,7 @@
 // `/kv/{key}`: reads, writes and deletes of a single key.
 import { encodeValue, writeEtag } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
-import type { WriteOptions, WriteResult } from "@dnd/replication";
+import type { CoordinatorWriteOptions, WriteResult } from "@dnd/replication";
 import { z } from "zod";
 import type { Core } from "../../node/core.ts";
 import { withDeadline } from "../../services/deadline.ts";
@@ -160,7 +160,9 @@ function deleteRoute(core: Core): Route {
   });
 }
 
-export function toPreconditions(headers: z.output<typeof preconditionsSchema>): WriteOptions {
+export function toPreconditions(
+  headers: z.output<typeof preconditionsSchema>,
+): CoordinatorWriteOptions {
   return { ifMatch: headers["if-match"], ifNoneMatch: headers["if-none-match"] };
 }
 

@@ -1,10 +1,9 @@
 // What an operator sees of the cluster id, which keeps clusters with the same name and key apart:
 // the report of a refused join, and the way to move a node to another cluster on purpose.
 import { lookup } from "node:dns/promises";
-import { invalidArgument } from "@dnd/api";
+import { invalidArgument, type Issue } from "@dnd/api";
 import { withTimeout } from "@dnd/async";
 import { type ForeignNode, parseHostPort } from "@dnd/gossip";
-import type { Issue } from "@dnd/replication";
 import type { NodeState } from "../node_state.ts";
 import type { StartupContext } from "../startup/startup_context.ts";
 import { ping, type PingOptions } from "./ping.ts";

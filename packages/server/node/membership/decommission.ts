@@ -2,7 +2,7 @@
 // that it is leaving, which reassigns its partitions. It hands them off to their new replicas, and
 // only then leaves the membership. Nodes are decommissioned one at a time.
 import { DndError } from "@dnd/api";
-import type { GossipNode, Member } from "@dnd/gossip";
+import type { GossipMember, GossipNode } from "@dnd/gossip";
 import type { Replicator } from "@dnd/replication";
 import { type MetadataPublisher, readMetadata } from "./metadata.ts";
 
@@ -74,7 +74,7 @@ async function checkPreconditions(
 
   // If two nodes started to leave at the same time, the one with the lower id continues.
   const isSelfLeaving = self !== undefined && isLeaving(self);
-  const hasPrecedence = (peer: Member) => !isSelfLeaving || peer.id < self.id;
+  const hasPrecedence = (peer: GossipMember) => !isSelfLeaving || peer.id < self.id;
   const leavingPeer = livePeers.find((peer) => isLeaving(peer) && hasPrecedence(peer));
   if (leavingPeer !== undefined) {
     throw new DndError("not-ready", `Cannot leave until ${leavingPeer.name} has finished leaving`);
@@ -86,11 +86,11 @@ async function checkPreconditions(
   }
 }
 
-function isLeaving(member: Member): boolean {
+function isLeaving(member: GossipMember): boolean {
   return readMetadata(member).leaving === true;
 }
 
-function checkDiskSpace(peer: Member, requiredBytes: number): void {
+function checkDiskSpace(peer: GossipMember, requiredBytes: number): void {
   const { availableBytes } = readMetadata(peer);
 
   if (availableBytes !== undefined && requiredBytes > availableBytes) {

@@ -1,12 +1,13 @@
 // Adapts gossip's view of the cluster to what replication needs.
+import type { Issue } from "@dnd/api";
 import {
   type DepartedMember,
+  type GossipMember,
   type GossipNode,
-  type Member,
   type MembershipSnapshot,
   memberStates,
 } from "@dnd/gossip";
-import type { Issue, Member as Peer, Replicator } from "@dnd/replication";
+import type { Peer, Replicator } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
 import type { Logger } from "../../options.ts";
 import { foreignClusterIssue } from "./cluster_id.ts";
@@ -108,7 +109,7 @@ export function createLastReplicaGuard(
     membership,
   }: { map: VersionedMap; replicator: Replicator; membership: Membership },
   logger: Logger,
-): (member: Member) => Promise<boolean> {
+): (member: GossipMember) => Promise<boolean> {
   let warnedIds: string[] = [];
 
   return async ({ id, name, ephemeral }) => {
@@ -130,13 +131,13 @@ export function createLastReplicaGuard(
   };
 }
 
-function isPeer({ self, state, ephemeral }: Member | DepartedMember): boolean {
+function isPeer({ self, state, ephemeral }: GossipMember | DepartedMember): boolean {
   // A persistent member keeps its partitions while it is dead, since it can return with its data.
   const hasLostData = ephemeral && state === "dead";
   return !self && !hasDeparted(state) && !hasLostData;
 }
 
-function toPeer(member: Member): Peer {
+function toPeer(member: GossipMember): Peer {
   const { zone, weight, leaving } = readMetadata(member);
 
   return {
@@ -157,6 +158,6 @@ function departedIdsOf(snapshot: MembershipSnapshot): Set<string> {
   return new Set(departed.map(([id]) => id));
 }
 
-function hasDeparted(state: (Member | DepartedMember)["state"]): boolean {
+function hasDeparted(state: (GossipMember | DepartedMember)["state"]): boolean {
   return state === "left" || state === "forgotten";
 }

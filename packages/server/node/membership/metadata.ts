@@ -1,5 +1,5 @@
 // The application data that each node attaches to its gossip record.
-import type { GossipNode, Member } from "@dnd/gossip";
+import type { GossipMember, GossipNode } from "@dnd/gossip";
 import type { VersionedMap } from "@dnd/store";
 
 export interface NodeMetadata {
@@ -14,7 +14,7 @@ export interface NodeMetadata {
 }
 
 /** Reads the metadata of a member. It came over the network, so invalid fields are dropped. */
-export function readMetadata({ metadata }: Member): NodeMetadata {
+export function readMetadata({ metadata }: GossipMember): NodeMetadata {
   const { zone, weight, http, availableBytes, leaving } = metadata;
 
   return {

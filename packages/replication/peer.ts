@@ -1,7 +1,7 @@
 import type { PlacementMember } from "./placement/consistent_hashing.ts";
 
 /** Another member of the cluster, as the membership protocol reports it. */
-export interface Member extends PlacementMember {
+export interface Peer extends PlacementMember {
   /** The `host:port` of its peer RPC server. */
   readonly address: string;
   /** A label for messages. Default: the address. */
@@ -19,6 +19,6 @@ export interface Member extends PlacementMember {
   readonly isLeaving?: boolean;
 }
 
-export function displayName({ name, address }: Member): string {
+export function displayName({ name, address }: Peer): string {
   return name ?? address;
 }
