@@ -98,7 +98,7 @@ export async function runRow(row: Row): Promise<boolean> {
   return hasPassed;
 }
 
-/** Unlike those of the tests, the nodes run with the optimizing compiler and the default profile. */
+/** Unlike in the tests, the nodes run with the optimizing compiler and the default profile. */
 async function startNodes(
   cluster: Cluster,
   { nodeCount = 1, encrypted = false }: Row,
