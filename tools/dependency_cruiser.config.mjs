@@ -80,13 +80,17 @@ const rules = [
   {
     name: "no-dev-dependencies",
     comment: "Users do not install development dependencies. Only bundled code may import them.",
-    from: { path: "^packages/.*[.]ts$", pathNot: [...DEVELOPMENT_CODE, "^packages/dashboard/"] },
+    from: {
+      path: "^packages/.*[.]ts$",
+      pathNot: [...DEVELOPMENT_CODE, "^packages/(dashboard|docs/site)/"],
+    },
     to: { dependencyTypes: ["npm-dev"], dependencyTypesNot: ["npm", "npm-peer"] },
   },
   {
     name: "no-unresolvable",
     comment: "The import does not resolve. If it names a workspace package, build that first.",
-    from: {},
+    // These import tools that are installed on demand.
+    from: { pathNot: ["^tools/on_demand/", "^packages/protocol/scripts/"] },
     to: { couldNotResolve: true },
   },
 ];

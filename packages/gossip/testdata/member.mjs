@@ -1,4 +1,4 @@
-// Runs a GossipNode in a child process, for tests and benchmarks.
+// Runs a GossipNode in a child process, for tests.
 //
 // Arguments: the URL of the package's entry point, and the node's options as JSON.
 // To the parent: the messages that ChildMessage in _test_utils.ts describes.

@@ -6,7 +6,7 @@
 //
 // False positives at 5% packet loss, here with 1,000 members for 10 hours:
 //
-//     node tools/bench/dist/gossip/simulated.js loss 1000 10
+//     node tools/bench/dist/gossip.js loss 1000 10
 import { createSimulation, type SimulatedNode, type Simulation } from "@dnd/gossip/simulation";
 import { DATAGRAM_HEADER_BYTES, ENCRYPTION_OVERHEAD } from "@dnd/protocol";
 
