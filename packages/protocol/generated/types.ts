@@ -963,8 +963,8 @@ export declare namespace dnd {
         }
 
         /**
-         * Records which members accept writes for which partitions. Tables merge registration by registration, so all
-         * nodes converge on the same table in whatever order they exchange it.
+         * Records which members accept writes for which partitions. Tables merge registration by
+         * registration, so all nodes converge on the same table in whatever order they exchange it.
          */
         class RoutingTable {
 
@@ -978,8 +978,9 @@ export declare namespace dnd {
             $unknowns?: Uint8Array[];
 
             /**
-             * At most one registration for each member. An empty registration clears an older one. A node keeps only the
-             * latest 256 of them, and ignores those of members that it has no registration for.
+             * At most one registration for each member. An empty registration clears an older one. A node
+             * keeps only the latest 256 of them, and ignores those of members that it has no registration
+             * for.
              */
             registrations: dnd.v1.Registration[];
 
@@ -999,8 +1000,9 @@ export declare namespace dnd {
             interface $Properties {
 
                 /**
-                 * At most one registration for each member. An empty registration clears an older one. A node keeps only the
-                 * latest 256 of them, and ignores those of members that it has no registration for.
+                 * At most one registration for each member. An empty registration clears an older one. A node
+                 * keeps only the latest 256 of them, and ignores those of members that it has no registration
+                 * for.
                  */
                 registrations?: dnd.v1.Registration.$Properties[];
 
@@ -1044,8 +1046,8 @@ export declare namespace dnd {
             memberId: string;
 
             /**
-             * Starts at 1 and increases with every change. The registration with the greater revision wins, or, if
-             * the revisions are equal, the one whose partition set is bytewise smaller.
+             * Starts at 1 and increases with every change. The registration with the greater revision wins,
+             * or, if the revisions are equal, the one whose partition set is bytewise smaller.
              */
             revision: number;
 
@@ -1062,8 +1064,8 @@ export declare namespace dnd {
                 memberId?: string;
 
                 /**
-                 * Starts at 1 and increases with every change. The registration with the greater revision wins, or, if
-                 * the revisions are equal, the one whose partition set is bytewise smaller.
+                 * Starts at 1 and increases with every change. The registration with the greater revision wins,
+                 * or, if the revisions are equal, the one whose partition set is bytewise smaller.
                  */
                 revision?: number;
 
