@@ -1,8 +1,13 @@
-// Mocha's defaults for every package. Tests run from their compiled form in `dist`.
+// Mocha's defaults for every project. Tests run from their compiled form in `dist`.
 const { availableParallelism } = require("node:os");
 
 /** Beyond this, more test processes compete for the disk and save little time. */
 const MAX_JOBS = 8;
+
+// Tests compare the output of child processes, which inherit these variables. Extra certificate
+// authorities would only slow down their start.
+process.env.FORCE_COLOR = "0";
+delete process.env.NODE_EXTRA_CA_CERTS;
 
 module.exports = {
   reporter: require.resolve("./tools/mocha_reporter.cjs"),
@@ -10,8 +15,7 @@ module.exports = {
   timeout: 120_000,
   "fail-zero": true,
   "forbid-only": true,
-  // Applies only with --parallel, which the server's tests use. They mostly wait for timers and
-  // child processes, so one job more than there are cores keeps the machine busy without starving
-  // the nodes under test. nx runs no other task beside them.
+  // Applies with --parallel. Tests mostly wait for timers and child processes, so one job more than
+  // there are cores keeps the machine busy without starving the nodes under test.
   jobs: Math.min(availableParallelism() + 1, MAX_JOBS),
 };

@@ -1,31 +1,22 @@
-// Mocha's spec reporter, which also writes a JSON report for tools/test_summary.mjs when it is
-// given `--reporter-option output=<file>`.
-const { mkdirSync, writeFileSync } = require("node:fs");
-const { dirname } = require("node:path");
+// Mocha's dot reporter, followed by the skipped tests and `N passed, N failed[, N skipped]`.
 const { reporters } = require("mocha");
 
-// Mocha's own check mark contains color codes even with FORCE_COLOR=0, which clutters CI logs.
-reporters.Base.symbols.ok = "✔";
-
-module.exports = class SpecWithReport extends reporters.Spec {
+module.exports = class DotsWithSummary extends reporters.Dot {
   constructor(runner, options) {
     super(runner, options);
 
-    const outputPath = options.reporterOption?.output;
-    const failed = [];
     const skipped = [];
+    const failed = [];
     let hasFinished = false;
 
-    runner.on("fail", (test, error) => {
-      failed.push({ title: test.fullTitle(), error: error.stack ?? error.message });
-    });
-    runner.on("pending", (test) => skipped.push(test.fullTitle()));
+    runner.on("pending", (test) => skipped.push(`SKIPPED ${test.fullTitle()}`));
+    runner.on("fail", (test, error) => failed.push(`FAILED ${test.fullTitle()}: ${error.message}`));
     runner.once("end", () => {
       hasFinished = true;
-      if (outputPath !== undefined) {
-        mkdirSync(dirname(outputPath), { recursive: true });
-        writeFileSync(outputPath, JSON.stringify({ passed: this.stats.passes, failed, skipped }));
-      }
+      const { passes, failures, pending } = this.stats;
+      const total = `${passes} passed, ${failures} failed`;
+      const summary = pending > 0 ? `${total}, ${pending} skipped` : total;
+      console.log([...skipped, ...failed, summary].join("\n"));
     });
 
     // Without this, a test that calls process.exit(0) would end the run as a success.

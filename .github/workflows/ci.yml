@@ -20,3 +20,5 @@ jobs:
             prometheus protobuf-compiler python3-protobuf
       - run: npm ci
       - run: npm run ok
+      - run: npx nx run simulation:run -- 2 20
+      - run: npx nx run chaos:linearizability -- --rounds 1

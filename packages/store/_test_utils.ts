@@ -15,7 +15,8 @@ export const DAY_MS: number = 24 * HOUR_MS;
 export const MODULE_URL: string = new URL("./mod.js", import.meta.url).href;
 
 const rootDirectory = mkdtempSync(join(tmpdir(), "dnd-store-test-"));
-after(() => rmSync(rootDirectory, { recursive: true, force: true }));
+// A root hook would run after the first test file only, if Mocha gives this process several.
+process.once("exit", () => rmSync(rootDirectory, { recursive: true, force: true }));
 
 /** Creates an empty directory that is deleted after the tests. */
 export function createDirectory(): string {

@@ -1,0 +1,41 @@
+# The checks that are too slow for every commit. CONTRIBUTING.md describes each of them.
+name: nightly
+on:
+  schedule:
+    - cron: "17 3 * * *"
+  workflow_dispatch:
+jobs:
+  check:
+    name: ${{ matrix.target }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - target: simulation:run
+            args: 1 1000
+          - target: simulation:mutants
+          - target: chaos:linearizability
+            args: --rounds 5
+          - target: chaos:lost-updates
+          - target: chaos:availability
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: "20.20.2"
+      - uses: actions/setup-go@v5
+        with:
+          go-version: stable
+          cache: false
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq iproute2 nftables
+      - run: npm ci
+      # Network faults need root, to create network namespaces.
+      - run: sudo env "PATH=$PATH" npx nx run ${{ matrix.target }} -- ${{ matrix.args }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: reports-${{ strategy.job-index }}
+          path: .reports
+          include-hidden-files: true
