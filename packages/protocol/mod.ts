@@ -25,9 +25,11 @@ export {
   MAX_DATAGRAM_BYTES,
 } from "./datagram.ts";
 export { ChangeType, MemberState, ModifyStatus } from "./enums.ts";
+export { INTERNAL_PREFIX, internalKey, isInternalKey, ownerOf } from "./internal_key.ts";
 export { KEY_BYTES, Keyring, type Psk } from "./keyring.ts";
 export type {
   Ack,
+  Attempt,
   Change,
   Entry,
   EntryHeader,
@@ -53,11 +55,15 @@ export type {
   ModifyResult,
   Nack,
   Packet,
+  PaxosMessage,
+  PaxosRequest,
+  PaxosResponse,
   Ping,
   PingRequest,
   PlacementSnapshot,
   PollChangesRequest,
   PollChangesResponse,
+  Proposal,
   ReadModifyWrite,
   ReadRequest,
   ReadResponse,
@@ -76,6 +82,7 @@ export type {
   SyncRoutingTableResponse,
   Touch,
   Update,
+  Vote,
 } from "./messages.ts";
 export { ENCRYPTION_OVERHEAD, PacketCipher } from "./packet_cipher.ts";
 export { BUCKETS_PER_PARTITION, bucketOf, PARTITION_COUNT, partitionOf } from "./partition.ts";

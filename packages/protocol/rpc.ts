@@ -12,7 +12,7 @@ export const RPC_NAMES = [
   "List",
   "PollChanges",
   "Modify",
-  "Claim",
+  "Paxos",
   "GetDigests",
   "ListVersions",
   "GetStatus",

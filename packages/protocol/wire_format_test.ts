@@ -207,7 +207,6 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
           increment: { by: -2 },
           requestedAt: 1,
           supersededAfter: 2,
-          requiresClaim: true,
         },
         {
           key: "k",
@@ -219,19 +218,25 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
       ],
     },
     hex:
-      "0a0d0a016b38014002520208036001" +
+      "0a0b0a016b3801400252020803" +
       "0a0e0a016b380140025a050a01311009" +
       "0a0b0a016b1202180138014002",
   },
   {
-    name: "ClaimRequest",
-    message: { memberId: "a", keys: ["k"] },
-    hex: "0a016112016b",
+    name: "PaxosRequest",
+    message: {
+      messages: [
+        { key: "k", ballot: "b", proposal: { attempts: [{ memberId: "m", ballot: "b" }] } },
+      ],
+    },
+    hex: "0a100a016b1201621a0812060a016d120162",
   },
   {
-    name: "ClaimResponse",
-    message: { refusedKeys: ["k"] },
-    hex: "0a016b",
+    name: "PaxosResponse",
+    message: {
+      votes: [{ highestBallot: "b", acceptedBallot: "a", abstention: "x", isDeferred: true }],
+    },
+    hex: "0a0b0a01621201612a01783001",
   },
   {
     name: "ModifyResponse",

@@ -10,7 +10,7 @@ import { type Entry, partitionOf, type RpcName } from "@dnd/protocol";
 import { VersionedMap } from "@dnd/store";
 import { install } from "@sinonjs/fake-timers";
 import { MemoryLevel } from "memory-level";
-import { Claims } from "./atomic/claims.ts";
+import { ProposalQueue } from "./atomic/proposal_queue.ts";
 import { ChangeFeed } from "./change_feed.ts";
 import type { NodeContext } from "./context.ts";
 import type { ReplicationEmitter } from "./events.ts";
@@ -125,6 +125,7 @@ export class TestNetwork {
 
 export interface TestNode extends NodeContext {
   readonly id: string;
+  readonly proposals: ProposalQueue;
 }
 
 /**
@@ -175,16 +176,15 @@ export class StaticCluster {
       quarantine,
       transport: network.transportOf(id),
     });
-    const node = {
-      id,
+    const context = {
       map,
       placement,
       rpc,
       events,
       quarantine,
-      claims: new Claims({ map, placement, rpc }),
       changeFeed: new ChangeFeed({ map, placement, rpc }),
     };
+    const node = { id, ...context, proposals: new ProposalQueue(context) };
 
     const localStatus = async () => ({
       inSyncPartitions: placement.states.inSync.toBytes(),

@@ -16,6 +16,7 @@ import {
   type PollChangesResponse,
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
+import { toClientEntry } from "./coordinator/client_entry.ts";
 import { gatherResponses } from "./gather_responses.ts";
 import type { Peer } from "./peer.ts";
 import type { Placement } from "./placement/placement.ts";
@@ -106,7 +107,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
       return;
     }
 
-    const changes = entries.map(toChange);
+    const changes = entries.map((entry) => toChange(toClientEntry(entry)));
     for (const change of changes) {
       this.#buffer[this.#sequence % BUFFER_SIZE] = change;
       this.#sequence++;
@@ -182,20 +183,22 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
    * @returns undefined if no reachable member has it
    */
   async fetchEntry({ key, version }: Pick<Change, "key" | "version">): Promise<Entry | undefined> {
-    const isRecent = (entry?: Entry) => entry !== undefined && entry.version >= version;
+    const isRecent = (entry?: Entry) =>
+      entry !== undefined && toClientEntry(entry).version >= version;
     const fetchFrom = async (peers: Peer[]) => {
       const reads = peers.map(async (peer) => (await this.#rpc.to(peer).read(key, "entry")).record);
       return (await gatherResponses(reads, { isSufficient: isRecent })).find(isRecent);
     };
 
     const local = await resultWithin(this.#map.reader.read(key, "entry"), LOCAL_READ_TIMEOUT_MS);
-    if (isRecent(local)) {
-      return local;
+    if (local !== undefined && isRecent(local)) {
+      return toClientEntry(local);
     }
 
     // A sloppy write may be waiting for its handoff on a member that is not a replica.
     const fromReplica = await fetchFrom(this.#placement.liveReplicas(partitionOf(key)));
-    return fromReplica ?? fetchFrom(this.#placement.livePeers);
+    const remote = fromReplica ?? (await fetchFrom(this.#placement.livePeers));
+    return remote && toClientEntry(remote);
   }
 
   /** Stops polling, and completes the peers' pending polls. */

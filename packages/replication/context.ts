@@ -1,8 +1,8 @@
 import { hasCode } from "@dnd/api";
-import { type Entry, partitionOf } from "@dnd/protocol";
+import { type Entry, isInternalKey, partitionOf } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import type { ChangeFeed } from "./change_feed.ts";
-import type { Claims } from "./atomic/claims.ts";
+import { withoutObsoleteRegisters } from "./atomic/registers.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import type { Placement } from "./placement/placement.ts";
 import type { Quarantine } from "./rebalance/quarantine.ts";
@@ -14,7 +14,6 @@ export interface NodeContext {
   readonly map: VersionedMap;
   readonly placement: Placement;
   readonly rpc: RpcClient;
-  readonly claims: Claims;
   readonly quarantine: Quarantine;
   readonly changeFeed: ChangeFeed;
   readonly events: ReplicationEmitter;
@@ -32,7 +31,8 @@ export async function mergeReplicated(
   entries: readonly Entry[],
 ): Promise<Entry[]> {
   try {
-    return await map.merge(entries);
+    const hasRegisters = entries.some(({ key }) => isInternalKey(key));
+    return await map.merge(hasRegisters ? await withoutObsoleteRegisters(map, entries) : entries);
   } catch (error) {
     if (isDiskError(error)) {
       await placement.markOutOfSync(entries.map(({ key }) => partitionOf(key)));

@@ -2,8 +2,9 @@
 import type { Issue } from "@dnd/api";
 import { withTimeout } from "@dnd/async";
 import { type EntryHeader, partitionOf, type RpcResponse } from "@dnd/protocol";
-import { headerOf, isLive } from "@dnd/store/replica";
+import { checkKey, headerOf, isLive } from "@dnd/store/replica";
 import type { NodeContext } from "./context.ts";
+import { toClientEntry } from "./coordinator/client_entry.ts";
 import { readLocal } from "./coordinator/read.ts";
 import type { DiskSample } from "./disk_sampler.ts";
 import { assessHealth, type ClusterHealth } from "./health.ts";
@@ -119,13 +120,14 @@ export async function fetchInSyncPartitions(
 
 /** Reads a key's version from each member that its partition is assigned to or registered on. */
 export async function inspectKey(context: NodeContext, key: string): Promise<ReplicaReport[]> {
+  checkKey(key);
   const { map, placement, rpc } = context;
   const partition = partitionOf(key);
 
   const inspect = async (id: string): Promise<ReplicaReport> => {
     if (id === placement.self.id) {
       const { record, isInSync } = await readLocal(context, key, "entry");
-      return { id, header: record && headerOf(record), isInSync };
+      return { id, header: record && toClientEntry(headerOf(record)), isInSync };
     }
 
     const peer = placement.findPeer(id);
@@ -139,7 +141,7 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
         { timeoutMs: STATUS_TIMEOUT_MS },
       );
       const isInSync = inSyncPartitionsOf(response).has(partition);
-      return { id, header: response.headers[0], isInSync };
+      return { id, header: response.headers.map(toClientEntry)[0], isInSync };
     } catch (error) {
       return { id, error: error as Error };
     }

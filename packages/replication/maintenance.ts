@@ -9,6 +9,7 @@ import type { Issue } from "@dnd/api";
 import { detectPauses } from "./anti_entropy/pause_detector.ts";
 import { rebuildFromReplicas } from "./anti_entropy/rebuild.ts";
 import { AntiEntropyScheduler } from "./anti_entropy/scheduler.ts";
+import { RegisterSweeper } from "./atomic/register_sweeper.ts";
 import type { NodeContext } from "./context.ts";
 import { displayName } from "./peer.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
@@ -36,6 +37,7 @@ export class MaintenanceLoop {
   readonly #antiEntropy: AntiEntropyScheduler;
   readonly #rebalancer: Rebalancer;
   readonly #replacement: ReplacementMonitor;
+  readonly #sweeper: RegisterSweeper;
   readonly #shutdown = new AbortController();
   readonly #stopPauseDetector: () => void;
   readonly #running: Promise<void>;
@@ -54,6 +56,7 @@ export class MaintenanceLoop {
     this.#antiEntropy = new AntiEntropyScheduler(context);
     this.#rebalancer = new Rebalancer(context, options);
     this.#replacement = new ReplacementMonitor(context, replacement);
+    this.#sweeper = new RegisterSweeper(context);
     this.#stopPauseDetector = detectPauses(() => {
       context.placement.transition("markStale", ALL_PARTITIONS);
       this.restartDiscovery();
@@ -129,6 +132,7 @@ export class MaintenanceLoop {
     this.#shutdown.abort();
     this.wakeUp();
     await this.#running;
+    await this.#sweeper.idle();
   }
 
   async #run(): Promise<void> {
@@ -171,6 +175,7 @@ export class MaintenanceLoop {
     }
     await placement.computeAssignment();
     await this.#rebalancer.startBootstraps();
+    this.#sweeper.runIfDue(signal);
 
     const canPull = (await map.disk.availableBytes()) > 0;
     const transfers = this.#rebalancer.planTransfers({ canPull });

@@ -3,8 +3,9 @@ import { DndError, type Issue } from "@dnd/api";
 import { MAX_QUEUED_ITEMS, SharedDeadlines } from "@dnd/async";
 import { type Entry, partitionOf, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { Claims } from "./atomic/claims.ts";
-import { type Operation, readModifyWrite } from "./atomic/read_modify_write.ts";
+import type { Operation } from "./atomic/operations.ts";
+import { ProposalQueue } from "./atomic/proposal_queue.ts";
+import { readModifyWrite } from "./atomic/read_modify_write.ts";
 import { ChangeFeed } from "./change_feed.ts";
 import { ClockSync } from "./clock_sync.ts";
 import type { NodeContext } from "./context.ts";
@@ -76,7 +77,7 @@ export class Replicator {
   readonly handleRpc: RpcHandler;
   /** Measures this node's absence from its cluster, for {@linkcode rejoin}. */
   readonly quarantine: Pick<Quarantine, "lastInMajorityAt" | "observePeers">;
-  readonly #context: NodeContext;
+  readonly #context: NodeContext & { proposals: ProposalQueue };
   readonly #seal: SnapshotSeal;
   readonly #otherIssues: () => Issue[];
   /** Whether this node had no partitions when it started. */
@@ -105,16 +106,8 @@ export class Replicator {
     const rpc = new RpcClient({ placement, transport, events, quarantine });
 
     this.changeFeed = new ChangeFeed({ map, placement, rpc });
-    const claims = new Claims({ map, placement, rpc });
-    this.#context = {
-      map,
-      placement,
-      rpc,
-      claims,
-      events,
-      quarantine,
-      changeFeed: this.changeFeed,
-    };
+    const context = { map, placement, rpc, events, quarantine, changeFeed: this.changeFeed };
+    this.#context = { ...context, proposals: new ProposalQueue(context) };
     this.quarantine = quarantine;
     this.handleRpc = createRpcHandler({ ...this.#context, localStatus: () => this.#localStatus() });
     this.#isNewcomer = placement.states.registered.size === 0 && this.#seal.problem !== "corrupted";
@@ -365,16 +358,16 @@ export class Replicator {
   }
 
   /**
-   * Prepares a graceful shutdown: hands over the keys that this node is the primary replica of,
-   * stops the background work, and withdraws from the partitions that this node has not finished
-   * taking over. Takes a few seconds at most, and needs the transport.
+   * Prepares a graceful shutdown: stops acting as a primary replica, stops the background work, and
+   * withdraws from the partitions that this node has not finished taking over.
+   * Takes a few seconds at most, and needs the transport.
    *
    * @returns whether this node joined during this run and has no partitions left. It should then
    * leave the cluster, so that no partitions stay assigned to a member that may never return.
    */
   async withdraw(): Promise<boolean> {
-    const { placement, claims } = this.#context;
-    await claims.resign();
+    const { placement } = this.#context;
+    placement.isStopping = true;
     await this.#maintenance.close();
     await withdraw(this.#context, { isNewcomer: this.#isNewcomer });
     return (

@@ -26,7 +26,15 @@ export { prependChecksum, verifyChecksum } from "./checksum.ts";
 export { Clock, type ClockEvents, type ClockOptions } from "./model/clock.ts";
 export { createEntry, type NewEntryOptions, supersedes } from "./model/entry.ts";
 export { hasValue, headerOf, type RecordForm, type Records } from "./model/header.ts";
-export { applyExpiry, isLive, TOMBSTONE_GRACE_MS } from "./model/tombstone.ts";
-export { checkKey } from "./model/validation.ts";
-export { baseVersionTime, nextVersion, versionTime } from "./model/version.ts";
+export { applyExpiry, isLive, stateForUpdate, TOMBSTONE_GRACE_MS } from "./model/tombstone.ts";
+export { checkEntry, checkKey } from "./model/validation.ts";
+export {
+  baseVersionTime,
+  derivedVersion,
+  latestStamp,
+  nextVersion,
+  versionTime,
+  withBallot,
+  withoutBallot,
+} from "./model/version.ts";
 export { isSameOrLaterId, type StorePosition } from "./recovery/witness.ts";

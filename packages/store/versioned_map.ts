@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
 import { contentTypeOf, decodeValue, DndError, isWellFormed } from "@dnd/api";
-import type { Entry, EntryHeader, KeyVersion } from "@dnd/protocol";
+import { type Entry, type EntryHeader, isInternalKey, type KeyVersion } from "@dnd/protocol";
 import type { Database } from "./leveldb/database.ts";
 import type { Level } from "./leveldb/level.ts";
 import { openDatabase } from "./leveldb/open_database.ts";
@@ -12,12 +12,11 @@ import type {
   ReadModifyWriteOptions,
   SetOptions,
 } from "./map_options.ts";
-import { Clock, RESOLUTION_MS } from "./model/clock.ts";
+import { Clock } from "./model/clock.ts";
 import { createEntry, type LiveEntry, mergeEntry } from "./model/entry.ts";
 import { hasValue } from "./model/header.ts";
-import { applyExpiry, isLive } from "./model/tombstone.ts";
+import { isLive, stateForUpdate } from "./model/tombstone.ts";
 import { checkEntry, checkKey, encodeContent, type EntryContent } from "./model/validation.ts";
-import { baseVersionTime } from "./model/version.ts";
 import type { DataLoss, Witness } from "./recovery/witness.ts";
 import type { Digests } from "./storage/digests.ts";
 import type { GroupCommit } from "./storage/group_commit.ts";
@@ -53,7 +52,10 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   /** A replication layer supplies this clock with the times of the peers. */
   readonly clock: Clock;
   /** Reads entries and headers as they are stored, including tombstones and expired values. */
-  readonly reader: Pick<RecordReader, "read" | "peek" | "scanHeaders" | "keysInPartitions">;
+  readonly reader: Pick<
+    RecordReader,
+    "read" | "peek" | "scanHeaders" | "keysInPartitions" | "scanInternalKeys"
+  >;
   /** The state of the write queue. */
   readonly writer: Pick<GroupCommit, "isStalled" | "hasRoomFor" | "flush">;
   /** What anti-entropy compares. They are incomplete until `digestsReady` resolves. */
@@ -131,7 +133,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   /** Returns a key's encoded value and its metadata, or undefined if it has no value. */
   entry(key: string): LiveEntry | undefined {
     // UTF-8 encodes a lone surrogate as U+FFFD, which would address another key's row.
-    if (!isWellFormed(key)) {
+    if (!isWellFormed(key) || isInternalKey(key)) {
       return undefined;
     }
 
@@ -200,7 +202,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
 
     let written: Entry | undefined;
     const decide = (stored: Entry | undefined): Decision => {
-      const current = this.#stateForUpdate(stored);
+      const current = stateForUpdate(stored, this.clock);
       const modification = modify(current);
       if (modification === undefined) {
         return { action: "skip" };
@@ -292,27 +294,13 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     return isLive(entry, this.clock.now());
   }
 
-  /**
-   * Overwriting a value as expired cannot be undone, so it goes by the confirmed time. A value that
-   * was written after that time got its TTL from an unconfirmed one, and is judged by the same.
-   */
-  #stateForUpdate<T extends Entry | EntryHeader>(stored: T | undefined): T | Entry | undefined {
-    if (stored?.expiresAt === undefined) {
-      return stored;
-    }
-
-    const confirmedTime = this.clock.confirmed();
-    const predatesDoubt = baseVersionTime(stored.version) <= confirmedTime + RESOLUTION_MS;
-    return applyExpiry(stored, predatesDoubt ? confirmedTime : this.clock.earliest());
-  }
-
   async #write(content: EntryContent, { if: condition, ttlMs }: SetOptions): Promise<Entry> {
     const { key, value } = content;
     // The commit looks up all its keys together, so an invalid one must not reach the queue.
     checkKey(key);
 
     const decide = (stored: EntryHeader | undefined): Decision => {
-      const current = this.#stateForUpdate(stored);
+      const current = stateForUpdate(stored, this.clock);
       const liveVersion = hasValue(current) ? current?.version : undefined;
       if (condition !== undefined && !condition(liveVersion)) {
         const message = `Cannot write ${JSON.stringify(key)}: the precondition failed`;

@@ -6079,7 +6079,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReadModifyWrite.prototype.requestedAt = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             ReadModifyWrite.prototype.supersededAfter = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             ReadModifyWrite.prototype.newestKnown = null;
-            ReadModifyWrite.prototype.requiresClaim = null;
 
             let $oneOfFields;
 
@@ -6112,12 +6111,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 set: $util.oneOfSetter($oneOfFields)
             });
 
-            // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(ReadModifyWrite.prototype, "_requiresClaim", {
-                get: $util.oneOfGetter($oneOfFields = ["requiresClaim"]),
-                set: $util.oneOfSetter($oneOfFields)
-            });
-
             ReadModifyWrite.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -6147,8 +6140,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     $root.dnd.v1.Increment.encode(message.increment, writer.uint32(82).fork(), _depth + 1).ldelim();
                 if (message.mergePatch != null && $Object.hasOwnProperty.call(message, "mergePatch"))
                     $root.dnd.v1.MergePatch.encode(message.mergePatch, writer.uint32(90).fork(), _depth + 1).ldelim();
-                if (message.requiresClaim != null && $Object.hasOwnProperty.call(message, "requiresClaim"))
-                    writer.uint32(96).bool(message.requiresClaim);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -6265,13 +6256,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._newestKnown = "newestKnown";
                             continue;
                         }
-                    case 12: {
-                            if (wireType !== 0)
-                                break;
-                            message.requiresClaim = reader.bool();
-                            message._requiresClaim = "requiresClaim";
-                            continue;
-                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -6360,8 +6344,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         throw $TypeError(".dnd.v1.ReadModifyWrite.newestKnown: object expected");
                     message.newestKnown = $root.dnd.v1.Entry.fromObject(object.newestKnown, _depth + 1);
                 }
-                if (object.requiresClaim != null)
-                    message.requiresClaim = $Boolean(object.requiresClaim);
                 return message;
             };
 
@@ -6435,8 +6417,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     if (options.oneofs)
                         object.operation = "mergePatch";
                 }
-                if (message.requiresClaim != null && $Object.hasOwnProperty.call(message, "requiresClaim"))
-                    object.requiresClaim = message.requiresClaim;
                 return object;
             };
 
@@ -7242,38 +7222,328 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             return ModifyResult;
         })();
 
-        v1.ClaimRequest = (function() {
+        v1.PaxosRequest = (function() {
 
-            const ClaimRequest = function (properties) {
-                this.keys = [];
+            const PaxosRequest = function (properties) {
+                this.messages = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
                             this[keys[i]] = properties[keys[i]];
             };
 
-            ClaimRequest.prototype.memberId = "";
-            ClaimRequest.prototype.keys = $util.emptyArray;
+            PaxosRequest.prototype.messages = $util.emptyArray;
 
-            ClaimRequest.encode = function (message, writer, _depth) {
+            PaxosRequest.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
                 if (_depth === $undefined)
                     _depth = 0;
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
-                if (message.memberId != null && $Object.hasOwnProperty.call(message, "memberId") && message.memberId !== "")
-                    writer.uint32(10).string(message.memberId);
-                if (message.keys != null && message.keys.length)
-                    for (let i = 0; i < message.keys.length; ++i)
-                        writer.uint32(18).string(message.keys[i]);
+                if (message.messages != null && message.messages.length)
+                    for (let i = 0; i < message.messages.length; ++i)
+                        $root.dnd.v1.PaxosMessage.encode(message.messages[i], writer.uint32(10).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
                 return writer;
             };
 
-            ClaimRequest.decode = function (reader, length, _end, _depth, _target) {
+            PaxosRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.PaxosRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.messages && message.messages.length))
+                                message.messages = [];
+                            message.messages.push($root.dnd.v1.PaxosMessage.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            PaxosRequest.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.PaxosRequest)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.PaxosRequest: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.PaxosRequest();
+                if (object.messages) {
+                    if (!$Array.isArray(object.messages))
+                        throw $TypeError(".dnd.v1.PaxosRequest.messages: array expected");
+                    message.messages = $Array(object.messages.length);
+                    for (let i = 0; i < object.messages.length; ++i) {
+                        if (!$util.isObject(object.messages[i]))
+                            throw $TypeError(".dnd.v1.PaxosRequest.messages: object expected");
+                        message.messages[i] = $root.dnd.v1.PaxosMessage.fromObject(object.messages[i], _depth + 1);
+                    }
+                }
+                return message;
+            };
+
+            PaxosRequest.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.messages = [];
+                if (message.messages && message.messages.length) {
+                    object.messages = $Array(message.messages.length);
+                    for (let j = 0; j < message.messages.length; ++j)
+                        object.messages[j] = $root.dnd.v1.PaxosMessage.toObject(message.messages[j], options, _depth + 1);
+                }
+                return object;
+            };
+
+            PaxosRequest.prototype.toJSON = function() {
+                return PaxosRequest.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return PaxosRequest;
+        })();
+
+        v1.PaxosResponse = (function() {
+
+            const PaxosResponse = function (properties) {
+                this.votes = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            PaxosResponse.prototype.votes = $util.emptyArray;
+            PaxosResponse.prototype.status = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(PaxosResponse.prototype, "_status", {
+                get: $util.oneOfGetter($oneOfFields = ["status"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            PaxosResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.votes != null && message.votes.length)
+                    for (let i = 0; i < message.votes.length; ++i)
+                        $root.dnd.v1.Vote.encode(message.votes[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
+                    $root.dnd.v1.ReplicaStatus.encode(message.status, writer.uint32(18).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            PaxosResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.PaxosResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.votes && message.votes.length))
+                                message.votes = [];
+                            message.votes.push($root.dnd.v1.Vote.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.status = $root.dnd.v1.ReplicaStatus.decode(reader, reader.size(), $undefined, _depth + 1, message.status);
+                            message._status = "status";
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            PaxosResponse.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.PaxosResponse)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.PaxosResponse: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.PaxosResponse();
+                if (object.votes) {
+                    if (!$Array.isArray(object.votes))
+                        throw $TypeError(".dnd.v1.PaxosResponse.votes: array expected");
+                    message.votes = $Array(object.votes.length);
+                    for (let i = 0; i < object.votes.length; ++i) {
+                        if (!$util.isObject(object.votes[i]))
+                            throw $TypeError(".dnd.v1.PaxosResponse.votes: object expected");
+                        message.votes[i] = $root.dnd.v1.Vote.fromObject(object.votes[i], _depth + 1);
+                    }
+                }
+                if (object.status != null) {
+                    if (!$util.isObject(object.status))
+                        throw $TypeError(".dnd.v1.PaxosResponse.status: object expected");
+                    message.status = $root.dnd.v1.ReplicaStatus.fromObject(object.status, _depth + 1);
+                }
+                return message;
+            };
+
+            PaxosResponse.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.votes = [];
+                if (message.votes && message.votes.length) {
+                    object.votes = $Array(message.votes.length);
+                    for (let j = 0; j < message.votes.length; ++j)
+                        object.votes[j] = $root.dnd.v1.Vote.toObject(message.votes[j], options, _depth + 1);
+                }
+                if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
+                    object.status = $root.dnd.v1.ReplicaStatus.toObject(message.status, options, _depth + 1);
+                return object;
+            };
+
+            PaxosResponse.prototype.toJSON = function() {
+                return PaxosResponse.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return PaxosResponse;
+        })();
+
+        v1.PaxosMessage = (function() {
+
+            const PaxosMessage = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            PaxosMessage.prototype.key = "";
+            PaxosMessage.prototype.ballot = "";
+            PaxosMessage.prototype.proposal = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(PaxosMessage.prototype, "_proposal", {
+                get: $util.oneOfGetter($oneOfFields = ["proposal"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            PaxosMessage.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key") && message.key !== "")
+                    writer.uint32(10).string(message.key);
+                if (message.ballot != null && $Object.hasOwnProperty.call(message, "ballot") && message.ballot !== "")
+                    writer.uint32(18).string(message.ballot);
+                if (message.proposal != null && $Object.hasOwnProperty.call(message, "proposal"))
+                    $root.dnd.v1.Proposal.encode(message.proposal, writer.uint32(26).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            PaxosMessage.decode = function (reader, length, _end, _depth, _target) {
                 if (!(reader instanceof $Reader))
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
@@ -7290,7 +7560,310 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     length = reader.len;
                     reader.len = end;
                 }
-                message = _target || new $root.dnd.v1.ClaimRequest();
+                message = _target || new $root.dnd.v1.PaxosMessage();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.key = value;
+                            else
+                                delete message.key;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.ballot = value;
+                            else
+                                delete message.ballot;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            message.proposal = $root.dnd.v1.Proposal.decode(reader, reader.size(), $undefined, _depth + 1, message.proposal);
+                            message._proposal = "proposal";
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            PaxosMessage.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.PaxosMessage)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.PaxosMessage: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.PaxosMessage();
+                if (object.key != null)
+                    if (typeof object.key !== "string" || object.key.length)
+                        message.key = $String(object.key);
+                if (object.ballot != null)
+                    if (typeof object.ballot !== "string" || object.ballot.length)
+                        message.ballot = $String(object.ballot);
+                if (object.proposal != null) {
+                    if (!$util.isObject(object.proposal))
+                        throw $TypeError(".dnd.v1.PaxosMessage.proposal: object expected");
+                    message.proposal = $root.dnd.v1.Proposal.fromObject(object.proposal, _depth + 1);
+                }
+                return message;
+            };
+
+            PaxosMessage.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    object.key = "";
+                    object.ballot = "";
+                }
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
+                    object.key = message.key;
+                if (message.ballot != null && $Object.hasOwnProperty.call(message, "ballot"))
+                    object.ballot = message.ballot;
+                if (message.proposal != null && $Object.hasOwnProperty.call(message, "proposal"))
+                    object.proposal = $root.dnd.v1.Proposal.toObject(message.proposal, options, _depth + 1);
+                return object;
+            };
+
+            PaxosMessage.prototype.toJSON = function() {
+                return PaxosMessage.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return PaxosMessage;
+        })();
+
+        v1.Proposal = (function() {
+
+            const Proposal = function (properties) {
+                this.attempts = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            Proposal.prototype.entry = null;
+            Proposal.prototype.attempts = $util.emptyArray;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Proposal.prototype, "_entry", {
+                get: $util.oneOfGetter($oneOfFields = ["entry"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            Proposal.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.entry != null && $Object.hasOwnProperty.call(message, "entry"))
+                    $root.dnd.v1.Entry.encode(message.entry, writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.attempts != null && message.attempts.length)
+                    for (let i = 0; i < message.attempts.length; ++i)
+                        $root.dnd.v1.Attempt.encode(message.attempts[i], writer.uint32(18).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            Proposal.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.Proposal();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            message.entry = $root.dnd.v1.Entry.decode(reader, reader.size(), $undefined, _depth + 1, message.entry);
+                            message._entry = "entry";
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.attempts && message.attempts.length))
+                                message.attempts = [];
+                            message.attempts.push($root.dnd.v1.Attempt.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            Proposal.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.Proposal)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.Proposal: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.Proposal();
+                if (object.entry != null) {
+                    if (!$util.isObject(object.entry))
+                        throw $TypeError(".dnd.v1.Proposal.entry: object expected");
+                    message.entry = $root.dnd.v1.Entry.fromObject(object.entry, _depth + 1);
+                }
+                if (object.attempts) {
+                    if (!$Array.isArray(object.attempts))
+                        throw $TypeError(".dnd.v1.Proposal.attempts: array expected");
+                    message.attempts = $Array(object.attempts.length);
+                    for (let i = 0; i < object.attempts.length; ++i) {
+                        if (!$util.isObject(object.attempts[i]))
+                            throw $TypeError(".dnd.v1.Proposal.attempts: object expected");
+                        message.attempts[i] = $root.dnd.v1.Attempt.fromObject(object.attempts[i], _depth + 1);
+                    }
+                }
+                return message;
+            };
+
+            Proposal.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.attempts = [];
+                if (message.entry != null && $Object.hasOwnProperty.call(message, "entry"))
+                    object.entry = $root.dnd.v1.Entry.toObject(message.entry, options, _depth + 1);
+                if (message.attempts && message.attempts.length) {
+                    object.attempts = $Array(message.attempts.length);
+                    for (let j = 0; j < message.attempts.length; ++j)
+                        object.attempts[j] = $root.dnd.v1.Attempt.toObject(message.attempts[j], options, _depth + 1);
+                }
+                return object;
+            };
+
+            Proposal.prototype.toJSON = function() {
+                return Proposal.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return Proposal;
+        })();
+
+        v1.Attempt = (function() {
+
+            const Attempt = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            Attempt.prototype.memberId = "";
+            Attempt.prototype.ballot = "";
+
+            Attempt.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.memberId != null && $Object.hasOwnProperty.call(message, "memberId") && message.memberId !== "")
+                    writer.uint32(10).string(message.memberId);
+                if (message.ballot != null && $Object.hasOwnProperty.call(message, "ballot") && message.ballot !== "")
+                    writer.uint32(18).string(message.ballot);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            Attempt.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.Attempt();
                 while (reader.pos < end) {
                     let start = reader.pos;
                     let tag = reader.tag();
@@ -7312,9 +7885,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     case 2: {
                             if (wireType !== 2)
                                 break;
-                            if (!(message.keys && message.keys.length))
-                                message.keys = [];
-                            message.keys.push(reader.stringVerify());
+                            if ((value = reader.stringVerify()).length)
+                                message.ballot = value;
+                            else
+                                delete message.ballot;
                             continue;
                         }
                     }
@@ -7334,30 +7908,26 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 return message;
             };
 
-            ClaimRequest.fromObject = function (object, _depth) {
-                if (object instanceof $root.dnd.v1.ClaimRequest)
+            Attempt.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.Attempt)
                     return object;
                 if (!$util.isObject(object))
-                    throw $TypeError(".dnd.v1.ClaimRequest: object expected");
+                    throw $TypeError(".dnd.v1.Attempt: object expected");
                 if (_depth === $undefined)
                     _depth = 0;
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
-                let message = new $root.dnd.v1.ClaimRequest();
+                let message = new $root.dnd.v1.Attempt();
                 if (object.memberId != null)
                     if (typeof object.memberId !== "string" || object.memberId.length)
                         message.memberId = $String(object.memberId);
-                if (object.keys) {
-                    if (!$Array.isArray(object.keys))
-                        throw $TypeError(".dnd.v1.ClaimRequest.keys: array expected");
-                    message.keys = $Array(object.keys.length);
-                    for (let i = 0; i < object.keys.length; ++i)
-                        message.keys[i] = $String(object.keys[i]);
-                }
+                if (object.ballot != null)
+                    if (typeof object.ballot !== "string" || object.ballot.length)
+                        message.ballot = $String(object.ballot);
                 return message;
             };
 
-            ClaimRequest.toObject = function (message, options, _depth) {
+            Attempt.toObject = function (message, options, _depth) {
                 if (!options)
                     options = {};
                 if (_depth === $undefined)
@@ -7365,63 +7935,93 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
-                if (options.arrays || options.defaults)
-                    object.keys = [];
-                if (options.defaults)
+                if (options.defaults) {
                     object.memberId = "";
+                    object.ballot = "";
+                }
                 if (message.memberId != null && $Object.hasOwnProperty.call(message, "memberId"))
                     object.memberId = message.memberId;
-                if (message.keys && message.keys.length) {
-                    object.keys = $Array(message.keys.length);
-                    for (let j = 0; j < message.keys.length; ++j)
-                        object.keys[j] = message.keys[j];
-                }
+                if (message.ballot != null && $Object.hasOwnProperty.call(message, "ballot"))
+                    object.ballot = message.ballot;
                 return object;
             };
 
-            ClaimRequest.prototype.toJSON = function() {
-                return ClaimRequest.toObject(this, $protobuf.util.toJSONOptions);
+            Attempt.prototype.toJSON = function() {
+                return Attempt.toObject(this, $protobuf.util.toJSONOptions);
             };
 
-            return ClaimRequest;
+            return Attempt;
         })();
 
-        v1.ClaimResponse = (function() {
+        v1.Vote = (function() {
 
-            const ClaimResponse = function (properties) {
-                this.refusedKeys = [];
+            const Vote = function (properties) {
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
                             this[keys[i]] = properties[keys[i]];
             };
 
-            ClaimResponse.prototype.refusedKeys = $util.emptyArray;
+            Vote.prototype.highestBallot = "";
+            Vote.prototype.acceptedBallot = "";
+            Vote.prototype.accepted = null;
+            Vote.prototype.entry = null;
+            Vote.prototype.abstention = null;
+            Vote.prototype.isDeferred = false;
 
-            ClaimResponse.encode = function (message, writer, _depth) {
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Vote.prototype, "_accepted", {
+                get: $util.oneOfGetter($oneOfFields = ["accepted"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Vote.prototype, "_entry", {
+                get: $util.oneOfGetter($oneOfFields = ["entry"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Vote.prototype, "_abstention", {
+                get: $util.oneOfGetter($oneOfFields = ["abstention"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            Vote.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
                 if (_depth === $undefined)
                     _depth = 0;
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
-                if (message.refusedKeys != null && message.refusedKeys.length)
-                    for (let i = 0; i < message.refusedKeys.length; ++i)
-                        writer.uint32(10).string(message.refusedKeys[i]);
+                if (message.highestBallot != null && $Object.hasOwnProperty.call(message, "highestBallot") && message.highestBallot !== "")
+                    writer.uint32(10).string(message.highestBallot);
+                if (message.acceptedBallot != null && $Object.hasOwnProperty.call(message, "acceptedBallot") && message.acceptedBallot !== "")
+                    writer.uint32(18).string(message.acceptedBallot);
+                if (message.accepted != null && $Object.hasOwnProperty.call(message, "accepted"))
+                    $root.dnd.v1.Proposal.encode(message.accepted, writer.uint32(26).fork(), _depth + 1).ldelim();
+                if (message.entry != null && $Object.hasOwnProperty.call(message, "entry"))
+                    $root.dnd.v1.Entry.encode(message.entry, writer.uint32(34).fork(), _depth + 1).ldelim();
+                if (message.abstention != null && $Object.hasOwnProperty.call(message, "abstention"))
+                    writer.uint32(42).string(message.abstention);
+                if (message.isDeferred != null && $Object.hasOwnProperty.call(message, "isDeferred") && message.isDeferred !== false)
+                    writer.uint32(48).bool(message.isDeferred);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
                 return writer;
             };
 
-            ClaimResponse.decode = function (reader, length, _end, _depth, _target) {
+            Vote.decode = function (reader, length, _end, _depth, _target) {
                 if (!(reader instanceof $Reader))
                     reader = $Reader.create(reader);
                 if (_depth === $undefined)
                     _depth = 0;
                 if (_depth > $Reader.recursionLimit)
                     throw $Error("max depth exceeded");
-                let end, message;
+                let end, message, value;
                 if (length === $undefined)
                     end = reader.len;
                 else {
@@ -7431,7 +8031,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     length = reader.len;
                     reader.len = end;
                 }
-                message = _target || new $root.dnd.v1.ClaimResponse();
+                message = _target || new $root.dnd.v1.Vote();
                 while (reader.pos < end) {
                     let start = reader.pos;
                     let tag = reader.tag();
@@ -7444,9 +8044,49 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     case 1: {
                             if (wireType !== 2)
                                 break;
-                            if (!(message.refusedKeys && message.refusedKeys.length))
-                                message.refusedKeys = [];
-                            message.refusedKeys.push(reader.stringVerify());
+                            if ((value = reader.stringVerify()).length)
+                                message.highestBallot = value;
+                            else
+                                delete message.highestBallot;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.acceptedBallot = value;
+                            else
+                                delete message.acceptedBallot;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            message.accepted = $root.dnd.v1.Proposal.decode(reader, reader.size(), $undefined, _depth + 1, message.accepted);
+                            message._accepted = "accepted";
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.entry = $root.dnd.v1.Entry.decode(reader, reader.size(), $undefined, _depth + 1, message.entry);
+                            message._entry = "entry";
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            message.abstention = reader.stringVerify();
+                            message._abstention = "abstention";
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isDeferred = value;
+                            else
+                                delete message.isDeferred;
                             continue;
                         }
                     }
@@ -7466,27 +8106,41 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 return message;
             };
 
-            ClaimResponse.fromObject = function (object, _depth) {
-                if (object instanceof $root.dnd.v1.ClaimResponse)
+            Vote.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.Vote)
                     return object;
                 if (!$util.isObject(object))
-                    throw $TypeError(".dnd.v1.ClaimResponse: object expected");
+                    throw $TypeError(".dnd.v1.Vote: object expected");
                 if (_depth === $undefined)
                     _depth = 0;
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
-                let message = new $root.dnd.v1.ClaimResponse();
-                if (object.refusedKeys) {
-                    if (!$Array.isArray(object.refusedKeys))
-                        throw $TypeError(".dnd.v1.ClaimResponse.refusedKeys: array expected");
-                    message.refusedKeys = $Array(object.refusedKeys.length);
-                    for (let i = 0; i < object.refusedKeys.length; ++i)
-                        message.refusedKeys[i] = $String(object.refusedKeys[i]);
+                let message = new $root.dnd.v1.Vote();
+                if (object.highestBallot != null)
+                    if (typeof object.highestBallot !== "string" || object.highestBallot.length)
+                        message.highestBallot = $String(object.highestBallot);
+                if (object.acceptedBallot != null)
+                    if (typeof object.acceptedBallot !== "string" || object.acceptedBallot.length)
+                        message.acceptedBallot = $String(object.acceptedBallot);
+                if (object.accepted != null) {
+                    if (!$util.isObject(object.accepted))
+                        throw $TypeError(".dnd.v1.Vote.accepted: object expected");
+                    message.accepted = $root.dnd.v1.Proposal.fromObject(object.accepted, _depth + 1);
                 }
+                if (object.entry != null) {
+                    if (!$util.isObject(object.entry))
+                        throw $TypeError(".dnd.v1.Vote.entry: object expected");
+                    message.entry = $root.dnd.v1.Entry.fromObject(object.entry, _depth + 1);
+                }
+                if (object.abstention != null)
+                    message.abstention = $String(object.abstention);
+                if (object.isDeferred != null)
+                    if (object.isDeferred)
+                        message.isDeferred = $Boolean(object.isDeferred);
                 return message;
             };
 
-            ClaimResponse.toObject = function (message, options, _depth) {
+            Vote.toObject = function (message, options, _depth) {
                 if (!options)
                     options = {};
                 if (_depth === $undefined)
@@ -7494,21 +8148,31 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
-                if (options.arrays || options.defaults)
-                    object.refusedKeys = [];
-                if (message.refusedKeys && message.refusedKeys.length) {
-                    object.refusedKeys = $Array(message.refusedKeys.length);
-                    for (let j = 0; j < message.refusedKeys.length; ++j)
-                        object.refusedKeys[j] = message.refusedKeys[j];
+                if (options.defaults) {
+                    object.highestBallot = "";
+                    object.acceptedBallot = "";
+                    object.isDeferred = false;
                 }
+                if (message.highestBallot != null && $Object.hasOwnProperty.call(message, "highestBallot"))
+                    object.highestBallot = message.highestBallot;
+                if (message.acceptedBallot != null && $Object.hasOwnProperty.call(message, "acceptedBallot"))
+                    object.acceptedBallot = message.acceptedBallot;
+                if (message.accepted != null && $Object.hasOwnProperty.call(message, "accepted"))
+                    object.accepted = $root.dnd.v1.Proposal.toObject(message.accepted, options, _depth + 1);
+                if (message.entry != null && $Object.hasOwnProperty.call(message, "entry"))
+                    object.entry = $root.dnd.v1.Entry.toObject(message.entry, options, _depth + 1);
+                if (message.abstention != null && $Object.hasOwnProperty.call(message, "abstention"))
+                    object.abstention = message.abstention;
+                if (message.isDeferred != null && $Object.hasOwnProperty.call(message, "isDeferred"))
+                    object.isDeferred = message.isDeferred;
                 return object;
             };
 
-            ClaimResponse.prototype.toJSON = function() {
-                return ClaimResponse.toObject(this, $protobuf.util.toJSONOptions);
+            Vote.prototype.toJSON = function() {
+                return Vote.toObject(this, $protobuf.util.toJSONOptions);
             };
 
-            return ClaimResponse;
+            return Vote;
         })();
 
         v1.GetDigestsRequest = (function() {

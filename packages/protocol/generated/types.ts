@@ -31,8 +31,8 @@ export declare namespace dnd {
             key: string;
 
             /**
-             * Orders the writes of the key: the greater string wins. A version has 19 or 38 base-36 digits;
-             * see "Versions" in SPEC.md.
+             * Orders the writes of the key: the greater string wins. A version has 19, 38 or 57 base-36
+             * digits; see "Versions" in SPEC.md.
              */
             version: string;
 
@@ -74,8 +74,8 @@ export declare namespace dnd {
                 key?: string;
 
                 /**
-                 * Orders the writes of the key: the greater string wins. A version has 19 or 38 base-36 digits;
-                 * see "Versions" in SPEC.md.
+                 * Orders the writes of the key: the greater string wins. A version has 19, 38 or 57 base-36
+                 * digits; see "Versions" in SPEC.md.
                  */
                 version?: string;
 
@@ -2133,12 +2133,6 @@ export declare namespace dnd {
             /** The newest entry of the key that the coordinator knows. The primary replica merges it first. */
             newestKnown: (dnd.v1.Entry|null);
 
-            /**
-             * The primary replica must claim the key before it applies the operation; see "Claims" in
-             * SPEC.md. Coordinators set this for writes that wait for a quorum.
-             */
-            requiresClaim: (boolean|null);
-
             /** The modification. */
             operation?: ("replace"|"touch"|"increment"|"mergePatch");
         }
@@ -2196,12 +2190,6 @@ export declare namespace dnd {
                 /** The newest entry of the key that the coordinator knows. The primary replica merges it first. */
                 newestKnown?: (dnd.v1.Entry.$Properties|null);
 
-                /**
-                 * The primary replica must claim the key before it applies the operation; see "Claims" in
-                 * SPEC.md. Coordinators set this for writes that wait for a quorum.
-                 */
-                requiresClaim?: (boolean|null);
-
                 /** The modification. */
                 operation?: ("replace"|"touch"|"increment"|"mergePatch");
 
@@ -2222,7 +2210,6 @@ export declare namespace dnd {
               requestedAt?: number;
               supersededAfter?: number;
               newestKnown?: dnd.v1.Entry.$Shape|null;
-              requiresClaim?: boolean|null;
               $unknowns?: Uint8Array[];
             } & (
               ({ operation?: undefined; replace?: null; touch?: null; increment?: null; mergePatch?: null }|{ operation?: "replace"; replace: dnd.v1.Replace.$Shape; touch?: null; increment?: null; mergePatch?: null }|{ operation?: "touch"; replace?: null; touch: dnd.v1.Touch.$Shape; increment?: null; mergePatch?: null }|{ operation?: "increment"; replace?: null; touch?: null; increment: dnd.v1.Increment.$Shape; mergePatch?: null }|{ operation?: "mergePatch"; replace?: null; touch?: null; increment?: null; mergePatch: dnd.v1.MergePatch.$Shape })
@@ -2417,8 +2404,8 @@ export declare namespace dnd {
             MODIFY_STATUS_NOT_FOUND = 3,
 
             /**
-             * Not applied: the receiver is not a caught-up, in-sync replica of the key, is shutting down, or
-             * was refused its claim. Try the next member of the preference list.
+             * Not applied: the receiver is not a caught-up, in-sync replica of the key, or is shutting down.
+             * Try the next member of the preference list.
              */
             MODIFY_STATUS_NOT_REPLICA = 4,
 
@@ -2431,10 +2418,7 @@ export declare namespace dnd {
              */
             MODIFY_STATUS_SUPERSEDED = 6,
 
-            /**
-             * Not applied: the response is full, or another replica has claimed the key. Send the operation
-             * again.
-             */
+            /** Not applied: the response is full. Send the operation again. */
             MODIFY_STATUS_DEFERRED = 7,
 
             /** The receiver's storage failed. The operation may or may not have been applied. */
@@ -2511,93 +2495,297 @@ export declare namespace dnd {
         }
 
         /**
-         * Properties of a ClaimRequest.
-         * @deprecated Use dnd.v1.ClaimRequest.$Properties instead.
+         * Properties of a PaxosRequest.
+         * @deprecated Use dnd.v1.PaxosRequest.$Properties instead.
          */
-        interface IClaimRequest extends dnd.v1.ClaimRequest.$Properties {
+        interface IPaxosRequest extends dnd.v1.PaxosRequest.$Properties {
         }
 
-        /** The request of PeerService.Claim. */
-        class ClaimRequest {
+        /** The request of PeerService.Paxos. */
+        class PaxosRequest {
 
             /**
-             * Constructs a new ClaimRequest.
+             * Constructs a new PaxosRequest.
              * @param [properties] Properties to set
              */
-            constructor(properties?: dnd.v1.ClaimRequest.$Properties);
+            constructor(properties?: dnd.v1.PaxosRequest.$Properties);
 
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** The id of the caller. */
-            memberId: string;
-
-            /** The keys that the caller claims. */
-            keys: string[];
+            /** The messages, which are independent of each other. */
+            messages: dnd.v1.PaxosMessage[];
         }
 
-        namespace ClaimRequest {
+        namespace PaxosRequest {
 
-            /** Properties of a ClaimRequest. */
+            /** Properties of a PaxosRequest. */
             interface $Properties {
 
-                /** The id of the caller. */
-                memberId?: string;
-
-                /** The keys that the caller claims. */
-                keys?: string[];
+                /** The messages, which are independent of each other. */
+                messages?: dnd.v1.PaxosMessage.$Properties[];
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
-            /** Shape of a ClaimRequest. */
-            type $Shape = dnd.v1.ClaimRequest.$Properties;
+            /** Shape of a PaxosRequest. */
+            type $Shape = dnd.v1.PaxosRequest.$Properties;
         }
 
         /**
-         * Properties of a ClaimResponse.
-         * @deprecated Use dnd.v1.ClaimResponse.$Properties instead.
+         * Properties of a PaxosResponse.
+         * @deprecated Use dnd.v1.PaxosResponse.$Properties instead.
          */
-        interface IClaimResponse extends dnd.v1.ClaimResponse.$Properties {
+        interface IPaxosResponse extends dnd.v1.PaxosResponse.$Properties {
         }
 
-        /** The response of PeerService.Claim. */
-        class ClaimResponse {
+        /** The response of PeerService.Paxos. */
+        class PaxosResponse {
 
             /**
-             * Constructs a new ClaimResponse.
+             * Constructs a new PaxosResponse.
              * @param [properties] Properties to set
              */
-            constructor(properties?: dnd.v1.ClaimResponse.$Properties);
+            constructor(properties?: dnd.v1.PaxosResponse.$Properties);
 
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /**
-             * The keys that the caller must not modify, because the receiver cannot reach the caller, or does
-             * not know yet that it is a live replica.
-             */
-            refusedKeys: string[];
+            /** One vote for each message, in the same order. */
+            votes: dnd.v1.Vote[];
+
+            /** A vote counts only if the receiver was in sync for its partition both before and after it. */
+            status: (dnd.v1.ReplicaStatus|null);
         }
 
-        namespace ClaimResponse {
+        namespace PaxosResponse {
 
-            /** Properties of a ClaimResponse. */
+            /** Properties of a PaxosResponse. */
             interface $Properties {
 
-                /**
-                 * The keys that the caller must not modify, because the receiver cannot reach the caller, or does
-                 * not know yet that it is a live replica.
-                 */
-                refusedKeys?: string[];
+                /** One vote for each message, in the same order. */
+                votes?: dnd.v1.Vote.$Properties[];
+
+                /** A vote counts only if the receiver was in sync for its partition both before and after it. */
+                status?: (dnd.v1.ReplicaStatus.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
-            /** Shape of a ClaimResponse. */
-            type $Shape = dnd.v1.ClaimResponse.$Properties;
+            /** Shape of a PaxosResponse. */
+            type $Shape = dnd.v1.PaxosResponse.$Properties;
+        }
+
+        /**
+         * Properties of a PaxosMessage.
+         * @deprecated Use dnd.v1.PaxosMessage.$Properties instead.
+         */
+        interface IPaxosMessage extends dnd.v1.PaxosMessage.$Properties {
+        }
+
+        /** A Prepare or an Accept. */
+        class PaxosMessage {
+
+            /**
+             * Constructs a new PaxosMessage.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.PaxosMessage.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The key whose next state is being decided. */
+            key: string;
+
+            /** A unique stamp: a version of 19 digits. */
+            ballot: string;
+
+            /** Present in an Accept, and absent in a Prepare. */
+            proposal: (dnd.v1.Proposal|null);
+        }
+
+        namespace PaxosMessage {
+
+            /** Properties of a PaxosMessage. */
+            interface $Properties {
+
+                /** The key whose next state is being decided. */
+                key?: string;
+
+                /** A unique stamp: a version of 19 digits. */
+                ballot?: string;
+
+                /** Present in an Accept, and absent in a Prepare. */
+                proposal?: (dnd.v1.Proposal.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PaxosMessage. */
+            type $Shape = dnd.v1.PaxosMessage.$Properties;
+        }
+
+        /**
+         * Properties of a Proposal.
+         * @deprecated Use dnd.v1.Proposal.$Properties instead.
+         */
+        interface IProposal extends dnd.v1.Proposal.$Properties {
+        }
+
+        /** The proposed state of a key. */
+        class Proposal {
+
+            /**
+             * Constructs a new Proposal.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.Proposal.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The entry or tombstone to commit. Its version contains the ballot. */
+            entry: (dnd.v1.Entry|null);
+
+            /** For each member, its latest recent attempt whose operations this state includes. */
+            attempts: dnd.v1.Attempt[];
+        }
+
+        namespace Proposal {
+
+            /** Properties of a Proposal. */
+            interface $Properties {
+
+                /** The entry or tombstone to commit. Its version contains the ballot. */
+                entry?: (dnd.v1.Entry.$Properties|null);
+
+                /** For each member, its latest recent attempt whose operations this state includes. */
+                attempts?: dnd.v1.Attempt.$Properties[];
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Proposal. */
+            type $Shape = dnd.v1.Proposal.$Properties;
+        }
+
+        /**
+         * Properties of an Attempt.
+         * @deprecated Use dnd.v1.Attempt.$Properties instead.
+         */
+        interface IAttempt extends dnd.v1.Attempt.$Properties {
+        }
+
+        /** One attempt of a member to apply some operations. */
+        class Attempt {
+
+            /**
+             * Constructs a new Attempt.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.Attempt.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The proposer. */
+            memberId: string;
+
+            /** The ballot under which it evaluated the operations. */
+            ballot: string;
+        }
+
+        namespace Attempt {
+
+            /** Properties of an Attempt. */
+            interface $Properties {
+
+                /** The proposer. */
+                memberId?: string;
+
+                /** The ballot under which it evaluated the operations. */
+                ballot?: string;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an Attempt. */
+            type $Shape = dnd.v1.Attempt.$Properties;
+        }
+
+        /**
+         * Properties of a Vote.
+         * @deprecated Use dnd.v1.Vote.$Properties instead.
+         */
+        interface IVote extends dnd.v1.Vote.$Properties {
+        }
+
+        /** An acceptor's state after it has stored a PaxosMessage. */
+        class Vote {
+
+            /**
+             * Constructs a new Vote.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.Vote.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The highest ballot in either register. The vote is in favour if this is the message's ballot. */
+            highestBallot: string;
+
+            /** For a Prepare: the ballot of `accepted`, or empty. */
+            acceptedBallot: string;
+
+            /** For a Prepare: the proposal with the highest ballot, if there is one. */
+            accepted: (dnd.v1.Proposal|null);
+
+            /** For a Prepare: the key's entry or tombstone, if there is one. */
+            entry: (dnd.v1.Entry|null);
+
+            /** Set instead of the other fields if the acceptor abstains: the reason, for people. */
+            abstention: (string|null);
+
+            /** Set instead of the other fields if the response is full. Send the message again. */
+            isDeferred: boolean;
+        }
+
+        namespace Vote {
+
+            /** Properties of a Vote. */
+            interface $Properties {
+
+                /** The highest ballot in either register. The vote is in favour if this is the message's ballot. */
+                highestBallot?: string;
+
+                /** For a Prepare: the ballot of `accepted`, or empty. */
+                acceptedBallot?: string;
+
+                /** For a Prepare: the proposal with the highest ballot, if there is one. */
+                accepted?: (dnd.v1.Proposal.$Properties|null);
+
+                /** For a Prepare: the key's entry or tombstone, if there is one. */
+                entry?: (dnd.v1.Entry.$Properties|null);
+
+                /** Set instead of the other fields if the acceptor abstains: the reason, for people. */
+                abstention?: (string|null);
+
+                /** Set instead of the other fields if the response is full. Send the message again. */
+                isDeferred?: boolean;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a Vote. */
+            type $Shape = dnd.v1.Vote.$Properties;
         }
 
         /**

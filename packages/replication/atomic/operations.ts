@@ -1,7 +1,8 @@
 // What each kind of read-modify-write makes of a key's current value.
 import { applyMergePatch, contentTypeOf, decodeUtf8, hasInexactNumber, isJsonType } from "@dnd/api";
-import { type Entry, ModifyStatus, type ReadModifyWrite } from "@dnd/protocol";
+import { type Entry, type ModifyResult, ModifyStatus, type ReadModifyWrite } from "@dnd/protocol";
 import type { Modification } from "@dnd/store";
+import { withoutBallot } from "@dnd/store/replica";
 
 /** A JSON number (RFC 8259, section 6), with optional whitespace around it. */
 const JSON_NUMBER = /^[ \t\r\n]*(-?)((?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)[ \t\r\n]*$/;
@@ -9,15 +10,67 @@ const JSON_NUMBER = /^[ \t\r\n]*(-?)((?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)[
 /** A longer value is not examined, so that a failing increment is as cheap as any other. */
 const MAX_COUNTER_BYTES = 1024;
 
-/** The new state of a key, or the status that says why the operation cannot be applied. */
-export type Evaluation = Modification | ModifyStatus;
+/** A key and what to do with it. */
+export type Operation = Pick<
+  ReadModifyWrite,
+  "key" | "replace" | "touch" | "increment" | "mergePatch"
+>;
 
-/**
- * Computes the result of an operation, without regard to its preconditions.
- *
- * @param live the key's entry, unless it is absent, deleted or expired
- */
-export function evaluate(operation: ReadModifyWrite, live: Entry | undefined): Evaluation {
+/** An operation with its preconditions and its time to live. */
+export type Request = Omit<ReadModifyWrite, "supersededAfter" | "newestKnown">;
+
+/** A `ModifyResult` in which the fields that do not apply to its status are omitted. */
+export type OperationResult = Partial<ModifyResult>;
+
+export interface Decision {
+  result: OperationResult;
+  /** Present if the operation is to be applied. */
+  modification?: Modification;
+  /** The size of the value that was parsed or produced. Callers limit the sum for a batch. */
+  processedBytes: number;
+}
+
+/** The new state of a key, or the status that says why the operation cannot be applied. */
+type Evaluation = Modification | ModifyStatus;
+
+/** Evaluates a request against the key's entry, or its tombstone if it is deleted or expired. */
+export function decide(request: Request, current: Entry | undefined): Decision {
+  const live = current?.value === undefined ? undefined : current;
+  if (request.touch !== undefined && live === undefined) {
+    return { result: { status: ModifyStatus.notFound }, processedBytes: 0 };
+  }
+  if (!meetsPreconditions(request, live && withoutBallot(live.version))) {
+    return { result: { status: ModifyStatus.preconditionFailed }, processedBytes: 0 };
+  }
+
+  // A patch parses the whole document even if it fails.
+  const parsedBytes = request.mergePatch === undefined ? 0 : (live?.value?.length ?? 0);
+  const evaluation = evaluate(request, live);
+  if (typeof evaluation === "number") {
+    return { result: { status: evaluation }, processedBytes: parsedBytes };
+  }
+  return {
+    result: { status: ModifyStatus.applied, existed: live !== undefined },
+    modification: evaluation,
+    processedBytes: Math.max(evaluation.value?.length ?? 0, parsedBytes),
+  };
+}
+
+/** Evaluates `If-Match` and `If-None-Match` (RFC 9110, section 13.1). */
+function meetsPreconditions(
+  { ifMatch, ifNoneMatch }: Request,
+  version: string | undefined,
+): boolean {
+  const matches = (versions: string) =>
+    version !== undefined && (versions === "*" || versions.split(",").includes(version));
+
+  if (ifMatch !== undefined && !matches(ifMatch)) {
+    return false;
+  }
+  return ifNoneMatch === undefined || !matches(ifNoneMatch);
+}
+
+function evaluate(operation: Request, live: Entry | undefined): Evaluation {
   const { replace, touch, increment, mergePatch, ttlMs } = operation;
 
   if (increment !== undefined) {

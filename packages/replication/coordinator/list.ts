@@ -10,6 +10,7 @@ import { inSyncPartitionsOf } from "../rpc/peer_channel.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 
 const MAX_PAGE_ENTRIES = 1000;
+import { toClientEntry } from "./client_entry.ts";
 
 /** Values are read from disk even if they are not returned, so that work is bounded too. */
 const MAX_SCANNED_BYTES = 64 * 1024 * 1024;
@@ -137,7 +138,7 @@ export async function listLocal(
     }
 
     const size = entry.value.length;
-    entries.push({ ...entry, size, value: includeValues ? entry.value : undefined });
+    entries.push({ ...toClientEntry(entry), size, value: includeValues ? entry.value : undefined });
     bytes += size;
   }
 

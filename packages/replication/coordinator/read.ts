@@ -8,6 +8,7 @@ import type { NodeContext } from "../context.ts";
 import { gatherResponses } from "../gather_responses.ts";
 import type { Peer } from "../peer.ts";
 import type { ReadResponse } from "../rpc/peer_channel.ts";
+import { toClientEntry } from "./client_entry.ts";
 import { awaitQuorum, countInSync, needsQuorum, requiredResponses } from "./quorum.ts";
 import { readRepair } from "./read_repair.ts";
 
@@ -44,7 +45,7 @@ export async function read(
     if (newest !== undefined && !isUnanimous) {
       await readRepair(context, newest, signal);
     }
-    return isLive(newest, clock.now()) ? newest : undefined;
+    return isLive(newest, clock.now()) ? newest && toClientEntry(newest) : undefined;
   }
 
   // Any replica's value can be returned, but only an in-sync one can confirm that there is none.
@@ -54,7 +55,7 @@ export async function read(
     const reason = `no in-sync replica of partition ${partition} is reachable`;
     throw new DndError("not-ready", `Cannot read ${JSON.stringify(key)}: ${reason}`);
   }
-  return live;
+  return live && toClientEntry(live);
 }
 
 /** The first phase of every quorum operation: finds the newest record in a quorum. */

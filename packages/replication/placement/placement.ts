@@ -48,6 +48,8 @@ export class Placement {
   readonly #states = new PartitionStates();
   #provisionalReplicationFactor: ReplicationFactor | undefined;
   #isLeaving = false;
+  /** Set when a graceful shutdown begins. This node then stops acting as a primary replica. */
+  isStopping = false;
   #hasUnsavedChanges = false;
   #assignment: Assignment | undefined;
 

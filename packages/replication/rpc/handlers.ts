@@ -12,6 +12,7 @@ import {
 } from "@dnd/protocol";
 import { encodeDigests } from "../anti_entropy/digests.ts";
 import { listVersions } from "../anti_entropy/version_pages.ts";
+import { voteOnAll } from "../atomic/acceptor.ts";
 import { applyOnPrimary } from "../atomic/primary.ts";
 import { mergeReplicated, type NodeContext } from "../context.ts";
 import { listLocal } from "../coordinator/list.ts";
@@ -103,8 +104,11 @@ const handlers: Handlers = {
     return { results: await applyOnPrimary(context, operations) };
   },
 
-  async Claim({ claims }, { memberId, keys }) {
-    return { refusedKeys: await claims.release(keys, memberId) };
+  async Paxos(context, { messages }) {
+    const { states } = context.placement;
+    const before = states.inSync;
+    const votes = await voteOnAll(context, messages);
+    return { votes, status: replicaStatus(context.placement, before.intersection(states.inSync)) };
   },
 
   async GetDigests({ map, placement }, { partitions }) {

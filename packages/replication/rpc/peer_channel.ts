@@ -6,11 +6,13 @@ import {
   type EntryHeader,
   type ModifyResult,
   partitionOf,
+  type PaxosMessage,
   type ReadModifyWrite,
   type ReplicaStatus,
   type RpcName,
   type RpcRequest,
   type RpcResponse,
+  type Vote,
 } from "@dnd/protocol";
 import { headerOf, type RecordForm, type Records } from "@dnd/store/replica";
 import type { ReplicationEmitter } from "../events.ts";
@@ -32,7 +34,7 @@ const GET_TIME_TIMEOUT_MS = 1_000;
 const OUTAGE_CONFIRMATION_MS = 750;
 
 /** The RPCs that a healthy peer completes within milliseconds. */
-const FAST_RPCS: ReadonlySet<RpcName> = new Set(["Read", "Replicate", "Modify"]);
+const FAST_RPCS: ReadonlySet<RpcName> = new Set(["Read", "Replicate", "Modify", "Paxos"]);
 
 /** The approximate memory use of an entry, apart from its key and value. */
 const ENTRY_OVERHEAD_BYTES = 200;
@@ -46,6 +48,10 @@ export interface ReplicaResponse {
 export interface ReadResponse<T = Entry | EntryHeader> extends ReplicaResponse {
   /** The replica's record of the key, if it has one. */
   record: T | undefined;
+}
+
+export interface VoteResponse extends ReplicaResponse {
+  vote: Vote;
 }
 
 interface KeyRequest {
@@ -99,6 +105,10 @@ export class PeerChannel {
   readonly #enqueueOperation = batched(
     (operations: ReadModifyWrite[]) => this.#sendOperations(operations),
     { name: "the queue for the primary replica", sizeOf: operationBytes },
+  );
+  readonly #enqueuePaxos = batched<PaxosMessage, VoteResponse>(
+    (messages) => this.#sendPaxos(messages),
+    { sizeOf: paxosBytes },
   );
   /** The latest unacknowledged write of each key. */
   readonly #pendingWrites = new Map<string, Promise<unknown>>();
@@ -281,6 +291,11 @@ export class PeerChannel {
     }
   }
 
+  /** Sends a Prepare or an Accept. */
+  vote(message: PaxosMessage): Promise<VoteResponse> {
+    return this.#enqueuePaxos(message);
+  }
+
   async #sendWrites(entries: Entry[]): Promise<(ReplicaResponse | Error)[]> {
     const response = await this.call("Replicate", { update: { entries } });
     const inSync = inSyncPartitionsOf(response);
@@ -333,6 +348,20 @@ export class PeerChannel {
     return results;
   }
 
+  async #sendPaxos(messages: PaxosMessage[]): Promise<ItemResult<VoteResponse>[]> {
+    const response = await this.call("Paxos", { messages });
+    const { votes } = response;
+    if (votes.length !== messages.length || votes.every(({ isDeferred }) => isDeferred)) {
+      throw new Error(`${displayName(this.#peer)} did not vote on ${messages.length} messages`);
+    }
+
+    const inSync = inSyncPartitionsOf(response);
+    return messages.map(({ key }, position) => {
+      const vote = votes[position] as Vote;
+      return vote.isDeferred ? DEFERRED : { vote, isInSync: inSync.has(partitionOf(key)) };
+    });
+  }
+
   /** Sends a read of no keys. A peer that is down is not probed, because gossip does that. */
   async #probe(): Promise<boolean> {
     if (!this.#peer.isAlive) {
@@ -367,6 +396,11 @@ export class PeerChannel {
 
 function entryBytes({ key, value }: Entry): number {
   return ENTRY_OVERHEAD_BYTES + key.length + (value?.length ?? 0);
+}
+
+function paxosBytes({ key, proposal }: PaxosMessage): number {
+  const { entry = { key, version: "" }, attempts = [] } = proposal ?? {};
+  return key.length + entryBytes(entry) + attempts.length * ENTRY_OVERHEAD_BYTES;
 }
 
 function operationBytes(operation: ReadModifyWrite): number {

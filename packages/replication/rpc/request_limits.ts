@@ -54,7 +54,11 @@ const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
     shape: { 1: { 2: {}, 3: {}, 9: {}, 10: {}, 11: {} } },
     check: ({ operations }) => checkCount(operations, "operations"),
   },
-  Claim: { maxBytes: MIB, check: ({ keys }) => checkCount(keys, "keys") },
+  Paxos: {
+    maxBytes: 24 * MIB,
+    shape: { 1: { 3: { 1: {}, 2: {} } } },
+    check: ({ messages }) => checkCount(messages, "messages"),
+  },
   GetDigests: PARTITIONS_LIMITS,
   ListVersions: {
     maxBytes: 64 * KIB,

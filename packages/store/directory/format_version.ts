@@ -13,7 +13,7 @@ import { LOCK_FILE } from "./directory_lock.ts";
 import { readIfExists, syncDirectory } from "./durable_files.ts";
 
 /** Covers the row layout, the encoding of entries and versions, the witness and the checkpoint. */
-const FORMAT_VERSION = 2;
+const FORMAT_VERSION = 3;
 
 export const FORMAT_FILE = "FORMAT";
 const TEMPORARY_FORMAT_FILE = "FORMAT.tmp";

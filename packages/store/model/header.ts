@@ -3,7 +3,7 @@
 // is enough to compare versions, and is cheap to read and to send however large the value is.
 //
 // Only an entry can be stored or replicated. Neither type is assignable to the other.
-import type { Entry, EntryHeader } from "@dnd/protocol";
+import { type Entry, type EntryHeader, isInternalKey } from "@dnd/protocol";
 
 /** The type of each form of a record. */
 export interface Records {
@@ -25,6 +25,11 @@ export function hasValue(record: Entry | EntryHeader | undefined): boolean {
     return false;
   }
   return "value" in record ? record.value !== undefined : record.size !== undefined;
+}
+
+/** Whether a record counts in the size of the map. */
+export function isCounted(record: Entry | EntryHeader | undefined): boolean {
+  return record !== undefined && hasValue(record) && !isInternalKey(record.key);
 }
 
 /** Returns the tombstone that a record is, or becomes when it expires. */

@@ -9,9 +9,9 @@
 // live data. An entry that does not have to suppress any older value is therefore marked
 // `shortTombstone`, and is purged an hour after it expires.
 import type { Entry, EntryHeader } from "@dnd/protocol";
-import { AGREEMENT_MS, type Clock } from "./clock.ts";
+import { AGREEMENT_MS, type Clock, RESOLUTION_MS } from "./clock.ts";
 import { hasValue, tombstoneOf } from "./header.ts";
-import { versionTime } from "./version.ts";
+import { baseVersionTime, versionTime } from "./version.ts";
 
 export const HOUR_MS = 3_600_000;
 
@@ -23,6 +23,24 @@ const SHORT_TOMBSTONE_GRACE_MS = HOUR_MS;
 /** Returns a record unchanged, or its tombstone if it has expired by `now`. */
 export function applyExpiry<T extends Entry | EntryHeader>(record: T, now: number): T | Entry {
   return record.expiresAt === undefined || record.expiresAt > now ? record : tombstoneOf(record);
+}
+
+/**
+ * Like `applyExpiry`, for a write that depends on the record. Overwriting a value as expired cannot
+ * be undone, so this goes by the confirmed time. A value that was written after that time got its
+ * TTL from an unconfirmed one, and is judged by the same.
+ */
+export function stateForUpdate<T extends Entry | EntryHeader>(
+  record: T | undefined,
+  clock: Clock,
+): T | Entry | undefined {
+  if (record?.expiresAt === undefined) {
+    return record;
+  }
+
+  const confirmedTime = clock.confirmed();
+  const predatesDoubt = baseVersionTime(record.version) <= confirmedTime + RESOLUTION_MS;
+  return applyExpiry(record, predatesDoubt ? confirmedTime : clock.earliest());
 }
 
 /** Whether a record exists, and is neither a tombstone nor expired by `now`. */

@@ -2,12 +2,16 @@
 // stored entry is replicated to every replica and must remain readable there.
 import { isUint8Array } from "node:util/types";
 import { DndError, encodeValue, isWellFormed } from "@dnd/api";
-import type { Entry } from "@dnd/protocol";
+import { type Entry, isInternalKey, ownerOf } from "@dnd/protocol";
 import { isVersion } from "./version.ts";
 
 export const MAX_KEY_BYTES = 1024;
 const MAX_CONTENT_TYPE_BYTES = 256;
 const MAX_VALUE_BYTES = 16 * 1024 * 1024;
+
+/** An internal value may enclose a whole entry. */
+const MAX_INTERNAL_VALUE_BYTES = MAX_VALUE_BYTES + 1024 * 1024;
+
 const MAX_TTL_MS = 1e13;
 
 /** An expiry time must fit both the GC queue's rows and the four-digit year of RFC 3339. */
@@ -20,12 +24,16 @@ const MAX_QUOTED_KEY_LENGTH = 100;
 export type EntryContent = Pick<Entry, "key" | "value" | "contentType">;
 
 /**
- * Checks that a key is well-formed text of 1 to 1,024 bytes in UTF-8.
+ * Checks that a key is well-formed text of 1 to 1,024 bytes in UTF-8, and is not an internal key.
  *
  * @throws {DndError} `invalid-key` or `key-too-large`
  */
 export function checkKey(key: string): void {
   const isText = typeof key === "string" && key !== "" && isWellFormed(key);
+  if (isText && isInternalKey(key)) {
+    const message = "Invalid key: those that start with U+FFFF and `internal/` are reserved";
+    throw new DndError("invalid-key", message);
+  }
   if (isText && Buffer.byteLength(key) <= MAX_KEY_BYTES) {
     return;
   }
@@ -48,13 +56,16 @@ export function checkTtl(ttlMs: number): void {
 }
 
 /** Checks the key, the value and the content type. */
-export function checkContent({ key, value, contentType = "" }: EntryContent): void {
+export function checkContent(
+  { key, value, contentType = "" }: EntryContent,
+  maxValueBytes: number = MAX_VALUE_BYTES,
+): void {
   checkKey(key);
 
   if (value !== undefined && !isUint8Array(value)) {
     throw invalidValueError(key, "the value must be a Uint8Array");
   }
-  if (value !== undefined && value.length > MAX_VALUE_BYTES) {
+  if (value !== undefined && value.length > maxValueBytes) {
     throw invalidValueError(key, `the value has ${value.length} bytes, but the limit is 16 MiB`);
   }
   if (typeof contentType !== "string" || !isWellFormed(contentType)) {
@@ -67,8 +78,12 @@ export function checkContent({ key, value, contentType = "" }: EntryContent): vo
 
 /** Checks an untrusted entry: its content, its version and its times. */
 export function checkEntry(entry: Entry): void {
-  checkContent(entry);
   const { key, version, expiresAt, receivedAt } = entry;
+  if (typeof key === "string" && isInternalKey(key)) {
+    checkContent({ ...entry, key: ownerOf(key) }, MAX_INTERNAL_VALUE_BYTES);
+  } else {
+    checkContent(entry);
+  }
 
   if (typeof version !== "string" || !isVersion(version)) {
     throw new DndError(

@@ -6,6 +6,10 @@
 // that supersedes the value also supersedes everything derived from it. With a single fresh stamp,
 // refreshing a session on a replica that has not seen the logout yet would undo the logout.
 //
+// The result of a consensus round has three stamps, with the round's ballot in the middle, so that
+// it supersedes whatever earlier rounds have proposed on top of the same value. A state may be
+// proposed again under a higher ballot without having changed, so clients never see the ballot.
+//
 // These are the carstamps of Burke, Cheng and Lloyd, "Gryff: Unifying Consensus and Shared
 // Registers", NSDI 2020, section 3. They replace Dynamo's vector clocks: of two concurrent writes
 // the greater version wins, and the other is discarded.
@@ -14,7 +18,7 @@ const WRITER_DIGITS = 8;
 const STAMP_LENGTH = TIME_DIGITS + WRITER_DIGITS;
 const TICKS_PER_MS = 1024;
 const WRITER_ID_COUNT = 36 ** WRITER_DIGITS;
-const VERSION_PATTERN = /^(?:[0-9a-z]{19}){1,2}$/;
+const VERSION_PATTERN = /^(?:[0-9a-z]{19}){1,3}$/;
 const MAX_TIME = toSortableDigits(Date.UTC(2200, 0) * TICKS_PER_MS, TIME_DIGITS);
 
 /** Starts at random to keep processes apart, and increases to order stamps with the same time. */
@@ -33,14 +37,35 @@ export function nextVersion(now: number, replaced?: string): string {
 }
 
 /**
- * Returns the version for a read-modify-write of a live value. It is greater than `base`, and less
- * than every plain write that is greater than `base`.
+ * Returns the version for a read-modify-write. It is greater than `base`, and less than every plain
+ * write that is greater than `base`. It inherits the ballot of `base`, if there is one.
  *
  * @param now milliseconds since the Unix epoch
  * @param base the version of the value that was read
  */
 export function derivedVersion(now: number, base: string): string {
-  return firstStamp(base) + stampAfter(lastStamp(base), now);
+  const ballot = hasBallot(base) ? base.slice(STAMP_LENGTH, -STAMP_LENGTH) : "";
+  return firstStamp(base) + ballot + stampAfter(lastStamp(base), now);
+}
+
+/** Returns the version of the same state when it is proposed under a ballot, which is a stamp. */
+export function withBallot(version: string, ballot: string): string {
+  return firstStamp(version) + ballot + lastStamp(version);
+}
+
+/** Returns a version as clients see it, and as `If-Match` compares it: without its ballot. */
+export function withoutBallot(version: string): string {
+  if (!hasBallot(version)) {
+    return version;
+  }
+  const [first, last] = [firstStamp(version), lastStamp(version)];
+  return first === last ? first : first + last;
+}
+
+/** Returns the greatest stamp in a version. */
+export function latestStamp(version: string): string {
+  const middle = version.slice(STAMP_LENGTH, 2 * STAMP_LENGTH);
+  return [firstStamp(version), middle, lastStamp(version)].reduce((a, b) => (a > b ? a : b));
 }
 
 /** Returns when a version was written, in milliseconds since the Unix epoch. */
@@ -55,7 +80,7 @@ export function baseVersionTime(version: string): number {
 
 /** Checks an untrusted version. Stamps from 2200 onwards are rejected, as they would always win. */
 export function isVersion(text: string): boolean {
-  return VERSION_PATTERN.test(text) && firstStamp(text) < MAX_TIME && lastStamp(text) < MAX_TIME;
+  return VERSION_PATTERN.test(text) && latestStamp(text) < MAX_TIME;
 }
 
 /** Formats a number in zero-padded base 36, so that the strings sort in numeric order. */
@@ -69,6 +94,10 @@ function stampAfter(previousStamp: string | undefined, now: number): string {
 
   writerId = (writerId + 1) % WRITER_ID_COUNT;
   return toSortableDigits(ticks, TIME_DIGITS) + toSortableDigits(writerId, WRITER_DIGITS);
+}
+
+function hasBallot(version: string): boolean {
+  return version.length === 3 * STAMP_LENGTH;
 }
 
 function firstStamp(version: string): string {

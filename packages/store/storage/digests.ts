@@ -12,7 +12,7 @@ import {
   type EntryHeader,
   PARTITION_COUNT,
 } from "@dnd/protocol";
-import { hasValue } from "../model/header.ts";
+import { isCounted } from "../model/header.ts";
 import { BUCKET_COUNT } from "./row_layout.ts";
 
 const HASH_HEX_DIGITS = 16;
@@ -37,14 +37,14 @@ export class Digests {
 
   add(entry: Entry | EntryHeader): void {
     this.#toggle(entry);
-    if (hasValue(entry)) {
+    if (isCounted(entry)) {
       this.#valueCount++;
     }
   }
 
   remove(entry: Entry | EntryHeader): void {
     this.#toggle(entry);
-    if (hasValue(entry)) {
+    if (isCounted(entry)) {
       this.#valueCount--;
     }
   }

@@ -1,5 +1,5 @@
 import type { Database } from "../leveldb/database.ts";
-import { hasValue } from "../model/header.ts";
+import { isCounted } from "../model/header.ts";
 import {
   decodeCounter,
   decodeValueRow,
@@ -49,10 +49,10 @@ export class KeyCounter {
         ? decodeValueRow(this.#database.getSync(valueRow(key)), key)
         : before;
 
-      if (hasValue(previous)) {
+      if (isCounted(previous)) {
         delta--;
       }
-      if (hasValue(after)) {
+      if (isCounted(after)) {
         delta++;
       }
     }

@@ -11,6 +11,7 @@ import {
   decodeValueRow,
   indexRange,
   indexRow,
+  INTERNAL_VALUE_RANGE,
   keyOfRow,
   valueRow,
 } from "./row_layout.ts";
@@ -170,6 +171,11 @@ export class RecordReader {
       }
     }
     return keys;
+  }
+
+  /** Yields the internal keys that have a value, in pages. */
+  scanInternalKeys(): AsyncGenerator<string[]> {
+    return this.scanKeys(INTERNAL_VALUE_RANGE);
   }
 
   /** Yields the entries in a range of value rows, or the headers in one of index rows, in pages. */

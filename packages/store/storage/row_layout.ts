@@ -3,6 +3,7 @@
 //
 //     row      name             content                    used for
 //     value    e/<key>          the Entry                  reads and lists, in key order
+//     value    h/<key>          the Entry                  internal keys, which lists never reach
 //     index    i/<bucket><key>  the EntryHeader            writes and anti-entropy, in bucket order
 //     GC       d/<time><key>    empty                      expiry and tombstone purging, by time
 //     size     c/size           number of keys with value  `size` without a scan
@@ -17,7 +18,14 @@
 // entry includes its key, so a corrupted row name is detected as well.
 //
 // Any change to this layout requires a new version in `directory/format_version.ts`.
-import { bucketOf, BUCKETS_PER_PARTITION, decode, encode, PARTITION_COUNT } from "@dnd/protocol";
+import {
+  bucketOf,
+  BUCKETS_PER_PARTITION,
+  decode,
+  encode,
+  isInternalKey,
+  PARTITION_COUNT,
+} from "@dnd/protocol";
 import type { Entry, EntryHeader } from "@dnd/protocol";
 import { prependChecksum, verifyChecksum } from "../checksum.ts";
 import { type RowRange, type RowWrite, sortsBefore, successorOf } from "../leveldb/level.ts";
@@ -27,6 +35,7 @@ import { MAX_KEY_BYTES } from "../model/validation.ts";
 import { toSortableDigits } from "../model/version.ts";
 
 const VALUE_PREFIX = "e/";
+const INTERNAL_VALUE_PREFIX = "h/";
 const INDEX_PREFIX = "i/";
 const GC_PREFIX = "d/";
 export const SIZE_ROW = "c/size";
@@ -41,6 +50,7 @@ const EMPTY = Buffer.alloc(0);
 /** Where the map's key starts in a row name, by the name's first character. */
 const KEY_OFFSETS: Record<string, number> = {
   e: VALUE_PREFIX.length,
+  h: INTERNAL_VALUE_PREFIX.length,
   i: INDEX_PREFIX.length + BUCKET_DIGITS,
   d: GC_PREFIX.length + GC_TIME_DIGITS,
 };
@@ -54,8 +64,11 @@ const AFTER_INDEX = `${INDEX_PREFIX}g`;
 /** Covers every value row and every index row. */
 export const VALUE_AND_INDEX_RANGE: RowRange = { gte: VALUE_PREFIX, lt: AFTER_INDEX };
 
+/** Covers the value rows of all internal keys. */
+export const INTERNAL_VALUE_RANGE: RowRange = { gte: INTERNAL_VALUE_PREFIX, lt: INDEX_PREFIX };
+
 export function valueRow(key: string): string {
-  return VALUE_PREFIX + key;
+  return (isInternalKey(key) ? INTERNAL_VALUE_PREFIX : VALUE_PREFIX) + key;
 }
 
 export function indexRow(key: string): string {
@@ -70,7 +83,7 @@ export function keyOfRow(rowName: string): string {
 /** Covers the value rows of the keys that start with `prefix` and sort after `after`. */
 export function valueRange({ prefix = "", after }: { prefix?: string; after?: string }): RowRange {
   const firstKey = after === undefined || sortsBefore(after, prefix) ? prefix : successorOf(after);
-  return { gte: valueRow(firstKey), lt: valueRow(prefix) + AFTER_ALL_KEYS };
+  return { gte: VALUE_PREFIX + firstKey, lt: VALUE_PREFIX + prefix + AFTER_ALL_KEYS };
 }
 
 /**

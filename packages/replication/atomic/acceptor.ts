@@ -1,0 +1,95 @@
+// The acceptor of single-key Paxos. proposer.ts has the protocol, and the argument for it.
+//
+// An acceptor handles a Prepare and an Accept alike: it stores the message in its register, and
+// *then* reads both registers. Of a Prepare and an Accept that race, at least one therefore sees
+// the other, without any lock (Gafni and Lamport, "Disk Paxos", 2003). A proposal that arrives
+// after a higher promise is stored all the same. That is harmless, because a stored proposal is not
+// a vote: the response shows the higher ballot, and the proposer counts it as a refusal.
+import { DndError } from "@dnd/api";
+import { type PaxosMessage, partitionOf, type Vote } from "@dnd/protocol";
+import { checkEntry, checkKey, versionTime } from "@dnd/store/replica";
+import type { NodeContext } from "../context.ts";
+import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
+import {
+  BALLOT_LIFETIME_MS,
+  promiseKey,
+  proposalIn,
+  proposalKey,
+  toRegister,
+} from "./registers.ts";
+
+const EMPTY_VOTE: Vote = { highestBallot: "", acceptedBallot: "", isDeferred: false };
+
+/**
+ * Votes on each message. Once the values that answer Prepares fill a response, the remaining ones
+ * are deferred.
+ *
+ * @throws {DndError} if a message is invalid, or the store fails
+ */
+export function voteOnAll(context: NodeContext, messages: PaxosMessage[]): Promise<Vote[]> {
+  messages.forEach(checkMessage);
+
+  const response = { bytes: 0 };
+  return Promise.all(messages.map((message) => vote(context, message, response)));
+}
+
+async function vote(
+  { map, placement }: NodeContext,
+  message: PaxosMessage,
+  response: { bytes: number },
+): Promise<Vote> {
+  const { key, ballot } = message;
+  const { reader, clock } = map;
+  if (placement.states.isDraining(partitionOf(key))) {
+    return { ...EMPTY_VOTE, abstention: "the partition is draining" };
+  }
+
+  await map.merge([toRegister(message)]);
+  const [promise, proposal] = await Promise.all([
+    reader.read(promiseKey(key), "header"),
+    reader.read(proposalKey(key), "header"),
+  ]);
+
+  // A higher promise may have expired and been removed. Checking last covers a pause in between.
+  if (versionTime(ballot) < clock.now() - BALLOT_LIFETIME_MS) {
+    return { ...EMPTY_VOTE, abstention: "the ballot has expired; check the members' clocks" };
+  }
+
+  const highestBallot = later(promise?.version, proposal?.version);
+  if (message.proposal !== undefined || highestBallot !== ballot) {
+    return { ...EMPTY_VOTE, highestBallot };
+  }
+
+  const header = await reader.read(key, "header");
+  if (response.bytes > MAX_MESSAGE_BYTES) {
+    return { ...EMPTY_VOTE, isDeferred: true };
+  }
+  response.bytes += (header?.size ?? 0) + (proposal?.size ?? 0);
+
+  // The entry is read last, because the proposal may be removed as soon as the entry covers it.
+  const accepted = proposal && (await reader.read(proposalKey(key), "entry"));
+  return {
+    ...EMPTY_VOTE,
+    highestBallot: later(ballot, accepted?.version),
+    acceptedBallot: accepted?.version ?? "",
+    accepted: accepted && proposalIn(accepted),
+    entry: await reader.read(key, "entry"),
+  };
+}
+
+function later(ballot = "", other = ""): string {
+  return ballot > other ? ballot : other;
+}
+
+/** A proposal that could never be committed would block its key for good. */
+function checkMessage({ key, proposal }: PaxosMessage): void {
+  checkKey(key);
+  if (proposal === undefined) {
+    return;
+  }
+
+  if (proposal.entry?.key !== key) {
+    throw new DndError("invalid-request", `The proposal for "${key}" lacks an entry of that key`);
+  }
+  checkEntry(proposal.entry);
+}

@@ -1,0 +1,92 @@
+// Step 2 of a consensus round (see proposer.ts): from the current state of a key to the next.
+import { type Entry, ModifyStatus } from "@dnd/protocol";
+import {
+  type Clock,
+  createEntry,
+  derivedVersion,
+  isLive,
+  nextVersion,
+  stateForUpdate,
+  versionTime,
+  withBallot,
+} from "@dnd/store/replica";
+import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
+import { decide, type OperationResult, type Request } from "./operations.ts";
+
+/**
+ * A key that has neither an entry nor a tombstone counts as deleted this long ago. That is before
+ * any write that is still in flight, and after any tombstone that has been purged.
+ */
+const ABSENT_KEY_AGE_MS = 30 * 60_000;
+
+/** A request on its way through consensus. */
+export interface Command {
+  readonly request: Request;
+  /** Aborts when the client stops waiting. */
+  readonly signal: AbortSignal;
+  /** Whether an Accept has carried its effect, so that it may be applied even after a failure. */
+  wasProposed: boolean;
+}
+
+export interface Evaluated {
+  /** The state after the last command. Its version contains the ballot. */
+  entry: Entry;
+  /** One for each command. */
+  results: OperationResult[];
+}
+
+/** Evaluates commands one after the other. Each that is applied gets a version of its own. */
+export function evaluateAll(
+  key: string,
+  current: Entry | undefined,
+  commands: readonly Command[],
+  ballot: string,
+  clock: Clock,
+): Evaluated {
+  const ballotTime = versionTime(ballot);
+  const initial = current ?? { key, version: nextVersion(ballotTime - ABSENT_KEY_AGE_MS) };
+  let entry = underBallot(initial, ballot);
+  let bytes = 0;
+
+  const results = commands.map(({ request, signal }): OperationResult => {
+    // The state may include writes that the client has made since it gave up on this command.
+    if (signal.aborted || bytes > MAX_MESSAGE_BYTES) {
+      return { status: ModifyStatus.deferred };
+    }
+
+    const state = stateForUpdate(entry, clock);
+    const { result, modification, processedBytes } = decide(request, state);
+    bytes += processedBytes;
+    if (modification === undefined) {
+      return result;
+    }
+
+    const { value, contentType, ttlMs, keepTtl } = modification;
+    const options = { ttlMs, keepTtl, replaces: state };
+    entry = {
+      ...createEntry({ key, value, contentType }, request.requestedAt, options),
+      version: derivedVersion(ballotTime, entry.version),
+    };
+    return { ...result, entry };
+  });
+  return { entry, results };
+}
+
+export function isApplied(result: OperationResult | undefined): boolean {
+  return result?.status === ModifyStatus.applied;
+}
+
+/**
+ * Returns a state as it is proposed under a ballot. It must outlast the proposals that it
+ * supersedes, so its tombstone gets a full grace period, and so does that of whatever replaces it.
+ */
+function underBallot(state: Entry, ballot: string): Entry {
+  const ballotTime = Math.floor(versionTime(ballot));
+  const receivedAt = isLive(state, ballotTime) ? undefined : ballotTime;
+  return {
+    ...state,
+    version: withBallot(state.version, ballot),
+    shortTombstone: false,
+    receivedAt,
+  };
+}

@@ -1,0 +1,244 @@
+// Read-modify-writes at `quorum` and above: single-key Paxos, without a leader or a log (Rystsov,
+// "CASPaxos", 2018), beside the ordinary quorum reads and writes (Burke, Cheng and Lloyd, "Gryff",
+// NSDI 2020). Any node proposes, in four steps:
+//
+//  1. Prepare. A quorum promises a ballot, and returns its entries and its accepted proposals.
+//  2. Evaluate the operations on the *current state*, which is the newest entry or the proposal
+//     with the highest ballot, whichever has the greater version.
+//  3. Accept. A quorum stores the result as a proposal, which reads do not see.
+//  4. Commit. The result is written as an ordinary entry, and only then reported.
+//
+// A higher ballot in step 1 or 3 means that another proposer has interfered. The round then starts
+// again.
+//
+// Why this is linearizable:
+//
+// - Against other read-modify-writes. A result is committed only after a quorum has accepted it.
+//   That quorum intersects the Prepare of every higher ballot, so every later proposal builds on
+//   the result or on something newer. The committed results therefore form a single chain.
+// - Against PUT and DELETE, which know nothing of ballots. A result's version derives from the
+//   state that it read, even if that was a tombstone, so it sorts directly after that state (see
+//   version.ts in @dnd/store). A concurrent PUT that the Prepare has missed sorts after both, as if
+//   it had come just later. That is also why no round can skip its Prepare.
+// - Against GET. A read sees only entries, and so only results that can no longer be undone. The
+//   commit reaches a quorum before the response, and so does every state that is reported.
+//
+// Why an operation is applied at most once: a proposal that was refused may still be adopted by
+// another proposer. Each proposal therefore lists the attempts that its state includes. A proposer
+// that finds one of its own there reports that attempt's results instead of evaluating again.
+//
+// Why a failed precondition is final: if the proposer has sent any Accept, or the current state is
+// only a proposal, it commits that state under its own ballot first. Versions include the ballot,
+// so this supersedes whatever earlier attempts have left on a minority.
+import { DndError } from "@dnd/api";
+import { sleep } from "@dnd/async";
+import { type Attempt, type Entry, partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
+import { latestStamp, nextVersion, supersedes, versionTime } from "@dnd/store/replica";
+import type { NodeContext } from "../context.ts";
+import { awaitQuorum, requiredResponses } from "../coordinator/quorum.ts";
+import { newestRecord } from "../coordinator/read.ts";
+import { readRepair } from "../coordinator/read_repair.ts";
+import { replicateToQuorum } from "../coordinator/replicate.ts";
+import { countAcks } from "../coordinator/write.ts";
+import type { VoteResponse } from "../rpc/peer_channel.ts";
+import { voteOnAll } from "./acceptor.ts";
+import { type Command, type Evaluated, evaluateAll, isApplied } from "./evaluate.ts";
+import { BALLOT_LIFETIME_MS } from "./registers.ts";
+
+/** Keeps one slow round, such as one that waited for a transfer, from delaying the next as much. */
+const MAX_BACKOFF_MS = 500;
+
+/** The outcome of some commands, all of which have taken effect or are known not to. */
+export interface Decided extends Evaluated {
+  /** How many replicas have acknowledged the commit, or 0 if none was needed. */
+  acked: number;
+}
+
+/** What a quorum has answered to a Prepare. */
+interface Promises {
+  /** The newest entry or tombstone. */
+  committed: Entry | undefined;
+  /** Whether every replica of the quorum has `committed`. */
+  isUnanimous: boolean;
+  /** The state in the proposal with the highest ballot, and the attempts that it includes. */
+  proposed: Entry | undefined;
+  attempts: Attempt[];
+}
+
+/**
+ * Applies commands to a key, in order and atomically. Without commands, it only finishes a proposal
+ * that was left unfinished. Calls with commands must not overlap for one key on one node.
+ *
+ * @throws {DndError} `quorum-unavailable` or `timeout`. A command may then still take effect if,
+ *   and only if, it is marked `wasProposed`.
+ */
+export async function propose(
+  context: NodeContext,
+  key: string,
+  commands: readonly Command[],
+  signal: AbortSignal,
+): Promise<Decided> {
+  const { map, placement } = context;
+  const selfId = placement.self.id;
+  const required = await requiredResponses(placement, "quorum", partitionOf(key), signal);
+  const poll = (message: PaxosMessage) => pollQuorum(context, message, required, signal);
+
+  const ballots = new Ballots(() => map.clock.now());
+  /** The results of each attempt whose Accept was sent, by ballot, the oldest first. */
+  const ownAttempts = new Map<string, Evaluated["results"]>();
+
+  while (!signal.aborted) {
+    const ballot = ballots.next();
+    const [firstAttempt = ballot] = ownAttempts.keys();
+    if (isForgotten(firstAttempt, ballot)) {
+      break;
+    }
+
+    // 1. Prepare.
+    const votes = await poll({ key, ballot });
+    if (await ballots.backOffIfOutbid(votes)) {
+      continue;
+    }
+    const { committed, isUnanimous, proposed, attempts } = summarize(votes);
+
+    // 2. Evaluate.
+    const isUnfinished = proposed !== undefined && proposed.version > (committed?.version ?? "");
+    const current = isUnfinished ? proposed : committed;
+    const ownAttempt = attempts.find(({ memberId }) => memberId === selfId);
+    const earlierResults = ownAttempt && ownAttempts.get(ownAttempt.ballot);
+    const pending = earlierResults === undefined ? commands : [];
+    const { entry, results } = evaluateAll(key, current, pending, ballot, map.clock);
+    const hasChanges = results.some(isApplied);
+    const isReadOnly = !hasChanges && !isUnfinished && ownAttempts.size === 0;
+
+    // Nothing may be reported from an entry, or be built on it, that a later quorum could miss. An
+    // entry that a proposal has been built on is already safe.
+    const isBuiltOn = proposed !== undefined && proposed.version >= (committed?.version ?? "");
+    if (committed !== undefined && !isUnanimous && (isReadOnly || !isBuiltOn)) {
+      await readRepair(context, committed, signal);
+    }
+    if (isReadOnly) {
+      return { entry, results, acked: 0 };
+    }
+
+    // 3. Accept.
+    let included = attempts.filter((attempt) => !isForgotten(attempt.ballot, ballot));
+    if (hasChanges) {
+      included = included.filter(({ memberId }) => memberId !== selfId);
+      included.push({ memberId: selfId, ballot });
+      ownAttempts.set(ballot, results);
+      markProposed(commands, results);
+    }
+    const proposal = { entry, attempts: included };
+    if (await ballots.backOffIfOutbid(await poll({ key, ballot, proposal }))) {
+      continue;
+    }
+
+    // 4. Commit.
+    const acks = await replicateToQuorum(context, entry, required, signal);
+    return { entry, results: earlierResults ?? results, acked: countAcks(key, acks, required) };
+  }
+
+  const message = `Cannot update ${JSON.stringify(key)}: timed out competing with other updates`;
+  throw new DndError("timeout", message);
+}
+
+/** Chooses the ballots of one proposer, and paces its retries. */
+class Ballots {
+  readonly #now: () => number;
+  #current = "";
+  #highestSeen: string | undefined;
+  /** How far the ballots of others are ahead of this clock. A slow clock would never win. */
+  #leadMs = 0;
+  #startedAt = 0;
+  #conflicts = 0;
+
+  constructor(now: () => number) {
+    this.#now = now;
+  }
+
+  next(): string {
+    this.#startedAt = performance.now();
+    this.#current = nextVersion(this.#now() + this.#leadMs, this.#highestSeen);
+    return this.#current;
+  }
+
+  /**
+   * Returns false if the votes are all in favour of the current ballot. Otherwise it waits for a
+   * random time, which grows with each conflict until the competing proposers take turns.
+   */
+  async backOffIfOutbid(votes: readonly Vote[]): Promise<boolean> {
+    // The ballot must also exceed the stamps of the state, or its result would sort before that.
+    const stamps = votes.flatMap(({ highestBallot, entry, accepted }) => [
+      highestBallot,
+      latestStamp(entry?.version ?? ""),
+      latestStamp(accepted?.entry?.version ?? ""),
+    ]);
+    const highest = stamps.reduce((a, b) => (a > b ? a : b));
+    if (highest <= this.#current) {
+      return false;
+    }
+
+    this.#highestSeen = highest;
+    this.#leadMs = Math.max(0, versionTime(highest) - this.#now());
+    const roundMs = Math.max(1, performance.now() - this.#startedAt);
+    await sleep(Math.random() * Math.min(2 * ++this.#conflicts * roundMs, MAX_BACKOFF_MS));
+    return true;
+  }
+}
+
+/** Sends a Prepare or an Accept to all replicas, and returns the votes of at least a quorum. */
+async function pollQuorum(
+  context: NodeContext,
+  message: PaxosMessage,
+  required: number,
+  signal: AbortSignal,
+): Promise<Vote[]> {
+  const { placement, rpc } = context;
+  const partition = partitionOf(message.key);
+
+  const { responses, reachedQuorum, shortfall } = await awaitQuorum(context, {
+    partition,
+    required,
+    signal,
+    remote: async (peer) => unlessAbstained(await rpc.to(peer).vote(message)),
+    async local() {
+      const wasInSync = placement.states.isInSync(partition);
+      const [vote] = (await voteOnAll(context, [message])) as [Vote];
+      return unlessAbstained({ vote, isInSync: wasInSync && placement.states.isInSync(partition) });
+    },
+  });
+
+  if (!reachedQuorum) {
+    const reason = `fewer than ${required} replicas voted (${shortfall})`;
+    const text = `No quorum for ${JSON.stringify(message.key)}: ${reason}`;
+    throw new DndError("quorum-unavailable", text);
+  }
+  return responses.map(({ vote }) => vote);
+}
+
+function unlessAbstained(response: VoteResponse): VoteResponse {
+  if (response.vote.abstention !== undefined) {
+    throw new DndError("unavailable", response.vote.abstention);
+  }
+  return response;
+}
+
+function summarize(votes: readonly Vote[]): Promises {
+  const committed = newestRecord(votes.map(({ entry }) => ({ record: entry })));
+  const isUnanimous =
+    committed === undefined || !votes.some(({ entry }) => supersedes(committed, entry));
+  const { accepted } = votes.reduce((a, b) => (b.acceptedBallot > a.acceptedBallot ? b : a));
+  return { committed, isUnanimous, proposed: accepted?.entry, attempts: accepted?.attempts ?? [] };
+}
+
+/** Whether the proposals up to `ballot` may have stopped listing an attempt. */
+function isForgotten(attempt: string, ballot: string): boolean {
+  return versionTime(ballot) - versionTime(attempt) > BALLOT_LIFETIME_MS;
+}
+
+function markProposed(commands: readonly Command[], results: Evaluated["results"]): void {
+  for (const [position, command] of commands.entries()) {
+    command.wasProposed ||= isApplied(results[position]);
+  }
+}

@@ -1,0 +1,74 @@
+// Removes the registers of idle keys (see registers.ts for the rule).
+//
+// An old proposal that the entry does not cover was left by a proposer that failed before its
+// commit. It may have been decided, so it is never dropped. A round without commands finishes it,
+// and a later sweep removes the registers of that round.
+import { withTimeout } from "@dnd/async";
+import { type Entry, ownerOf } from "@dnd/protocol";
+import pLimit from "p-limit";
+import type { NodeContext } from "../context.ts";
+import { RPC_TIMEOUT_MS } from "../rpc/peer_channel.ts";
+import { propose } from "./proposer.ts";
+import { expiryHorizon, hasExpired, isObsolete } from "./registers.ts";
+
+/** Limits the proposals that a sweep holds in memory. */
+const CONCURRENCY = 16;
+
+export class RegisterSweeper {
+  readonly #context: NodeContext;
+  #sweptHorizon = 0;
+  #running: Promise<void> | undefined;
+
+  constructor(context: NodeContext) {
+    this.#context = context;
+  }
+
+  /** Starts a sweep in the background, if more registers may have expired since the last. */
+  runIfDue(signal: AbortSignal): void {
+    const horizon = expiryHorizon(this.#context.map);
+    if (this.#running === undefined && horizon > 0 && horizon !== this.#sweptHorizon) {
+      this.#sweptHorizon = horizon;
+      this.#running = this.#sweep(signal).finally(() => (this.#running = undefined));
+    }
+  }
+
+  /** Resolves when no sweep is running. */
+  async idle(): Promise<void> {
+    await this.#running;
+  }
+
+  async #sweep(signal: AbortSignal): Promise<void> {
+    const { map, events } = this.#context;
+    const limit = pLimit(CONCURRENCY);
+
+    try {
+      for await (const keys of map.reader.scanInternalKeys()) {
+        const obsolete = await limit.map(keys, (key) => this.#inspect(key, signal));
+        await map.purge(obsolete.flat());
+        if (signal.aborted) {
+          return;
+        }
+      }
+    } catch (error) {
+      events.emit("syncFailure", { error: error as Error });
+    }
+  }
+
+  /** Returns the register if it can be removed, and nothing otherwise. */
+  async #inspect(key: string, signal: AbortSignal): Promise<Pick<Entry, "key" | "version">[]> {
+    const { map } = this.#context;
+    const header = await map.reader.read(key, "header");
+    const register = header && hasExpired(map, header) && (await map.reader.read(key, "entry"));
+    if (!register || !hasExpired(map, register) || signal.aborted) {
+      return [];
+    }
+    if (await isObsolete(map, register)) {
+      return [{ key, version: register.version }];
+    }
+
+    const finish = (deadline: AbortSignal) => propose(this.#context, ownerOf(key), [], deadline);
+    // Without a quorum, the proposal stays until the next sweep.
+    await withTimeout(finish, { timeoutMs: RPC_TIMEOUT_MS, signal }).catch(() => undefined);
+    return [];
+  }
+}

@@ -1,0 +1,77 @@
+// The consensus state of a key on one replica: two registers, which are internal keys of the store.
+//
+//     promise    the highest ballot of any Prepare
+//     proposal   the proposal with the highest ballot of any Accept
+//
+// A register's version is its ballot, so last-write-wins keeps the highest one. Registers therefore
+// need no machinery of their own. They are durable, they move with their partition, and a replica
+// that loses one is out of sync and does not vote, exactly as for a client's entry.
+//
+// An idle key has no registers. Acceptors refuse ballots that are older than a *lifetime*, so a
+// promise that is twice as old protects nothing. A proposal of that age may still be the only
+// record of a decision, and goes only once the replica's entry is at least as new.
+import { decode, encode, type Entry, internalKey, isInternalKey, ownerOf } from "@dnd/protocol";
+import type { KeyVersion, PaxosMessage, Proposal } from "@dnd/protocol";
+import type { VersionedMap } from "@dnd/store";
+import { versionTime } from "@dnd/store/replica";
+
+/** Far longer than any request. Safety assumes that confirmed clocks agree to within half of it. */
+export const BALLOT_LIFETIME_MS = 300_000;
+
+const EMPTY = new Uint8Array();
+
+export function promiseKey(key: string): string {
+  return internalKey("p", key);
+}
+
+export function proposalKey(key: string): string {
+  return internalKey("a", key);
+}
+
+/** Returns the entry that records a Prepare or an Accept in its register. */
+export function toRegister({ key, ballot, proposal }: PaxosMessage): Entry {
+  return proposal === undefined
+    ? { key: promiseKey(key), version: ballot, value: EMPTY }
+    : { key: proposalKey(key), version: ballot, value: encode("Proposal", proposal) };
+}
+
+export function proposalIn({ value = EMPTY }: Entry): Proposal {
+  return decode("Proposal", value);
+}
+
+/**
+ * The time before which ballots have expired. It advances in steps, so that the replicas remove
+ * registers together, and their digests stay equal.
+ */
+export function expiryHorizon({ clock }: VersionedMap): number {
+  return (Math.floor(clock.confirmed() / BALLOT_LIFETIME_MS) - 2) * BALLOT_LIFETIME_MS;
+}
+
+export function hasExpired(map: VersionedMap, { version }: KeyVersion): boolean {
+  return versionTime(version) < expiryHorizon(map);
+}
+
+/** Whether a replica can do without a register. */
+export async function isObsolete(map: VersionedMap, register: Entry): Promise<boolean> {
+  if (!hasExpired(map, register)) {
+    return false;
+  }
+
+  const proposed = proposalIn(register).entry;
+  if (proposed === undefined) {
+    return true;
+  }
+  const committed = await map.reader.read(ownerOf(register.key), "header");
+  return committed !== undefined && committed.version >= proposed.version;
+}
+
+/** Keeps anti-entropy from bringing back the registers that this replica has removed. */
+export async function withoutObsoleteRegisters(
+  map: VersionedMap,
+  entries: readonly Entry[],
+): Promise<Entry[]> {
+  const isKept = async (entry: Entry) =>
+    !isInternalKey(entry.key) || !(await isObsolete(map, entry));
+  const kept = await Promise.all(entries.map(isKept));
+  return entries.filter((_, position) => kept[position]);
+}
