@@ -1,0 +1,223 @@
+import { sleep } from "@dnd/async";
+import { decode, type Entry, partitionOf } from "@dnd/protocol";
+import { expect } from "chai";
+import {
+  blackhole,
+  briefly,
+  failureOf,
+  patiently,
+  type RecordedRpc,
+  StaticCluster,
+  type TestNode,
+  textEntry,
+  textOf,
+} from "../_test_utils.ts";
+import { list } from "../coordinator/list.ts";
+import { read } from "../coordinator/read.ts";
+import { type CoordinatorWriteOptions, write } from "../coordinator/write.ts";
+import { readModifyWrite } from "./read_modify_write.ts";
+import { RegisterSweeper } from "./register_sweeper.ts";
+import { BALLOT_LIFETIME_MS } from "./registers.ts";
+
+function isAccept({ name, body }: RecordedRpc): boolean {
+  return name === "Paxos" && decode("PaxosRequest", body).messages[0]?.proposal !== undefined;
+}
+
+async function increment(node: TestNode, options: CoordinatorWriteOptions = {}): Promise<number> {
+  const operation = { key: "k", increment: { by: 1 } };
+  const { entry } = await readModifyWrite(node, operation, {
+    w: "quorum",
+    ...patiently(),
+    ...options,
+  });
+  return Number(textOf(entry));
+}
+
+function replace(node: TestNode, text: string, options: CoordinatorWriteOptions) {
+  const operation = { key: "k", replace: textEntry("k", text) };
+  return readModifyWrite(node, operation, { w: "quorum", ...patiently(), ...options });
+}
+
+function quorumRead(node: TestNode): Promise<Entry | undefined> {
+  return read(node, "k", { r: "quorum", ...patiently() });
+}
+
+async function registersOf({ map }: TestNode): Promise<string[]> {
+  const keys: string[] = [];
+  for await (const page of map.reader.scanInternalKeys()) {
+    keys.push(...page);
+  }
+  return keys;
+}
+
+describe("A read-modify-write at quorum", () => {
+  let cluster: StaticCluster;
+  let roles: ReturnType<StaticCluster["rolesFor"]>;
+
+  beforeEach(async () => {
+    cluster = await StaticCluster.create(5);
+    roles = cluster.rolesFor("k");
+  });
+  afterEach(() => cluster[Symbol.asyncDispose]());
+
+  /** Leaves an increment accepted by every replica, as a proposer that crashes then would. */
+  async function incrementWithoutCommit(): Promise<void> {
+    const { outsider } = roles;
+    cluster.network.intercept = ({ name, from }) =>
+      name === "Replicate" && from === outsider.id ? blackhole() : undefined;
+    expect(await failureOf(increment(outsider, briefly()))).to.include({ outcome: "unknown" });
+  }
+
+  async function sweepAfter(lifetimes: number): Promise<void> {
+    await sleep(lifetimes * BALLOT_LIFETIME_MS);
+    for (const node of cluster.nodes) {
+      const sweeper = new RegisterSweeper(node);
+      sweeper.runIfDue(patiently().signal);
+      await sweeper.idle();
+    }
+  }
+
+  it("gives each of many competing increments a number of its own", async () => {
+    cluster.network.intercept = () => sleep(5 * Math.random());
+    const clients = [...cluster.nodes, ...cluster.nodes].map(async (node) => [
+      await increment(node),
+      await increment(node),
+      await increment(node),
+    ]);
+
+    const counts = (await Promise.all(clients)).flat().sort((a, b) => a - b);
+
+    expect(counts).to.deep.equal(Array.from({ length: 30 }, (_, index) => index + 1));
+  });
+
+  it("has one winner while two replicas cannot reach each other", async () => {
+    const { first, second, third } = roles;
+    const cut = [first.id, second.id];
+    cluster.network.intercept = ({ from, to }) =>
+      cut.includes(from) && cut.includes(to) ? blackhole() : undefined;
+
+    const outcomes = [first, second, third].map((node) =>
+      replace(node, node.id, { ifNoneMatch: "*" }).then(
+        () => "created",
+        (error: { code: string }) => error.code,
+      ),
+    );
+
+    const expected = ["created", "precondition-failed", "precondition-failed"];
+    expect(await Promise.all(outcomes)).to.have.members(expected);
+  });
+
+  it("shares one round among concurrent requests, and gives each its own version", async () => {
+    const { outsider, first } = roles;
+    const operation = { key: "k", increment: { by: 1 } };
+    const results = await Promise.all(
+      Array.from({ length: 20 }, () =>
+        readModifyWrite(outsider, operation, { w: "quorum", ...patiently() }),
+      ),
+    );
+
+    const versions = results.map(({ entry }) => entry.version);
+    expect(versions).to.deep.equal([...new Set(versions)].sort());
+    expect(
+      cluster.network.rpcs.filter((rpc) => rpc.to === first.id && isAccept(rpc)),
+    ).to.have.length(1);
+  });
+
+  it("is applied once if a competitor adopts its proposal", async () => {
+    const { outsider, first } = roles;
+    let competitor: Promise<number> | undefined;
+    cluster.network.intercept = async (rpc) => {
+      if (rpc.from === outsider.id && isAccept(rpc) && rpc.to !== first.id) {
+        await (competitor ??= sleep(10).then(() => increment(first)));
+      }
+    };
+
+    expect([await increment(outsider), await competitor]).to.deep.equal([1, 2]);
+    expect(textOf(await quorumRead(first))).to.equal("2");
+  });
+
+  it("hides a proposal from reads until a later round finishes it", async () => {
+    await incrementWithoutCommit();
+
+    expect(await quorumRead(roles.first)).to.equal(undefined);
+    expect(await increment(roles.first)).to.equal(2);
+  });
+
+  it("keeps a version valid for If-Match when its state is proposed again", async () => {
+    const { first } = roles;
+    await write(first, { key: "k", value: Buffer.from("1") }, { w: "all", ...patiently() });
+    await incrementWithoutCommit();
+    await failureOf(replace(first, "x", { ifNoneMatch: "*" }));
+
+    const entry = await quorumRead(first);
+
+    expect(textOf(entry)).to.equal("2");
+    expect(entry?.version).to.have.length(38);
+    await replace(first, "x", { ifMatch: entry?.version });
+  });
+
+  it("is not applied if it fails before its Accept", async () => {
+    cluster.stop(roles.first, roles.second);
+
+    const error = await failureOf(increment(roles.third));
+
+    expect(error).to.include({ code: "quorum-unavailable", outcome: "not-applied" });
+  });
+
+  it("is not applied at `all` while a replica is down, without failing its neighbours", async () => {
+    cluster.stop(roles.first);
+
+    const [error, count] = await Promise.all([
+      failureOf(increment(roles.third, { w: "all" })),
+      increment(roles.third),
+    ]);
+
+    expect([error.outcome, count]).to.deep.equal(["not-applied", 1]);
+  });
+
+  it("does not count the vote of a replica that has lost data", async () => {
+    const { first, second, third } = roles;
+    cluster.stop(first);
+    await second.placement.markOutOfSync([partitionOf("k")]);
+
+    expect(await failureOf(increment(third, briefly()))).to.include({ outcome: "not-applied" });
+  });
+
+  it("keeps its registers out of lists, sizes and reads", async () => {
+    const { first } = roles;
+    await increment(first, { w: "all" });
+    const [register = ""] = await registersOf(first);
+
+    const { entries } = await list(first, {
+      prefix: "",
+      after: "",
+      limit: 9,
+      includeValues: false,
+    });
+
+    expect(entries.map(({ key }) => key)).to.deep.equal(["k"]);
+    expect([first.map.size, first.map.get(register)]).to.deep.equal([1, undefined]);
+    expect(await failureOf(read(first, register, patiently()))).to.include({ code: "invalid-key" });
+  });
+
+  it("leaves no registers on an idle key", async () => {
+    await increment(roles.first, { w: "all" });
+
+    await sweepAfter(1);
+    expect(await registersOf(roles.first)).to.have.length(2);
+    await sweepAfter(2);
+
+    expect((await Promise.all(cluster.nodes.map(registersOf))).flat()).to.deep.equal([]);
+    expect(await increment(roles.second)).to.equal(2);
+  });
+
+  it("finishes an abandoned proposal before it removes the registers", async () => {
+    await incrementWithoutCommit();
+
+    await sweepAfter(3);
+    await sweepAfter(3);
+
+    expect((await Promise.all(cluster.nodes.map(registersOf))).flat()).to.deep.equal([]);
+    expect(textOf(await quorumRead(roles.first))).to.equal("1");
+  });
+});
