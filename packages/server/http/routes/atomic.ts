@@ -1,4 +1,4 @@
-// `POST /increment/{key}` and `PATCH /kv/{key}`: updates that the key's primary replica applies.
+// `POST /increment/{key}` and `PATCH /kv/{key}`: updates that depend on the key's current value.
 import { DndError, encodePatch, isJsonType } from "@dnd/api";
 import type { WriteResult } from "@dnd/replication";
 import { z } from "zod";
