@@ -51,7 +51,8 @@ async function vote(
   ]);
 
   // A higher promise may have expired and been removed. Checking last covers a pause in between.
-  if (versionTime(ballot) < clock.now() - BALLOT_LIFETIME_MS) {
+  // Removal goes by the confirmed time, so a clock that has jumped ahead need not refuse everything.
+  if (versionTime(ballot) < (clock.confirmed() || clock.now()) - BALLOT_LIFETIME_MS) {
     return { ...EMPTY_VOTE, abstention: "the ballot has expired; check the members' clocks" };
   }
 
