@@ -61,9 +61,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "unconfirmed-expiry",
   },
   "an update goes by the faster of two clocks": {
-    file: "store/versioned_map.ts",
-    original: "predatesDoubt ? confirmedTime : this.clock.earliest()",
-    replacement: "this.clock.now()",
+    file: "store/model/tombstone.ts",
+    original: "predatesDoubt ? confirmedTime : clock.earliest()",
+    replacement: "clock.now()",
     caughtBy: "two-clocks-disagree",
   },
   "the grace period of a backdated delete is not restarted": {
@@ -205,7 +205,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "unreachable-replica",
   },
 
-  // Read-modify-write
+  // Read-modify-writes at the level `one`
   "a coordinator assumes that the first replica acts as the primary": {
     file: "replication/atomic/newest_known.ts",
     original: "placement.liveReplicas(partitionOf(key))",
@@ -214,7 +214,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a read-modify-write is versioned like a plain write": {
     file: "store/model/version.ts",
-    original: "firstStamp(base) + stampAfter",
+    original: "firstStamp(base) + ballot + stampAfter",
     replacement: "stampAfter",
     caughtBy: "touch-after-missed-delete",
   },
@@ -229,12 +229,6 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     original: "modifiedAt > operation.supersededAfter",
     replacement: "false",
     caughtBy: "late-create-after-seen-delete",
-  },
-  "a new primary applies quorum operations without claiming the key": {
-    file: "replication/atomic/read_modify_write.ts",
-    original: "requiresClaim: needsQuorum(w)",
-    replacement: "requiresClaim: false",
-    caughtBy: "increments-while-primary-returns",
   },
 
   // Startup

@@ -1,5 +1,5 @@
 import { type Entry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
-import { TOMBSTONE_GRACE_MS, versionTime } from "@dnd/store/replica";
+import { TOMBSTONE_GRACE_MS, versionTime, withoutBallot } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
@@ -123,8 +123,9 @@ export class Checker {
   async #verifyDurability({ key, version, value }: Entry): Promise<void> {
     for (const { id, map } of this.#replicasOf(partitionOf(key))) {
       const stored = await map.reader.read(key, "entry");
-      const isSame = stored?.version === version && toText(stored.value) === toText(value);
-      const isNewer = stored !== undefined && stored.version > version;
+      const storedVersion = withoutBallot(stored?.version ?? "");
+      const isSame = storedVersion === version && toText(stored?.value) === toText(value);
+      const isNewer = storedVersion > version;
       // A slow clock can date a delete back so far that it is kept only where it removes something.
       const isPurged =
         value === undefined && versionTime(version) < Date.now() - TOMBSTONE_GRACE_MS;

@@ -1,4 +1,4 @@
-// Conditional writes, touches and increments, which the primary replica of a key applies.
+// Conditional writes, touches and increments at the level `one`, which a primary replica applies.
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { invariant } from "../invariant_violation.ts";
 import { HOUR_MS, SECOND_MS, sleep } from "../virtual_time.ts";
@@ -86,56 +86,6 @@ export const READ_MODIFY_WRITE_SCENARIOS: readonly Scenario[] = [
 
       // Each result contains the value, so the results do not fit into one response.
       await Promise.all(Array.from({ length: 12 }, () => coordinator.replicator.touch(key)));
-    },
-  },
-  {
-    id: "increments-while-primary-returns",
-    title: "loses no quorum increment while the primary replica returns from a restart",
-    size: 5,
-    replicationFactor: 3,
-    async run(cluster) {
-      const [primary, ...coordinators] = rankNodes(cluster, KEY);
-      await cluster.shutDown(primary);
-      await sleep(5 * SECOND_MS);
-
-      const counts = new Set<string>();
-      let isDone = false;
-      let isPaused = false;
-      // With several clients per node, operations are always in flight when the primary changes.
-      const clients = [...coordinators, ...coordinators, ...coordinators].map(
-        async ({ replicator }) => {
-          while (!isDone) {
-            if (isPaused) {
-              await sleep(100);
-              continue;
-            }
-            const { entry } = await replicator.increment({ key: KEY, by: 1 }, { w: "quorum" });
-            const count = Buffer.from(entry.value ?? []).toString();
-            invariant(!counts.has(count), `Two increments returned ${count}`);
-            counts.add(count);
-          }
-        },
-      );
-
-      // The coordinators disagree about the primary only briefly, so one restart may not show it.
-      const restart = async () => {
-        for (let round = 0; round < 5; round++) {
-          await sleep(SECOND_MS / 2);
-          await primary.start();
-          while (!primary.replicator.hasCaughtUp) {
-            await sleep(100);
-          }
-          await sleep(2 * SECOND_MS);
-
-          isPaused = true;
-          await sleep(SECOND_MS);
-          await cluster.shutDown(primary);
-          await sleep(2 * SECOND_MS);
-          isPaused = false;
-        }
-        isDone = true;
-      };
-      await Promise.all([restart(), ...clients]);
     },
   },
 ];
