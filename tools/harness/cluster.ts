@@ -61,6 +61,13 @@ export class Cluster {
     return node;
   }
 
+  /** Decommissions one of the {@linkcode nodes}, and waits until its process has exited. */
+  async removeNode(node: NodeProcess): Promise<void> {
+    await node.client.leave();
+    await node.exited();
+    this.nodes.splice(this.nodes.indexOf(node), 1);
+  }
+
   /** Adds the initial nodes, and waits until the cluster has settled. */
   async start(size: number): Promise<void> {
     await this.addNode();

@@ -3,7 +3,10 @@ import { setTimeout } from "node:timers/promises";
 import type { Cluster } from "./cluster.ts";
 import type { Link, NamespaceNetwork } from "./network.ts";
 import type { NodeProcess } from "./node_process.ts";
-import { shuffle } from "./random.ts";
+import { sample, shuffle } from "./random.ts";
+import { waitUntil } from "./wait.ts";
+
+const MIN_CLUSTER_SIZE = 3;
 
 /** A disturbance of a cluster with at least three nodes. */
 export interface Fault {
@@ -17,9 +20,12 @@ export interface Fault {
 export const FAULTS: readonly Fault[] = [
   { name: "kill", needsNetwork: false, inject: kill },
   { name: "pause", needsNetwork: false, inject: pause },
+  { name: "long-pause", needsNetwork: false, inject: pauseUntilDead },
   { name: "stutter", needsNetwork: false, inject: stutter },
   { name: "join", needsNetwork: false, inject: join },
+  { name: "decommission", needsNetwork: false, inject: decommission },
   { name: "partition", needsNetwork: true, inject: partition },
+  { name: "one-link", needsNetwork: true, inject: cutOneLink },
   { name: "flap", needsNetwork: true, inject: flap },
   { name: "mtu", needsNetwork: true, inject: mtuBlackHole },
 ];
@@ -49,6 +55,23 @@ async function pause(cluster: Cluster, durationMs: number): Promise<string> {
   return `paused ${names(victims)}`;
 }
 
+/** Freezes a node until all others have declared it dead, and have carried on without it. */
+async function pauseUntilDead(cluster: Cluster, durationMs: number): Promise<string> {
+  const victim = sample(cluster.nodes);
+  victim.pause();
+
+  for (const observer of cluster.nodes.filter((node) => node !== victim)) {
+    await waitUntil(`${observer.name} declares ${victim.name} dead`, async () => {
+      const { members } = await observer.client.cluster();
+      return members.some(({ name, state }) => name === victim.name && state === "dead");
+    });
+  }
+  await setTimeout(durationMs / 2);
+  victim.resume();
+
+  return `paused ${victim.name} until it was declared dead`;
+}
+
 /** Many short pauses, which interrupt writes midway and make successive quorums differ. */
 async function stutter(cluster: Cluster, durationMs: number): Promise<string> {
   const deadline = performance.now() + durationMs;
@@ -68,6 +91,17 @@ async function join(cluster: Cluster): Promise<string> {
   return `added ${node.name}`;
 }
 
+/** Removes a node for good. Clients keep using it while it hands off its partitions. */
+async function decommission(cluster: Cluster): Promise<string> {
+  if (cluster.nodes.length <= MIN_CLUSTER_SIZE) {
+    await cluster.addNode();
+  }
+
+  const node = sample(cluster.nodes);
+  await cluster.removeNode(node);
+  return `decommissioned ${node.name}`;
+}
+
 /** Separates a minority of the nodes from the rest. */
 async function partition(cluster: Cluster, durationMs: number): Promise<string> {
   const minority = randomMinority(cluster);
@@ -77,6 +111,17 @@ async function partition(cluster: Cluster, durationMs: number): Promise<string> 
   await cutLinks(cluster, { links: crossing, durationMs });
 
   return `partitioned ${names(minority)} from the rest`;
+}
+
+/** Separates two nodes that both still reach the rest, so gossip declares neither of them dead. */
+async function cutOneLink(cluster: Cluster, durationMs: number): Promise<string> {
+  const ends = shuffle(cluster.nodes).slice(0, 2);
+  const hosts = new Set(ends.map(({ host }) => host));
+  const links = allLinks(cluster).filter(({ from, to }) => hosts.has(from) && hosts.has(to));
+
+  await cutLinks(cluster, { links, durationMs });
+
+  return `cut the link between ${names(ends)}`;
 }
 
 /** Repeatedly cuts random links in one direction, so that each node reaches different peers. */
