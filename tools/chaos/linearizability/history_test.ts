@@ -2,9 +2,10 @@ import { expect } from "chai";
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
-import { History, type Invocation, type Operation } from "./history.ts";
+import { History, type Operation } from "./history.ts";
+import type { Invocation } from "./requests.ts";
 
-async function record(type: Invocation["type"], respond: RequestListener): Promise<Operation> {
+async function record(types: Invocation["type"][], respond: RequestListener): Promise<Operation[]> {
   const server = createServer(respond).listen(0, "127.0.0.1");
   await once(server, "listening");
 
@@ -12,7 +13,8 @@ async function record(type: Invocation["type"], respond: RequestListener): Promi
   const node = { name: "node1", url: `http://127.0.0.1:${port}` };
 
   try {
-    return await new History().execute(node, { client: 0, type, key: "key", timeoutMs: 30_000 });
+    const invocations = types.map((type) => ({ type, key: "key" }));
+    return await new History().execute(invocations, { client: 0, node, timeoutMs: 30_000 });
   } finally {
     server.close();
   }
@@ -24,24 +26,49 @@ function problem(status: number, body: object): RequestListener {
 
 describe("History", () => {
   it("records the value that a read returns", async () => {
-    const operation = await record("get", (_, response) => response.end("v1"));
-    expect(operation).to.include({ outcome: "ok", value: "v1" });
+    const [operation] = await record(["get"], (_, response) => response.end("4"));
+    expect(operation).to.include({ outcome: "ok", value: 4 });
   });
 
   it("records a missing key as a successful read", async () => {
-    const operation = await record("get", problem(404, { code: "not-found" }));
+    const [operation] = await record(["get"], problem(404, { code: "not-found" }));
     expect(operation).to.include({ outcome: "ok" }).and.not.to.have.property("value");
   });
 
   for (const outcome of ["not-applied", "partial", "unknown"]) {
     it(`holds the coordinator to the outcome ${outcome}`, async () => {
-      const operation = await record("delete", problem(503, { code: "not-ready", outcome }));
+      const [operation] = await record(["delete"], problem(503, { code: "not-ready", outcome }));
       expect(operation).to.include({ outcome });
     });
   }
 
   it("records a write whose connection breaks as unknown", async () => {
-    const operation = await record("delete", (request) => request.socket.destroy());
+    const [operation] = await record(["delete"], (request) => request.socket.destroy());
     expect(operation).to.include({ outcome: "unknown" });
+  });
+
+  it("distinguishes a failed precondition from other writes that were not applied", async () => {
+    const body = { code: "precondition-failed", outcome: "not-applied" };
+    const [operation] = await record(["create"], problem(412, body));
+    expect(operation).to.include({ outcome: "precondition-failed" });
+  });
+
+  it("records each operation of a batch with its own result", async () => {
+    const results = [
+      { status: 200, value: 4, etag: '"v1"' },
+      { status: 503, code: "timeout", outcome: "not-applied" },
+    ];
+    const [increment, deletion] = await record(["increment", "delete"], (_, response) => {
+      response.end(JSON.stringify({ results }));
+    });
+
+    expect(increment).to.include({ outcome: "ok", value: 4, version: "v1" });
+    expect(deletion).to.include({ outcome: "not-applied" });
+  });
+
+  it("applies the failure of a whole batch to each of its operations", async () => {
+    const body = { status: 429, code: "too-many-requests", outcome: "not-applied" };
+    const operations = await record(["increment", "delete"], problem(429, body));
+    expect(operations.map(({ outcome }) => outcome)).to.eql(["not-applied", "not-applied"]);
   });
 });

@@ -22,13 +22,14 @@ import { createReportDirectory, withCluster } from "../experiment.ts";
 import { mutantExecArgv } from "../mutant.ts";
 import { History, type Operation } from "./history.ts";
 import { checkHistory, isGoInstalled, prepareChecker, type Verdict } from "./porcupine.ts";
+import { OPERATION_TYPES, OUTCOMES } from "./requests.ts";
 import { Workload } from "./workload.ts";
 
 /** On a slow machine a fault lasts longer, so that each client still has time for many requests. */
 const FAULT_DURATION_IN_LATENCIES = 40;
-const MIN_FAULT_DURATION_MS = 5000;
-const MAX_FAULT_DURATION_MS = 15_000;
-const FAULT_INTERVAL_MS = 1000;
+const MIN_FAULT_DURATION_MS = 4000;
+const MAX_FAULT_DURATION_MS = 8000;
+const FAULT_INTERVAL_MS = 500;
 /** A history of failures is trivially linearizable, so each type of operation must succeed. */
 const MIN_SUCCESSES_PER_TYPE = 10;
 
@@ -101,12 +102,11 @@ async function record(cluster: Cluster, options: Options & { history: History })
 
 /** Prints the result and returns the exit code. */
 function report(operations: readonly Operation[], verdict: Verdict): number {
-  const noOutcomes = () => ({ ok: 0, "not-applied": 0, partial: 0, unknown: 0 });
-  const counts = { get: noOutcomes(), put: noOutcomes(), delete: noOutcomes() };
-  for (const { type, outcome } of operations) {
-    counts[type][outcome]++;
-  }
-  console.table(counts);
+  const count = (type: string, outcome: string) =>
+    operations.filter((other) => other.type === type && other.outcome === outcome).length;
+  const row = (type: string) =>
+    Object.fromEntries(OUTCOMES.map((outcome) => [outcome, count(type, outcome)]));
+  console.table(Object.fromEntries(OPERATION_TYPES.map((type) => [type, row(type)])));
 
   const { keys, violations, undecided } = verdict;
   if (violations.length > 0) {
@@ -123,7 +123,7 @@ function report(operations: readonly Operation[], verdict: Verdict): number {
     return EXIT_NO_VERDICT;
   }
 
-  if (Object.values(counts).some(({ ok }) => ok < MIN_SUCCESSES_PER_TYPE)) {
+  if (OPERATION_TYPES.some((type) => count(type, "ok") < MIN_SUCCESSES_PER_TYPE)) {
     console.log("Inconclusive: too few operations succeeded. Check the logs, or raise --rounds");
     return EXIT_NO_VERDICT;
   }

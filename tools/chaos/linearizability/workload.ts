@@ -1,21 +1,26 @@
-// The workload looks for three kinds of violation.
+// The workload looks for four kinds of violation.
 //
 // - Ordering errors need overlapping operations, so writers and readers contend for one hot key.
 // - Lost writes need keys that are not overwritten at once, so the hot key changes regularly and
 //   readers keep revisiting the earlier ones.
 // - A new-old inversion needs a write that has reached only a minority, a read that sees it, and a
 //   later read that does not. That is rare by chance, so probers attempt exactly this sequence.
-import { randomInt } from "node:crypto";
+// - A second winner needs coordinators that disagree, so racers send the same read-modify-write
+//   through every node at the same moment.
 import { setTimeout } from "node:timers/promises";
 import { type Cluster, type NodeProcess, sample } from "@dnd/harness";
-import type { History, Invocation } from "./history.ts";
+import type { Call, History, Operation } from "./history.ts";
+import { type Invocation, OPERATION_TYPES } from "./requests.ts";
 
-const WRITERS = 3;
-const READERS = 6;
+const WRITERS = 4;
+const READERS = 3;
 const PROBERS = 3;
-const WRITES_PER_KEY = 20;
-const DELETE_PROBABILITY = 0.25;
-const COLD_READ_PROBABILITY = 0.1;
+const RACERS = 2;
+/** Bounds the checker's search. Each write also takes one of the 53 bits of a safe integer. */
+const WRITES_PER_KEY = 24;
+/** How many operations a writer sends in one request. More than one make a batch. */
+const REQUEST_SIZES = [1, 1, 1, 1, 2, 3];
+const COLD_READ_PROBABILITY = 0.2;
 /** Too large to be replicated during the `mtu` fault. */
 const PROBE_SIZE_BYTES = 2000;
 
@@ -24,17 +29,54 @@ const PROBE_SIZE_BYTES = 2000;
  * succeed, while some writes expire midway, which produces every `outcome`.
  */
 const TIMEOUT_FACTORS = [1, 4, 8, 8];
+/** Long enough for a coordinator to give up on an unreachable peer, and to try another way. */
+const RACE_TIMEOUT_MS = 2000;
 const INITIAL_LATENCY_MS = 200;
 const LATENCY_SMOOTHING = 0.02;
 const FAILURE_BACKOFF_MS = 10;
 const FINAL_READ_TIMEOUT_MS = 30_000;
 
+/** What the clients know about one key. */
+class Key {
+  readonly name: string;
+  writes = 0;
+  /** The value that was reported last, which may be stale by now. */
+  #lastSeen: Pick<Invocation, "expected" | "ifMatch"> | undefined;
+
+  constructor(name: string) {
+    this.name = name;
+  }
+
+  /** Returns a new operation. A comparison becomes a create until there is a version to compare. */
+  invoke(type: Invocation["type"]): Invocation {
+    const key = this.name;
+    if (type === "get") {
+      return { type, key };
+    }
+
+    const isComparison = type === "compare-and-set" || type === "compare-and-delete";
+    if (isComparison && this.#lastSeen === undefined) {
+      return this.invoke("create");
+    }
+
+    const bit = 2 ** this.writes++;
+    const operand = type === "delete" || type === "compare-and-delete" ? undefined : bit;
+    return { type, key, operand, ...(isComparison && this.#lastSeen) };
+  }
+
+  observe({ value, version }: Operation): void {
+    if (value !== undefined) {
+      this.#lastSeen = { expected: value, ifMatch: version };
+    }
+  }
+}
+
 /** Concurrent clients that send quorum operations to random coordinators. */
 export class Workload {
   readonly #cluster: Cluster;
   readonly #history: History;
-  #writes = 0;
-  #probes = 0;
+  readonly #keys: Key[] = [];
+  #hotKey = this.#createKey("hot");
   #averageLatencyMs = INITIAL_LATENCY_MS;
 
   constructor(cluster: Cluster, history: History) {
@@ -42,40 +84,42 @@ export class Workload {
     this.#history = history;
   }
 
-  /** The moving average over successful operations. */
+  /** The moving average over successful requests. */
   get averageLatencyMs(): number {
     return this.#averageLatencyMs;
   }
 
   /** Runs all clients until the signal is aborted. */
   async run(signal: AbortSignal): Promise<void> {
-    const runClient = async (client: number) => {
+    type Role = (client: number) => Promise<void>;
+    const roles = [
+      ...Array<Role>(WRITERS).fill((client) => this.#write(client)),
+      ...Array<Role>(READERS).fill((client) => this.#read(client)),
+      ...Array<Role>(PROBERS).fill((client) => this.#probe(client)),
+      ...Array<Role>(RACERS).fill((client) => this.#race(client)),
+    ];
+
+    const runClient = async (role: Role, client: number) => {
       while (!signal.aborted) {
-        if (client < WRITERS) {
-          await this.#write(client);
-        } else if (client < WRITERS + READERS) {
-          await this.#read(client);
-        } else {
-          await this.#probe(client);
-        }
+        await role(client);
       }
     };
-
-    const length = WRITERS + READERS + PROBERS;
-    await Promise.all(Array.from({ length }, (_, client) => runClient(client)));
+    await Promise.all(roles.map(runClient));
   }
 
   /** Reads every key once more. The cluster has recovered, so no read may fail. */
   async readAllKeys(): Promise<void> {
     // The clients share this iterator, so each key goes to one of them.
-    const keys = new Set(this.#history.operations.map(({ key }) => key)).values();
+    const keys = this.#keys.values();
 
     const runClient = async (node: NodeProcess, client: number) => {
       for (const key of keys) {
-        const read: Invocation = { client, type: "get", key, timeoutMs: FINAL_READ_TIMEOUT_MS };
-        const { outcome, error } = await this.#history.execute(node, read);
-        if (outcome !== "ok") {
-          throw new Error(`Cannot read ${key} via ${node.name} after recovery: ${error}`);
+        const call = { client, node, timeoutMs: FINAL_READ_TIMEOUT_MS };
+        const [read] = await this.#history.execute([key.invoke("get")], call);
+        if (read?.outcome !== "ok") {
+          throw new Error(
+            `Cannot read ${key.name} via ${node.name} after recovery: ${read?.error}`,
+          );
         }
       }
     };
@@ -83,49 +127,66 @@ export class Workload {
     await Promise.all(this.#cluster.nodes.map(runClient));
   }
 
-  get #hotKeyIndex(): number {
-    return Math.floor(this.#writes / WRITES_PER_KEY);
+  #createKey(prefix: string): Key {
+    const key = new Key(`${prefix}${this.#keys.length}`);
+    this.#keys.push(key);
+    return key;
   }
 
   async #write(client: number): Promise<void> {
-    this.#writes++;
-    const key = `key${this.#hotKeyIndex}`;
-
-    if (Math.random() < DELETE_PROBABILITY) {
-      await this.#execute({ client, type: "delete", key });
-    } else {
-      await this.#execute({ client, type: "put", key, value: `v${this.#writes}` });
+    if (this.#hotKey.writes >= WRITES_PER_KEY) {
+      this.#hotKey = this.#createKey("hot");
     }
+
+    const types = Array.from({ length: sample(REQUEST_SIZES) }, () => sample(OPERATION_TYPES));
+    await this.#execute(this.#hotKey, types, { client });
   }
 
   async #read(client: number): Promise<void> {
     const isCold = Math.random() < COLD_READ_PROBABILITY;
-    const index = isCold ? randomInt(this.#hotKeyIndex + 1) : this.#hotKeyIndex;
-
-    await this.#execute({ client, type: "get", key: `key${index}` });
+    await this.#execute(isCold ? sample(this.#keys) : this.#hotKey, ["get"], { client });
   }
 
   /** Writes a new key, then reads it through the same coordinator and through a different one. */
   async #probe(client: number): Promise<void> {
-    const key = `probe${this.#probes++}`;
+    const key = this.#createKey("probe");
     const node = sample(this.#cluster.nodes);
     const otherNode = sample(this.#cluster.nodes.filter((other) => other !== node));
-    const sizeBytes = PROBE_SIZE_BYTES;
+    const type = sample(["put", "put", "create"] as const);
 
-    await this.#execute({ client, type: "put", key, value: key, sizeBytes }, node);
-    await this.#execute({ client, type: "get", key }, node);
-    await this.#execute({ client, type: "get", key }, otherNode);
+    await this.#execute(key, [type], { client, node, sizeBytes: PROBE_SIZE_BYTES });
+    await this.#execute(key, ["get"], { client, node });
+    await this.#execute(key, ["get"], { client, node: otherNode });
   }
 
-  async #execute(
-    request: Omit<Invocation, "timeoutMs">,
-    node = sample(this.#cluster.nodes),
-  ): Promise<void> {
-    const timeoutMs = Math.ceil(sample(TIMEOUT_FACTORS) * this.#averageLatencyMs);
-    const operation = await this.#history.execute(node, { ...request, timeoutMs });
+  /** Lets all nodes compete to create a new key, and then to update it. */
+  async #race(client: number): Promise<void> {
+    const key = this.#createKey("race");
+    const update = sample(["compare-and-set", "compare-and-delete", "increment"] as const);
 
-    if (operation.outcome === "ok") {
-      const latencyMs = (operation.returnNs - operation.callNs) / 1e6;
+    for (const type of ["create", update] as const) {
+      const compete = (node: NodeProcess) =>
+        this.#execute(key, [type], { client, node, timeoutMs: RACE_TIMEOUT_MS });
+      await Promise.all(this.#cluster.nodes.map(compete));
+    }
+  }
+
+  /** Sends one request, by default through a random node and with a random timeout. */
+  async #execute(
+    key: Key,
+    types: readonly Invocation["type"][],
+    call: Partial<Call> & Pick<Call, "client">,
+  ): Promise<void> {
+    const node = sample(this.#cluster.nodes);
+    const timeoutMs = Math.ceil(sample(TIMEOUT_FACTORS) * this.#averageLatencyMs);
+    const invocations = types.map((type) => key.invoke(type));
+
+    const startedAt = performance.now();
+    const operations = await this.#history.execute(invocations, { node, timeoutMs, ...call });
+    operations.forEach((operation) => key.observe(operation));
+
+    if (operations.every(({ error }) => error === undefined)) {
+      const latencyMs = performance.now() - startedAt;
       this.#averageLatencyMs += LATENCY_SMOOTHING * (latencyMs - this.#averageLatencyMs);
     } else {
       await setTimeout(FAILURE_BACKOFF_MS);

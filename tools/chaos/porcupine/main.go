@@ -1,4 +1,4 @@
-// Checks a history of get, put and delete operations for linearizability with Porcupine.
+// Checks a history of reads, writes and read-modify-writes for linearizability with Porcupine.
 //
 //	go run . /path/to/history.ndjson
 //
@@ -49,7 +49,7 @@ func readHistoryByKey(path string) (map[string][]operation, error) {
 			return byKey, nil
 		}
 		if err == nil {
-			err = op.validate()
+			err = op.validate(byKey[op.Key])
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s:%d: %w", path, line, err)

@@ -7,119 +7,118 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// operation is one line of a history, as written by tools/chaos/linearizability/history.ts.
-type operation struct {
-	Client   int     `json:"client"`
-	Node     string  `json:"node"`
-	Type     string  `json:"type"`
-	Key      string  `json:"key"`
-	Value    *string `json:"value"` // Written by a put or returned by a get; nil if absent.
-	Outcome  string  `json:"outcome"`
-	CallNs   int64   `json:"callNs"`
-	ReturnNs int64   `json:"returnNs"`
-}
-
-func (op operation) validate() error {
-	switch {
-	case op.Type != "get" && op.Type != "put" && op.Type != "delete":
-		return fmt.Errorf("unknown type %q", op.Type)
-	case op.Outcome != "ok" && op.Outcome != "not-applied" && !op.isIndeterminate():
-		return fmt.Errorf("unknown outcome %q", op.Outcome)
-	case op.Type == "put" && op.Value == nil:
-		return fmt.Errorf("put of %q has no value", op.Key)
-	case op.ReturnNs < op.CallNs:
-		return fmt.Errorf("returns at %d, before its call at %d", op.ReturnNs, op.CallNs)
-	}
-
-	return nil
-}
-
-// An indeterminate write takes effect at most once, at any time after its call.
-func (op operation) isIndeterminate() bool {
-	return op.Outcome == "partial" || op.Outcome == "unknown"
-}
+const (
+	absent int64 = 0
+	// unobserved stands for every value that no client has seen. Increments leave it negative.
+	unobserved int64 = math.MinInt64
+)
 
 // register is the sequential specification of one key.
 type register struct {
-	exists bool
-	value  string
+	value int64
 
-	// Indeterminate deletes that have been called and have not taken effect. Left open to the end
-	// of the history, n of them would make the search try 2^n subsets. They are interchangeable,
-	// so it is equivalent to count them and to apply one when a read has no other explanation.
-	pendingDeletes int
+	// Indeterminate writes that have been called, and whose value no client ever sees. One of them
+	// may still be why a key is absent or a precondition fails. Left open to the end of the history,
+	// n of them would make the search try 2^n subsets. It is equivalent to apply one only when an
+	// operation has no other explanation, because a write can always be postponed until then.
+	pending []pendingWrite
 }
 
-// step reports whether the operation is legal in this state, and returns the next state.
-func (r register) step(op operation) (bool, register) {
+// pendingWrite omits the operand, which makes most pending writes interchangeable.
+type pendingWrite struct {
+	isConditional bool
+	expected      int64
+	result        int64 // Either absent or unobserved.
+}
+
+func pendingWriteOf(op operation) pendingWrite {
+	write := pendingWrite{operationTypes[op.Type].isConditional, op.Expected, unobserved}
+	if op.Operand == 0 {
+		write.result = absent
+	}
+	return write
+}
+
+// apply returns the value after an operation, and whether its response is legal for this value.
+func apply(value int64, op operation) (next int64, isLegal bool) {
 	switch {
-	case op.Type == "put":
-		return true, register{exists: true, value: *op.Value, pendingDeletes: r.pendingDeletes}
-	case op.Type == "delete" && op.isIndeterminate():
-		r.pendingDeletes++
-		return true, r
-	case op.Type == "delete":
-		return true, register{pendingDeletes: r.pendingDeletes}
-	case op.Value != nil:
-		return r.exists && r.value == *op.Value, r
-	case r.exists && r.pendingDeletes > 0:
-		return true, register{pendingDeletes: r.pendingDeletes - 1}
+	case op.Outcome == "precondition-failed":
+		return value, value != op.Expected
+	case op.Type == "get":
+		return value, value == op.Value
+	case op.Type == "increment":
+		sum := value + op.Operand
+		return sum, op.isIndeterminate() || sum == op.Value
+	case operationTypes[op.Type].isConditional:
+		// A create expects the key to be absent, and a delete stores that.
+		return op.Operand, value == op.Expected
 	default:
-		return !r.exists, r
+		return op.Operand, true
 	}
 }
 
-var registerModel = porcupine.Model{
-	Init: func() any { return register{} },
-	Step: func(state, input, _ any) (bool, any) {
-		return state.(register).step(input.(operation))
+// step returns the registers that can follow an operation, or none if the operation is illegal.
+func (r register) step(op operation) []any {
+	var successors []any
+	if next, isLegal := apply(r.value, op); isLegal {
+		successors = append(successors, register{next, r.pending})
+
+		// Only an increment without a response can have another result after a pending write.
+		if op.Type != "increment" || !op.isIndeterminate() {
+			return successors
+		}
+	}
+
+	tried := map[pendingWrite]bool{}
+	for index, write := range r.pending {
+		if tried[write] || write.isConditional && write.expected != r.value {
+			continue
+		}
+		tried[write] = true
+
+		if next, isLegal := apply(write.result, op); isLegal {
+			remaining := concat(r.pending[:index], r.pending[index+1:]...)
+			successors = append(successors, register{next, remaining})
+		}
+	}
+	return successors
+}
+
+func (r register) equals(other register) bool {
+	if r.value != other.value || len(r.pending) != len(other.pending) {
+		return false
+	}
+	for index, write := range r.pending {
+		if write != other.pending[index] {
+			return false
+		}
+	}
+	return true
+}
+
+// concat always copies, because the search returns to earlier registers.
+func concat(writes []pendingWrite, others ...pendingWrite) []pendingWrite {
+	return append(append([]pendingWrite{}, writes...), others...)
+}
+
+var registerModel = (&porcupine.NondeterministicModel{
+	Init: func() []any { return []any{register{}} },
+	Step: func(state, input, _ any) []any {
+		r := state.(register)
+		if write, isPending := input.(pendingWrite); isPending {
+			return []any{register{r.value, concat(r.pending, write)}}
+		}
+		return r.step(input.(operation))
 	},
-	DescribeState: func(state any) string { return fmt.Sprintf("%+v", state) },
+	Equal: func(a, b any) bool { return a.(register).equals(b.(register)) },
+	DescribeState: func(state any) string {
+		r := state.(register)
+		return fmt.Sprintf("%#x, with %d pending writes", r.value, len(r.pending))
+	},
 	DescribeOperation: func(input, _ any) string {
-		op := input.(operation)
-		value := "(absent)"
-		if op.Value != nil {
-			value = *op.Value
+		if write, isPending := input.(pendingWrite); isPending {
+			return fmt.Sprintf("pending %+v", write)
 		}
-
-		return fmt.Sprintf("%s %s via %s: %s", op.Type, value, op.Node, op.Outcome)
+		return input.(operation).String()
 	},
-}
-
-// intervals gives each operation on one key the period in which it must take effect.
-func intervals(history []operation) []porcupine.Operation {
-	observed := map[string]bool{}
-	for _, op := range history {
-		if op.Type == "get" && op.Outcome == "ok" && op.Value != nil {
-			observed[*op.Value] = true
-		}
-	}
-
-	var result []porcupine.Operation
-	for _, op := range history {
-		interval := porcupine.Operation{ClientId: op.Client, Input: op, Call: op.CallNs}
-
-		switch {
-		case op.Outcome == "ok":
-			interval.Return = op.ReturnNs
-		case op.Type == "get":
-			// A failed read observed nothing.
-			continue
-		case op.Outcome == "not-applied":
-			// The write is omitted, so a read that observed it has no explanation.
-			continue
-		case op.Type == "delete":
-			// The delete becomes pending at its call: see register.pendingDeletes.
-			interval.Return = op.CallNs
-		case observed[*op.Value]:
-			interval.Return = math.MaxInt64
-		default:
-			// An indeterminate put that no read observed can always be ordered last.
-			continue
-		}
-
-		result = append(result, interval)
-	}
-
-	return result
-}
+}).ToModel()

@@ -1,0 +1,161 @@
+// Sends quorum operations over HTTP. Requests bypass @dnd/client, whose retries would merge several
+// attempts into one operation and so hide a write that is wrongly reported as not applied.
+import { type IncomingMessage, request as httpRequest } from "node:http";
+import { text } from "node:stream/consumers";
+
+export const OPERATION_TYPES = [
+  "get",
+  "put",
+  "delete",
+  "increment",
+  "create",
+  "compare-and-set",
+  "compare-and-delete",
+] as const;
+
+export const OUTCOMES = ["ok", "precondition-failed", "not-applied", "partial", "unknown"] as const;
+
+/** An operation to execute. */
+export interface Invocation {
+  type: (typeof OPERATION_TYPES)[number];
+  key: string;
+  /** What a write stores or adds: a power of two that no other write of the key uses. */
+  operand?: number;
+  /** The version that a comparison requires, and the value that was seen with that version. */
+  ifMatch?: string;
+  expected?: number;
+}
+
+export interface Result {
+  outcome: (typeof OUTCOMES)[number];
+  /** What the key held after a successful operation; undefined if it was absent. */
+  value?: number;
+  version?: string;
+  /** Helps with diagnosis. The checker ignores it. */
+  error?: string;
+}
+
+export interface Target {
+  node: { name: string; url: string };
+  /** The coordinator's timeout. The client waits twice as long, to receive its `outcome`. */
+  timeoutMs: number;
+  /** Pads the body with spaces to this size. */
+  sizeBytes?: number;
+}
+
+/** The fields that an HTTP response and an element of a batch response have in common. */
+interface Reply {
+  status: number;
+  etag?: string;
+  value?: number;
+  code?: string;
+  outcome?: Result["outcome"];
+}
+
+/** Sends an operation as a request of its own. Never rejects. */
+export async function sendAlone(invocation: Invocation, target: Target): Promise<Result> {
+  const { op, key, value, by, ifMatch, ifNoneMatch } = toBatchOperation(invocation);
+  const level = op === "get" ? "r=quorum" : "w=quorum";
+  const route =
+    op === "increment"
+      ? { method: "POST", path: `/increment/${key}?by=${by}&${level}` }
+      : { method: op.toUpperCase(), path: `/kv/${key}?${level}` };
+  const headers = {
+    ...(ifMatch !== undefined && { "if-match": `"${ifMatch}"` }),
+    ...(ifNoneMatch !== undefined && { "if-none-match": ifNoneMatch }),
+  };
+
+  try {
+    const { status, etag, body } = await send(target, { ...route, headers, json: value });
+    const returnsValue = op === "get" || op === "increment";
+    const fields =
+      status < 300 ? { value: returnsValue ? Number(body) : undefined } : parseReply(body);
+    return toResult(invocation, { ...fields, status, etag });
+  } catch (error) {
+    return transportFailure(error);
+  }
+}
+
+/** Sends operations as one batch, and returns a result for each. Never rejects. */
+export async function sendBatch(
+  invocations: readonly Invocation[],
+  target: Target,
+): Promise<Result[]> {
+  const json = { ops: invocations.map(toBatchOperation) };
+
+  try {
+    const { body } = await send(target, { method: "POST", path: "/batch?r=quorum&w=quorum", json });
+    // If the whole batch has failed, its error applies to each operation.
+    const reply = parseReply(body);
+    return invocations.map((each, index) => toResult(each, reply.results?.[index] ?? reply));
+  } catch (error) {
+    return invocations.map(() => transportFailure(error));
+  }
+}
+
+interface BatchOperation extends Pick<Invocation, "key" | "ifMatch"> {
+  op: "get" | "put" | "delete" | "increment";
+  value?: number;
+  by?: number;
+  ifNoneMatch?: "*";
+}
+
+function toBatchOperation({ type, key, operand, ifMatch }: Invocation): BatchOperation {
+  switch (type) {
+    case "get":
+      return { op: "get", key };
+    case "increment":
+      return { op: "increment", key, by: operand };
+    case "create":
+      return { op: "put", key, value: operand, ifNoneMatch: "*" };
+    case "put":
+    case "compare-and-set":
+      return { op: "put", key, value: operand, ifMatch };
+    case "delete":
+    case "compare-and-delete":
+      return { op: "delete", key, ifMatch };
+  }
+}
+
+async function send(
+  { node, timeoutMs, sizeBytes = 0 }: Target,
+  request: { method: string; path: string; headers?: Record<string, string>; json?: unknown },
+): Promise<{ status: number; etag?: string; body: string }> {
+  const { method, path, headers, json } = request;
+  const url = `${node.url}${path}&timeout=${timeoutMs}ms`;
+  const body = json === undefined ? undefined : JSON.stringify(json).padEnd(sizeBytes);
+  const options = {
+    method,
+    headers: { "content-type": "application/json", ...headers },
+    signal: AbortSignal.timeout(2 * timeoutMs),
+  };
+
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    httpRequest(url, options, resolve).on("error", reject).end(body);
+  });
+  const { statusCode: status = 0 } = response;
+  return { status, etag: response.headers.etag, body: await text(response) };
+}
+
+function parseReply(body: string): Reply & { results?: Reply[] } {
+  return JSON.parse(body) as Reply;
+}
+
+function toResult({ type }: Invocation, { status, etag, value, code, outcome }: Reply): Result {
+  if (status === 200 || status === 204) {
+    return { outcome: "ok", value, version: etag?.replaceAll('"', "") };
+  }
+  if (type === "get" && code === "not-found") {
+    return { outcome: "ok" };
+  }
+  if (code === "precondition-failed") {
+    return { outcome: code };
+  }
+  return { outcome: outcome ?? "unknown", error: code };
+}
+
+/** Without a response, only a refused connection proves that the request was never executed. */
+function transportFailure(error: unknown): Result {
+  const { code, message } = error as NodeJS.ErrnoException;
+  return { outcome: code === "ECONNREFUSED" ? "not-applied" : "unknown", error: code ?? message };
+}

@@ -1,0 +1,117 @@
+package main
+
+import (
+	"fmt"
+	"math"
+	"math/bits"
+
+	"github.com/anishathalye/porcupine"
+)
+
+// operation is one line of a history, as written by tools/chaos/linearizability/history.ts.
+//
+// Each write of a key stores or adds a different power of two. The bits of a value therefore name
+// the writes that it consists of, and a value identifies its version.
+type operation struct {
+	Client   int    `json:"client"`
+	Node     string `json:"node"`
+	Type     string `json:"type"`
+	Key      string `json:"key"`
+	Operand  int64  `json:"operand"`  // What a write stores or adds. Deletes have none.
+	Expected int64  `json:"expected"` // The value whose version was sent as If-Match.
+	Value    int64  `json:"value"`    // What the key held after a successful operation.
+	Outcome  string `json:"outcome"`
+	CallNs   int64  `json:"callNs"`
+	ReturnNs int64  `json:"returnNs"`
+}
+
+var operationTypes = map[string]struct{ hasOperand, isConditional bool }{
+	"get":                {},
+	"delete":             {},
+	"put":                {hasOperand: true},
+	"increment":          {hasOperand: true},
+	"create":             {hasOperand: true, isConditional: true},
+	"compare-and-set":    {hasOperand: true, isConditional: true},
+	"compare-and-delete": {isConditional: true},
+}
+
+// validate checks what the model assumes, given the earlier operations on the same key.
+func (op operation) validate(earlier []operation) error {
+	traits, isKnown := operationTypes[op.Type]
+	isDeterminate := op.Outcome == "ok" || op.Outcome == "not-applied" ||
+		op.Outcome == "precondition-failed" && traits.isConditional
+
+	switch {
+	case !isKnown:
+		return fmt.Errorf("unknown type %q", op.Type)
+	case !isDeterminate && !op.isIndeterminate():
+		return fmt.Errorf("a %s cannot have the outcome %q", op.Type, op.Outcome)
+	case traits.hasOperand != (bits.OnesCount64(uint64(op.Operand)) == 1):
+		return fmt.Errorf("a %s cannot have the operand %d", op.Type, op.Operand)
+	case op.ReturnNs < op.CallNs:
+		return fmt.Errorf("returns at %d, before its call at %d", op.ReturnNs, op.CallNs)
+	}
+
+	for _, other := range earlier {
+		if other.Operand&op.Operand != 0 {
+			return fmt.Errorf("two writes of %q have the operand %d", op.Key, op.Operand)
+		}
+	}
+	return nil
+}
+
+// An indeterminate write takes effect at most once, at any time after its call.
+func (op operation) isIndeterminate() bool {
+	return op.Outcome == "partial" || op.Outcome == "unknown"
+}
+
+func (op operation) String() string {
+	text := op.Type
+	if op.Expected != absent {
+		text += fmt.Sprintf(" if %#x", op.Expected)
+	}
+	if op.Operand != 0 {
+		text += fmt.Sprintf(" %#x", op.Operand)
+	}
+	if op.Outcome == "ok" {
+		return fmt.Sprintf("%s via %s: %#x", text, op.Node, op.Value)
+	}
+	return fmt.Sprintf("%s via %s: %s", text, op.Node, op.Outcome)
+}
+
+// intervals gives each operation on one key the period in which it must take effect.
+func intervals(history []operation) []porcupine.Operation {
+	var observed int64
+	for _, op := range history {
+		if op.Outcome == "ok" {
+			observed |= op.Value
+		}
+	}
+
+	var result []porcupine.Operation
+	for _, op := range history {
+		interval := porcupine.Operation{ClientId: op.Client, Input: op, Call: op.CallNs}
+
+		switch {
+		case op.Outcome == "ok" || op.Outcome == "precondition-failed":
+			interval.Return = op.ReturnNs
+		case op.Type == "get":
+			// A failed read observed nothing.
+			continue
+		case op.Outcome == "not-applied":
+			// The write is omitted, so an operation that observed it has no explanation.
+			continue
+		case observed&op.Operand != 0:
+			// The write has taken effect, although possibly after its client gave up.
+			interval.Return = math.MaxInt64
+		default:
+			// The write becomes pending at its call: see register.pending.
+			interval.Input = pendingWriteOf(op)
+			interval.Return = op.CallNs
+		}
+
+		result = append(result, interval)
+	}
+
+	return result
+}
