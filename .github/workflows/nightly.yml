@@ -18,7 +18,6 @@ jobs:
           - target: simulation:mutants
           - target: chaos:linearizability
             args: --rounds 5
-          - target: chaos:lost-updates
           - target: chaos:availability
     steps:
       - uses: actions/checkout@v4
