@@ -29,6 +29,7 @@ export { hasValue, headerOf, type RecordForm, type Records } from "./model/heade
 export { applyExpiry, isLive, stateForUpdate, TOMBSTONE_GRACE_MS } from "./model/tombstone.ts";
 export { checkEntry, checkKey } from "./model/validation.ts";
 export {
+  ballotOf,
   baseVersionTime,
   derivedVersion,
   latestStamp,

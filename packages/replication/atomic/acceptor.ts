@@ -51,8 +51,8 @@ async function vote(
   ]);
 
   // A higher promise may have expired and been removed. Checking last covers a pause in between.
-  // Removal goes by the confirmed time, so a clock that has jumped ahead need not refuse everything.
-  if (versionTime(ballot) < (clock.confirmed() || clock.now()) - BALLOT_LIFETIME_MS) {
+  // Removal never goes by the faster of two clocks, so that one need not refuse the other's ballots.
+  if (versionTime(ballot) < clock.earliest() - BALLOT_LIFETIME_MS) {
     return { ...EMPTY_VOTE, abstention: "the ballot has expired; check the members' clocks" };
   }
 

@@ -5,19 +5,13 @@ import {
   createEntry,
   derivedVersion,
   isLive,
-  nextVersion,
   stateForUpdate,
   versionTime,
   withBallot,
 } from "@dnd/store/replica";
+import { absentVersion } from "../coordinator/absent_key.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { decide, type OperationResult, type Request } from "./operations.ts";
-
-/**
- * A key that has neither an entry nor a tombstone counts as deleted this long ago. That is before
- * any write that is still in flight, and after any tombstone that has been purged.
- */
-const ABSENT_KEY_AGE_MS = 30 * 60_000;
 
 /** A request on its way through consensus. */
 export interface Command {
@@ -44,7 +38,7 @@ export function evaluateAll(
   clock: Clock,
 ): Evaluated {
   const ballotTime = versionTime(ballot);
-  const initial = current ?? { key, version: nextVersion(ballotTime - ABSENT_KEY_AGE_MS) };
+  const initial = current ?? { key, version: absentVersion(clock) };
   let entry = underBallot(initial, ballot);
   let bytes = 0;
 

@@ -3,8 +3,8 @@
 // NSDI 2020). Any node proposes, in four steps:
 //
 //  1. Prepare. A quorum promises a ballot, and returns its entries and its accepted proposals.
-//  2. Evaluate the operations on the *current state*, which is the newest entry or the proposal
-//     with the highest ballot, whichever has the greater version.
+//  2. Evaluate the operations on the *current state*, which is the proposal with the highest
+//     ballot, or the newest entry if that covers it.
 //  3. Accept. A quorum stores the result as a proposal, which reads do not see.
 //  4. Commit. The result is written as an ordinary entry, and only then reported.
 //
@@ -35,6 +35,7 @@ import { sleep } from "@dnd/async";
 import { type Attempt, type Entry, partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
 import { latestStamp, nextVersion, supersedes, versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
+import { awaitSecondClock } from "../coordinator/absent_key.ts";
 import { awaitQuorum, requiredResponses } from "../coordinator/quorum.ts";
 import { newestRecord } from "../coordinator/read.ts";
 import { readRepair } from "../coordinator/read_repair.ts";
@@ -43,7 +44,7 @@ import { countAcks } from "../coordinator/write.ts";
 import type { VoteResponse } from "../rpc/peer_channel.ts";
 import { voteOnAll } from "./acceptor.ts";
 import { type Command, type Evaluated, evaluateAll, isApplied } from "./evaluate.ts";
-import { BALLOT_LIFETIME_MS } from "./registers.ts";
+import { BALLOT_LIFETIME_MS, isCovered } from "./registers.ts";
 
 /** Keeps one slow round, such as one that waited for a transfer, from delaying the next as much. */
 const MAX_BACKOFF_MS = 500;
@@ -100,24 +101,32 @@ export async function propose(
       continue;
     }
     const { committed, isUnanimous, proposed, attempts } = summarize(votes);
-
-    // 2. Evaluate.
-    const isUnfinished = proposed !== undefined && proposed.version > (committed?.version ?? "");
+    const isUnfinished = proposed !== undefined && !isCovered(proposed, committed);
     const current = isUnfinished ? proposed : committed;
+    if (current === undefined) {
+      await awaitSecondClock(map.clock, required, signal);
+    }
+
+    // Nothing may be built on an entry, or be reported from it, that a later quorum could miss. An
+    // entry that a proposal has been built on is safe to build on again.
+    const isBuiltOn = isUnfinished || proposed?.version === committed?.version;
+    const partialWrite = isUnanimous ? undefined : committed;
+    if (partialWrite !== undefined && !isBuiltOn) {
+      await readRepair(context, partialWrite, signal);
+    }
+
+    // 2. Evaluate. Nothing is awaited between this and the Accept, or a client could give up on a
+    // command that has been evaluated, and be told that it was not applied.
     const ownAttempt = attempts.find(({ memberId }) => memberId === selfId);
     const earlierResults = ownAttempt && ownAttempts.get(ownAttempt.ballot);
     const pending = earlierResults === undefined ? commands : [];
     const { entry, results } = evaluateAll(key, current, pending, ballot, map.clock);
     const hasChanges = results.some(isApplied);
-    const isReadOnly = !hasChanges && !isUnfinished && ownAttempts.size === 0;
 
-    // Nothing may be reported from an entry, or be built on it, that a later quorum could miss. An
-    // entry that a proposal has been built on is already safe.
-    const isBuiltOn = proposed !== undefined && proposed.version >= (committed?.version ?? "");
-    if (committed !== undefined && !isUnanimous && (isReadOnly || !isBuiltOn)) {
-      await readRepair(context, committed, signal);
-    }
-    if (isReadOnly) {
+    if (!hasChanges && !isUnfinished && ownAttempts.size === 0) {
+      if (partialWrite !== undefined && isBuiltOn) {
+        await readRepair(context, partialWrite, signal);
+      }
       return { entry, results, acked: 0 };
     }
 

@@ -9,11 +9,11 @@
 //
 // An idle key has no registers. Acceptors refuse ballots that are older than a *lifetime*, so a
 // promise that is twice as old protects nothing. A proposal of that age may still be the only
-// record of a decision, and goes only once the replica's entry is at least as new.
+// record of a decision, and goes only once the replica's entry covers it.
 import { decode, encode, type Entry, internalKey, isInternalKey, ownerOf } from "@dnd/protocol";
 import type { KeyVersion, PaxosMessage, Proposal } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { versionTime } from "@dnd/store/replica";
+import { ballotOf, versionTime } from "@dnd/store/replica";
 
 /** Far longer than any request. Safety assumes that confirmed clocks agree to within half of it. */
 export const BALLOT_LIFETIME_MS = 300_000;
@@ -51,6 +51,16 @@ export function hasExpired(map: VersionedMap, { version }: KeyVersion): boolean 
   return versionTime(version) < expiryHorizon(map);
 }
 
+/**
+ * Whether a committed entry includes or has overruled a proposed state. Versions alone cannot tell:
+ * competing proposals for an absent key each have a base stamp of their own, and the one with the
+ * greater stamp may have lost.
+ */
+export function isCovered(proposed: KeyVersion, committed: KeyVersion | undefined): boolean {
+  const version = committed?.version ?? "";
+  return version >= proposed.version || ballotOf(version) > ballotOf(proposed.version);
+}
+
 /** Whether a replica can do without a register. */
 export async function isObsolete(map: VersionedMap, register: Entry): Promise<boolean> {
   if (!hasExpired(map, register)) {
@@ -62,7 +72,7 @@ export async function isObsolete(map: VersionedMap, register: Entry): Promise<bo
     return true;
   }
   const committed = await map.reader.read(ownerOf(register.key), "header");
-  return committed !== undefined && committed.version >= proposed.version;
+  return isCovered(proposed, committed);
 }
 
 /** Keeps anti-entropy from bringing back the registers that this replica has removed. */

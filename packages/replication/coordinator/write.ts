@@ -7,6 +7,7 @@ import { type ConsistencyLevel, DndError } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { createEntry, isLive } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
+import { awaitSecondClock, firstVersion } from "./absent_key.ts";
 import { countInSync, needsQuorum, type QuorumResult, requiredResponses } from "./quorum.ts";
 import { queryOne, queryQuorum } from "./read.ts";
 import { replicateToQuorum } from "./replicate.ts";
@@ -61,12 +62,19 @@ export async function write(
   const replaces = needsQuorum(w)
     ? (await queryQuorum(context, key, "header", required, signal)).newest
     : (await queryOne(context, key, "header", { signal, isBestEffort: true })).record;
+  const isFirstQuorumWrite = needsQuorum(w) && replaces === undefined;
+  if (isFirstQuorumWrite) {
+    await awaitSecondClock(map.clock, required, signal);
+  }
   if (signal.aborted) {
     // `replaces` may be a write that the client made after it gave up on this one.
     const message = `Cannot write ${JSON.stringify(key)}: timed out reading its current version`;
     throw new DndError("timeout", message, { outcome: "not-applied" });
   }
   const entry = createEntry(newEntry, requestedAt, { ttlMs, replaces });
+  if (isFirstQuorumWrite) {
+    entry.version = firstVersion(map.clock, requestedAt);
+  }
 
   let acked = 1;
   if (needsQuorum(w)) {

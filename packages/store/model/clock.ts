@@ -47,6 +47,7 @@ interface Verdict {
   decidedAt: number;
   correctionMs: number;
   earliestCorrectionMs: number;
+  latestCorrectionMs: number;
   isConfirmed: boolean;
   /** Whether a peer has recently reported a different time. */
   isDisputed: boolean;
@@ -97,6 +98,7 @@ export class Clock extends EventEmitter<ClockEvents> {
       decidedAt: performance.now(),
       correctionMs: 0,
       earliestCorrectionMs: 0,
+      latestCorrectionMs: 0,
       isConfirmed: isTrusted,
       isDisputed: false,
       supporterCount: 1,
@@ -118,6 +120,11 @@ export class Clock extends EventEmitter<ClockEvents> {
     return !this.isConfirmed && (this.#hasStepped || this.#verdict.isDisputed);
   }
 
+  /** Whether the time is unconfirmed, and rests on the local clock only. */
+  get isAlone(): boolean {
+    return !this.isConfirmed && this.#samples.size === 0;
+  }
+
   /** How far the local clock is ahead of the members' median, or 0 if it needs no correction. */
   get skewMs(): number {
     this.#read();
@@ -137,6 +144,11 @@ export class Clock extends EventEmitter<ClockEvents> {
   /** Like `now`, but the earlier time where the members are evenly divided, as two can be. */
   earliest(): number {
     return this.#read() + this.#verdict.earliestCorrectionMs;
+  }
+
+  /** Like `now`, but the later time where the members are evenly divided. */
+  latest(): number {
+    return this.#read() + this.#verdict.latestCorrectionMs;
   }
 
   /** A time that is known to have passed, up to which data may be discarded. 0 if there is none. */
@@ -256,6 +268,7 @@ export class Clock extends EventEmitter<ClockEvents> {
       decidedAt,
       correctionMs,
       earliestCorrectionMs,
+      latestCorrectionMs: unlessNegligible(upper - ownOffsetMs),
       isConfirmed,
       isDisputed,
       supporterCount: supporters.length,

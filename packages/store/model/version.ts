@@ -44,8 +44,12 @@ export function nextVersion(now: number, replaced?: string): string {
  * @param base the version of the value that was read
  */
 export function derivedVersion(now: number, base: string): string {
-  const ballot = hasBallot(base) ? base.slice(STAMP_LENGTH, -STAMP_LENGTH) : "";
-  return firstStamp(base) + ballot + stampAfter(lastStamp(base), now);
+  return firstStamp(base) + ballotOf(base) + stampAfter(lastStamp(base), now);
+}
+
+/** Returns the ballot in a version, or an empty string if it has none. */
+export function ballotOf(version: string): string {
+  return hasBallot(version) ? version.slice(STAMP_LENGTH, -STAMP_LENGTH) : "";
 }
 
 /** Returns the version of the same state when it is proposed under a ballot, which is a stamp. */
