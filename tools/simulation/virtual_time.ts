@@ -6,7 +6,7 @@
 //
 // One detail does vary: the last eight digits of a version come from a counter in @dnd/store that
 // starts at a random value. Only the order of versions affects a run, and that stays the same.
-import { install } from "@sinonjs/fake-timers";
+import { type Clock, install } from "@sinonjs/fake-timers";
 import { seededRandom } from "./prng.ts";
 
 export const SECOND_MS = 1_000;
@@ -19,6 +19,8 @@ export const YEAR_MS: number = 365 * DAY_MS;
 const START_TIME_MS = Date.UTC(2030, 0);
 
 const realSetImmediate = setImmediate;
+
+let activeClock: Clock | undefined;
 
 /**
  * Runs a program with a virtual clock and seeded random numbers. It replaces the timers, clocks and
@@ -42,6 +44,8 @@ export async function inVirtualTime<T>(seed: number, program: () => Promise<T>):
       "performance",
     ],
   });
+
+  activeClock = clock;
 
   try {
     const result = program();
@@ -70,6 +74,14 @@ export async function inVirtualTime<T>(seed: number, program: () => Promise<T>):
 /** Waits on the virtual clock when called inside {@linkcode inVirtualTime}. */
 export function sleep(delayMs: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, delayMs));
+}
+
+/**
+ * Skips idle time, as if all processes had been paused: each timer that is due fires only once.
+ * Unlike a step of the wall clocks, this gives the nodes no reason to doubt the time.
+ */
+export function skipTime(durationMs: number): void {
+  activeClock?.jump(durationMs);
 }
 
 /** Like `AbortSignal.timeout`, whose timer is internal to Node.js and so cannot be replaced. */

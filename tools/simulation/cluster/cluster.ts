@@ -1,7 +1,10 @@
 import type { ReplicationFactor } from "@dnd/replication";
+import { abortAfter, SECOND_MS } from "../virtual_time.ts";
 import { SimulatedMembership } from "./membership.ts";
 import { SimulatedNetwork } from "./network.ts";
 import { SimulatedNode } from "./node.ts";
+
+const DECOMMISSION_TIMEOUT_MS = 30 * SECOND_MS;
 
 /** Options of {@linkcode SimulatedCluster}. */
 export interface ClusterOptions {
@@ -95,6 +98,31 @@ export class SimulatedCluster {
       this.removeNode(node);
     }
     return shouldLeave;
+  }
+
+  /**
+   * Hands off the partitions of a node, stops it and removes it.
+   *
+   * @throws {DndError} `timeout` if faults block the handoff. The node then stays in the cluster.
+   */
+  async decommission(node: SimulatedNode): Promise<void> {
+    node.isLeaving = true;
+    try {
+      await node.replicator.decommission(abortAfter(DECOMMISSION_TIMEOUT_MS));
+    } catch (error) {
+      node.isLeaving = false;
+      throw error;
+    }
+
+    await node.stop();
+    this.removeNode(node);
+  }
+
+  /** Steps all clocks forwards, which is far cheaper than simulating that much idle time. */
+  advanceClocks(durationMs: number): void {
+    for (const node of this.#nodes) {
+      node.clockOffsetMs += durationMs;
+    }
   }
 
   /** Restarts forgotten nodes on their old disks. */

@@ -16,6 +16,8 @@ export interface Rpc {
   name: RpcName;
   from: string;
   to: string;
+  /** The encoded request. */
+  body: Uint8Array;
 }
 
 interface Hop {
@@ -45,6 +47,7 @@ export class SimulatedNetwork {
   readonly #findEndpoint: (id: string) => Endpoint | undefined;
   #isolatedIds: ReadonlySet<string> = new Set();
   readonly #stalledUntil = new Map<string, number>();
+  readonly #holds = new Set<{ matches: (rpc: Rpc) => boolean; released: Promise<void> }>();
 
   constructor(findEndpoint: (id: string) => Endpoint | undefined) {
     this.#findEndpoint = findEndpoint;
@@ -56,6 +59,24 @@ export class SimulatedNetwork {
    */
   isolate(nodes: readonly Endpoint[]): void {
     this.#isolatedIds = new Set(nodes.map(({ id }) => id));
+  }
+
+  /** Drops the RPCs between two nodes. Gossip reports both as alive, because it probes indirectly. */
+  cutLink(first: Endpoint, second: Endpoint): void {
+    const ends = [first.id, second.id];
+    this.shouldDrop = ({ from, to }) => ends.includes(from) && ends.includes(to);
+  }
+
+  /** Holds back the matching requests until the returned function is called, or they time out. */
+  hold(matches: (rpc: Rpc) => boolean): () => void {
+    let release = () => {};
+    const hold = { matches, released: new Promise<void>((resolve) => (release = resolve)) };
+    this.#holds.add(hold);
+
+    return () => {
+      this.#holds.delete(hold);
+      release();
+    };
   }
 
   /** Ends the network partition, the message loss and the dropping of RPCs. */
@@ -85,7 +106,7 @@ export class SimulatedNetwork {
   createTransport(senderId: string, assertRunning: () => void): Transport {
     return async (peer, request) => {
       const { name, signal } = request;
-      const rpc = { name, from: senderId, to: peer.id };
+      const rpc = { name, from: senderId, to: peer.id, body: request.body };
       if (this.shouldDrop(rpc)) {
         return rejectOnAbort(signal);
       }
@@ -94,6 +115,10 @@ export class SimulatedNetwork {
       if (delayMs !== undefined) {
         void this.#executeLate(request, { ...rpc, delayMs });
         return rejectOnAbort(signal);
+      }
+
+      for (const { released } of [...this.#holds].filter(({ matches }) => matches(rpc))) {
+        await Promise.race([released, rejectOnAbort(signal)]);
       }
 
       const receiver = await this.#transmit({ from: senderId, to: peer.id, signal });

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { CONSENSUS_MUTANTS } from "./consensus_mutants.ts";
 
 /** A deliberate bug: one replacement in a source file. */
 export interface Mutant {
@@ -214,7 +215,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a read-modify-write is versioned like a plain write": {
     file: "store/model/version.ts",
-    original: "firstStamp(base) + ballot + stampAfter",
+    original: "firstStamp(base) + ballotOf(base) + stampAfter",
     replacement: "stampAfter",
     caughtBy: "touch-after-missed-delete",
   },
@@ -230,6 +231,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "false",
     caughtBy: "late-create-after-seen-delete",
   },
+
+  ...CONSENSUS_MUTANTS,
 
   // Startup
   "a stale replica serves plain reads alone": {

@@ -3,7 +3,10 @@ import { TOMBSTONE_GRACE_MS, versionTime, withoutBallot } from "@dnd/store/repli
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
+import { assertRegistersDisappear } from "../cluster/registers.ts";
+import { Race } from "../history/race.ts";
 import { invariant } from "../invariant_violation.ts";
+import { pick } from "../prng.ts";
 import { MINUTE_MS, SECOND_MS, waitUntil } from "../virtual_time.ts";
 
 const CONVERGENCE_TIMEOUT_MS = 5 * MINUTE_MS;
@@ -12,8 +15,10 @@ const EMPTY_DIGEST = 0n;
 
 /** Records what clients were told during a run, and verifies the final state against it. */
 export class Checker {
+  /** The quorum operations whose histories must be linearizable. */
+  readonly race: Race = new Race();
   readonly #cluster: SimulatedCluster;
-  /** The newest entry or tombstone of each key that a quorum has acknowledged or returned. */
+  /** The newest entry or tombstone of each key that a quorum has acknowledged. */
   readonly #quorumEntries = new Map<string, Entry>();
   /** The newest entry or tombstone of each key that was acknowledged at the level `one`. */
   readonly #plainEntries = new Map<string, Entry>();
@@ -28,15 +33,6 @@ export class Checker {
 
   get acknowledgedWrites(): number {
     return this.#acknowledgedWrites;
-  }
-
-  /** The version that a quorum operation starting now must observe. Empty if there is none. */
-  quorumVersionOf(key: string): string {
-    return this.#quorumEntries.get(key)?.version ?? "";
-  }
-
-  recordQuorumRead(entry: Entry): void {
-    keepNewest(this.#quorumEntries, entry);
   }
 
   recordQuorumWrite(entry: Entry): void {
@@ -68,7 +64,8 @@ export class Checker {
 
   /**
    * Checks that the cluster becomes healthy, and that its replicas converge and have lost no
-   * acknowledged write. All nodes must be up.
+   * acknowledged write, that the registers of consensus disappear, and that the quorum operations
+   * are linearizable. All nodes must be up.
    *
    * @throws {InvariantViolation}
    */
@@ -82,6 +79,10 @@ export class Checker {
     for (const entry of [...this.#quorumEntries.values(), ...this.#plainEntries.values()]) {
       await this.#verifyDurability(entry);
     }
+
+    // This finishes the abandoned proposals, whose effects the final reads then include.
+    await assertRegistersDisappear(this.#cluster);
+    await this.race.verify(pick(this.#cluster.nodes));
   }
 
   async #verifyConvergence(): Promise<void> {

@@ -10,7 +10,6 @@ import type { Rpc } from "../cluster/network.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { chance, pick, randomInt } from "../prng.ts";
 import {
-  abortAfter,
   DAY_MS,
   HOUR_MS,
   MINUTE_MS,
@@ -26,7 +25,6 @@ const MAX_EXECUTION_DELAY_MS = 15 * SECOND_MS;
 const MAX_LOSS_RATE = 0.3;
 const JOIN_TIMEOUT_MS = 8 * SECOND_MS;
 const MAX_SHORT_LIFETIME_MS = 3 * SECOND_MS;
-const DECOMMISSION_TIMEOUT_MS = 30 * SECOND_MS;
 
 /** Nodes are removed only from a cluster larger than this. */
 const MIN_NODES = 3;
@@ -89,6 +87,7 @@ export class Nemesis {
       () => this.#cutPower(),
       () => network.isolate(nodes.filter(() => chance(1 / 2))),
       () => network.isolate([]),
+      () => network.cutLink(node, pick(nodes)),
       () => network.stall(node, randomInt(MAX_STALL_MS)),
       () => this.#changeLossRate(),
       () => this.#dropRpcs(node),
@@ -191,21 +190,10 @@ export class Nemesis {
   }
 
   async #decommission(node: SimulatedNode): Promise<void> {
-    if (!node.isUp || this.#cluster.nodes.length <= MIN_NODES) {
-      return;
+    if (node.isUp && this.#cluster.nodes.length > MIN_NODES) {
+      // Earlier faults may block the handoff.
+      await Promise.allSettled([this.#cluster.decommission(node)]);
     }
-
-    node.isLeaving = true;
-    try {
-      await node.replicator.decommission(abortAfter(DECOMMISSION_TIMEOUT_MS));
-    } catch {
-      // Earlier faults have blocked the handoff, so the node stays in the cluster.
-      node.isLeaving = false;
-      return;
-    }
-
-    await node.stop();
-    this.#cluster.removeNode(node);
   }
 
   /** Destroys a node with its disk, provided that its partitions have other in-sync replicas. */
@@ -252,6 +240,6 @@ export class Nemesis {
 }
 
 function delaySomeWrites(name: RpcName): number | undefined {
-  const isWrite = name === "Replicate" || name === "Modify";
+  const isWrite = name === "Replicate" || name === "Modify" || name === "Paxos";
   return isWrite && chance(1 / 100) ? randomInt(MAX_EXECUTION_DELAY_MS) : undefined;
 }

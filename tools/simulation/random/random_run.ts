@@ -16,6 +16,8 @@ const REPLACEMENT_DELAYS_MS = [SECOND_MS, 5 * SECOND_MS, 15 * SECOND_MS];
 export interface RunSummary {
   /** How many acknowledged writes the checker recorded. */
   acknowledgedWrites: number;
+  /** How many quorum operations with a definite result were checked for linearizability. */
+  linearizedOperations: number;
   /** How many members automatic re-replication removed. */
   replacedMembers: number;
   /** The length of the run in virtual time. */
@@ -62,6 +64,7 @@ export function randomRun(seed: number): Promise<RunSummary> {
 
     return {
       acknowledgedWrites: checker.acknowledgedWrites,
+      linearizedOperations: checker.race.count("ok") + checker.race.count("refused"),
       replacedMembers: cluster.replacedIds.size,
       durationMs: Date.now() - startedAt,
     };

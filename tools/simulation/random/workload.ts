@@ -2,12 +2,13 @@
 //
 //     plain/*      written and deleted at the level `one`: acknowledged writes are not lost
 //     permanent/*  like plain keys, but never deleted: no read reports them as absent
-//     quorum/*     read and written at the level `quorum`: operations are linearizable
+//     race/*       quorum operations of every kind, in competition: they are linearizable
 //     session/*    touched and saved concurrently: a read-modify-write never undoes a later write
 //     expiring/*   counters whose TTL outlasts the run: no clock makes them start over
 import type { Replicator } from "@dnd/replication";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
+import { assertFitForClients } from "../cluster/registers.ts";
 import { invariant, InvariantViolation } from "../invariant_violation.ts";
 import { chance, pick, randomInt } from "../prng.ts";
 import { HOUR_MS, MINUTE_MS, sleep } from "../virtual_time.ts";
@@ -16,9 +17,11 @@ import type { Checker } from "./checker.ts";
 // There are few keys, so that clients often conflict.
 const PLAIN_KEYS = numberedKeys("plain", 20);
 const PERMANENT_KEYS = numberedKeys("permanent", 5);
-const QUORUM_KEYS = numberedKeys("quorum", 5);
 const EXPIRING_KEYS = numberedKeys("expiring", 5);
 const INITIAL_COUNT = 1_000;
+
+/** Some clients give up in the middle of a consensus round. */
+const RACE_TIMEOUTS_MS = [60, 150, 1_000, 1_000, 1_000, 7_000];
 
 const MAX_THINK_TIME_MS = 100;
 const HOT_KEY_INTERVAL_MS = 10;
@@ -91,8 +94,10 @@ export class Workload {
       return;
     }
 
-    if (chance(1 / 4)) {
-      await (chance(1 / 2) ? this.#quorumWrite(node) : this.#quorumRead(node));
+    if (chance(1 / 6)) {
+      await this.#raceQuorumOperations(node);
+    } else if (chance(1 / 100)) {
+      await this.#list(node);
     } else if (chance(1 / 8)) {
       await this.#raceSession();
     } else if (this.#hasCreatedPermanentKeys && chance(1 / 8)) {
@@ -116,34 +121,18 @@ export class Workload {
     }
   }
 
-  async #quorumWrite({ replicator }: SimulatedNode): Promise<void> {
-    const key = pick(QUORUM_KEYS);
-    const previousVersion = this.#checker.quorumVersionOf(key);
-    const ifMatch = chance(1 / 2) ? "*" : undefined;
-
-    const { entry } = await replicator.write(
-      { key, value: randomValue() },
-      { w: "quorum", ifMatch },
-    );
-    invariant(
-      entry.version > previousVersion,
-      `A quorum write of "${key}" got version ${entry.version}, which loses to ${previousVersion}`,
-    );
-    this.#checker.recordQuorumWrite(entry);
+  /** Sends a few operations at once. Those through the same node may share a consensus round. */
+  async #raceQuorumOperations(node: SimulatedNode): Promise<void> {
+    const nodes = [node, pick([node, ...this.#cluster.nodes]), pick(this.#cluster.nodes)];
+    const calls = nodes
+      .filter(({ isUp }) => isUp)
+      .map((coordinator) => this.#checker.race.call(coordinator, pick(RACE_TIMEOUTS_MS)));
+    await Promise.all(calls);
   }
 
-  async #quorumRead({ replicator }: SimulatedNode): Promise<void> {
-    const key = pick(QUORUM_KEYS);
-    const previousVersion = this.#checker.quorumVersionOf(key);
-
-    const entry = await replicator.read(key, { r: "quorum" });
-    invariant(
-      (entry?.version ?? "") >= previousVersion,
-      `A quorum read of "${key}" returned ${entry?.version ?? "nothing"} after ${previousVersion}`,
-    );
-    if (entry !== undefined) {
-      this.#checker.recordQuorumRead(entry);
-    }
+  async #list({ replicator }: SimulatedNode): Promise<void> {
+    const request = { prefix: "", after: "", limit: 1_000, includeValues: false };
+    (await replicator.list(request)).entries.forEach(assertFitForClients);
   }
 
   async #increment({ replicator }: SimulatedNode): Promise<void> {

@@ -35,8 +35,12 @@ export function rankNodes({ nodes }: SimulatedCluster, key: string): Nodes {
 }
 
 /** Finds a key whose preference list starts with a node. */
-export function keyWithPrimary(cluster: SimulatedCluster, primary: SimulatedNode): string {
-  let key = KEY;
+export function keyWithPrimary(
+  cluster: SimulatedCluster,
+  primary: SimulatedNode,
+  prefix: string = KEY,
+): string {
+  let key = prefix;
   while (rankNodes(cluster, key)[0] !== primary) {
     key += KEY;
   }

@@ -1,11 +1,13 @@
 import { ANTI_ENTROPY_SCENARIOS } from "./anti_entropy.ts";
 import { CLOCK_SCENARIOS } from "./clocks.ts";
+import { CONSENSUS_SCENARIOS } from "./consensus.ts";
 import { CONSISTENCY_SCENARIOS } from "./consistency.ts";
 import { DATA_LOSS_SCENARIOS } from "./data_loss.ts";
 import { NODE_REMOVAL_SCENARIOS } from "./node_removal.ts";
 import { QUARANTINE_SCENARIOS } from "./quarantine.ts";
 import { READ_MODIFY_WRITE_SCENARIOS } from "./read_modify_write.ts";
 import { REBALANCING_SCENARIOS } from "./rebalancing.ts";
+import { REGISTER_SCENARIOS } from "./registers.ts";
 import { REPLACEMENT_SCENARIOS } from "./replacement.ts";
 import type { Scenario } from "./scenario.ts";
 import { STARTUP_SCENARIOS } from "./startup.ts";
@@ -16,6 +18,8 @@ import { WITHDRAWAL_SCENARIOS } from "./withdrawal.ts";
 export const SCENARIOS: readonly Scenario[] = [
   ...CONSISTENCY_SCENARIOS,
   ...READ_MODIFY_WRITE_SCENARIOS,
+  ...CONSENSUS_SCENARIOS,
+  ...REGISTER_SCENARIOS,
   ...STARTUP_SCENARIOS,
   ...REBALANCING_SCENARIOS,
   ...NODE_REMOVAL_SCENARIOS,

@@ -1,0 +1,49 @@
+// Checks on the state of consensus: clients never see it, and an idle cluster does not keep it.
+import { isInternalKey, type KeyVersion } from "@dnd/protocol";
+import { versionTime, withoutBallot } from "@dnd/store/replica";
+import { invariant } from "../invariant_violation.ts";
+import { MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
+import type { SimulatedCluster } from "./cluster.ts";
+import type { SimulatedNode } from "./node.ts";
+
+/** Every register has expired after this long. */
+const REGISTER_EXPIRY_MS = 16 * MINUTE_MS;
+
+/** Checks a record that a client has received, and returns it. */
+export function assertFitForClients<T extends KeyVersion>(record: T): T {
+  const { key, version } = record;
+  invariant(!isInternalKey(key), `A client saw the register "${key}"`);
+  invariant(version === withoutBallot(version), `A client saw the ballot in ${version}`);
+  return record;
+}
+
+export async function registersOf({ map }: SimulatedNode): Promise<KeyVersion[]> {
+  const registers = [];
+  for await (const keys of map.reader.scanInternalKeys()) {
+    registers.push(...(await Promise.all(keys.map((key) => map.reader.read(key, "header")))));
+  }
+  return registers.filter((register) => register !== undefined);
+}
+
+/** Lets the current registers expire, and gives the nodes time to notice and to sweep. */
+export async function expireRegisters(cluster: SimulatedCluster): Promise<void> {
+  cluster.advanceClocks(REGISTER_EXPIRY_MS);
+  await sleep(3 * SECOND_MS);
+}
+
+/**
+ * Checks that no node keeps a register. That takes two sweeps, because the first may have to finish
+ * a proposal. A ballot that a wrong clock has dated into the future has not expired yet.
+ */
+export async function assertRegistersDisappear(cluster: SimulatedCluster): Promise<void> {
+  await expireRegisters(cluster);
+  await expireRegisters(cluster);
+
+  for (const node of cluster.nodes) {
+    const expiredBefore = node.map.clock.now() - REGISTER_EXPIRY_MS + MINUTE_MS;
+    const kept = (await registersOf(node)).filter(
+      ({ version }) => versionTime(version) < expiredBefore,
+    );
+    invariant(kept.length === 0, `${node.id} keeps ${kept.map(({ key }) => key).join()}`);
+  }
+}

@@ -1,0 +1,100 @@
+import { DndError } from "@dnd/api";
+import type { Entry } from "@dnd/protocol";
+import type { Replicator } from "@dnd/replication";
+import type { SimulatedNode } from "../cluster/node.ts";
+import { assertFitForClients } from "../cluster/registers.ts";
+import { invariant } from "../invariant_violation.ts";
+import { abortAfter } from "../virtual_time.ts";
+import { type Call, isLinearizable, type Operation, type Outcome } from "./linearizability.ts";
+
+/** Sends quorum operations on one key, which starts out absent, and records their outcomes. */
+export class History {
+  readonly key: string;
+  /** The version in the latest response that had one. */
+  lastVersion = "";
+  readonly #calls: Call[] = [];
+  #eventCount = 0;
+
+  constructor(key: string) {
+    this.key = key;
+  }
+
+  /** How many calls have this status. Those in progress count as unknown. */
+  count(status: Outcome["status"]): number {
+    return this.#calls.filter(({ outcome }) => outcome.status === status).length;
+  }
+
+  /** Sends an operation through a node that is up. A request that fails is an outcome too. */
+  async call(node: SimulatedNode, operation: Operation, timeoutMs?: number): Promise<Outcome> {
+    const { replicator } = node;
+    const signal = timeoutMs === undefined ? undefined : abortAfter(timeoutMs);
+    const outcome: Outcome = { status: operation.kind === "read" ? "not-applied" : "unknown" };
+    const call: Call = { operation, outcome, start: this.#eventCount++, end: Infinity };
+    this.#calls.push(call);
+
+    const [result] = await Promise.allSettled([this.#send(replicator, operation, signal)]);
+    if (!node.isUp || node.replicator !== replicator) {
+      // The process has ended, so its response never reaches the client.
+      return call.outcome;
+    }
+
+    call.end = this.#eventCount++;
+    if (result.status === "rejected") {
+      call.outcome = outcomeOfError(result.reason) ?? call.outcome;
+    } else if (result.value === undefined) {
+      call.outcome = { status: "ok" };
+    } else {
+      const { value, version } = assertFitForClients(result.value);
+      call.outcome = { status: "ok", value: value && Number(Buffer.from(value)), version };
+      this.lastVersion = version;
+    }
+    return call.outcome;
+  }
+
+  /**
+   * Reads the final state through a node, and checks the whole history.
+   *
+   * @throws {InvariantViolation}
+   */
+  async verify(node: SimulatedNode): Promise<void> {
+    const { status } = await this.call(node, { kind: "read" });
+    invariant(status === "ok", `${node.id} cannot read the final state of "${this.key}"`);
+
+    const calls = this.#calls.map((call) => JSON.stringify(call)).join("\n");
+    invariant(isLinearizable(this.#calls), `"${this.key}" is not linearizable:\n${calls}`);
+  }
+
+  async #send(
+    replicator: Replicator,
+    operation: Operation,
+    signal: AbortSignal | undefined,
+  ): Promise<Entry | undefined> {
+    const { key } = this;
+    const options = { w: "quorum", signal } as const;
+
+    switch (operation.kind) {
+      case "read":
+        return replicator.read(key, { r: "quorum", signal });
+      case "touch":
+        return (await replicator.touch(key, options)).entry;
+      case "increment":
+        return (await replicator.increment({ key, by: operation.by }, options)).entry;
+      case "write": {
+        const { ifMatch, ifNoneMatch } = operation;
+        const value = operation.value === undefined ? undefined : Buffer.from(`${operation.value}`);
+        return (await replicator.write({ key, value }, { ...options, ifMatch, ifNoneMatch })).entry;
+      }
+    }
+  }
+}
+
+/** Returns undefined if the error leaves the outcome open. */
+function outcomeOfError(error: unknown): Outcome | undefined {
+  if (!(error instanceof DndError)) {
+    throw error;
+  }
+  if (error.code === "precondition-failed" || error.code === "not-found") {
+    return { status: "refused" };
+  }
+  return error.outcome === "not-applied" ? { status: "not-applied" } : undefined;
+}

@@ -1,0 +1,54 @@
+import type { SimulatedNode } from "../cluster/node.ts";
+import { pick, randomInt } from "../prng.ts";
+import { History } from "./history.ts";
+import type { Operation, Outcome } from "./linearizability.ts";
+
+// A key is retired at these limits. That keeps the search short, and makes absent keys common.
+const MAX_COMPLETED_CALLS = 30;
+const MAX_UNKNOWN_CALLS = 8;
+
+/** Random quorum operations of every kind, which compete for one key at a time. */
+export class Race {
+  #current = new History("race/0");
+  readonly #histories = [this.#current];
+
+  /** How many calls have this status, on all keys. */
+  count(status: Outcome["status"]): number {
+    return this.#histories.reduce((sum, history) => sum + history.count(status), 0);
+  }
+
+  /** Sends one operation through a node that is up. */
+  call(node: SimulatedNode, timeoutMs?: number): Promise<Outcome> {
+    const completed = this.#current.count("ok") + this.#current.count("refused");
+    if (completed >= MAX_COMPLETED_CALLS || this.#current.count("unknown") >= MAX_UNKNOWN_CALLS) {
+      this.#current = new History(`race/${this.#histories.length}`);
+      this.#histories.push(this.#current);
+    }
+    return this.#current.call(node, randomOperation(this.#current), timeoutMs);
+  }
+
+  /** @throws {InvariantViolation} unless the history of every key is linearizable */
+  async verify(node: SimulatedNode): Promise<void> {
+    await Promise.all(this.#histories.map((history) => history.verify(node)));
+  }
+}
+
+function randomOperation({ lastVersion }: History): Operation {
+  // Large random numbers tell the effects of the calls apart.
+  const value = randomInt(1_000_000);
+  const ifMatch = lastVersion || "0".repeat(19);
+
+  return pick<Operation>([
+    { kind: "read" },
+    { kind: "read" },
+    { kind: "write", value },
+    { kind: "write" },
+    { kind: "increment", by: value },
+    { kind: "increment", by: value },
+    { kind: "increment", by: value },
+    { kind: "write", value, ifNoneMatch: "*" },
+    { kind: "write", value, ifMatch },
+    { kind: "write", ifMatch },
+    { kind: "touch" },
+  ]);
+}

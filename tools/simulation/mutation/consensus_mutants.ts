@@ -1,0 +1,323 @@
+import type { Mutant } from "./mutants.ts";
+
+/** The mutants of single-key Paxos. */
+export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
+  // The steps of a round
+  "consensus: a create gets a fresh stamp": {
+    file: "replication/atomic/evaluate.ts",
+    original: "derivedVersion(ballotTime, entry.version)",
+    replacement:
+      "state?.value ? derivedVersion(ballotTime, entry.version) : withBallot(ballot, ballot)",
+    caughtBy: "write-during-create-deleted",
+  },
+  "consensus: a result is reported before its commit": {
+    file: "replication/atomic/proposer.ts",
+    original: "const acks = await replicateToQuorum(context, entry, required, signal);",
+    replacement:
+      "void replicateToQuorum(context, entry, required, signal); const acks = { responses: [], reachedQuorum: true };",
+    caughtBy: "contention",
+  },
+  "consensus: an accepted proposal is not adopted": {
+    file: "replication/atomic/proposer.ts",
+    original: "isUnfinished ? proposed : committed",
+    replacement: "committed",
+    caughtBy: "timeout-after-accept",
+  },
+  "consensus: a retry does not look for its own attempt": {
+    file: "replication/atomic/proposer.ts",
+    original: "ownAttempt && ownAttempts.get(ownAttempt.ballot)",
+    replacement: "undefined",
+    caughtBy: "contention",
+  },
+  "consensus: a proposal is stored as an entry": {
+    file: "replication/atomic/acceptor.ts",
+    original: "[toRegister(message)]",
+    replacement: "[toRegister(message), message.proposal?.entry ?? []].flat()",
+    caughtBy: "losing-proposal",
+  },
+  "consensus: a refusal does not write its entry back": {
+    file: "replication/atomic/proposer.ts",
+    original: "partialWrite !== undefined && isBuiltOn",
+    replacement: "false",
+    caughtBy: "refusal-from-partial-commit",
+  },
+  "consensus: a proposal does not write its entry back": {
+    file: "replication/atomic/proposer.ts",
+    original: "partialWrite !== undefined && !isBuiltOn",
+    replacement: "false",
+    caughtBy: "proposal-on-partial-write-returns",
+  },
+  "consensus: a state keeps its version when it is proposed again": {
+    file: "replication/atomic/evaluate.ts",
+    original: "withBallot(state.version, ballot)",
+    replacement: "state.version",
+    caughtBy: "overruled-proposal-returns",
+  },
+  "consensus: an uncovered proposal is removed": {
+    file: "replication/atomic/registers.ts",
+    original: "return isCovered(proposed, committed);",
+    replacement: "return true;",
+    caughtBy: "idle-registers",
+  },
+  "consensus: a young register is removed": {
+    file: "replication/atomic/registers.ts",
+    original: "BALLOT_LIFETIME_MS) - 2)",
+    replacement: "BALLOT_LIFETIME_MS) + 1)",
+    caughtBy: "accept-after-sweep",
+  },
+  "consensus: a refusal is reported without an Accept": {
+    file: "replication/atomic/proposer.ts",
+    original: "!hasChanges && !isUnfinished",
+    replacement: "!hasChanges",
+    caughtBy: "unfinished-proposal",
+  },
+
+  // Proposers
+  "consensus: the proposal with the lowest ballot is adopted": {
+    file: "replication/atomic/proposer.ts",
+    original: "b.acceptedBallot > a.acceptedBallot",
+    replacement: "b.acceptedBallot < a.acceptedBallot",
+    caughtBy: "contention",
+  },
+  "consensus: a proposal is adopted although a later write covers it": {
+    file: "replication/atomic/proposer.ts",
+    original: " && !isCovered(proposed, committed)",
+    replacement: "",
+    caughtBy: "contention",
+  },
+  "consensus: an overruled proposal is judged by its version alone": {
+    file: "replication/atomic/registers.ts",
+    original: " || ballotOf(version) > ballotOf(proposed.version)",
+    replacement: "",
+    caughtBy: "overruled-proposal-returns",
+  },
+  "consensus: a refused Accept is committed": {
+    file: "replication/atomic/proposer.ts",
+    original: "ballots.backOffIfOutbid(await poll({ key, ballot, proposal }))",
+    replacement: "poll({ key, ballot, proposal }).then(() => false)",
+    caughtBy: "contention",
+  },
+  "consensus: a proposal does not list the attempts that it builds on": {
+    file: "replication/atomic/proposer.ts",
+    original: "!isForgotten(attempt.ballot, ballot)",
+    replacement: "false",
+    caughtBy: "contention",
+  },
+  "consensus: a proposal lists a member's earlier attempts too": {
+    file: "replication/atomic/proposer.ts",
+    original: "memberId !== selfId",
+    replacement: "true",
+    caughtBy: "contention",
+  },
+  "consensus: a proposer retries although its attempt may be forgotten": {
+    file: "replication/atomic/proposer.ts",
+    original: "isForgotten(firstAttempt, ballot)",
+    replacement: "false",
+    caughtBy: "forgotten-attempt",
+  },
+  "consensus: a ballot need not exceed the stamps of the entry": {
+    file: "replication/atomic/proposer.ts",
+    original: 'latestStamp(entry?.version ?? ""),',
+    replacement: "",
+    caughtBy: "state-from-the-future",
+  },
+  "consensus: a slow proposer does not run ahead of its clock": {
+    file: "replication/atomic/proposer.ts",
+    original: "this.#now() + this.#leadMs",
+    replacement: "this.#now()",
+    caughtBy: "slow-proposer",
+  },
+  "consensus: proposers do not back off": {
+    file: "replication/atomic/proposer.ts",
+    original: "MAX_BACKOFF_MS = 500",
+    replacement: "MAX_BACKOFF_MS = 0",
+    caughtBy: "contention",
+  },
+  "consensus: a proposed command is reported as not applied": {
+    file: "replication/atomic/proposer.ts",
+    original: "markProposed(commands, results);",
+    replacement: "",
+    caughtBy: "timeout-after-accept",
+  },
+  "consensus: a command that was never proposed is reported as unknown": {
+    file: "replication/atomic/proposal_queue.ts",
+    original: "wasProposed: false",
+    replacement: "wasProposed: true",
+    caughtBy: "abandoned-command",
+  },
+  "consensus: an abandoned command is evaluated": {
+    file: "replication/atomic/evaluate.ts",
+    original: "signal.aborted || ",
+    replacement: "",
+    caughtBy: "abandoned-command",
+  },
+  "consensus: a batch ends when its first client gives up": {
+    file: "replication/atomic/proposal_queue.ts",
+    original: "aborted.length === commands.length",
+    replacement: "true",
+    caughtBy: "abandoned-command",
+  },
+  "consensus: the commands of a batch see the same state": {
+    file: "replication/atomic/evaluate.ts",
+    original: "stateForUpdate(entry, clock)",
+    replacement: "stateForUpdate(initial, clock)",
+    caughtBy: "rolling-restart",
+  },
+  "consensus: a precondition compares the ballot too": {
+    file: "replication/atomic/operations.ts",
+    original: "withoutBallot(live.version)",
+    replacement: "live.version",
+    caughtBy: "contention",
+  },
+  "consensus: a proposal inherits a short tombstone": {
+    file: "replication/atomic/evaluate.ts",
+    original: "shortTombstone: false,",
+    replacement: "",
+    caughtBy: "proposal-after-short-tombstone",
+  },
+  "consensus: a tombstone that is proposed again keeps its grace period": {
+    file: "replication/atomic/evaluate.ts",
+    original: "isLive(state, ballotTime) ? undefined : ballotTime",
+    replacement: "undefined",
+    caughtBy: "proposal-older-than-grace",
+  },
+
+  // Absent keys
+  "consensus: an absent key counts as deleted just now": {
+    file: "replication/coordinator/absent_key.ts",
+    original: "clock.earliest() - ABSENT_KEY_AGE_MS",
+    replacement: "clock.earliest()",
+    caughtBy: "write-during-create-absent",
+  },
+  "consensus: an absent key counts as deleted before a purged tombstone": {
+    file: "replication/coordinator/absent_key.ts",
+    original: "30 * 60_000",
+    replacement: "90 * 60_000",
+    caughtBy: "create-after-purge",
+  },
+  "consensus: an absent key is dated by the faster of two clocks": {
+    file: "replication/coordinator/absent_key.ts",
+    original: "clock.earliest()",
+    replacement: "clock.now()",
+    caughtBy: "write-during-create-fast-proposer",
+  },
+  "consensus: a first write is dated by the slower of two clocks": {
+    file: "replication/coordinator/absent_key.ts",
+    original: "clock.latest()",
+    replacement: "clock.now()",
+    caughtBy: "write-during-create-slow-writer",
+  },
+  "consensus: a first write does not wait for a second clock": {
+    file: "replication/coordinator/write.ts",
+    original: "await awaitSecondClock(map.clock, required, signal);",
+    replacement: "",
+    caughtBy: "write-during-create-slow-writer",
+  },
+  "consensus: a create does not wait for a second clock": {
+    file: "replication/atomic/proposer.ts",
+    original: "await awaitSecondClock(map.clock, required, signal);",
+    replacement: "",
+    caughtBy: "write-during-create-fast-proposer",
+  },
+
+  // Acceptors
+  "consensus: an acceptor reads its promise before it stores a proposal": {
+    file: "replication/atomic/acceptor.ts",
+    original: "await map.merge([toRegister(message)]);",
+    replacement:
+      'const before = await reader.read(promiseKey(key), "header"); await map.merge([toRegister(message)]); if (message.proposal && before?.version === ballot) return EMPTY_VOTE;',
+    caughtBy: "contention",
+  },
+  "consensus: an acceptor takes an expired ballot": {
+    file: "replication/atomic/acceptor.ts",
+    original: "clock.earliest() - BALLOT_LIFETIME_MS",
+    replacement: "0",
+    caughtBy: "accept-after-expiry",
+  },
+  "consensus: an acceptor judges ballots by the faster of two clocks": {
+    file: "replication/atomic/acceptor.ts",
+    original: "clock.earliest()",
+    replacement: "clock.now()",
+    caughtBy: "two-clocks-disagree",
+  },
+  "consensus: a draining partition votes": {
+    file: "replication/atomic/acceptor.ts",
+    original: "placement.states.isDraining(partitionOf(key))",
+    replacement: "false",
+    caughtBy: "votes-while-draining",
+  },
+  "consensus: a proposer counts its own vote although it is not in sync": {
+    file: "replication/atomic/proposer.ts",
+    original: "wasInSync && placement.states.isInSync(partition)",
+    replacement: "true",
+    caughtBy: "lost-registers",
+  },
+  "consensus: a proposer counts the vote of a peer that is not in sync": {
+    file: "replication/rpc/peer_channel.ts",
+    original: "{ vote, isInSync: inSync.has(partitionOf(key)) }",
+    replacement: "{ vote, isInSync: true }",
+    caughtBy: "lost-registers",
+  },
+
+  // Registers
+  "consensus: registers do not move with their partition": {
+    file: "replication/atomic/registers.ts",
+    original: " || !(await isObsolete(map, entry))",
+    replacement: "",
+    caughtBy: "proposal-during-rebalancing",
+  },
+  "consensus: anti-entropy brings removed registers back": {
+    file: "replication/atomic/registers.ts",
+    original: "!(await isObsolete(map, entry))",
+    replacement: "true",
+    caughtBy: "idle-registers",
+  },
+  "consensus: registers are never removed": {
+    file: "replication/atomic/register_sweeper.ts",
+    original: "await map.purge(obsolete.flat());",
+    replacement: "",
+    caughtBy: "idle-registers",
+  },
+  "consensus: a sweep does not finish an abandoned proposal": {
+    file: "replication/atomic/register_sweeper.ts",
+    original: "propose(this.#context, ownerOf(key), [], deadline)",
+    replacement: "Promise.resolve()",
+    caughtBy: "idle-registers",
+  },
+  "consensus: registers expire by an unconfirmed time": {
+    file: "replication/atomic/registers.ts",
+    original: "clock.confirmed()",
+    replacement: "clock.now()",
+    caughtBy: "unconfirmed-sweep",
+  },
+  "consensus: a sweep removes a register that has changed since": {
+    file: "store/versioned_map.ts",
+    original: 'current?.version === version ? "purge"',
+    replacement: 'current ? "purge"',
+    caughtBy: "promise-during-sweep",
+  },
+  "consensus: a read shows a ballot": {
+    file: "replication/coordinator/read.ts",
+    original: "live && toClientEntry(live)",
+    replacement: "live",
+    caughtBy: "invisible-registers",
+  },
+  "consensus: a list shows a ballot": {
+    file: "replication/coordinator/list.ts",
+    original: "...toClientEntry(entry)",
+    replacement: "...entry",
+    caughtBy: "invisible-registers",
+  },
+  "consensus: the change feed shows a ballot": {
+    file: "replication/change_feed.ts",
+    original: "toChange(toClientEntry(entry))",
+    replacement: "toChange(entry)",
+    caughtBy: "invisible-registers",
+  },
+  "consensus: registers count as keys": {
+    file: "store/model/header.ts",
+    original: " && !isInternalKey(record.key)",
+    replacement: "",
+    caughtBy: "invisible-registers",
+  },
+};
