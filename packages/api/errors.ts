@@ -65,9 +65,20 @@ type PeerErrorCode =
   | "overloaded"
   | "unavailable";
 
+/**
+ * Codes of `lock()`: `lock-held` if another holder kept the lock for the whole wait, and
+ * `lock-lost` as the reason of a lock's signal.
+ */
+type LockErrorCode = "lock-held" | "lock-lost";
+
 /** Every `code` that a {@linkcode DndError} can have. */
 export type DndErrorCode =
-  HttpErrorCode | ConnectionErrorCode | NodeErrorCode | StorageErrorCode | PeerErrorCode;
+  | HttpErrorCode
+  | ConnectionErrorCode
+  | LockErrorCode
+  | NodeErrorCode
+  | StorageErrorCode
+  | PeerErrorCode;
 
 /**
  * The effect of a failed write:

@@ -5,6 +5,7 @@ import type {
   EntriesOptions,
   IncrementOptions,
   ListOptions,
+  LockOptions,
   PatchOptions,
   Preconditions,
   PutOptions,
@@ -19,6 +20,7 @@ import type {
   Change,
   DeleteResult,
   Item,
+  Lock,
   Page,
   UpdateResult,
   WriteResult,
@@ -81,6 +83,25 @@ export interface KeyValue {
     options?: UpdateOptions,
   ): Promise<UpdateResult<T>>;
 
+  /**
+   * Acquires an exclusive lock, which is a lease that renews itself until it is released. It always
+   * uses a quorum. The wait outlasts failures of nodes, and waiters are served in no particular
+   * order. Nothing else may write the key.
+   *
+   * @throws {DndError} `lock-held` after `waitMs`, or the last failure if the lock was never seen
+   * to be held; `wrong-type` if the key has an ordinary value; `unreachable` if no node can be
+   * reached at the start; `invalid-argument`; `closed`
+   * @example
+   * ```ts
+   * import { createClient } from "@dnd/client";
+   *
+   * await using dnd = createClient({ urls: ["http://127.0.0.1:6080"] });
+   * await using lock = await dnd.lock("locks/report", { waitMs: 60_000 });
+   * await dnd.put("report", { token: lock.token }, { w: "quorum", signal: lock.signal });
+   * ```
+   */
+  lock(key: string, options?: LockOptions): Promise<Lock>;
+
   /** Deletes every key with a non-empty prefix and returns how many there were. Not atomic. */
   deletePrefix(prefix: string, options?: DeletePrefixOptions): Promise<number>;
 
@@ -109,7 +130,10 @@ export interface KeyValue {
    */
   ready(options?: CallOptions): Promise<void>;
 
-  /** Ends watches and pending calls. An embedded node stops, but remains a cluster member. */
+  /**
+   * Ends watches and pending calls. Locks that are still held abort their signals, and expire after
+   * their TTL. An embedded node stops, but remains a cluster member.
+   */
   close(): Promise<void>;
 
   /** Calls `close()` at the end of an `await using` block. */

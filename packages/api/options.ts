@@ -82,6 +82,20 @@ export interface UpdateOptions
   ttlMs?: number;
 }
 
+/** Options for `lock()`. */
+export interface LockOptions {
+  /**
+   * How long the lock outlives a holder that has stopped renewing it, in milliseconds. At least
+   * 100. A third of it is the margin for the members' clocks, so below 6,000 the lock relies on
+   * their being synchronized. Default: 15,000.
+   */
+  ttlMs?: number;
+  /** How long to wait for the lock, in milliseconds. 0 tries once. Default: no limit. */
+  waitMs?: number;
+  /** Cancels the wait, which rejects with the signal's reason. It does not release the lock. */
+  signal?: AbortSignal;
+}
+
 /** Options for `deletePrefix()`. */
 export interface DeletePrefixOptions extends CallOptions {
   /** How many replicas must acknowledge each delete. Default: `one`. */

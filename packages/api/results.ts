@@ -1,3 +1,4 @@
+/// <reference lib="esnext.disposable" preserve="true" />
 import type { DndErrorCode, WriteOutcome } from "./errors.ts";
 
 /** The result of a successful write. */
@@ -24,6 +25,28 @@ export interface UpdateResult<T = unknown> extends WriteResult {
   value: T;
   /** When the key expires, in milliseconds since the Unix epoch. Absent if it has no TTL. */
   expiresAt?: number;
+}
+
+/** A lock that `lock()` has acquired. It renews itself, and keeps the process alive meanwhile. */
+export interface Lock {
+  /**
+   * The fencing token. It compares, as a string, greater for each later holder of the key. A
+   * protected resource should refuse a token that is less than one it has already seen.
+   */
+  readonly token: string;
+  /**
+   * Aborts before the lock can have passed to another holder. The reason has the code `lock-lost`
+   * if the lock could not be renewed, and `closed` if the client or node was closed. After
+   * `release()`, it is an `AbortError`.
+   */
+  readonly signal: AbortSignal;
+  /**
+   * Aborts `signal` and frees the lock, unless it has passed to another holder. It can be called
+   * repeatedly, and never rejects: a lock that cannot be freed expires after its TTL.
+   */
+  readonly release: () => Promise<void>;
+  /** Calls `release()` at the end of an `await using` block. */
+  [Symbol.asyncDispose](): Promise<void>;
 }
 
 /** A key with its metadata and, if requested, its value. */

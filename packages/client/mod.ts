@@ -40,6 +40,8 @@ export type {
   KeyDiagnostics,
   KeyValue,
   ListOptions,
+  Lock,
+  LockOptions,
   Member,
   Page,
   PatchOptions,

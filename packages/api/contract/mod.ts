@@ -9,6 +9,7 @@ import type { KeyValue } from "../key_value.ts";
 import { assertRejectsWith } from "./assertions.ts";
 import { describeBatches } from "./batches.ts";
 import { describeKeys, describeListing } from "./keys.ts";
+import { describeLocks } from "./locks.ts";
 import { describeIncrement, describePatch, describeUpdate } from "./updates.ts";
 import { describeValues } from "./values.ts";
 import { describeWatches } from "./watches.ts";
@@ -41,13 +42,16 @@ export function keyValueContract(name: string, open: () => Promise<KeyValue>): v
     describeIncrement(subject);
     describePatch(subject);
     describeUpdate(subject);
+    describeLocks(subject);
     describeListing(subject);
     describeBatches(subject);
     describeWatches(subject);
 
     // These tests close the shared instance, so they must come last.
     describe("close()", () => {
-      it("ends open watches", async () => {
+      it("ends open watches, locks and waits for locks", async () => {
+        const lock = await dnd.lock("lock/closed", { ttlMs: 600_000 });
+        const waiting = assertRejectsWith(dnd.lock("lock/closed"), "closed");
         const nextChange = dnd.watch({ key: "never-written" }).next();
         // A round trip gives the watch time to connect.
         await dnd.list();
@@ -55,6 +59,9 @@ export function keyValueContract(name: string, open: () => Promise<KeyValue>): v
         await dnd.close();
 
         assert.equal((await nextChange).done, true);
+        assert.throws(() => lock.signal.throwIfAborted(), { code: "closed" });
+        await waiting;
+        await lock.release();
       });
 
       it("makes later calls fail", async () => {
@@ -62,6 +69,7 @@ export function keyValueContract(name: string, open: () => Promise<KeyValue>): v
 
         await assertRejectsWith(dnd.get("a"), "closed");
         await assertRejectsWith(dnd.put("a", 1), "closed");
+        await assertRejectsWith(dnd.lock("a"), "closed");
       });
     });
   });

@@ -23,7 +23,7 @@ import {
   writeEtag,
   type WriteOptions,
 } from "@dnd/api";
-import { runUpdate } from "@dnd/async";
+import { acquireLock, runUpdate } from "@dnd/async";
 import { encodeOperation, sendAsBatch, sendBatch } from "./batch.ts";
 import { consistencyQuery } from "./consistency.ts";
 import {
@@ -169,6 +169,8 @@ export function createKeyValueApi(transport: Transport): KeyValueApi {
       const { timeoutMs = transport.defaultTimeoutMs } = options;
       return runUpdate({ key, store: api, write }, fn, { ...options, timeoutMs });
     },
+
+    lock: (key, options) => acquireLock({ key, store: api, closing: transport.closing }, options),
 
     deletePrefix: (prefix, options) => deletePrefix(transport, prefix, options),
 

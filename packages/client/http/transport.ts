@@ -47,6 +47,11 @@ export class Transport {
     return this.#options.timeoutMs;
   }
 
+  /** Aborts when the transport closes. */
+  get closing(): AbortSignal {
+    return this.#closing.signal;
+  }
+
   get isClosed(): boolean {
     return this.#closing.signal.aborted;
   }

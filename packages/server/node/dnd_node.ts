@@ -8,7 +8,7 @@ import {
   encodePatch,
   encodeValue,
 } from "@dnd/api";
-import { runUpdate } from "@dnd/async";
+import { acquireLock, runUpdate } from "@dnd/async";
 import type { WriteResult } from "@dnd/replication";
 import pLimit from "p-limit";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
@@ -70,6 +70,8 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   readonly #http: HttpApi;
   /** A slow reload must not restore the credentials that a later one has revoked. */
   readonly #reloadQueue = pLimit(1);
+  /** Aborts when the node starts to close, which ends its locks. */
+  readonly #shutdown = new AbortController();
   #closing: Promise<void> | undefined;
   #resolveClosed: ((reason?: DndError) => void) | undefined;
 
@@ -196,6 +198,10 @@ export class DndNode implements client.KeyValue, client.AdminApi {
 
     const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
     return runUpdate({ key, store: this, write }, fn, { ...options, timeoutMs });
+  }
+
+  lock(key: string, options?: client.LockOptions): Promise<client.Lock> {
+    return acquireLock({ key, store: this, closing: this.#shutdown.signal }, options);
   }
 
   /** Deletes all keys with a prefix. `timeoutMs` applies to each batch of up to 1,000 keys. */
@@ -347,6 +353,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   }
 
   async #close(reason?: DndError): Promise<void> {
+    this.#shutdown.abort();
     this.#changes.close();
     await this.#http.close();
     await this.#core.close();

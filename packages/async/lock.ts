@@ -1,0 +1,143 @@
+// The lock behind `lock()`, shared by the HTTP client and the embedded node. A lock is a key with a
+// TTL, whose value names its holder. Every write of it is conditional and at `quorum`, so consensus
+// puts them in a single order:
+//
+//     acquire   put if the key is absent
+//     renew     put if the key has the version that the holder knows
+//     release   delete on the same condition
+//
+// Each write derives its version from the state before it, even from an expired or deleted one. The
+// version of the acquiring write is therefore a fencing token (the "sequencer" of Burrows, "The
+// Chubby Lock Service", 2006, section 2.4).
+//
+// A write whose outcome is unknown needs no special case. The next attempt reads the key, and if it
+// finds its own holder id, it continues from that version. A write that takes effect after its
+// caller has given up carries a TTL like any other, and so delays others by at most that.
+//
+// This file acquires a lock, and lease.ts keeps it.
+import { DndError, hasCode, invalidArgument, type Lock, type LockOptions } from "@dnd/api";
+import { MAX_TIMEOUT_MS, withTimeout } from "./deadline.ts";
+import { sleep } from "./delay.ts";
+import { Lease, leaseEnd } from "./lease.ts";
+import { closedError, isTransient, LockRecord, type LockTarget } from "./lock_record.ts";
+
+const DEFAULT_TTL_MS = 15_000;
+
+/** A shorter lease would be over before a consensus round has confirmed it. */
+const MIN_TTL_MS = 100;
+
+const INITIAL_POLL_WINDOW_MS = 20;
+const MAX_POLL_WINDOW_MS = 300;
+
+/** How many attempts may follow the end of the wait, to settle a write that is in doubt. */
+const MAX_OVERTIME_ATTEMPTS = 2;
+
+/** Waits for a lock, and starts to renew it. See `KeyValue.lock()` for the options and errors. */
+export async function acquireLock(target: LockTarget, options: LockOptions = {}): Promise<Lock> {
+  const { ttlMs, waitMs, signal } = checkOptions(options);
+  signal?.throwIfAborted();
+
+  const record = new LockRecord(target, ttlMs);
+  const acquisition = waitForLock(record, { waitMs, signal });
+  try {
+    const sentAt = await withTimeout(acquisition, { signal });
+    return new Lease(record, sentAt);
+  } catch (error) {
+    // A write that is in flight is left to finish, because only then can it be undone.
+    const undo = () => record.remove();
+    void acquisition.then(undo, undo);
+    throw error;
+  }
+}
+
+/** Polls until the lock is acquired, and returns when the acquiring write was sent. */
+async function waitForLock(
+  record: LockRecord,
+  { waitMs, signal }: { waitMs: number; signal: AbortSignal | undefined },
+): Promise<number> {
+  const { key, closing } = record.target;
+  const waitEndsAt = performance.now() + waitMs;
+  let windowMs = INITIAL_POLL_WINDOW_MS;
+  let overtimeAttempts = 0;
+  let wasHeld = false;
+  let failure: unknown;
+
+  for (let attempt = 1; ; attempt++) {
+    signal?.throwIfAborted();
+    if (closing.aborted) {
+      throw closedError(key);
+    }
+
+    try {
+      const sentAt = await tryLock(record, signal);
+      if (sentAt !== undefined) {
+        return sentAt;
+      }
+      wasHeld = true;
+    } catch (error) {
+      // Waiting would hide a wrong URL forever.
+      const isMisconfigured = attempt === 1 && hasCode(error, "unreachable") && !record.mayBeOwned;
+      if (isMisconfigured || !isTransient(error)) {
+        throw error;
+      }
+      failure = error;
+    }
+
+    const remainingMs = waitEndsAt - performance.now();
+    if (remainingMs > 0) {
+      const delayMs = (windowMs * (1 + Math.random())) / 2;
+      await sleep(Math.min(delayMs, remainingMs), signal, closing);
+      windowMs = Math.min(2 * windowMs, MAX_POLL_WINDOW_MS);
+    } else if (!record.mayBeOwned || ++overtimeAttempts > MAX_OVERTIME_ATTEMPTS) {
+      const message = `Cannot lock ${JSON.stringify(key)}: another holder has it`;
+      throw wasHeld ? new DndError("lock-held", message, { cause: failure }) : failure;
+    }
+  }
+}
+
+/**
+ * Returns when the acquiring write was sent, or undefined if another holder has the lock. It reads
+ * first, so that waiters neither write to disk nor compete with the holder's renewals.
+ */
+async function tryLock(
+  record: LockRecord,
+  signal: AbortSignal | undefined,
+): Promise<number | undefined> {
+  const key = JSON.stringify(record.target.key);
+
+  const state = await record.read({ signal });
+  if (state === "not-a-lock") {
+    throw new DndError("wrong-type", `Cannot lock ${key}: the key has an ordinary value`);
+  }
+  if (state === "held") {
+    return undefined;
+  }
+
+  const sentAt = performance.now();
+  if (!(await record.write())) {
+    // Another waiter was faster, unless it was an earlier write of this one that arrived late.
+    const isOwnWrite = record.mayBeOwned && (await record.read({ signal })) === "owned";
+    return isOwnWrite ? tryLock(record, signal) : undefined;
+  }
+  if (performance.now() >= leaseEnd(sentAt, record.ttlMs)) {
+    const reason = `acquiring it took most of its TTL of ${record.ttlMs} ms`;
+    throw new DndError("timeout", `Cannot lock ${key}: ${reason}`);
+  }
+  return sentAt;
+}
+
+function checkOptions(options: LockOptions): LockOptions & { ttlMs: number; waitMs: number } {
+  if (typeof options !== "object" || options === null) {
+    throw invalidArgument(`Invalid options ${String(options)}: expected { ttlMs, waitMs, signal }`);
+  }
+
+  const { ttlMs = DEFAULT_TTL_MS, waitMs = Infinity, signal } = options;
+  if (!Number.isFinite(ttlMs) || ttlMs < MIN_TTL_MS || ttlMs > MAX_TIMEOUT_MS) {
+    const expected = `between ${MIN_TTL_MS} ms and 24 days`;
+    throw invalidArgument(`Invalid TTL of ${ttlMs} ms for a lock: expected ${expected}`);
+  }
+  if (typeof waitMs !== "number" || Number.isNaN(waitMs) || waitMs < 0) {
+    throw invalidArgument(`Invalid wait of ${waitMs} ms for a lock: expected 0 or more`);
+  }
+  return { ttlMs, waitMs, signal };
+}
