@@ -21,6 +21,7 @@ const EXIT_CODES = [
   ["2", "An argument, option, environment variable or file is invalid"],
   ["3", "No node could be reached"],
   ["4", "The request timed out, or the outcome of a write is unknown"],
+  ["126, 127", "The command of `dnd lock` is not executable, or does not exist"],
 ];
 
 interface OptionHelp {

@@ -53,7 +53,8 @@ function renderErrorCodes(): string {
     "## Errors",
     "An error response is an RFC 9457 problem document with one of the following codes. Codes " +
       "are stable, and messages are not. `@dnd/client` adds `unreachable` (no node could be " +
-      "reached) and `invalid-response` (the response did not come from a dnd node).",
+      "reached) and `invalid-response` (the response did not come from a dnd node). " +
+      "[Locks](locks.md) add `lock-held` and `lock-lost`.",
     table(["Status", "Codes"], rows),
   ]);
 }

@@ -11,10 +11,29 @@ export const ExitCode = {
   unreachable: 3,
   /** The request timed out, or a write may or may not have been applied. */
   unknownOutcome: 4,
+  /** The command of `dnd lock` is not executable. A shell uses the same code. */
+  cannotRun: 126,
+  /** The command of `dnd lock` does not exist. A shell uses the same code. */
+  notFound: 127,
 } as const;
+
+/** A failure for which the command has chosen the exit code. */
+export class CommandError extends Error {
+  readonly code: string;
+  readonly exitCode: number;
+
+  constructor({ code, message }: { code: string; message: string }, exitCode: number) {
+    super(message);
+    this.code = code;
+    this.exitCode = exitCode;
+  }
+}
 
 /** Returns the exit code for an error that ended a command. */
 export function exitCodeOf(error: Error): number {
+  if (error instanceof CommandError) {
+    return error.exitCode;
+  }
   if (!(error instanceof DndError) || error.code === "invalid-argument") {
     return ExitCode.usage;
   }

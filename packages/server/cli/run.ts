@@ -20,6 +20,7 @@ const COMMAND_MODULES: CommandModule[] = [
     names: ["get", "put", "set", "incr", "patch", "del", "delete", "rm", "ls", "list", "watch"],
     load: () => import("./commands/key_value.ts"),
   },
+  { names: ["lock"], load: () => import("./commands/lock.ts") },
   { names: ["status"], load: () => import("./commands/status.ts") },
   { names: ["ring", "explain"], load: () => import("./commands/placement.ts") },
   { names: ["members", "leave", "forget"], load: () => import("./commands/membership.ts") },
@@ -66,7 +67,8 @@ export async function run(args: readonly string[], options: RunOptions = {}): Pr
     }
 
     const message = formatError(error);
-    const isJson = args.includes("--json");
+    const ownArgs = args.includes("--") ? args.slice(0, args.indexOf("--")) : args;
+    const isJson = ownArgs.includes("--json");
     const line = isJson ? JSON.stringify({ ...error, message }) : `dnd: ${message}`;
     writeError(`${line}\n`);
     return exitCodeOf(error);

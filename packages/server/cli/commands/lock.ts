@@ -1,0 +1,110 @@
+import process from "node:process";
+import { DndError, type Lock, parseDuration } from "@dnd/api";
+import { withTimeout } from "@dnd/async";
+import { type Command, InvalidArgumentError } from "commander";
+import {
+  addClientCommand,
+  type ClientFlags,
+  createClientFromFlags,
+  parseDurationFlag,
+} from "../client_options.ts";
+import { CommandError, ExitCode } from "../exit_code.ts";
+import { exitCodeOfSignal, ProcessGroup } from "../process_group.ts";
+
+const DEFAULT_TTL_MS = 15_000;
+
+/** A lost lock is reported a third of its TTL early. The command gets half of that to exit. */
+const GRACE_SHARE = 1 / 6;
+
+const FORWARDED_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR2"] as const;
+
+interface LockFlags extends ClientFlags {
+  /** In milliseconds. */
+  ttl?: number;
+  /** In milliseconds. */
+  wait?: number;
+}
+
+/** Registers `dnd lock`. */
+export function register(program: Command): void {
+  addClientCommand(program, "lock <key> <command...>")
+    .description("run a command while holding a lock")
+    .usage("[options] <key> -- <command...>")
+    .option(
+      "--ttl <duration>",
+      "how long the lock outlives a crash (default: 15s)",
+      parseDurationFlag,
+    )
+    .option("--wait <duration>", "how long to wait; 0 tries once (default: no limit)", parseWait)
+    .addHelpText(
+      "after",
+      [
+        "\nThe command gets the fencing token in DND_LOCK_TOKEN, and its exit code is",
+        "returned. The exit code is 1 if the lock cannot be acquired, or if it is lost,",
+        "which stops the command.",
+        "\nExample: dnd lock locks/backup --wait 0 -- ./backup.sh",
+      ].join("\n"),
+    )
+    .action(runLocked);
+}
+
+async function runLocked(key: string, argv: string[], flags: LockFlags): Promise<void> {
+  const { ttl: ttlMs = DEFAULT_TTL_MS, wait: waitMs } = flags;
+  const interruption = new AbortController();
+  onSignals((name) => interruption.abort(name));
+
+  const { signal } = interruption;
+  const acquisition = createClientFromFlags(flags).lock(key, { ttlMs, waitMs, signal });
+  await using lock = await acquisition.catch((error) => failToAcquire(error, signal));
+  // Ctrl-Z would suspend the renewals, but not the command.
+  process.on("SIGTSTP", () => {});
+
+  using command = await startCommand(argv, lock);
+  onSignals((name) => command.kill(name));
+  // The wait fails only if the lock is lost, which is reported once the command has stopped.
+  await withTimeout(command.exited, { signal: lock.signal }).catch(() => {});
+
+  // An interrupted shell exits without its background jobs, which must not run on unprotected.
+  if (lock.signal.aborted || signal.aborted) {
+    await command.stop(ttlMs * GRACE_SHARE);
+  }
+  lock.signal.throwIfAborted();
+  process.exitCode = await command.exited;
+}
+
+function onSignals(listener: (name: NodeJS.Signals) => void): void {
+  for (const name of FORWARDED_SIGNALS) {
+    process.on(name, listener);
+  }
+}
+
+function failToAcquire(error: unknown, interruption: AbortSignal): never {
+  if (interruption.aborted) {
+    const signal = interruption.reason as NodeJS.Signals;
+    const message = `Stopped waiting for the lock: received ${signal}`;
+    throw new CommandError({ code: "interrupted", message }, exitCodeOfSignal(signal));
+  }
+
+  // Scripts must be able to rely on one code for "the command has not run".
+  const isFailure = error instanceof DndError && error.code !== "invalid-argument";
+  throw isFailure ? new CommandError(error, ExitCode.failure) : error;
+}
+
+async function startCommand(argv: string[], { token }: Lock): Promise<ProcessGroup> {
+  try {
+    return await ProcessGroup.start(argv, { ...process.env, DND_LOCK_TOKEN: token });
+  } catch (error) {
+    const { code = "" } = error as NodeJS.ErrnoException;
+    const isMissing = code === "ENOENT";
+    const message = `Cannot run ${JSON.stringify(argv[0])}: ${isMissing ? "not found" : code}`;
+    throw new CommandError({ code, message }, isMissing ? ExitCode.notFound : ExitCode.cannotRun);
+  }
+}
+
+function parseWait(text: string): number {
+  const waitMs = /^0+(?:ms|s|m|h|d)?$/.test(text) ? 0 : parseDuration(text);
+  if (waitMs === undefined) {
+    throw new InvalidArgumentError("Expected 0 or a duration, such as 90, 500ms or 15m.");
+  }
+  return waitMs;
+}

@@ -1,0 +1,106 @@
+import { once } from "node:events";
+import { setTimeout } from "node:timers/promises";
+import { expect } from "chai";
+import { createNode } from "../../node/create_node.ts";
+import type { DndNode } from "../../node/dnd_node.ts";
+import { type DndProcess, spawnDnd } from "../_test_utils.ts";
+
+/** The background job keeps standard output open, so `result` also waits until it has ended. */
+const ENDLESS_SCRIPT = "sleep 1000 & echo started; wait";
+
+describe("dnd lock @slow", () => {
+  let node: DndNode;
+
+  beforeEach(async () => {
+    node = await createNode({ http: {} });
+    await node.ready();
+  });
+  afterEach(() => node.close());
+
+  function lock(...args: string[]): DndProcess {
+    return spawnDnd("lock", "job", `--url=${node.httpAddress}`, ...args);
+  }
+
+  async function startScript(script: string, ...flags: string[]): Promise<DndProcess> {
+    const running = lock(...flags, "--", "sh", "-c", script);
+    await once(running.child.stdout, "data");
+    return running;
+  }
+
+  it("runs a command with the token, returns its exit code, and releases the lock", async () => {
+    const script = 'echo "$DND_LOCK_TOKEN"; read -r code; exit "$code"';
+    const { child, result } = await startScript(script, "--ttl=10m");
+    const held = await node.entry("job");
+
+    child.stdin.end("7\n");
+
+    expect(await result).to.deep.equal({ exitCode: 7, stdout: `${held?.version}\n`, stderr: "" });
+    expect(await node.get("job")).to.equal(undefined);
+  });
+
+  it("exits with 1 and runs nothing if the lock is held", async () => {
+    await node.lock("job", { ttlMs: 600_000 });
+
+    const { exitCode, stdout, stderr } = await lock("--wait=0", "--", "echo", "ran").result;
+
+    expect({ exitCode, stdout }).to.deep.equal({ exitCode: 1, stdout: "" });
+    expect(stderr).to.include("another holder has it");
+  });
+
+  it("exits with 1 if no node can be reached", async () => {
+    await node.close();
+
+    expect(await lock("--", "echo", "ran").result).to.include({ exitCode: 1, stdout: "" });
+  });
+
+  it("releases the lock if the command cannot be started", async () => {
+    const { exitCode, stderr } = await lock("--", "no-such-program").result;
+
+    expect(exitCode).to.equal(127);
+    expect(stderr).to.equal('dnd: Cannot run "no-such-program": not found\n');
+    expect(await node.get("job")).to.equal(undefined);
+  });
+
+  it("forwards a signal, and stops the remaining jobs before it releases the lock", async () => {
+    const { child, result } = await startScript(`trap "exit 9" INT; ${ENDLESS_SCRIPT}`);
+
+    child.kill("SIGINT");
+
+    expect(await result).to.include({ exitCode: 9 });
+    expect(await node.get("job")).to.equal(undefined);
+  });
+
+  it("stops waiting for the lock on a signal", async () => {
+    await node.lock("job", { ttlMs: 600_000 });
+    const { child, result } = lock("--", "echo", "ran");
+    while (!(await node.metrics()).includes('route="/kv/{key}"')) {
+      await setTimeout(20);
+    }
+
+    child.kill("SIGTERM");
+
+    expect(await result).to.include({ exitCode: 143, stdout: "" });
+  });
+
+  it("kills a command that ignores SIGTERM, and its children, if the lock is lost", async () => {
+    const { result } = await startScript(`trap "" TERM; ${ENDLESS_SCRIPT}`, "--ttl=3s");
+
+    await node.delete("job", { w: "quorum" });
+
+    const { exitCode, stderr } = await result;
+    expect(exitCode).to.equal(1);
+    expect(stderr).to.include('Lost the lock "job"');
+  });
+
+  it("takes the command with it if it is killed", async () => {
+    // Signals are forwarded only once the command is being watched.
+    const script = 'sleep 1000 & trap "echo watched" INT; echo started; wait; wait';
+    const { child, result } = await startScript(script);
+    child.kill("SIGINT");
+    await once(child.stdout, "data");
+
+    child.kill("SIGKILL");
+
+    expect(await result).to.include({ exitCode: null });
+  });
+});
