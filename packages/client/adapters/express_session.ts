@@ -2,6 +2,9 @@ import { callbackify } from "node:util";
 import { type Callback, ExpressStore, type SessionData } from "./express_store.ts";
 import { type SessionOptions, SessionStorage } from "./session_storage.ts";
 
+/** Only requests in progress need an expiry time. One that has lost it renews its session. */
+const MAX_REMEMBERED_EXPIRIES = 10_000;
+
 /**
  * A store for [express-session](https://github.com/expressjs/session). The constructor throws if
  * that package is not installed.
@@ -14,6 +17,8 @@ import { type SessionOptions, SessionStorage } from "./session_storage.ts";
  */
 export class DndStore extends ExpressStore {
   readonly #storage: SessionStorage;
+  /** When each recently loaded session expires, the least recently loaded first. */
+  readonly #expiries = new Map<string, number>();
 
   constructor(options: SessionOptions) {
     super();
@@ -21,19 +26,20 @@ export class DndStore extends ExpressStore {
   }
 
   get(id: string, callback: Callback<SessionData>): void {
-    callbackify(() => this.#storage.get<SessionData>(id))(callback);
+    callbackify(() => this.#load(id))(callback);
   }
 
   set(id: string, session: SessionData, callback: Callback = noop): void {
+    this.#expiries.delete(id);
     callbackify(() => this.#storage.set(id, session, cookieTtlMs(session)))(callback);
   }
 
-  /** Renews the TTL of an active session, and the expiry date of its stored cookie. */
+  /**
+   * Renews the TTL of an active session, and the expiry date of its stored cookie, unless that
+   * would move them by less than 5% of the session's lifetime and less than 5 minutes.
+   */
   touch(id: string, session: SessionData, callback: Callback = noop): void {
-    const changes = { cookie: { expires: session.cookie.expires || undefined } };
-
-    // An error is ignored instead of failing the request, since the next request touches again.
-    callbackify(() => this.#storage.renew(id, changes, cookieTtlMs(session)))(() => callback(null));
+    callbackify(() => this.#renewIfNeeded(id, session))(callback);
   }
 
   destroy(id: string, callback: Callback = noop): void {
@@ -53,6 +59,28 @@ export class DndStore extends ExpressStore {
   /** Deletes all sessions. */
   clear(callback: Callback = noop): void {
     callbackify(() => this.#storage.clear())(callback);
+  }
+
+  async #load(id: string): Promise<SessionData | undefined> {
+    const item = await this.#storage.get<SessionData>(id);
+
+    this.#expiries.delete(id);
+    if (item?.expiresAt !== undefined) {
+      this.#expiries.set(id, item.expiresAt);
+    }
+    if (this.#expiries.size > MAX_REMEMBERED_EXPIRIES) {
+      const [oldestId = ""] = this.#expiries.keys();
+      this.#expiries.delete(oldestId);
+    }
+    return item?.value;
+  }
+
+  async #renewIfNeeded(id: string, session: SessionData): Promise<void> {
+    const ttlMs = cookieTtlMs(session);
+    if (this.#storage.needsRenewal(this.#expiries.get(id), ttlMs)) {
+      const changes = { cookie: { expires: session.cookie.expires || undefined } };
+      await this.#storage.renew(id, changes, ttlMs);
+    }
   }
 }
 

@@ -1,11 +1,29 @@
 import { type SessionOptions, SessionStorage } from "./session_storage.ts";
 
+/** The last argument of each store method. `ctx` is the Koa context of the request. */
+export interface KoaStoreCall {
+  ctx?: object;
+}
+
 /** The external store interface of koa-session. */
 export interface KoaStore {
-  get(id: string): Promise<unknown>;
+  get(id: string, maxAge?: unknown, call?: KoaStoreCall): Promise<unknown>;
   /** `maxAge` is in milliseconds, or the string `"session"` for a browser-session cookie. */
-  set(id: string, session: unknown, maxAge?: unknown): Promise<void>;
-  destroy(id: string): Promise<void>;
+  set(id: string, session: unknown, maxAge?: unknown, call?: KoaStoreCall): Promise<void>;
+  destroy(id: string, call?: KoaStoreCall): Promise<void>;
+}
+
+/** The fields that koa-session adds to a session whose cookie has an expiry date. */
+interface SessionLifetime {
+  _expire?: number;
+  _maxAge?: number;
+}
+
+/** A session as a request has loaded it. */
+interface LoadedSession {
+  id: string;
+  content: string;
+  expiresAt: number | undefined;
 }
 
 /**
@@ -18,13 +36,42 @@ export interface KoaStore {
  */
 export function koaStore(options: SessionOptions): KoaStore {
   const storage = new SessionStorage(options);
+  // koa-session renews a session by saving it. Its `changed` flag is also false for a forced save,
+  // so only a comparison with what the request has loaded shows that nothing else has changed.
+  const loadedByRequest = new WeakMap<object, LoadedSession>();
 
   return {
-    get: (id) => storage.get(id),
-    set(id, session, maxAge) {
-      const ttlMs = typeof maxAge === "number" ? maxAge : undefined;
-      return storage.set(id, session, ttlMs);
+    async get(id, _maxAge, { ctx = {} } = {}) {
+      const item = await storage.get<SessionLifetime>(id);
+      if (item?.value) {
+        const expiresAt = item.value._expire ?? item.expiresAt;
+        loadedByRequest.set(ctx, { id, content: contentOf(item.value), expiresAt });
+      }
+      return item?.value;
     },
-    destroy: (id) => storage.destroy(id),
+
+    async set(id, session, maxAge, { ctx = {} } = {}) {
+      const ttlMs = typeof maxAge === "number" ? maxAge : undefined;
+      const loaded = loadedByRequest.get(ctx);
+      if (loaded?.id !== id || loaded.content !== contentOf(session as object)) {
+        loadedByRequest.delete(ctx);
+        return storage.set(id, session, ttlMs);
+      }
+
+      const { _expire, _maxAge } = session as SessionLifetime;
+      if (storage.needsRenewal(loaded.expiresAt, _maxAge)) {
+        await storage.renew(id, { _expire }, ttlMs);
+      }
+    },
+
+    destroy(id, { ctx = {} } = {}) {
+      loadedByRequest.delete(ctx);
+      return storage.destroy(id);
+    },
   };
+}
+
+/** Serializes a session without its expiry time. */
+function contentOf(session: object): string {
+  return JSON.stringify({ ...session, _expire: undefined });
 }

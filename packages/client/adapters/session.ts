@@ -5,5 +5,5 @@
  * @module
  */
 export { DndStore } from "./express_session.ts";
-export { type KoaStore, koaStore } from "./koa_session.ts";
+export { type KoaStore, type KoaStoreCall, koaStore } from "./koa_session.ts";
 export type { SessionOptions } from "./session_storage.ts";

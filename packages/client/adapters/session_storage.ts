@@ -1,4 +1,4 @@
-import type { ConsistencyLevel, KeyValue } from "@dnd/api";
+import type { ConsistencyLevel, Item, KeyValue } from "@dnd/api";
 import { storageKey } from "./storage_key.ts";
 
 const DEFAULT_PREFIX = "session/";
@@ -6,6 +6,10 @@ const DEFAULT_TTL_MS = 86_400_000;
 
 /** Short, because the response waits for the renewal, and the next request renews again. */
 const RENEWAL_TIMEOUT_MS = 2_000;
+
+/** A renewal costs a consensus round, so it must move the expiry by this share of the lifetime. */
+const RENEWAL_THRESHOLD_SHARE = 0.05;
+const MAX_RENEWAL_THRESHOLD_MS = 300_000;
 
 /** Options for the express-session and koa-session stores. */
 export interface SessionOptions {
@@ -37,8 +41,8 @@ export class SessionStorage {
     this.#consistency = options.consistency ?? "quorum";
   }
 
-  get<Session>(id: string): Promise<Session | undefined> {
-    return this.#client.get<Session>(this.#key(id), { r: this.#consistency });
+  get<Session>(id: string): Promise<Item<Session> | undefined> {
+    return this.#client.entry<Session>(this.#key(id), { r: this.#consistency });
   }
 
   async set(id: string, session: unknown, ttlMs?: number): Promise<void> {
@@ -50,17 +54,29 @@ export class SessionStorage {
   }
 
   /**
-   * Renews a session's TTL and merges `changes` into it. Its other fields are not rewritten, so
-   * this cannot undo a concurrent request's changes or logout.
+   * Whether a renewal would move an expiry time, in either direction, far enough to be worthwhile.
    *
-   * @throws {DndError} `precondition-failed` if the session is absent
+   * @param expiresAt in milliseconds since the Unix epoch, or undefined if it is not known
+   */
+  needsRenewal(expiresAt: number | undefined, lifetimeMs: number = this.#defaultTtlMs): boolean {
+    const thresholdMs = Math.min(lifetimeMs * RENEWAL_THRESHOLD_SHARE, MAX_RENEWAL_THRESHOLD_MS);
+    return expiresAt === undefined || Math.abs(Date.now() + lifetimeMs - expiresAt) > thresholdMs;
+  }
+
+  /**
+   * Renews a session's TTL and merges `changes` into it. Its other fields are not rewritten, so
+   * this cannot undo a concurrent request's changes or logout. It never rejects.
    */
   async renew(id: string, changes: object, ttlMs?: number): Promise<void> {
-    await this.#client.patch(this.#key(id), changes, {
-      ...this.#writeOptions(ttlMs),
-      ifMatch: "*",
-      timeoutMs: RENEWAL_TIMEOUT_MS,
-    });
+    try {
+      await this.#client.patch(this.#key(id), changes, {
+        ...this.#writeOptions(ttlMs),
+        ifMatch: "*",
+        timeoutMs: RENEWAL_TIMEOUT_MS,
+      });
+    } catch {
+      // Either the session has ended, or the next request renews it. Neither should fail this one.
+    }
   }
 
   async destroy(id: string): Promise<void> {

@@ -6,6 +6,7 @@ import { serveApp, type TestApp, useNode } from "./_test_utils.ts";
 
 const USER = "Jack";
 const COOKIE_MAX_AGE_MS = 60_000;
+const HOUR_MS = 3_600_000;
 
 type Middleware = ReturnType<typeof session>;
 type Request = Parameters<Middleware>[0] & { session: { user?: string } };
@@ -101,17 +102,35 @@ describe("DndStore", () => {
     const store = new DndStore({ client: fixture.client, ttlMs: 90_000 });
     using app = await startApp({ store, cookie: {} });
     const { cookie } = await app.get("/login");
+    await fixture.client.touch(String((await storedSession())?.key), { ttlMs: 900_000 });
 
     expect((await app.get("/", cookie)).body).to.equal(USER);
 
     expect((await storedSession())?.expiresAt).to.be.within(Date.now(), Date.now() + 90_000);
   });
 
+  it("renews a session only once 5% of its lifetime has passed", async () => {
+    using app = await startApp({ rolling: true, cookie: { maxAge: HOUR_MS } });
+    const { cookie } = await app.get("/login");
+    const key = String((await storedSession())?.key);
+
+    async function requestsOfTwoViews(remainingMs: number): Promise<string[]> {
+      await fixture.client.touch(key, { ttlMs: remainingMs });
+      fixture.requests = [];
+      await app.get("/", cookie);
+      await app.get("/", cookie);
+      return fixture.requests.map((request) => request.replace(/ .*/, ""));
+    }
+
+    expect(await requestsOfTwoViews(0.97 * HOUR_MS)).to.deep.equal(["GET", "GET"]);
+    expect(await requestsOfTwoViews(0.94 * HOUR_MS)).to.deep.equal(["GET", "PATCH", "GET"]);
+  });
+
   it("keeps a rolling session that is saved after its original expiry date", async () => {
     using app = await startApp({ rolling: true });
     const { cookie } = await app.get("/login");
     const key = String((await storedSession())?.key);
-    await fixture.client.patch(key, { cookie: { expires: new Date(0) } });
+    await fixture.client.patch(key, { cookie: { expires: new Date(0) } }, { ttlMs: 50_000 });
 
     await app.get("/", cookie);
     await app.get("/save", cookie);

@@ -5,9 +5,10 @@ import { createSession, type CreateSessionOptions } from "koa-session";
 import { serveApp, type TestApp, useNode } from "./_test_utils.ts";
 
 const USER = "Jack";
+const HOUR_MS = 3_600_000;
 
 interface SessionContext {
-  session: { user?: string; regenerate?(): Promise<void> } | null;
+  session: { user?: string; regenerate?(): Promise<void>; save?(): void } | null;
 }
 
 describe("koaStore()", () => {
@@ -25,6 +26,11 @@ describe("koaStore()", () => {
         context.session = null;
       } else if (context.path === "/regenerate") {
         await context.session?.regenerate?.();
+      } else if (context.path === "/rename" && context.session !== null) {
+        context.session.user = "Jill";
+        context.session.save?.();
+      } else if (context.path === "/concurrent-logout") {
+        await fixture.client.deletePrefix("session/");
       }
       context.body = context.session?.user ?? "";
     });
@@ -66,16 +72,46 @@ describe("koaStore()", () => {
     expect((await app.get("/", cookie)).body).to.equal(USER);
   });
 
-  it("renews a rolling session", async () => {
-    using app = await startApp({ rolling: true, maxAge: 60_000 });
+  /** Makes the stored session look as if it had been saved earlier. */
+  async function setRemainingLifetime(ttlMs: number): Promise<void> {
+    const [session] = await storedSessions();
+    await fixture.client.patch(String(session?.key), { _expire: Date.now() + ttlMs }, { ttlMs });
+  }
+
+  it("renews a rolling session only once 5% of its lifetime has passed", async () => {
+    using app = await startApp({ rolling: true, maxAge: HOUR_MS });
     const { cookie } = await app.get("/login");
-    const [before] = await storedSessions();
 
-    await app.get("/", cookie);
+    async function requestsOfTwoViews(remainingMs: number): Promise<string[]> {
+      await setRemainingLifetime(remainingMs);
+      fixture.requests = [];
+      await app.get("/", cookie);
+      await app.get("/", cookie);
+      return fixture.requests.map((request) => request.replace(/ .*/, ""));
+    }
 
-    const [after] = await storedSessions();
-    expect(after?.version).not.to.equal(before?.version);
-    expect(after?.expiresAt).to.be.at.least(Number(before?.expiresAt));
+    expect(await requestsOfTwoViews(0.97 * HOUR_MS)).to.deep.equal(["GET", "GET"]);
+    expect(await requestsOfTwoViews(0.94 * HOUR_MS)).to.deep.equal(["GET", "PATCH", "GET"]);
+    expect((await storedSessions())[0]?.expiresAt).to.be.above(Date.now() + 0.95 * HOUR_MS);
+  });
+
+  it("does not undo a concurrent logout by renewing a rolling session", async () => {
+    using app = await startApp({ rolling: true, maxAge: HOUR_MS });
+    const { cookie } = await app.get("/login");
+    await setRemainingLifetime(HOUR_MS / 2);
+
+    expect((await app.get("/concurrent-logout", cookie)).body).to.equal(USER);
+
+    expect(await storedSessions()).to.deep.equal([]);
+  });
+
+  it("stores a change that the application saves explicitly", async () => {
+    using app = await startApp({ rolling: true, maxAge: HOUR_MS });
+    const { cookie } = await app.get("/login");
+
+    await app.get("/rename", cookie);
+
+    expect((await app.get("/", cookie)).body).to.equal("Jill");
   });
 
   it("invalidates the old id of a regenerated session", async () => {
