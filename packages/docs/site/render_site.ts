@@ -7,6 +7,7 @@ import type { SearchEntry } from "./search.ts";
 const PAGE_NAMES = [
   "getting_started.md",
   "guide.md",
+  "locks.md",
   "embedding.md",
   "integrations.md",
   "deployment.md",
