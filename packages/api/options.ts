@@ -26,8 +26,8 @@ export interface ReadOptions extends CallOptions {
 
 /**
  * Makes a write conditional. If a condition does not hold, the write fails with the code
- * `precondition-failed`. A conditional write is not a lock: during a network partition, each side
- * can accept one.
+ * `precondition-failed`. At `w: "quorum"` and above, only one of two competing writes succeeds. At
+ * `w: "one"`, each side of a network partition can accept one.
  */
 export interface Preconditions {
   /** Writes only if the key has this version. With `*`, writes only if the key exists. */
