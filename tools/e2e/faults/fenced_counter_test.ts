@@ -1,6 +1,7 @@
 // Processes take turns at a counter that has no atomic increment, so only the lock keeps them from
 // losing updates. The counter lives in this process, and checks their fencing tokens.
 import { type ChildProcess, fork } from "node:child_process";
+import { createClient } from "@dnd/client";
 import { type NodeProcess, startCluster, waitUntil, waitUntilSettled } from "@dnd/harness";
 import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
@@ -123,6 +124,23 @@ describe("A counter that is protected by a lock", function () {
     first.resume();
     await waitUntilSettled(nodes);
     await waitForNewHolders(3);
+  });
+
+  it("leaves a lock with its holder if the holder's coordinator is paused", async () => {
+    await using dnd = createClient({ urls: nodes.map(({ url }) => url) });
+    const lock = await dnd.lock("locks/other");
+
+    first.pause();
+    const readLock = () => second.client.entry("locks/other", { r: "quorum" });
+    const before = await readLock();
+    await waitUntil("the lock has changed", async () => {
+      return (await readLock())?.version !== before?.version;
+    });
+
+    first.resume();
+    expect(lock.signal.aborted).to.equal(false);
+    await lock.release();
+    await waitUntilSettled(nodes);
   });
 
   it("passes on while a node is killed, and after it has restarted", async () => {
