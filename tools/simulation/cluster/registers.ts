@@ -7,7 +7,7 @@ import type { SimulatedCluster } from "./cluster.ts";
 import type { SimulatedNode } from "./node.ts";
 
 /** Every register has expired after this long. */
-const REGISTER_EXPIRY_MS = 16 * MINUTE_MS;
+export const REGISTER_EXPIRY_MS: number = 16 * MINUTE_MS;
 
 /** Checks a record that a client has received, and returns it. */
 export function assertFitForClients<T extends KeyVersion>(record: T): T {

@@ -14,8 +14,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/atomic/proposer.ts",
     original: "const acks = await replicateToQuorum(context, entry, required, signal);",
     replacement:
-      "void replicateToQuorum(context, entry, required, signal); const acks = { responses: [], reachedQuorum: true };",
-    caughtBy: "contention",
+      "void replicateToQuorum(context, entry, required, signal); const acks = { responses: Array(required).fill({ isInSync: true }), reachedQuorum: true };",
+    caughtBy: "slow-commit",
   },
   "consensus: an accepted proposal is not adopted": {
     file: "replication/atomic/proposer.ts",
@@ -131,7 +131,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/atomic/proposer.ts",
     original: "MAX_BACKOFF_MS = 500",
     replacement: "MAX_BACKOFF_MS = 0",
-    caughtBy: "contention",
+    caughtBy: "hot-key",
   },
   "consensus: a proposed command is reported as not applied": {
     file: "replication/atomic/proposer.ts",

@@ -8,12 +8,14 @@ import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { SimulatedDisk } from "../cluster/disk.ts";
 import type { Rpc } from "../cluster/network.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
+import { REGISTER_EXPIRY_MS } from "../cluster/registers.ts";
 import { chance, pick, randomInt } from "../prng.ts";
 import {
   DAY_MS,
   HOUR_MS,
   MINUTE_MS,
   SECOND_MS,
+  skipTime,
   sleep,
   waitUntil,
   YEAR_MS,
@@ -60,6 +62,12 @@ export class Nemesis {
     while (Date.now() < endsAt) {
       await sleep(randomInt(MAX_FAULT_INTERVAL_MS));
       await this.#injectFault();
+    }
+
+    // The nodes that can confirm the time remove their registers, while the others keep theirs.
+    if (chance(1 / 2)) {
+      skipTime(REGISTER_EXPIRY_MS);
+      await sleep(MAX_FAULT_INTERVAL_MS);
     }
   }
 

@@ -43,6 +43,17 @@ export const CONSENSUS_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    id: "hot-key",
+    title: "counts every increment once, and fails none, while all nodes compete for one key",
+    size: 8,
+    replicationFactor: 3,
+    async run({ nodes }) {
+      const counter = new SharedCounter();
+      await counter.incrementUntil(sleep(10 * SECOND_MS), nodes);
+      counter.verify();
+    },
+  },
+  {
     id: "contention-with-cut-link",
     title: "counts every increment once while two replicas cannot reach each other",
     size: 3,
@@ -138,6 +149,17 @@ export const CONSENSUS_SCENARIOS: readonly Scenario[] = [
       await stage.interrupt(proposer, create(1), { step: "write", reaching: [] });
       await stage.call(other, create(2));
       await stage.expect(other, READ, 1);
+    },
+  ),
+  interleaving(
+    "slow-commit",
+    "responds only once a quorum read would return the result",
+    async (stage, [first, , , proposer]) => {
+      const release = stage.hold("write", proposer);
+      const { outcome } = await stage.begin(proposer, INCREMENT);
+      await stage.call(first, READ);
+      release();
+      await outcome;
     },
   ),
   interleaving(

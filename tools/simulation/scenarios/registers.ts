@@ -97,9 +97,11 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
       await outdated.start();
       await sleep(2 * SECOND_MS);
 
-      await stage.call(damaged, INCREMENT, SECOND_MS);
-      await stage.call(outdated, INCREMENT, SECOND_MS);
-      invariant(stage.count("ok") === 0, "A replica without its registers completed a quorum");
+      await Promise.all([damaged, outdated, proposer].map((node) => stage.call(node, INCREMENT)));
+      invariant(
+        stage.count("not-applied") === 3,
+        "A replica without its registers completed a quorum",
+      );
 
       await intact.start();
       await sleep(5 * SECOND_MS);
@@ -229,8 +231,8 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
       resumeAntiEntropy();
 
       await first.replicator.touch(KEY, { w: "quorum", ttlMs: 2 * MINUTE_MS });
-      // The value expires, and then a short tombstone would be purged.
-      for (const durationMs of [3 * MINUTE_MS, 3 * HOUR_MS]) {
+      // The value and the registers expire, and then a short tombstone would be purged.
+      for (const durationMs of [20 * MINUTE_MS, 3 * HOUR_MS]) {
         skipTime(durationMs);
         await sleep(3 * SECOND_MS);
       }
@@ -239,14 +241,19 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
   ),
   interleaving(
     "proposal-older-than-grace",
-    "removes an abandoned proposal whose value has expired more than a grace period ago",
-    async (stage, [, , , proposer]) => {
+    "gives a full grace period to a proposal that is finished long after its value expired",
+    async (stage, [first, , , proposer]) => {
       stage.hold("write", proposer);
       const options = { w: "quorum", ttlMs: MINUTE_MS, signal: abortAfter(STEP_MS) } as const;
       await Promise.allSettled([put(proposer, { key: KEY, ifNoneMatch: "*", ...options })]);
 
       skipTime(8 * DAY_MS);
-      await sleep(5 * SECOND_MS);
+      await sleep(3 * SECOND_MS);
+      skipTime(2 * HOUR_MS);
+      await sleep(3 * SECOND_MS);
+
+      const tombstone = await first.map.reader.read(KEY, "header");
+      invariant(tombstone !== undefined, "The tombstone has not had its grace period");
       await assertRegistersDisappear(stage.cluster);
     },
   ),
