@@ -157,6 +157,14 @@ export class HttpServer {
   async close(): Promise<void> {
     this.#isClosing = true;
 
+    // A client would reuse the connection of a request in flight just as it is closed for being
+    // idle, and could not tell whether that next request was applied.
+    for (const response of this.#pendingResponses.values()) {
+      if (!response.headersSent) {
+        response.setHeader("Connection", "close");
+      }
+    }
+
     // Bypass `http.Server.close()`, which would drop idle keep-alive connections immediately.
     // On Bun, only that method releases the port.
     const base: net.Server = "bun" in process.versions ? this.#server : net.Server.prototype;
