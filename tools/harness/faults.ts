@@ -7,6 +7,8 @@ import { sample, shuffle } from "./random.ts";
 import { waitUntil } from "./wait.ts";
 
 const MIN_CLUSTER_SIZE = 3;
+/** Without a verdict from gossip, a node gives up on a peer only when an RPC times out. */
+const RPC_TIMEOUT_MS = 5000;
 
 /** A disturbance of a cluster with at least three nodes. */
 export interface Fault {
@@ -119,7 +121,7 @@ async function cutOneLink(cluster: Cluster, durationMs: number): Promise<string>
   const hosts = new Set(ends.map(({ host }) => host));
   const links = allLinks(cluster).filter(({ from, to }) => hosts.has(from) && hosts.has(to));
 
-  await cutLinks(cluster, { links, durationMs });
+  await cutLinks(cluster, { links, durationMs: RPC_TIMEOUT_MS + durationMs });
 
   return `cut the link between ${names(ends)}`;
 }

@@ -15,7 +15,7 @@ import { type Invocation, OPERATION_TYPES } from "./requests.ts";
 const WRITERS = 4;
 const READERS = 3;
 const PROBERS = 3;
-const RACERS = 2;
+const RACERS = 3;
 /** Bounds the checker's search. Each write also takes one of the 53 bits of a safe integer. */
 const WRITES_PER_KEY = 24;
 /** How many operations a writer sends in one request. More than one make a batch. */
@@ -30,7 +30,7 @@ const PROBE_SIZE_BYTES = 2000;
  */
 const TIMEOUT_FACTORS = [1, 4, 8, 8];
 /** Long enough for a coordinator to give up on an unreachable peer, and to try another way. */
-const RACE_TIMEOUT_MS = 2000;
+const RACE_TIMEOUT_MS = 3000;
 const INITIAL_LATENCY_MS = 200;
 const LATENCY_SMOOTHING = 0.02;
 const FAILURE_BACKOFF_MS = 10;
