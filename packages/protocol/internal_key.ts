@@ -3,7 +3,7 @@
 // anti-entropy carry it along. Clients can neither use such a key nor learn of it.
 
 /** Starts every internal key. U+FFFF is a noncharacter, which Unicode reserves for internal use. */
-export const INTERNAL_PREFIX = "\uffffinternal/";
+const INTERNAL_PREFIX = "\uffffinternal/";
 
 /**
  * Returns one of the internal keys of a client's key.

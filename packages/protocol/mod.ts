@@ -25,7 +25,7 @@ export {
   MAX_DATAGRAM_BYTES,
 } from "./datagram.ts";
 export { ChangeType, MemberState, ModifyStatus } from "./enums.ts";
-export { INTERNAL_PREFIX, internalKey, isInternalKey, ownerOf } from "./internal_key.ts";
+export { internalKey, isInternalKey, ownerOf } from "./internal_key.ts";
 export { KEY_BYTES, Keyring, type Psk } from "./keyring.ts";
 export type {
   Ack,

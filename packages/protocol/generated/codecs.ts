@@ -7676,12 +7676,19 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             Proposal.prototype.entry = null;
             Proposal.prototype.attempts = $util.emptyArray;
+            Proposal.prototype.hasStoredBase = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(Proposal.prototype, "_entry", {
                 get: $util.oneOfGetter($oneOfFields = ["entry"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Proposal.prototype, "_hasStoredBase", {
+                get: $util.oneOfGetter($oneOfFields = ["hasStoredBase"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -7697,6 +7704,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (message.attempts != null && message.attempts.length)
                     for (let i = 0; i < message.attempts.length; ++i)
                         $root.dnd.v1.Attempt.encode(message.attempts[i], writer.uint32(18).fork(), _depth + 1).ldelim();
+                if (message.hasStoredBase != null && $Object.hasOwnProperty.call(message, "hasStoredBase"))
+                    writer.uint32(24).bool(message.hasStoredBase);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7745,6 +7754,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.attempts.push($root.dnd.v1.Attempt.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            message.hasStoredBase = reader.bool();
+                            message._hasStoredBase = "hasStoredBase";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -7787,6 +7803,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.attempts[i] = $root.dnd.v1.Attempt.fromObject(object.attempts[i], _depth + 1);
                     }
                 }
+                if (object.hasStoredBase != null)
+                    message.hasStoredBase = $Boolean(object.hasStoredBase);
                 return message;
             };
 
@@ -7807,6 +7825,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let j = 0; j < message.attempts.length; ++j)
                         object.attempts[j] = $root.dnd.v1.Attempt.toObject(message.attempts[j], options, _depth + 1);
                 }
+                if (message.hasStoredBase != null && $Object.hasOwnProperty.call(message, "hasStoredBase"))
+                    object.hasStoredBase = message.hasStoredBase;
                 return object;
             };
 

@@ -2653,6 +2653,9 @@ export declare namespace dnd {
 
             /** For each member, its latest recent attempt whose operations this state includes. */
             attempts: dnd.v1.Attempt[];
+
+            /** Whether the state derives from an entry that a quorum has stored, and not from an absent key. */
+            hasStoredBase: (boolean|null);
         }
 
         namespace Proposal {
@@ -2665,6 +2668,9 @@ export declare namespace dnd {
 
                 /** For each member, its latest recent attempt whose operations this state includes. */
                 attempts?: dnd.v1.Attempt.$Properties[];
+
+                /** Whether the state derives from an entry that a quorum has stored, and not from an absent key. */
+                hasStoredBase?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -40,6 +40,10 @@ async function vote(
 ): Promise<Vote> {
   const { key, ballot } = message;
   const { reader, clock } = map;
+  const needsSpace = message.proposal?.entry?.value !== undefined;
+  if (needsSpace && (await map.disk.availableBytes({ allowsRecent: true })) === 0) {
+    return { ...EMPTY_VOTE, abstention: "the disk is full" };
+  }
   if (placement.states.isDraining(partitionOf(key))) {
     return { ...EMPTY_VOTE, abstention: "the partition is draining" };
   }

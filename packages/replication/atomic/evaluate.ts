@@ -37,7 +37,6 @@ export function evaluateAll(
   ballot: string,
   clock: Clock,
 ): Evaluated {
-  const ballotTime = versionTime(ballot);
   const initial = current ?? { key, version: absentVersion(clock) };
   let entry = underBallot(initial, ballot);
   let bytes = 0;
@@ -59,7 +58,7 @@ export function evaluateAll(
     const options = { ttlMs, keepTtl, replaces: state };
     entry = {
       ...createEntry({ key, value, contentType }, request.requestedAt, options),
-      version: derivedVersion(ballotTime, entry.version),
+      version: derivedVersion(clock.median(), entry.version),
     };
     return { ...result, entry };
   });

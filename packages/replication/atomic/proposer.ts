@@ -9,7 +9,7 @@
 //  4. Commit. The result is written as an ordinary entry, and only then reported.
 //
 // A higher ballot in step 1 or 3 means that another proposer has interfered. The round then starts
-// again.
+// again (see ballots.ts).
 //
 // Why this is linearizable:
 //
@@ -31,11 +31,10 @@
 // only a proposal, it commits that state under its own ballot first. Versions include the ballot,
 // so this supersedes whatever earlier attempts have left on a minority.
 import { DndError } from "@dnd/api";
-import { sleep } from "@dnd/async";
 import { type Attempt, type Entry, partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
-import { latestStamp, nextVersion, supersedes, versionTime } from "@dnd/store/replica";
+import type { VersionedMap } from "@dnd/store";
+import { supersedes, versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
-import { awaitSecondClock } from "../coordinator/absent_key.ts";
 import { awaitQuorum, requiredResponses } from "../coordinator/quorum.ts";
 import { newestRecord } from "../coordinator/read.ts";
 import { readRepair } from "../coordinator/read_repair.ts";
@@ -43,11 +42,9 @@ import { replicateToQuorum } from "../coordinator/replicate.ts";
 import { countAcks } from "../coordinator/write.ts";
 import type { VoteResponse } from "../rpc/peer_channel.ts";
 import { voteOnAll } from "./acceptor.ts";
+import { Ballots } from "./ballots.ts";
 import { type Command, type Evaluated, evaluateAll, isApplied } from "./evaluate.ts";
-import { BALLOT_LIFETIME_MS, isCovered } from "./registers.ts";
-
-/** Keeps one slow round, such as one that waited for a transfer, from delaying the next as much. */
-const MAX_BACKOFF_MS = 500;
+import { BALLOT_LIFETIME_MS, hasExpired, isCovered } from "./registers.ts";
 
 /** The outcome of some commands, all of which have taken effect or are known not to. */
 export interface Decided extends Evaluated {
@@ -64,6 +61,13 @@ interface Promises {
   /** The state in the proposal with the highest ballot, and the attempts that it includes. */
   proposed: Entry | undefined;
   attempts: Attempt[];
+  /** Whether that state derives from an entry, and not from an absent key. */
+  hasStoredBase: boolean;
+  /**
+   * Whether that entry, and whatever has replaced it, has expired and been purged since the
+   * proposal was abandoned. Finishing the proposal would bring an overwritten value back.
+   */
+  isOrphaned: boolean;
 }
 
 /**
@@ -84,7 +88,7 @@ export async function propose(
   const required = await requiredResponses(placement, "quorum", partitionOf(key), signal);
   const poll = (message: PaxosMessage) => pollQuorum(context, message, required, signal);
 
-  const ballots = new Ballots(() => map.clock.now());
+  const ballots = new Ballots(map.clock);
   /** The results of each attempt whose Accept was sent, by ballot, the oldest first. */
   const ownAttempts = new Map<string, Evaluated["results"]>();
 
@@ -100,12 +104,12 @@ export async function propose(
     if (await ballots.backOffIfOutbid(votes)) {
       continue;
     }
-    const { committed, isUnanimous, proposed, attempts } = summarize(votes);
+    const { committed, isUnanimous, proposed, attempts, hasStoredBase, isOrphaned } = summarize(
+      map,
+      votes,
+    );
     const isUnfinished = proposed !== undefined && !isCovered(proposed, committed);
-    const current = isUnfinished ? proposed : committed;
-    if (current === undefined) {
-      await awaitSecondClock(map.clock, required, signal);
-    }
+    const current = isUnfinished && !isOrphaned ? proposed : committed;
 
     // Nothing may be built on an entry, or be reported from it, that a later quorum could miss. An
     // entry that a proposal has been built on is safe to build on again.
@@ -138,7 +142,8 @@ export async function propose(
       ownAttempts.set(ballot, results);
       markProposed(commands, results);
     }
-    const proposal = { entry, attempts: included };
+    const isBaseStored = !isBuiltOn || (hasStoredBase && !isOrphaned);
+    const proposal = { entry, attempts: included, hasStoredBase: isBaseStored };
     if (await ballots.backOffIfOutbid(await poll({ key, ballot, proposal }))) {
       continue;
     }
@@ -150,50 +155,6 @@ export async function propose(
 
   const message = `Cannot update ${JSON.stringify(key)}: timed out competing with other updates`;
   throw new DndError("timeout", message);
-}
-
-/** Chooses the ballots of one proposer, and paces its retries. */
-class Ballots {
-  readonly #now: () => number;
-  #current = "";
-  #highestSeen: string | undefined;
-  /** How far the ballots of others are ahead of this clock. A slow clock would never win. */
-  #leadMs = 0;
-  #startedAt = 0;
-  #conflicts = 0;
-
-  constructor(now: () => number) {
-    this.#now = now;
-  }
-
-  next(): string {
-    this.#startedAt = performance.now();
-    this.#current = nextVersion(this.#now() + this.#leadMs, this.#highestSeen);
-    return this.#current;
-  }
-
-  /**
-   * Returns false if the votes are all in favour of the current ballot. Otherwise it waits for a
-   * random time, which grows with each conflict until the competing proposers take turns.
-   */
-  async backOffIfOutbid(votes: readonly Vote[]): Promise<boolean> {
-    // The ballot must also exceed the stamps of the state, or its result would sort before that.
-    const stamps = votes.flatMap(({ highestBallot, entry, accepted }) => [
-      highestBallot,
-      latestStamp(entry?.version ?? ""),
-      latestStamp(accepted?.entry?.version ?? ""),
-    ]);
-    const highest = stamps.reduce((a, b) => (a > b ? a : b));
-    if (highest <= this.#current) {
-      return false;
-    }
-
-    this.#highestSeen = highest;
-    this.#leadMs = Math.max(0, versionTime(highest) - this.#now());
-    const roundMs = Math.max(1, performance.now() - this.#startedAt);
-    await sleep(Math.random() * Math.min(2 * ++this.#conflicts * roundMs, MAX_BACKOFF_MS));
-    return true;
-  }
 }
 
 /** Sends a Prepare or an Accept to all replicas, and returns the votes of at least a quorum. */
@@ -233,12 +194,16 @@ function unlessAbstained(response: VoteResponse): VoteResponse {
   return response;
 }
 
-function summarize(votes: readonly Vote[]): Promises {
+function summarize(map: VersionedMap, votes: readonly Vote[]): Promises {
   const committed = newestRecord(votes.map(({ entry }) => ({ record: entry })));
   const isUnanimous =
     committed === undefined || !votes.some(({ entry }) => supersedes(committed, entry));
-  const { accepted } = votes.reduce((a, b) => (b.acceptedBallot > a.acceptedBallot ? b : a));
-  return { committed, isUnanimous, proposed: accepted?.entry, attempts: accepted?.attempts ?? [] };
+  const { accepted, acceptedBallot } = votes.reduce((a, b) =>
+    b.acceptedBallot > a.acceptedBallot ? b : a,
+  );
+  const { entry: proposed, attempts = [], hasStoredBase = false } = accepted ?? {};
+  const isOrphaned = hasStoredBase && committed === undefined && hasExpired(map, acceptedBallot);
+  return { committed, isUnanimous, proposed, attempts, hasStoredBase, isOrphaned };
 }
 
 /** Whether the proposals up to `ballot` may have stopped listing an attempt. */

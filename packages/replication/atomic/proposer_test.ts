@@ -1,5 +1,6 @@
-import { sleep } from "@dnd/async";
+import { Deadline, sleep } from "@dnd/async";
 import { decode, type Entry, partitionOf } from "@dnd/protocol";
+import { Clock } from "@dnd/store/replica";
 import { expect } from "chai";
 import {
   blackhole,
@@ -88,6 +89,26 @@ describe("A read-modify-write at quorum", () => {
     const counts = (await Promise.all(clients)).flat().sort((a, b) => a - b);
 
     expect(counts).to.deep.equal(Array.from({ length: 30 }, (_, index) => index + 1));
+  });
+
+  it("does not starve a proposer that is far from the replicas", async () => {
+    const { first, second, outsider } = roles;
+    cluster.network.intercept = ({ from }) => sleep(from === outsider.id ? 50 : 5);
+    let isContended = true;
+    const competitors = [first, second].map(async (node) => {
+      while (isContended) {
+        await increment(node);
+      }
+    });
+
+    try {
+      for (let count = 0; count < 5; count++) {
+        await increment(outsider, { signal: new Deadline({ timeoutMs: 3_000 }).signal });
+      }
+    } finally {
+      isContended = false;
+      await Promise.all(competitors);
+    }
   });
 
   it("has one winner while two replicas cannot reach each other", async () => {
@@ -209,6 +230,73 @@ describe("A read-modify-write at quorum", () => {
 
     expect((await Promise.all(cluster.nodes.map(registersOf))).flat()).to.deep.equal([]);
     expect(await increment(roles.second)).to.equal(2);
+  });
+
+  it("does not finish a proposal after the write that overruled it has been purged", async () => {
+    const { first, second } = roles;
+    const put = (text: string) => write(second, textEntry("k", text), { w: "quorum", ttlMs: 60_000, ...patiently() });
+    const { entry } = await put("first");
+    cluster.network.intercept = (rpc) => (isAccept(rpc) ? blackhole() : undefined);
+    await failureOf(replace(first, "abandoned", { ifMatch: entry.version, ...briefly() }));
+    cluster.network.intercept = () => {};
+    await sleep(10_000);
+    const { entry: overruling } = await put("second");
+    await sleep(3 * BALLOT_LIFETIME_MS);
+    await Promise.all(cluster.nodes.map(({ map }) => map.purge([overruling])));
+
+    await sweepAfter(0);
+    await sweepAfter(3);
+
+    expect(await quorumRead(second)).to.equal(undefined);
+    expect((await Promise.all(cluster.nodes.map(registersOf))).flat()).to.deep.equal([]);
+  });
+
+  it("deletes conditionally while all disks are full", async () => {
+    await increment(roles.first, { w: "all" });
+    for (const { map } of cluster.nodes) {
+      map.disk.availableBytes = async () => 0;
+    }
+
+    const error = await failureOf(increment(roles.first, briefly()));
+    await readModifyWrite(roles.first, { key: "k", replace: {} }, { w: "quorum", ifMatch: "*", ...patiently() });
+
+    expect(error.message).to.include("the disk is full");
+    expect(await quorumRead(roles.second)).to.equal(undefined);
+  });
+
+  describe("through a node that has restarted with a wrong clock", () => {
+    /** The node learns the time of one peer only, and only after a moment. */
+    function restartClock(node: TestNode, skewMs: number): void {
+      const clock = new Clock({ wallClock: () => Date.now() + skewMs });
+      clock.setPeers(["peer", "down"]);
+      Object.assign(node.map, { clock });
+      setTimeout(() => clock.addSample("peer", { timeMs: Date.now(), sentAt: performance.now() }), 500);
+    }
+
+    const lock = (node: TestNode) => replace(node, node.id, { ifNoneMatch: "*", ttlMs: 15_000 });
+
+    it("does not take a lock that has expired only by that clock", async () => {
+      await lock(roles.first);
+      restartClock(roles.outsider, 60_000);
+
+      expect(await failureOf(lock(roles.outsider))).to.include({ code: "precondition-failed" });
+    });
+
+    it("does not create a lock that has expired by the other clocks", async () => {
+      restartClock(roles.outsider, -60_000);
+      await lock(roles.outsider);
+
+      expect(await failureOf(lock(roles.first))).to.include({ code: "precondition-failed" });
+    });
+
+    it("leaves no ballot from the future", async () => {
+      restartClock(roles.outsider, 365 * 86_400_000);
+      await increment(roles.outsider, { w: "all" });
+
+      await sweepAfter(3);
+
+      expect(await registersOf(roles.first)).to.deep.equal([]);
+    });
   });
 
   it("finishes an abandoned proposal before it removes the registers", async () => {

@@ -7,6 +7,7 @@ import { DndError } from "@dnd/api";
 import { ModifyStatus, partitionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
+import { awaitSecondClock } from "../coordinator/absent_key.ts";
 import { needsQuorum, requiredResponses } from "../coordinator/quorum.ts";
 import { queryQuorum } from "../coordinator/read.ts";
 import { replicateToQuorum } from "../coordinator/replicate.ts";
@@ -25,13 +26,18 @@ export async function readModifyWrite(
   const { map, placement } = context;
   const { w = "one", ttlMs, ifMatch, ifNoneMatch, signal } = options;
   const { key } = operation;
-  const requestedAt = Math.floor(map.clock.now());
+  const receivedAt = map.clock.now();
   const partition = partitionOf(key);
 
   // Reject invalid input here, where the client gets a precise error.
-  createEntry({ key, ...operation.replace }, requestedAt, { ttlMs });
+  createEntry({ key, ...operation.replace }, receivedAt, { ttlMs });
   const required = await requiredResponses(placement, w, partition, signal);
+  if (needsQuorum(w)) {
+    await awaitReplicasAndClocks(context, key, required, signal);
+  }
 
+  // Of two clocks that disagree, a lock must expire by neither before its TTL has passed.
+  const requestedAt = Math.floor(needsQuorum(w) ? map.clock.latest() : receivedAt);
   const request = {
     ...operation,
     ifMatch,
@@ -51,6 +57,22 @@ export async function readModifyWrite(
   return { entry: toClientEntry(entry), existed, acked, required, replicas };
 }
 
+/** Fails before the request has any effect if it needs more replicas than are up. */
+async function awaitReplicasAndClocks(
+  context: NodeContext,
+  key: string,
+  required: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const { map, placement } = context;
+  const majority = await requiredResponses(placement, "quorum", partitionOf(key), signal);
+  if (required > majority || map.clock.isAlone) {
+    await queryQuorum(context, key, "header", required, signal);
+    // Ballots and expiry go by the time, and this node's clock alone may be wrong.
+    await awaitSecondClock(map.clock, required, signal);
+  }
+}
+
 /** Requests of all levels share rounds, which wait for a majority. Each awaits the rest alone. */
 async function decideByConsensus(
   context: NodeContext & { proposals: ProposalQueue },
@@ -59,11 +81,6 @@ async function decideByConsensus(
   signal: AbortSignal,
 ): Promise<CommittedResult> {
   const { key } = request;
-  if (required > (await requiredResponses(context.placement, "quorum", partitionOf(key), signal))) {
-    // If too few replicas are up, the request fails here, before it has any effect.
-    await queryQuorum(context, key, "header", required, signal);
-  }
-
   const result = await context.proposals.submit(request, signal);
   if (result.status !== ModifyStatus.applied || result.acked >= required) {
     return result;

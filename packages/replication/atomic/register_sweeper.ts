@@ -58,8 +58,9 @@ export class RegisterSweeper {
   async #inspect(key: string, signal: AbortSignal): Promise<Pick<Entry, "key" | "version">[]> {
     const { map } = this.#context;
     const header = await map.reader.read(key, "header");
-    const register = header && hasExpired(map, header) && (await map.reader.read(key, "entry"));
-    if (!register || !hasExpired(map, register) || signal.aborted) {
+    const register =
+      header && hasExpired(map, header.version) && (await map.reader.read(key, "entry"));
+    if (!register || !hasExpired(map, register.version) || signal.aborted) {
       return [];
     }
     if (await isObsolete(map, register)) {

@@ -47,8 +47,8 @@ export function expiryHorizon({ clock }: VersionedMap): number {
   return (Math.floor(clock.confirmed() / BALLOT_LIFETIME_MS) - 2) * BALLOT_LIFETIME_MS;
 }
 
-export function hasExpired(map: VersionedMap, { version }: KeyVersion): boolean {
-  return versionTime(version) < expiryHorizon(map);
+export function hasExpired(map: VersionedMap, ballot: string): boolean {
+  return versionTime(ballot) < expiryHorizon(map);
 }
 
 /**
@@ -63,7 +63,7 @@ export function isCovered(proposed: KeyVersion, committed: KeyVersion | undefine
 
 /** Whether a replica can do without a register. */
 export async function isObsolete(map: VersionedMap, register: Entry): Promise<boolean> {
-  if (!hasExpired(map, register)) {
+  if (!hasExpired(map, register.version)) {
     return false;
   }
 

@@ -8,9 +8,9 @@ import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import { inSyncPartitionsOf } from "../rpc/peer_channel.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
+import { toClientEntry } from "./client_entry.ts";
 
 const MAX_PAGE_ENTRIES = 1000;
-import { toClientEntry } from "./client_entry.ts";
 
 /** Values are read from disk even if they are not returned, so that work is bounded too. */
 const MAX_SCANNED_BYTES = 64 * 1024 * 1024;

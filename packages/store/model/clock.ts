@@ -46,7 +46,8 @@ interface Sample {
 interface Verdict {
   decidedAt: number;
   correctionMs: number;
-  earliestCorrectionMs: number;
+  /** Exact, unlike the other two, which are 0 if they would be negligible. */
+  medianCorrectionMs: number;
   latestCorrectionMs: number;
   isConfirmed: boolean;
   /** Whether a peer has recently reported a different time. */
@@ -97,7 +98,7 @@ export class Clock extends EventEmitter<ClockEvents> {
     this.#verdict = {
       decidedAt: performance.now(),
       correctionMs: 0,
-      earliestCorrectionMs: 0,
+      medianCorrectionMs: 0,
       latestCorrectionMs: 0,
       isConfirmed: isTrusted,
       isDisputed: false,
@@ -143,7 +144,12 @@ export class Clock extends EventEmitter<ClockEvents> {
 
   /** Like `now`, but the earlier time where the members are evenly divided, as two can be. */
   earliest(): number {
-    return this.#read() + this.#verdict.earliestCorrectionMs;
+    return this.#read() + unlessNegligible(this.#verdict.medianCorrectionMs);
+  }
+
+  /** Like `earliest`, but corrected even for a small skew. The members agree on it more closely. */
+  median(): number {
+    return this.#read() + this.#verdict.medianCorrectionMs;
   }
 
   /** Like `now`, but the later time where the members are evenly divided. */
@@ -263,11 +269,10 @@ export class Clock extends EventEmitter<ClockEvents> {
     }
 
     const correctionMs = unlessNegligible(agreedOffsetMs - ownOffsetMs);
-    const earliestCorrectionMs = unlessNegligible(lower - ownOffsetMs);
     this.#verdict = {
       decidedAt,
       correctionMs,
-      earliestCorrectionMs,
+      medianCorrectionMs: lower - ownOffsetMs,
       latestCorrectionMs: unlessNegligible(upper - ownOffsetMs),
       isConfirmed,
       isDisputed,

@@ -2,7 +2,7 @@
 // happens here, so no other write can come between a mutation's decision and its effect.
 import { DndError } from "@dnd/api";
 import type { Entry, EntryHeader } from "@dnd/protocol";
-import { hasValue, headerOf, tombstoneOf } from "../model/header.ts";
+import { hasValue, headerOf, isCounted, tombstoneOf } from "../model/header.ts";
 import { applyExpiry, isDueForGc } from "../model/tombstone.ts";
 import type { KeyChange } from "./row_layout.ts";
 
@@ -33,7 +33,7 @@ export interface WriteGroupOptions {
   entries: ReadonlyMap<string, Entry>;
   /** Called for a key whose value is needed, but corrupted or missing. */
   onUnreadable: (key: string) => void;
-  /** Whether values must be rejected. Deletes are still accepted, because they free space. */
+  /** Whether values must be rejected. Deletes free space, and may need internal keys. */
   isDiskFull: boolean;
   /** The time up to which expired values and old tombstones may be discarded. */
   confirmedTime: number;
@@ -109,7 +109,7 @@ export class WriteGroup {
     const { isDiskFull, confirmedTime } = this.#options;
 
     const entry = applyExpiry(proposed, confirmedTime);
-    if (entry.value !== undefined && isDiskFull) {
+    if (isDiskFull && isCounted(entry)) {
       throw new DndError("storage-full", `Cannot store "${key}": the disk is full`);
     }
 

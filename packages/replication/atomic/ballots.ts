@@ -1,0 +1,58 @@
+// How a proposer chooses ballots and paces its retries. None of this affects safety.
+//
+// A ballot is a timestamp, so of two competing rounds the later one wins, and a proposer far from
+// the replicas would always lose to those nearby. A proposer that has been outbid therefore dates
+// its next ballot ahead, by more with each conflict. Until that time has come, the Prepares of the
+// others are refused without disturbing it, and they wait. The ballot acts as a short reservation,
+// and the proposer that has lost most often gets the longest.
+import { sleep } from "@dnd/async";
+import type { Vote } from "@dnd/protocol";
+import { type Clock, latestStamp, nextVersion, versionTime } from "@dnd/store/replica";
+
+const MAX_RESERVATION_MS = 1_000;
+
+/** The ballots of one proposer for one batch. */
+export class Ballots {
+  readonly #clock: Clock;
+  #current = "";
+  #highestSeen: string | undefined;
+  /** How far ahead of the time the next ballot is dated. */
+  #leadMs = 0;
+  #conflicts = 0;
+  #startedAt = 0;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  next(): string {
+    this.#startedAt = performance.now();
+    this.#current = nextVersion(this.#clock.median() + this.#leadMs, this.#highestSeen);
+    return this.#current;
+  }
+
+  /** Returns false if the votes are all in favour of the current ballot, and otherwise waits. */
+  async backOffIfOutbid(votes: readonly Vote[]): Promise<boolean> {
+    // The ballot must also exceed the stamps of the state, or its result would sort before that.
+    const stamps = votes.flatMap(({ highestBallot, entry, accepted }) => [
+      highestBallot,
+      latestStamp(entry?.version ?? ""),
+      latestStamp(accepted?.entry?.version ?? ""),
+    ]);
+    const highest = stamps.reduce((a, b) => (a > b ? a : b));
+    if (highest <= this.#current) {
+      return false;
+    }
+
+    this.#highestSeen = highest;
+    const roundMs = Math.max(1, performance.now() - this.#startedAt);
+    const reservationMs = Math.min((++this.#conflicts * roundMs) / 2, MAX_RESERVATION_MS);
+    const aheadMs = Math.max(0, versionTime(highest) - this.#clock.median());
+
+    // A stamp that is too far ahead to be a reservation comes from a wrong clock, and is followed.
+    const isReservation = aheadMs <= MAX_RESERVATION_MS;
+    this.#leadMs = isReservation ? reservationMs : aheadMs;
+    await sleep((isReservation ? aheadMs : 0) + Math.random() * roundMs);
+    return true;
+  }
+}
