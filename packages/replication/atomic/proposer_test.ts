@@ -234,7 +234,8 @@ describe("A read-modify-write at quorum", () => {
 
   it("does not finish a proposal after the write that overruled it has been purged", async () => {
     const { first, second } = roles;
-    const put = (text: string) => write(second, textEntry("k", text), { w: "quorum", ttlMs: 60_000, ...patiently() });
+    const put = (text: string) =>
+      write(second, textEntry("k", text), { w: "quorum", ttlMs: 60_000, ...patiently() });
     const { entry } = await put("first");
     cluster.network.intercept = (rpc) => (isAccept(rpc) ? blackhole() : undefined);
     await failureOf(replace(first, "abandoned", { ifMatch: entry.version, ...briefly() }));
@@ -258,7 +259,11 @@ describe("A read-modify-write at quorum", () => {
     }
 
     const error = await failureOf(increment(roles.first, briefly()));
-    await readModifyWrite(roles.first, { key: "k", replace: {} }, { w: "quorum", ifMatch: "*", ...patiently() });
+    await readModifyWrite(
+      roles.first,
+      { key: "k", replace: {} },
+      { w: "quorum", ifMatch: "*", ...patiently() },
+    );
 
     expect(error.message).to.include("the disk is full");
     expect(await quorumRead(roles.second)).to.equal(undefined);
@@ -270,7 +275,10 @@ describe("A read-modify-write at quorum", () => {
       const clock = new Clock({ wallClock: () => Date.now() + skewMs });
       clock.setPeers(["peer", "down"]);
       Object.assign(node.map, { clock });
-      setTimeout(() => clock.addSample("peer", { timeMs: Date.now(), sentAt: performance.now() }), 500);
+      setTimeout(
+        () => clock.addSample("peer", { timeMs: Date.now(), sentAt: performance.now() }),
+        500,
+      );
     }
 
     const lock = (node: TestNode) => replace(node, node.id, { ifNoneMatch: "*", ttlMs: 15_000 });

@@ -5,9 +5,9 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   // The steps of a round
   "consensus: a create gets a fresh stamp": {
     file: "replication/atomic/evaluate.ts",
-    original: "derivedVersion(ballotTime, entry.version)",
+    original: "derivedVersion(clock.median(), entry.version)",
     replacement:
-      "state?.value ? derivedVersion(ballotTime, entry.version) : withBallot(ballot, ballot)",
+      "state?.value ? derivedVersion(clock.median(), entry.version) : withBallot(ballot, ballot)",
     caughtBy: "write-during-create-deleted",
   },
   "consensus: a result is reported before its commit": {
@@ -19,7 +19,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: an accepted proposal is not adopted": {
     file: "replication/atomic/proposer.ts",
-    original: "isUnfinished ? proposed : committed",
+    original: "isUnfinished && !isOrphaned ? proposed : committed",
     replacement: "committed",
     caughtBy: "timeout-after-accept",
   },
@@ -116,21 +116,21 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "forgotten-attempt",
   },
   "consensus: a ballot need not exceed the stamps of the entry": {
-    file: "replication/atomic/proposer.ts",
+    file: "replication/atomic/ballots.ts",
     original: 'latestStamp(entry?.version ?? ""),',
     replacement: "",
     caughtBy: "state-from-the-future",
   },
-  "consensus: a slow proposer does not run ahead of its clock": {
-    file: "replication/atomic/proposer.ts",
-    original: "this.#now() + this.#leadMs",
-    replacement: "this.#now()",
+  "consensus: ballots go by a clock that is slightly behind": {
+    file: "store/model/clock.ts",
+    original: "this.#read() + this.#verdict.medianCorrectionMs;",
+    replacement: "this.earliest();",
     caughtBy: "slow-proposer",
   },
   "consensus: proposers do not back off": {
-    file: "replication/atomic/proposer.ts",
-    original: "MAX_BACKOFF_MS = 500",
-    replacement: "MAX_BACKOFF_MS = 0",
+    file: "replication/atomic/ballots.ts",
+    original: "(isReservation ? aheadMs : 0) + Math.random() * roundMs",
+    replacement: "0",
     caughtBy: "hot-key",
   },
   "consensus: a proposed command is reported as not applied": {
@@ -214,7 +214,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "write-during-create-slow-writer",
   },
   "consensus: a create does not wait for a second clock": {
-    file: "replication/atomic/proposer.ts",
+    file: "replication/atomic/read_modify_write.ts",
     original: "await awaitSecondClock(map.clock, required, signal);",
     replacement: "",
     caughtBy: "write-during-create-fast-proposer",
