@@ -55,7 +55,7 @@ async function vote(
   ]);
 
   // A higher promise may have expired and been removed. Checking last covers a pause in between.
-  // Removal never goes by the faster of two clocks, so that one need not refuse the other's ballots.
+  // Removal never goes by the faster of two clocks, so neither does this check.
   if (versionTime(ballot) < clock.earliest() - BALLOT_LIFETIME_MS) {
     return { ...EMPTY_VOTE, abstention: "the ballot has expired; check the members' clocks" };
   }

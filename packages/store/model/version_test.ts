@@ -31,10 +31,10 @@ describe("versionTime", () => {
 describe("isVersion", () => {
   const stamp = nextVersion(5_000);
 
-  it("accepts only one or two stamps", () => {
-    const acceptedCounts = [0, 1, 2, 3].filter((count) => isVersion(stamp.repeat(count)));
+  it("accepts only one to three stamps", () => {
+    const acceptedCounts = [0, 1, 2, 3, 4].filter((count) => isVersion(stamp.repeat(count)));
 
-    expect(acceptedCounts).to.deep.equal([1, 2]);
+    expect(acceptedCounts).to.deep.equal([1, 2, 3]);
   });
 
   it("rejects a far-future stamp in either position", () => {

@@ -61,7 +61,7 @@ export class SimulatedNetwork {
     this.#isolatedIds = new Set(nodes.map(({ id }) => id));
   }
 
-  /** Drops the RPCs between two nodes. Gossip reports both as alive, because it probes indirectly. */
+  /** Drops the RPCs between two nodes. Gossip probes indirectly, so both appear alive. */
   cutLink(first: Endpoint, second: Endpoint): void {
     const ends = [first.id, second.id];
     this.shouldDrop = ({ from, to }) => ends.includes(from) && ends.includes(to);
