@@ -169,11 +169,17 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "live.version",
     caughtBy: "contention",
   },
+  "consensus: a proposal is finished although its base has been purged": {
+    file: "replication/atomic/proposer.ts",
+    original: "isUnfinished && !isOrphaned",
+    replacement: "isUnfinished",
+    caughtBy: "proposal-after-expired-write",
+  },
   "consensus: a proposal inherits a short tombstone": {
     file: "replication/atomic/evaluate.ts",
     original: "shortTombstone: false,",
     replacement: "",
-    caughtBy: "proposal-after-short-tombstone",
+    caughtBy: "proposal-after-expired-touch",
   },
   "consensus: a tombstone that is proposed again keeps its grace period": {
     file: "replication/atomic/evaluate.ts",

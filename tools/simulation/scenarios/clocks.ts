@@ -74,6 +74,21 @@ export const CLOCK_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    id: "update-before-first-time",
+    title: "does not take a value as expired on a restarted node that has no peer's time yet",
+    size: 3,
+    async run({ network }, [wrong]) {
+      const counter = new Counter(KEY);
+      await counter.assertIncrements([wrong]);
+
+      const release = network.hold(({ name }) => name === "GetTime");
+      await restartWithOffset(wrong, HOUR_MS);
+      await sleep(3 * SECOND_MS);
+      setTimeout(release, SECOND_MS / 2);
+      await counter.assertIncrements([wrong]);
+    },
+  },
+  {
     id: "unconfirmed-expiry",
     title: "discards no value on a node that cannot have its wrong time confirmed",
     size: 3,

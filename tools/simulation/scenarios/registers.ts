@@ -220,24 +220,29 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
       await returnAfterSweep(stage.cluster, away);
     },
   ),
-  interleaving(
-    "proposal-after-short-tombstone",
-    "keeps an expired value's tombstone for as long as a proposal that it covers may return",
-    async (stage, [first, , away, proposer]) => {
-      await put(first, { key: KEY, w: "all", ttlMs: MINUTE_MS });
-      const resumeAntiEntropy = stage.holdAntiEntropy();
-      await stage.interrupt(proposer, { kind: "touch" }, { step: "accept", reaching: [away] });
-      await away.stop();
-      resumeAntiEntropy();
+  ...["touch", "write"].map((kind) =>
+    interleaving(
+      `proposal-after-expired-${kind}`,
+      `does not finish a proposal that returns after a later ${kind} has expired`,
+      async (stage, [first, , away, proposer]) => {
+        await put(first, { key: KEY, w: "all", ttlMs: MINUTE_MS });
+        const resumeAntiEntropy = stage.holdAntiEntropy();
+        await stage.interrupt(proposer, { kind: "touch" }, { step: "accept", reaching: [away] });
+        await away.stop();
+        resumeAntiEntropy();
 
-      await first.replicator.touch(KEY, { w: "quorum", ttlMs: 2 * MINUTE_MS });
-      // The value and the registers expire, and then a short tombstone would be purged.
-      for (const durationMs of [20 * MINUTE_MS, 3 * HOUR_MS]) {
-        skipTime(durationMs);
-        await sleep(3 * SECOND_MS);
-      }
-      await returnAfterSweep(stage.cluster, away);
-    },
+        const options = { w: "quorum", ttlMs: 2 * MINUTE_MS } as const;
+        await (kind === "touch"
+          ? first.replicator.touch(KEY, options)
+          : put(first, { key: KEY, ...options }));
+        // The value and the registers expire, and then a short tombstone would be purged.
+        for (const durationMs of [20 * MINUTE_MS, 3 * HOUR_MS]) {
+          skipTime(durationMs);
+          await sleep(3 * SECOND_MS);
+        }
+        await returnAfterSweep(stage.cluster, away);
+      },
+    ),
   ),
   interleaving(
     "proposal-older-than-grace",
