@@ -26,7 +26,13 @@ export { prependChecksum, verifyChecksum } from "./checksum.ts";
 export { Clock, type ClockEvents, type ClockOptions } from "./model/clock.ts";
 export { createEntry, type NewEntryOptions, supersedes } from "./model/entry.ts";
 export { hasValue, headerOf, type RecordForm, type Records } from "./model/header.ts";
-export { applyExpiry, isLive, stateForUpdate, TOMBSTONE_GRACE_MS } from "./model/tombstone.ts";
+export {
+  applyExpiry,
+  isDueForGc,
+  isLive,
+  stateForUpdate,
+  TOMBSTONE_GRACE_MS,
+} from "./model/tombstone.ts";
 export { checkEntry, checkKey } from "./model/validation.ts";
 export {
   ballotOf,

@@ -33,7 +33,7 @@
 import { DndError } from "@dnd/api";
 import { type Attempt, type Entry, partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { supersedes, versionTime } from "@dnd/store/replica";
+import { applyExpiry, isDueForGc, supersedes, versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { awaitQuorum, requiredResponses } from "../coordinator/quorum.ts";
 import { newestRecord } from "../coordinator/read.ts";
@@ -202,7 +202,11 @@ function summarize(map: VersionedMap, votes: readonly Vote[]): Promises {
     b.acceptedBallot > a.acceptedBallot ? b : a,
   );
   const { entry: proposed, attempts = [], hasStoredBase = false } = accepted ?? {};
-  const isOrphaned = hasStoredBase && committed === undefined && hasExpired(map, acceptedBallot);
+
+  // A replica that has been away still has the tombstone that the others have purged.
+  const now = map.clock.confirmed();
+  const isPurged = committed === undefined || isDueForGc(applyExpiry(committed, now), now);
+  const isOrphaned = hasStoredBase && isPurged && hasExpired(map, acceptedBallot);
   return { committed, isUnanimous, proposed, attempts, hasStoredBase, isOrphaned };
 }
 

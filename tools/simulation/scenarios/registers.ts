@@ -240,6 +240,9 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
           skipTime(durationMs);
           await sleep(3 * SECOND_MS);
         }
+        const isKept = (await first.map.reader.read(KEY, "header")) !== undefined;
+        invariant(isKept === (kind === "touch"), "Only a plain write may leave a short tombstone");
+
         await returnAfterSweep(stage.cluster, away);
       },
     ),
