@@ -1,5 +1,5 @@
 import type { Core } from "../node/core.ts";
-import type { ChangeLog } from "../services/change_log.ts";
+import type { ChangeLog } from "../services/watch/change_log.ts";
 import type { Metrics } from "../metrics/metrics.ts";
 import type { ResourceLimits } from "./limits/resource_limits.ts";
 import type { AccessControl } from "./middleware/auth.ts";

@@ -1,6 +1,7 @@
 import type { RequestListener } from "node:http";
 import type { SecureContextOptions } from "node:tls";
 import { DndError, invalidArgument } from "@dnd/api";
+import type Koa from "koa";
 import type { NodeSettings } from "../options.ts";
 import type { ApiContext } from "./api_context.ts";
 import { createApp, createMountableApi } from "./app.ts";
@@ -29,14 +30,28 @@ export class HttpApi {
   readonly #access = new AccessControl();
   #tls: SecureContextOptions | undefined;
   #context: ApiContext | undefined;
-  #listener: RequestListener = rejectWhileStarting;
+  #callback: ReturnType<Koa["callback"]> | undefined;
 
   constructor(settings: NodeSettings) {
     this.#settings = settings;
   }
 
   /** A request listener for any `node:http` server. */
-  readonly handler: RequestListener = (request, response) => this.#listener(request, response);
+  readonly handler: RequestListener = (request, response) => {
+    const { socket } = request;
+    if (socket.destroyed) {
+      // Node.js goes on parsing the pipelined requests that it has read from a closed connection.
+      return;
+    }
+
+    if (this.#callback === undefined) {
+      const error = new DndError("not-ready", "The node is still starting");
+      rejectConnection(socket, rawProblemResponse(error));
+    } else {
+      // Koa handles its own errors, so the promise never rejects.
+      void this.#callback(request, response);
+    }
+  };
 
   /**
    * Loads the token and TLS files and binds the ports.
@@ -63,16 +78,8 @@ export class HttpApi {
    * @internal The context refers to Koa's types, which the published declarations must not need.
    */
   serve(components: Omit<ApiContext, "access">): void {
-    const context = { ...components, access: this.#access };
-    this.#context = context;
-    const callback = createApp(context).callback();
-    this.#listener = (request, response) => {
-      // Node.js goes on parsing the pipelined requests that it has read from a closed connection.
-      if (!request.socket.destroyed) {
-        // Koa handles its own errors, so the promise never rejects.
-        void callback(request, response);
-      }
-    };
+    this.#context = { ...components, access: this.#access };
+    this.#callback = createApp(this.#context).callback();
   }
 
   /** Returns the API as middleware for another Koa app or router. Other requests pass through. */
@@ -139,10 +146,3 @@ export class HttpApi {
     return address;
   }
 }
-
-const rejectWhileStarting: RequestListener = ({ socket }) => {
-  rejectConnection(
-    socket,
-    rawProblemResponse(new DndError("not-ready", "The node is still starting")),
-  );
-};

@@ -4,7 +4,7 @@ import type * as client from "@dnd/api";
 import { encodePatch, encodeValue } from "@dnd/api";
 import type { ListedEntry, WriteResult } from "@dnd/replication";
 import type { Operation, OperationResult } from "../services/batch.ts";
-import type { WatchEvent } from "../services/watch_event.ts";
+import type { WatchEvent } from "../services/watch/watch_event.ts";
 import { toDecodedItem, toItem } from "../services/item.ts";
 
 /** The status of a successful delete, the only operation that reports `existed`. */

@@ -1,7 +1,7 @@
 import { HttpApi } from "../http/http_api.ts";
 import { ResourceLimits } from "../http/limits/resource_limits.ts";
 import { type Logger, type NodeOptions, resolveNodeOptions } from "../options.ts";
-import { ChangeLog } from "../services/change_log.ts";
+import { ChangeLog } from "../services/watch/change_log.ts";
 import { Metrics } from "../metrics/metrics.ts";
 import { reachableAddress } from "./addresses.ts";
 import type { Core } from "./core.ts";

@@ -14,7 +14,7 @@ import pLimit from "p-limit";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
 import { exportLines, importLines } from "../services/backup.ts";
 import { runBatch } from "../services/batch.ts";
-import type { ChangeLog } from "../services/change_log.ts";
+import type { ChangeLog } from "../services/watch/change_log.ts";
 import { describeCluster, forgetMember, joinCluster } from "../services/cluster.ts";
 import { DEFAULT_TIMEOUT_MS, withDeadline } from "../services/deadline.ts";
 import { explainKey } from "../services/explain.ts";
@@ -23,7 +23,7 @@ import { deletePrefix, listPage, scanEntries } from "../services/list.ts";
 import type { Metrics } from "../metrics/metrics.ts";
 import { describeRing, updateRing } from "../services/ring.ts";
 import { checkValueSize } from "../services/validation.ts";
-import { watchEvents } from "../services/watch.ts";
+import { watchEvents } from "../services/watch/watch.ts";
 import {
   toBatchResult,
   toChange,

@@ -2,10 +2,10 @@
 // https://html.spec.whatwg.org/multipage/server-sent-events.html.
 import { writeEtag } from "@dnd/api";
 import { z } from "zod";
-import type { ChangeLog } from "../../services/change_log.ts";
-import type { WatchEvent } from "../../services/watch_event.ts";
+import type { ChangeLog } from "../../services/watch/change_log.ts";
+import type { WatchEvent } from "../../services/watch/watch_event.ts";
 import { toWireItem } from "../../services/item.ts";
-import { watchEvents, type WatcherOptions } from "../../services/watch.ts";
+import { watchEvents, type WatcherOptions } from "../../services/watch/watch.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, type Route } from "../route.ts";
 import { booleanParam, prefixParam } from "../schemas.ts";

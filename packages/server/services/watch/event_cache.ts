@@ -6,7 +6,7 @@
 import type { ChangeFeed } from "@dnd/replication";
 import pLimit from "p-limit";
 import type { KeyEvent, ResetEvent } from "./watch_event.ts";
-import { toItem } from "./item.ts";
+import { toItem } from "../item.ts";
 
 const MAX_BYTES = 64 * 1024 * 1024;
 

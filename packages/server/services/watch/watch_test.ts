@@ -1,8 +1,8 @@
 import type { Change } from "@dnd/api";
 import { expect } from "chai";
-import { createNode } from "../node/create_node.ts";
-import type { DndNode } from "../node/dnd_node.ts";
-import { createTestCluster, type TestCluster } from "../testing.ts";
+import { createNode } from "../../node/create_node.ts";
+import type { DndNode } from "../../node/dnd_node.ts";
+import { createTestCluster, type TestCluster } from "../../testing.ts";
 
 const WATCH_TIMEOUT_MS = 60_000;
 
