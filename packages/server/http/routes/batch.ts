@@ -154,12 +154,8 @@ export function batchRoute({ core, access }: ApiContext): Route {
         { timeoutMs: query.timeout, signal: ctx.state.revocation.signal },
       );
 
-      // Once parsed, a JSON value can take twenty times its size, so each is serialized at once.
-      const serialized = results.map((result, index) =>
-        JSON.stringify(toWireResult(result, ops[index])),
-      );
       ctx.type = "json";
-      ctx.body = Buffer.from(`{"results":[${serialized.join(",")}]}`);
+      ctx.body = serializeResults(results, ops);
     },
   });
 }
@@ -219,6 +215,15 @@ function encodePutValue(
   // `encodeValue` would treat a bare string as JSON that is already serialized.
   const json = sourceText ?? (typeof value === "string" ? JSON.stringify(value) : value);
   return encodeValue(json, contentType);
+}
+
+/** Serializes one result at a time, because a parsed JSON value can take twenty times its size. */
+function serializeResults(results: OperationResult[], operations: WireOperation[]): Buffer {
+  const elements = results.map((result, index) => {
+    const json = JSON.stringify(toWireResult(result, operations[index]));
+    return Buffer.from(index === 0 ? json : `,${json}`);
+  });
+  return Buffer.concat([Buffer.from('{"results":['), ...elements, Buffer.from("]}")]);
 }
 
 function toWireResult(result: OperationResult, operation?: WireOperation): WireResult {
