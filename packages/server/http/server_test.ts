@@ -1,5 +1,8 @@
+import { once } from "node:events";
+import type { Socket } from "node:net";
 import { expect } from "chai";
-import { useNode } from "./_test_utils.ts";
+import { openSocket, useNode } from "./_test_utils.ts";
+import { HttpServer } from "./server.ts";
 
 describe("HttpServer", () => {
   const api = useNode();
@@ -13,5 +16,34 @@ describe("HttpServer", () => {
 
   it("responds to a malformed request line with a problem document", async () => {
     expect(await api.request("nonsense")).to.include({ status: 400, code: "invalid-argument" });
+  });
+
+  it("pauses other connections while it parses the requests of a closed one", async () => {
+    const get = (path: string) => `GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`;
+    let bystander: Socket | undefined;
+    let wasPaused: boolean | undefined;
+    const server = new HttpServer(
+      ({ url, socket }, response) => {
+        if (url === "/bystander") {
+          bystander = socket;
+          response.end();
+        } else {
+          wasPaused = bystander?.isPaused();
+          socket.destroy();
+        }
+      },
+      { getNodeId: () => undefined, onConnection() {}, onError() {} },
+    );
+    const address = await server.listen(0, "127.0.0.1");
+    const client = openSocket(address);
+
+    client.write(get("/bystander"));
+    await once(client, "data");
+    await once(openSocket(address).end(get("/flood").repeat(2)).resume(), "close");
+    client.write(get("/bystander"));
+    await once(client, "data");
+    await server.close();
+
+    expect(wasPaused).to.equal(true);
   });
 });

@@ -1,4 +1,4 @@
-// Connections without credentials that do nothing.
+// Connections without credentials that do nothing useful.
 import { becomesTrue } from "@dnd/harness";
 import { expectDisconnected, openClients, type RawClient } from "./raw_sockets.ts";
 import { statusOf } from "./requests.ts";
@@ -24,6 +24,16 @@ export const CONNECTION_ROWS: Record<string, Row> = {
       }
       await hold(context, 1000);
       await expectDisconnected(context, clients, { timeoutMs: HEADERS_DEADLINE_MS });
+    },
+  },
+
+  "deep-pipelines": {
+    description: "200 sockets without a token that each pipeline 3,600 requests at the same moment",
+    async run(context) {
+      const clients = await openClients(context, { count: 200 });
+      const requests = "GET / HTTP/1.1\r\n\r\n".repeat(3600);
+      clients.forEach(({ socket }) => socket.write(requests));
+      await expectDisconnected(context, clients, { timeoutMs: 60_000 });
     },
   },
 
