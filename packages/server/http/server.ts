@@ -184,8 +184,8 @@ export class HttpServer {
 
   /**
    * Stops reading from all connections until the event-loop iteration ends. Node.js parses all the
-   * data that it has read, even after the connection was closed for pipelining too deeply, and keeps
-   * those thousands of requests until then. A few hundred such connections would take gigabytes.
+   * data that it has read, even after the connection was closed for pipelining too deeply, and
+   * keeps those thousands of requests until then. A few hundred connections would take gigabytes.
    */
   #pauseReading(): void {
     if (this.#isReadingPaused) {

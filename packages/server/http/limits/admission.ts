@@ -37,8 +37,8 @@ export const ADMISSION_LIMITS = {
 const SWEEP_INTERVAL_MS = 25;
 
 /**
- * The errors of rejected requests, by their reason in the metrics. They are shared, because creating
- * an error would cost more than the rejection.
+ * The errors of rejected requests, by their reason in the metrics. They are shared, because
+ * creating an error would cost more than the rejection.
  */
 export const REJECTIONS = {
   overloaded: new DndError(

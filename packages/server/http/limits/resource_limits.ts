@@ -79,7 +79,9 @@ export class ResourceLimits {
         const handle = async () => {
           const chunks = await route.handle(ctx, input);
           if (chunks === undefined) {
-            holdUntilFlushed(ctx, lease);
+            holdUntilFlushed(ctx, lease, {
+              mayDrop: ctx.method === "GET" && route.cost !== "exempt",
+            });
           } else {
             await stream(ctx, lease, chunks);
           }
@@ -135,9 +137,13 @@ function laneOf(
 /**
  * Charges the response instead of the body and the cost, until the client has taken it.
  *
- * @throws {DndError} `too-many-requests` if the response to a read does not fit
+ * @throws {DndError} `too-many-requests` if the response does not fit, and may be dropped
  */
-function holdUntilFlushed(ctx: RequestContext, lease: Lease): void {
+function holdUntilFlushed(
+  ctx: RequestContext,
+  lease: Lease,
+  { mayDrop }: { mayDrop: boolean },
+): void {
   if (!ctx.socket.writable) {
     lease.release();
     return;
@@ -149,7 +155,7 @@ function holdUntilFlushed(ctx: RequestContext, lease: Lease): void {
   }
 
   const length = ctx.method === "HEAD" ? 0 : (ctx.length ?? 0);
-  if (ctx.method === "GET" && !lease.tryResize(length)) {
+  if (mayDrop && !lease.tryResize(length)) {
     // These headers describe the response that is being dropped.
     for (const name of ["ETag", "Last-Modified", "Dnd-Expires", "Content-Encoding"]) {
       ctx.remove(name);
@@ -166,7 +172,7 @@ function holdUntilFlushed(ctx: RequestContext, lease: Lease): void {
   }
 }
 
-/** Node.js reports nothing until a write is flushed, so a prompt client would look like a slow one. */
+/** Node.js reports only whole writes, so without slices a prompt client would look slow. */
 function* slices(body: Buffer, lease: Lease): Generator<Buffer, void> {
   for (let start = 0; start < body.length; start += PROGRESS_BYTES) {
     lease.startWaiting();

@@ -71,6 +71,12 @@ describe("ResourceLimits", () => {
     expect((await send()).status).to.equal(429);
   });
 
+  it("never drops the response of an exempt route", async () => {
+    const send = await serve({ method: "get", cost: "exempt", handle: respondBeyondBudget });
+
+    expect((await send()).status).to.equal(200);
+  });
+
   it("sends the response to a write even if it does not fit", async () => {
     const send = await serve({ method: "post", handle: respondBeyondBudget });
 

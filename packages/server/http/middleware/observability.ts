@@ -7,9 +7,9 @@ import type { Middleware } from "../request_context.ts";
 const VALID_REQUEST_ID = /^[\w.-]{1,64}$/;
 
 /**
- * Records each request in the duration histogram and, if enabled, in the access log. Adds `Dnd-Node`
- * and `X-Request-Id` to every response, so that a client can find its request in the right node's
- * log. A valid `X-Request-Id` from the client is kept.
+ * Records each request in the duration histogram and, if enabled, in the access log. Adds
+ * `Dnd-Node` and `X-Request-Id` to every response, so that a client can find its request in the
+ * right node's log. A valid `X-Request-Id` from the client is kept.
  */
 export function observeRequests({ core, metrics }: ApiContext): Middleware {
   // A random prefix and a counter are unique enough, and cheaper than a UUID per request.

@@ -1,4 +1,5 @@
-// `/kv/{key}`: reads, writes and deletes of a single key.
+// `/kv/{key}`: reads, writes and deletes of a single key. A handler receives validated input, and
+// calls the replicator under the request's deadline, as the embedded node does.
 import { encodeValue, writeEtag } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import type { CoordinatorWriteOptions, WriteResult } from "@dnd/replication";
