@@ -11,7 +11,8 @@ delete process.env.NODE_EXTRA_CA_CERTS;
 
 module.exports = {
   reporter: require.resolve("./tools/mocha_reporter.cjs"),
-  "node-option": ["enable-source-maps"],
+  // Many tests damage a store on purpose.
+  "node-option": ["enable-source-maps", "disable-warning=DND_DATA_LOSS"],
   timeout: 120_000,
   "fail-zero": true,
   "forbid-only": true,

@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { expect } from "chai";
 import { recordChanges, stateOf, TestCluster, waitUntil } from "../_test_utils.ts";
 
-describe("GossipNode with members in other processes", () => {
+describe("GossipNode with members in other processes @slow", () => {
   const cluster = new TestCluster();
   afterEach(() => cluster.close());
 

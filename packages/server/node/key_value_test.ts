@@ -18,7 +18,7 @@ const IMPLEMENTATIONS: Record<string, (node: DndNode) => KeyValue> = {
 const LARGE_VALUE = "x".repeat(2000);
 
 for (const [name, connect] of Object.entries(IMPLEMENTATIONS)) {
-  describe(`A cluster of five nodes, used through ${name}`, function () {
+  describe(`A cluster of five nodes, used through ${name} @slow`, function () {
     this.timeout(TEST_TIMEOUT_MS);
     let cluster: TestCluster;
     let otherNode: DndNode;

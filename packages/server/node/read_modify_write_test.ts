@@ -8,7 +8,7 @@ const WRITE_ALL = { w: "all", ...GENEROUS_TIMEOUT } as const;
 const TOUCH_OPTIONS = { ttlMs: 600_000, ...GENEROUS_TIMEOUT };
 
 for (const clusterSize of [1, 5]) {
-  describe(`Read-modify-write operations in a cluster of ${clusterSize}`, function () {
+  describe(`Read-modify-write operations in a cluster of ${clusterSize}${clusterSize > 1 ? " @slow" : ""}`, function () {
     this.timeout(TEST_TIMEOUT_MS);
     let cluster: TestCluster;
 

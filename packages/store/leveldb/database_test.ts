@@ -4,7 +4,7 @@ import { expect } from "chai";
 import { MODULE_URL } from "../_test_utils.ts";
 
 describe("A database scan", () => {
-  it("does not retain large values in memory when it ends early", () => {
+  it("does not retain large values in memory when it ends early @slow", () => {
     // A separate process keeps the other tests out of the measurement. A leak would retain 2 GB.
     const script = `
       import { VersionedMap } from ${JSON.stringify(MODULE_URL)};

@@ -148,7 +148,7 @@ async function runRound(
 }
 
 describe("Tombstones", () => {
-  it("keep overwritten values from returning if replicas synchronize every six days", () =>
+  it("keep overwritten values from returning if replicas synchronize every six days @slow", () =>
     withRandom(async (random) => {
       const cluster = new Cluster();
       const first = await cluster.addReplica();

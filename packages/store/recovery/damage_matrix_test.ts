@@ -98,7 +98,7 @@ async function openAndRestore(directory: string, entries: Entry[]): Promise<bool
   return hasReported;
 }
 
-describe("A store with one damaged file", () => {
+describe("A store with one damaged file @slow", () => {
   let fixture: Fixture;
   before(async () => {
     fixture = await createFixture();

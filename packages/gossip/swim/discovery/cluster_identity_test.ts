@@ -68,7 +68,7 @@ function restartWithSeeds(
   return restarted;
 }
 
-describe("Nodes that start together", () => {
+describe("Nodes that start together @slow", () => {
   for (const [description, topology] of Object.entries<Topology>(TOPOLOGIES)) {
     it(`form one cluster with ${description}`, () => {
       for (let seed = 1; seed <= RUNS; seed++) {

@@ -21,7 +21,7 @@ function idlePackets(simulation: ReturnType<typeof createSimulation>): number {
 }
 
 describe("A cluster with a long history", () => {
-  it("keeps only the latest tombstones, and falls idle, after thousands of departures", () => {
+  it("keeps only the latest tombstones, and falls idle, after thousands of departures @slow", () => {
     const simulation = createSimulation();
     const seed = simulation.add();
     const seeds = [seed.address];

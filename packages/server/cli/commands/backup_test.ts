@@ -99,7 +99,7 @@ describe("backup and restore", () => {
       expect(readdirSync(directory)).to.deep.equal([]);
     });
 
-    it("fails and leaves no file if the connection breaks", async () => {
+    it("fails and leaves no file if the connection breaks @slow", async () => {
       response.destroy();
 
       expect(await command.result).not.to.include({ exitCode: 0 });

@@ -45,7 +45,7 @@ describe("requests during startup", () => {
     });
   });
 
-  it("see existing keys and their own writes on a joining node", async () => {
+  it("see existing keys and their own writes on a joining node @slow", async () => {
     await using cluster = await createTestCluster({ nodes: 4 });
     await cluster.nodes[0]?.put("old", 1, { w: "all" });
     const seeds = cluster.nodes.map(({ gossipAddress }) => gossipAddress);
