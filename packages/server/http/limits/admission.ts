@@ -95,8 +95,9 @@ export class Admission {
   /** The lanes whose queues are not empty, in the order of their turns. */
   readonly #backlog = new Set<LaneState>();
   #sliceStartedAt: number | undefined;
-  #lastStartAt = 0;
-  #hasAcceptedConnection = false;
+  /** When the current run of iterations that each accepted a connection began. */
+  #acceptingSince: number | undefined;
+  #hasJustAccepted = false;
   #sweepTimer: NodeJS.Timeout | undefined;
 
   constructor(limits = ADMISSION_LIMITS) {
@@ -134,7 +135,6 @@ export class Admission {
     const runInLane = async () => {
       state.running++;
       state.runningBytes += request.costBytes;
-      this.#lastStartAt = performance.now();
       this.#openTimeSlice();
       try {
         await work();
@@ -163,11 +163,26 @@ export class Admission {
   /**
    * Call this for each new connection. Node.js accepts only one per event-loop iteration, so under
    * load the others would wait in the kernel for seconds, including those of health checks. While
-   * connections keep arriving, queued requests therefore wait, which keeps the iterations short.
+   * connections keep arriving, requests are therefore held back, which keeps the iterations short.
    */
   connectionAccepted(): void {
-    this.#hasAcceptedConnection = true;
-    this.#openTimeSlice();
+    this.#hasJustAccepted = true;
+    if (this.#acceptingSince === undefined) {
+      this.#acceptingSince = performance.now();
+      this.#pauseWhileAccepting(this.#acceptingSince);
+    }
+  }
+
+  #pauseWhileAccepting(since: number): void {
+    setImmediate(() => {
+      if (this.#hasJustAccepted && performance.now() - since < this.#limits.acceptPauseMs) {
+        this.#hasJustAccepted = false;
+        this.#pauseWhileAccepting(since);
+      } else {
+        this.#acceptingSince = undefined;
+        this.#startWaiters();
+      }
+    });
   }
 
   #stateOf({ name }: Lane): LaneState {
@@ -182,8 +197,9 @@ export class Admission {
   #tryReserve({ running, runningBytes }: LaneState, request: AdmissionRequest): boolean {
     const { timeSliceMs, maxLaneBytes } = this.#limits;
     const sliceMs = performance.now() - (this.#sliceStartedAt ?? Infinity);
+    const isLoopBusy = sliceMs > timeSliceMs || this.#acceptingSince !== undefined;
     const exceedsShare = running > 0 && runningBytes + request.costBytes > maxLaneBytes;
-    if (sliceMs > timeSliceMs || running >= request.lane.maxRunning || exceedsShare) {
+    if (isLoopBusy || running >= request.lane.maxRunning || exceedsShare) {
       return false;
     }
     return request.lease.tryResize(request.lease.bytes + this.#missingBytes(request));
@@ -216,16 +232,8 @@ export class Admission {
 
     this.#sliceStartedAt = performance.now();
     setImmediate(() => {
-      const mayPause = performance.now() - this.#lastStartAt < this.#limits.acceptPauseMs;
-      const isAccepting = this.#hasAcceptedConnection;
-      this.#hasAcceptedConnection = false;
       this.#sliceStartedAt = undefined;
-
-      if (isAccepting && mayPause) {
-        this.#openTimeSlice();
-      } else {
-        this.#startWaiters();
-      }
+      this.#startWaiters();
     });
   }
 
@@ -271,7 +279,7 @@ export class Admission {
     for (const state of this.#backlog) {
       state.queue = state.queue.filter((waiter) => !this.#rejectIfExpired(waiter));
     }
-    this.#openTimeSlice();
+    this.#startWaiters();
 
     if (this.#backlog.size === 0) {
       clearInterval(this.#sweepTimer);
