@@ -61,6 +61,8 @@ export interface RouteInput<Query, Headers, Body> {
   bytes: Buffer;
   /** Streams any other body as lines, with an error in place of a line that is unreadable. */
   lines: () => AsyncGenerator<string | DndError, void>;
+  /** Returns whether the handler may keep this many more bytes, which it could not foresee. */
+  tryReserve: (bytes: number) => boolean;
 }
 
 /** The documentation of one response of a route. */

@@ -65,7 +65,12 @@ export interface OperationResult {
   error?: DndError;
 }
 
-type BatchOptions = CoordinatorReadOptions & Pick<CoordinatorWriteOptions, "w">;
+interface BatchOptions extends CoordinatorReadOptions, Pick<CoordinatorWriteOptions, "w"> {
+  /** How many values may be read at a time. Default: as many as fit into the response. */
+  maxReads?: number;
+  /** Returns whether the results may keep a value of this size. Default: always. */
+  tryReserve?: (bytes: number) => boolean;
+}
 
 /**
  * Runs operations concurrently, so that their writes share disk flushes. Operations on the same key
@@ -88,9 +93,10 @@ export async function runBatch(
 
   // The size of a value is unknown until it has been read, so only as many are read at a time as
   // would fit into the rest of the response.
+  const { maxReads = Infinity, tryReserve = () => true } = options;
   let remainingBytes = MAX_RESPONSE_BYTES;
   const readConcurrency = () =>
-    Math.max(1, Math.floor(remainingBytes / core.settings.maxValueBytes));
+    Math.max(1, Math.min(maxReads, Math.floor(remainingBytes / core.settings.maxValueBytes)));
   const limitReads = pLimit(readConcurrency());
 
   const addToResponse = (bytes: number) => {
@@ -108,14 +114,18 @@ export async function runBatch(
         // Once the response is full, the remaining keys are not even read.
         addToResponse(0);
         const result = await runOperation(core, operation, options);
-        addToResponse(result.entry?.value?.length ?? 0);
+        const bytes = result.entry?.value?.length ?? 0;
+        addToResponse(bytes);
+        if (!tryReserve(bytes)) {
+          throw new DndError("too-many-requests", "The node has no memory to spare; retry later");
+        }
         return result;
       }
 
       const result = await runOperation(core, operation, options);
       const bytes = result.write?.entry.value?.length ?? 0;
       // A patch has been applied by now, so a full response drops the document instead of failing.
-      if (operation.op === "patch" && bytes <= remainingBytes) {
+      if (operation.op === "patch" && bytes <= remainingBytes && tryReserve(bytes)) {
         addToResponse(bytes);
         return result;
       }
@@ -153,14 +163,18 @@ function isCancelled(signal: AbortSignal | undefined): boolean {
   return signal?.aborted === true && !hasCode(signal.reason, "timeout");
 }
 
-/** Estimates the most memory that a batch can take, in bytes, apart from its first value. */
-export function batchWorkingBytes(
+/** Estimates the memory that a batch needs apart from the values that it reads, in bytes. */
+export function batchWorkingBytes(operations: readonly OperationKind[]): number {
+  return operations.length * OPERATION_WORKING_BYTES;
+}
+
+/** Returns how many values a batch could read at a time. */
+export function maxConcurrentReads(
   { settings }: Core,
   operations: readonly OperationKind[],
 ): number {
-  const furtherReads = Math.max(0, operations.filter(readsValue).length - 1);
-  const valueBytes = Math.min(furtherReads * settings.maxValueBytes, MAX_RESPONSE_BYTES);
-  return operations.length * OPERATION_WORKING_BYTES + valueBytes;
+  const fitting = Math.floor(MAX_RESPONSE_BYTES / settings.maxValueBytes);
+  return Math.max(1, Math.min(operations.filter(readsValue).length, fitting));
 }
 
 /** Whether an operation loads the stored value. A plain put or delete needs only its version. */

@@ -3,10 +3,10 @@ import { setImmediate } from "node:timers/promises";
 import type { BatchOperation } from "@dnd/api";
 import type { Core } from "../node/core.ts";
 import { createNode } from "../node/create_node.ts";
-import { batchWorkingBytes, type Operation, runBatch } from "./batch.ts";
+import { type Operation, runBatch } from "./batch.ts";
 
 describe("runBatch", () => {
-  it("loads at most one value more than its estimate covers", async () => {
+  it("keeps only the values for which there is room", async () => {
     const value = new Uint8Array(1024 * 1024);
     let loadedBytes = 0;
     const read = (key: string) => {
@@ -19,9 +19,12 @@ describe("runBatch", () => {
     } as unknown as Core;
     const gets = Array.from({ length: 50 }, (_, key): Operation => ({ op: "get", key: `${key}` }));
 
-    await runBatch(core, gets);
+    let room = 3;
+    const results = await runBatch(core, gets, { maxReads: 1, tryReserve: () => room-- > 0 });
 
-    assert.ok(loadedBytes <= batchWorkingBytes(core, gets) + value.length, `${loadedBytes} bytes`);
+    const statuses = results.map(({ status }) => status);
+    assert.deepEqual(statuses.slice(2, 5), [200, 429, 429]);
+    assert.equal(loadedBytes, 17 * value.length);
   });
 });
 

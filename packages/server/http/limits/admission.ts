@@ -59,6 +59,8 @@ export const REJECTIONS = {
 export interface Lane {
   name: string;
   maxRunning: number;
+  /** Whether an unresponsive replica can hold its requests up. It then gets half the memory. */
+  mayStall?: boolean;
 }
 
 export interface AdmissionRequest {
@@ -198,7 +200,8 @@ export class Admission {
     const { timeSliceMs, maxLaneBytes } = this.#limits;
     const sliceMs = performance.now() - (this.#sliceStartedAt ?? Infinity);
     const isLoopBusy = sliceMs > timeSliceMs || this.#acceptingSince !== undefined;
-    const exceedsShare = running > 0 && runningBytes + request.costBytes > maxLaneBytes;
+    const shareBytes = request.lane.mayStall === true ? maxLaneBytes / 2 : maxLaneBytes;
+    const exceedsShare = running > 0 && runningBytes + request.costBytes > shareBytes;
     if (isLoopBusy || running >= request.lane.maxRunning || exceedsShare) {
       return false;
     }

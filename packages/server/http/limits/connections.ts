@@ -8,8 +8,10 @@ import type { Middleware, RequestContext } from "../request_context.ts";
 /** A connection is closed if the node has waited this long for the client to send or read. */
 export const STALL_TIMEOUT_MS = 30_000;
 
-/** A connection is closed if its waiting requests, or those of all connections, exceed these. */
+/** A connection with more waiting requests is closed. */
 export const MAX_PIPELINE_DEPTH = 256;
+
+/** Beyond this total of waiting requests, the connections that have waited longest are closed. */
 const MAX_PIPELINED_BYTES = 24 * 1024 * 1024;
 
 /** The approximate memory use of a parsed request that has not started. */
@@ -26,11 +28,15 @@ const DISCARD_TIMEOUT_MS = 10_000;
 /** Closing a socket with unread data resets it, so the client first gets time for the response. */
 const LINGER_MS = 2_000;
 
+/** For each waiting request of a connection, a function that ends its wait. */
+type Pipeline = Set<() => void>;
+
 /** Runs the requests of each connection one at a time, and closes abusive connections. */
 export class Connections {
   readonly #metrics: LimitMetrics;
-  /** For each waiting request of a connection, a function that ends its wait. */
-  readonly #pipelines = new WeakMap<Socket, Set<() => void>>();
+  /** The connections that have waiting requests, starting with the one that has had them longest. */
+  readonly #pipelines = new Map<Socket, Pipeline>();
+  readonly #watchedSockets = new WeakSet<Socket>();
   #pipelinedBytes = 0;
   #discardWindow = { startedAt: 0, bytes: 0 };
 
@@ -67,30 +73,42 @@ export class Connections {
 
   /** Node.js would run all pipelined requests at once, and buffer all of their responses. */
   async #awaitTurn({ socket, request, res }: RequestContext): Promise<void> {
-    const waiting = this.#pipelines.get(socket) ?? new Set();
-    if (!this.#pipelines.has(socket)) {
-      this.#pipelines.set(socket, waiting);
-      socket.on("close", () => waiting.forEach((endWait) => endWait()));
-    }
-
     const bytes = WAITING_REQUEST_BYTES + Math.min(request.length ?? 0, SOCKET_READ_BYTES);
-    if (waiting.size >= MAX_PIPELINE_DEPTH || this.#pipelinedBytes + bytes > MAX_PIPELINED_BYTES) {
+    if ((this.#pipelines.get(socket)?.size ?? 0) >= MAX_PIPELINE_DEPTH) {
       this.close(socket, "memory");
+    }
+    for (const [oldest, pipeline] of this.#pipelines) {
+      if (socket.destroyed || this.#pipelinedBytes + bytes <= MAX_PIPELINED_BYTES) {
+        break;
+      }
+      this.close(oldest, "memory");
+      pipeline.forEach((endWait) => endWait());
     }
     if (socket.destroyed) {
       return;
     }
 
+    const pipeline = this.#pipelines.get(socket) ?? new Set();
+    this.#pipelines.set(socket, pipeline);
+    if (!this.#watchedSockets.has(socket)) {
+      this.#watchedSockets.add(socket);
+      socket.on("close", () => this.#pipelines.get(socket)?.forEach((endWait) => endWait()));
+    }
+
     this.#pipelinedBytes += bytes;
     await new Promise<void>((resolve) => {
       const endWait = () => {
-        waiting.delete(endWait);
+        if (pipeline.delete(endWait)) {
+          this.#pipelinedBytes -= bytes;
+        }
+        if (pipeline.size === 0) {
+          this.#pipelines.delete(socket);
+        }
         resolve();
       };
-      waiting.add(endWait);
+      pipeline.add(endWait);
       res.once("socket", endWait);
     });
-    this.#pipelinedBytes -= bytes;
 
     // Responses that need no I/O would otherwise follow each other without yielding.
     await setImmediate();

@@ -75,7 +75,9 @@ export class ResourceLimits {
 
         // The body is read before admission, so that a slow client cannot occupy a slot.
         const { body, bytes } = await readBody(route, ctx, lease);
-        const input = { ...head, body, bytes, lines: () => readLines(ctx, lease) };
+        const lines = () => readLines(ctx, lease);
+        const tryReserve = (extraBytes: number) => lease.tryResize(lease.bytes + extraBytes);
+        const input = { ...head, body, bytes, lines, tryReserve };
         const handle = async () => {
           const chunks = await route.handle(ctx, input);
           if (chunks === undefined) {
@@ -113,25 +115,35 @@ export class ResourceLimits {
 
 /**
  * Each route has its own queue, so that a flood of one kind of request does not delay the others.
- * Uploads are kept apart, and so are the requests that an unresponsive replica can hold up.
+ * Uploads are kept apart, and so are requests that the failure of different replicas can hold up.
  */
 function laneOf(
   { method, path, cost }: Route,
   ctx: RequestContext,
-  { r = "one", w = "one" }: WaitParameters,
+  query: WaitParameters,
   bodyBytes: number,
 ): Lane {
-  const isConditional = ctx.get("if-match") !== "" || ctx.get("if-none-match") !== "";
-  const needsPeers = needsQuorum(r) || needsQuorum(w) || (isConditional && method !== "get");
-  const name = `${method} ${path}${needsPeers ? " with peers" : ""}`;
+  const awaited = awaitedReplicas(ctx, query);
+  const lane = { name: `${method} ${path} ${awaited}`, mayStall: awaited !== "one" };
 
   if (typeof cost === "object" && cost.maxRunning !== undefined) {
-    return { name, maxRunning: cost.maxRunning };
+    return { ...lane, maxRunning: cost.maxRunning };
   }
   if (bodyBytes > UPLOAD_THRESHOLD_BYTES && cost !== "exempt") {
-    return { name: `${name} upload`, maxRunning: MAX_RUNNING_UPLOADS };
+    return { ...lane, name: `${lane.name} upload`, maxRunning: MAX_RUNNING_UPLOADS };
   }
-  return { name, maxRunning: MAX_RUNNING_REQUESTS };
+  return { ...lane, maxRunning: MAX_RUNNING_REQUESTS };
+}
+
+/** Names the replicas whose failure would hold a request up. */
+function awaitedReplicas(ctx: RequestContext, { r = "one", w = "one" }: WaitParameters): string {
+  const levels = [r, w].filter(needsQuorum);
+  if (levels.length > 0) {
+    return levels.every((level) => level === "quorum") ? "quorum" : "all";
+  }
+
+  const isConditional = ctx.get("if-match") !== "" || ctx.get("if-none-match") !== "";
+  return isConditional && ctx.method !== "GET" ? "primary" : "one";
 }
 
 /**

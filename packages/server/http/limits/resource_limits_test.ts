@@ -1,8 +1,10 @@
 import { EventEmitter, once } from "node:events";
 import type { Server } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
+import { text } from "node:stream/consumers";
 import { expect } from "chai";
 import Koa from "koa";
+import { z } from "zod";
 import { Registry } from "prom-client";
 import { eventually } from "../../_test_utils.ts";
 import { LimitMetrics } from "../../metrics/limit_metrics.ts";
@@ -26,7 +28,7 @@ describe("ResourceLimits", () => {
   let limits: ResourceLimits;
 
   /** Serves every request with one route, and returns a function that sends a request. */
-  async function serve(route: Pick<Route, "method" | "cost" | "handle">) {
+  async function serve(route: Pick<Route, "method" | "query" | "cost" | "handle">) {
     limits = new ResourceLimits(new LimitMetrics(new Registry()));
     const app = new Koa<RequestState>();
     app.silent = true;
@@ -35,7 +37,7 @@ describe("ResourceLimits", () => {
     await once(server, "listening");
 
     const { port } = server.address() as AddressInfo;
-    return () => fetch(`http://127.0.0.1:${port}`, { method: route.method });
+    return (query = "") => fetch(`http://127.0.0.1:${port}${query}`, { method: route.method });
   }
 
   function respondBeyondBudget(ctx: RequestContext): void {
@@ -63,6 +65,25 @@ describe("ResourceLimits", () => {
     gate.emit("open");
 
     expect((await responses).map(({ status }) => status)).to.deep.equal([200, 200]);
+  });
+
+  it("serves quorum requests while those that need all replicas are stuck", async () => {
+    const gate = new EventEmitter().setMaxListeners(0);
+    const send = await serve({
+      method: "post",
+      query: z.object({ w: z.string() }),
+      cost: { bytes: () => 30 * MIB },
+      async handle(ctx) {
+        if (ctx.query["w"] === "all") {
+          await once(gate, "open");
+        }
+        ctx.body = "OK";
+      },
+    });
+    void Promise.allSettled([send("?w=all"), send("?w=all")]);
+    await eventually(() => expect(limits.admission.queuedCount).to.equal(1));
+
+    expect((await send("?w=quorum")).status).to.equal(200);
   });
 
   it("drops the response to a read if it does not fit", async () => {
@@ -180,6 +201,17 @@ describe("a node with abusive clients", () => {
 
     await Promise.race(sockets.map(closed));
     await expectWritesToSucceed();
+  });
+
+  it("closes stuck pipelines to make room for a new one", async () => {
+    openAbusiveSockets(25, GET_WATCH + GET_LARGE.repeat(MAX_PIPELINE_DEPTH));
+    await Promise.race(sockets.map(closed));
+    const health = "GET /health HTTP/1.1\r\nHost: localhost\r\n";
+
+    openAbusiveSockets(1, `${health}\r\n`.repeat(200) + `${health}Connection: close\r\n\r\n`);
+
+    const responses = await text(sockets.at(-1) as Socket);
+    expect(responses.match(/HTTP\/1.1 200/g)).to.have.length(201);
   });
 
   it("stops reading the values of a batch when its response is full", async () => {

@@ -14,6 +14,7 @@ import {
   MAX_OPERATIONS,
   type Operation,
   type OperationResult,
+  maxConcurrentReads,
   runBatch,
 } from "../../services/batch.ts";
 import { withDeadline } from "../../services/deadline.ts";
@@ -36,6 +37,12 @@ import {
 import { findInexactValues } from "./inexact_values.ts";
 
 const MAX_BODY_BYTES = 16 * 1024 * 1024;
+
+/**
+ * Like any request, a batch may read one value at a time. All batches share this much for reading
+ * more. None waits for it, so batches that a replica holds up can only make the others narrower.
+ */
+const READ_AHEAD_BYTES = 64 * 1024 * 1024;
 
 const DEFAULT_CONTENT_TYPE = {
   json: "application/json",
@@ -116,6 +123,8 @@ const resultSchema = z.toZod<WireResult>()(
 );
 
 export function batchRoute({ core, access }: ApiContext): Route {
+  let spareReads = Math.floor(READ_AHEAD_BYTES / core.settings.maxValueBytes);
+
   return defineRoute({
     method: "post",
     path: "/batch",
@@ -124,10 +133,11 @@ export function batchRoute({ core, access }: ApiContext): Route {
       "Runs up to 1,000 operations. A batch is not atomic: each operation succeeds or fails on " +
       "its own. Operations on the same key run in order, and all others run concurrently. " +
       "`touch` replaces a key's TTL and keeps its value. `increment` and `patch` return the new " +
-      "`value`, but a patched document is left out if the response would exceed 16 MiB. A batch " +
+      "`value`, but a patched document is left out if the response would exceed 16 MiB or the " +
+      "node is short of memory. A batch " +
       "with any operation other than `get` also needs the `write` role.",
     role: "read",
-    cost: { bytes: ({ body }) => batchWorkingBytes(core, body.ops) },
+    cost: { bytes: ({ body }) => batchWorkingBytes(body.ops) },
     maxBodyBytes: MAX_BODY_BYTES,
     query: z.strictObject({
       w: writeConsistencyParam,
@@ -141,7 +151,7 @@ export function batchRoute({ core, access }: ApiContext): Route {
         z.strictObject({ results: z.array(resultSchema) }),
       ),
     },
-    async handle(ctx, { query, body: { ops }, bytes }) {
+    async handle(ctx, { query, body: { ops }, bytes, tryReserve }) {
       if (ops.some(({ op }) => op !== "get")) {
         access.requireRole(ctx, "write");
       }
@@ -149,10 +159,13 @@ export function batchRoute({ core, access }: ApiContext): Route {
       const sourceTexts = findInexactValues(bytes.toString());
       const operations = ops.map((op, index) => toOperation(core, op, sourceTexts.get(index)));
 
+      const extraReads = Math.min(maxConcurrentReads(core, ops) - 1, spareReads);
+      spareReads -= extraReads;
+      const options = { w: query.w, r: query.r, maxReads: 1 + extraReads, tryReserve };
       const results = await withDeadline(
-        (signal) => runBatch(core, operations, { w: query.w, r: query.r, signal }),
+        (signal) => runBatch(core, operations, { ...options, signal }),
         { timeoutMs: query.timeout, signal: ctx.state.revocation.signal },
-      );
+      ).finally(() => (spareReads += extraReads));
 
       ctx.type = "json";
       ctx.body = serializeResults(results, ops);
