@@ -34,7 +34,7 @@ type Pipeline = Set<() => void>;
 /** Runs the requests of each connection one at a time, and closes abusive connections. */
 export class Connections {
   readonly #metrics: LimitMetrics;
-  /** The connections that have waiting requests, starting with the one that has had them longest. */
+  /** The connections that have waiting requests, in the order in which they got the first. */
   readonly #pipelines = new Map<Socket, Pipeline>();
   readonly #watchedSockets = new WeakSet<Socket>();
   #pipelinedBytes = 0;
