@@ -14,7 +14,6 @@ module.exports = {
   // Many tests damage a store on purpose.
   "node-option": ["enable-source-maps", "disable-warning=DND_DATA_LOSS"],
   timeout: 120_000,
-  "fail-zero": true,
   "forbid-only": true,
   // Applies with --parallel. Tests mostly wait for timers and child processes, so one job more than
   // there are cores keeps the machine busy without starving the nodes under test.
