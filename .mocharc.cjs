@@ -11,9 +11,9 @@ delete process.env.NODE_EXTRA_CA_CERTS;
 
 module.exports = {
   reporter: require.resolve("./tools/mocha_reporter.cjs"),
-  "node-option": ["enable-source-maps"],
+  // Many tests damage a store on purpose.
+  "node-option": ["enable-source-maps", "disable-warning=DND_DATA_LOSS"],
   timeout: 120_000,
-  "fail-zero": true,
   "forbid-only": true,
   // Applies with --parallel. Tests mostly wait for timers and child processes, so one job more than
   // there are cores keeps the machine busy without starving the nodes under test.

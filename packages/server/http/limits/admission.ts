@@ -37,8 +37,8 @@ export const ADMISSION_LIMITS = {
 const SWEEP_INTERVAL_MS = 25;
 
 /**
- * The errors of rejected requests, by their reason in the metrics. They are shared, because creating
- * an error would cost more than the rejection.
+ * The errors of rejected requests, by their reason in the metrics. They are shared, because
+ * creating an error would cost more than the rejection.
  */
 export const REJECTIONS = {
   overloaded: new DndError(
@@ -59,6 +59,8 @@ export const REJECTIONS = {
 export interface Lane {
   name: string;
   maxRunning: number;
+  /** Whether an unresponsive replica can hold its requests up. It then gets half the memory. */
+  mayStall?: boolean;
 }
 
 export interface AdmissionRequest {
@@ -95,8 +97,9 @@ export class Admission {
   /** The lanes whose queues are not empty, in the order of their turns. */
   readonly #backlog = new Set<LaneState>();
   #sliceStartedAt: number | undefined;
-  #lastStartAt = 0;
-  #hasAcceptedConnection = false;
+  /** When the current run of iterations that each accepted a connection began. */
+  #acceptingSince: number | undefined;
+  #hasJustAccepted = false;
   #sweepTimer: NodeJS.Timeout | undefined;
 
   constructor(limits = ADMISSION_LIMITS) {
@@ -134,7 +137,6 @@ export class Admission {
     const runInLane = async () => {
       state.running++;
       state.runningBytes += request.costBytes;
-      this.#lastStartAt = performance.now();
       this.#openTimeSlice();
       try {
         await work();
@@ -163,11 +165,26 @@ export class Admission {
   /**
    * Call this for each new connection. Node.js accepts only one per event-loop iteration, so under
    * load the others would wait in the kernel for seconds, including those of health checks. While
-   * connections keep arriving, queued requests therefore wait, which keeps the iterations short.
+   * connections keep arriving, requests are therefore held back, which keeps the iterations short.
    */
   connectionAccepted(): void {
-    this.#hasAcceptedConnection = true;
-    this.#openTimeSlice();
+    this.#hasJustAccepted = true;
+    if (this.#acceptingSince === undefined) {
+      this.#acceptingSince = performance.now();
+      this.#pauseWhileAccepting(this.#acceptingSince);
+    }
+  }
+
+  #pauseWhileAccepting(since: number): void {
+    setImmediate(() => {
+      if (this.#hasJustAccepted && performance.now() - since < this.#limits.acceptPauseMs) {
+        this.#hasJustAccepted = false;
+        this.#pauseWhileAccepting(since);
+      } else {
+        this.#acceptingSince = undefined;
+        this.#startWaiters();
+      }
+    });
   }
 
   #stateOf({ name }: Lane): LaneState {
@@ -182,8 +199,10 @@ export class Admission {
   #tryReserve({ running, runningBytes }: LaneState, request: AdmissionRequest): boolean {
     const { timeSliceMs, maxLaneBytes } = this.#limits;
     const sliceMs = performance.now() - (this.#sliceStartedAt ?? Infinity);
-    const exceedsShare = running > 0 && runningBytes + request.costBytes > maxLaneBytes;
-    if (sliceMs > timeSliceMs || running >= request.lane.maxRunning || exceedsShare) {
+    const isLoopBusy = sliceMs > timeSliceMs || this.#acceptingSince !== undefined;
+    const shareBytes = request.lane.mayStall === true ? maxLaneBytes / 2 : maxLaneBytes;
+    const exceedsShare = running > 0 && runningBytes + request.costBytes > shareBytes;
+    if (isLoopBusy || running >= request.lane.maxRunning || exceedsShare) {
       return false;
     }
     return request.lease.tryResize(request.lease.bytes + this.#missingBytes(request));
@@ -216,16 +235,8 @@ export class Admission {
 
     this.#sliceStartedAt = performance.now();
     setImmediate(() => {
-      const mayPause = performance.now() - this.#lastStartAt < this.#limits.acceptPauseMs;
-      const isAccepting = this.#hasAcceptedConnection;
-      this.#hasAcceptedConnection = false;
       this.#sliceStartedAt = undefined;
-
-      if (isAccepting && mayPause) {
-        this.#openTimeSlice();
-      } else {
-        this.#startWaiters();
-      }
+      this.#startWaiters();
     });
   }
 
@@ -271,7 +282,7 @@ export class Admission {
     for (const state of this.#backlog) {
       state.queue = state.queue.filter((waiter) => !this.#rejectIfExpired(waiter));
     }
-    this.#openTimeSlice();
+    this.#startWaiters();
 
     if (this.#backlog.size === 0) {
       clearInterval(this.#sweepTimer);

@@ -75,11 +75,15 @@ export class ResourceLimits {
 
         // The body is read before admission, so that a slow client cannot occupy a slot.
         const { body, bytes } = await readBody(route, ctx, lease);
-        const input = { ...head, body, bytes, lines: () => readLines(ctx, lease) };
+        const lines = () => readLines(ctx, lease);
+        const tryReserve = (extraBytes: number) => lease.tryResize(lease.bytes + extraBytes);
+        const input = { ...head, body, bytes, lines, tryReserve };
         const handle = async () => {
           const chunks = await route.handle(ctx, input);
           if (chunks === undefined) {
-            holdUntilFlushed(ctx, lease);
+            holdUntilFlushed(ctx, lease, {
+              mayDrop: ctx.method === "GET" && route.cost !== "exempt",
+            });
           } else {
             await stream(ctx, lease, chunks);
           }
@@ -111,33 +115,47 @@ export class ResourceLimits {
 
 /**
  * Each route has its own queue, so that a flood of one kind of request does not delay the others.
- * Uploads are kept apart, and so are the requests that an unresponsive replica can hold up.
+ * Uploads are kept apart, and so are requests that the failure of different replicas can hold up.
  */
 function laneOf(
   { method, path, cost }: Route,
   ctx: RequestContext,
-  { r = "one", w = "one" }: WaitParameters,
+  query: WaitParameters,
   bodyBytes: number,
 ): Lane {
-  const isConditional = ctx.get("if-match") !== "" || ctx.get("if-none-match") !== "";
-  const needsPeers = needsQuorum(r) || needsQuorum(w) || (isConditional && method !== "get");
-  const name = `${method} ${path}${needsPeers ? " with peers" : ""}`;
+  const awaited = awaitedReplicas(ctx, query);
+  const lane = { name: `${method} ${path} ${awaited}`, mayStall: awaited !== "one" };
 
   if (typeof cost === "object" && cost.maxRunning !== undefined) {
-    return { name, maxRunning: cost.maxRunning };
+    return { ...lane, maxRunning: cost.maxRunning };
   }
   if (bodyBytes > UPLOAD_THRESHOLD_BYTES && cost !== "exempt") {
-    return { name: `${name} upload`, maxRunning: MAX_RUNNING_UPLOADS };
+    return { ...lane, name: `${lane.name} upload`, maxRunning: MAX_RUNNING_UPLOADS };
   }
-  return { name, maxRunning: MAX_RUNNING_REQUESTS };
+  return { ...lane, maxRunning: MAX_RUNNING_REQUESTS };
+}
+
+/** Names the replicas whose failure would hold a request up. */
+function awaitedReplicas(ctx: RequestContext, { r = "one", w = "one" }: WaitParameters): string {
+  const levels = [r, w].filter(needsQuorum);
+  if (levels.length > 0) {
+    return levels.every((level) => level === "quorum") ? "quorum" : "all";
+  }
+
+  const isConditional = ctx.get("if-match") !== "" || ctx.get("if-none-match") !== "";
+  return isConditional && ctx.method !== "GET" ? "primary" : "one";
 }
 
 /**
  * Charges the response instead of the body and the cost, until the client has taken it.
  *
- * @throws {DndError} `too-many-requests` if the response to a read does not fit
+ * @throws {DndError} `too-many-requests` if the response does not fit, and may be dropped
  */
-function holdUntilFlushed(ctx: RequestContext, lease: Lease): void {
+function holdUntilFlushed(
+  ctx: RequestContext,
+  lease: Lease,
+  { mayDrop }: { mayDrop: boolean },
+): void {
   if (!ctx.socket.writable) {
     lease.release();
     return;
@@ -149,7 +167,7 @@ function holdUntilFlushed(ctx: RequestContext, lease: Lease): void {
   }
 
   const length = ctx.method === "HEAD" ? 0 : (ctx.length ?? 0);
-  if (ctx.method === "GET" && !lease.tryResize(length)) {
+  if (mayDrop && !lease.tryResize(length)) {
     // These headers describe the response that is being dropped.
     for (const name of ["ETag", "Last-Modified", "Dnd-Expires", "Content-Encoding"]) {
       ctx.remove(name);
@@ -166,7 +184,7 @@ function holdUntilFlushed(ctx: RequestContext, lease: Lease): void {
   }
 }
 
-/** Node.js reports nothing until a write is flushed, so a prompt client would look like a slow one. */
+/** Node.js reports only whole writes, so without slices a prompt client would look slow. */
 function* slices(body: Buffer, lease: Lease): Generator<Buffer, void> {
   for (let start = 0; start < body.length; start += PROGRESS_BYTES) {
     lease.startWaiting();
