@@ -111,6 +111,16 @@ export class Admission {
     return [...this.#backlog].reduce((count, { queue }) => count + queue.length, 0);
   }
 
+  get hasBacklog(): boolean {
+    return this.#backlog.size > 0;
+  }
+
+  /** Like `shouldShed`, but records the arrival only if the lane is overloaded already. */
+  isOverloaded(lane: Lane): boolean {
+    const lateArrivals = this.#lanes.get(lane.name)?.lateArrivals ?? 0;
+    return lateArrivals > this.#limits.burstPerSlot * lane.maxRunning && this.shouldShed(lane);
+  }
+
   /** Records the arrival of a request, and returns whether its lane is overloaded. */
   shouldShed(lane: Lane): boolean {
     const { targetDelayMs, recoveryMs, burstPerSlot } = this.#limits;

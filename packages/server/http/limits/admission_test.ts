@@ -1,3 +1,4 @@
+import { EventEmitter, once } from "node:events";
 import { expect } from "chai";
 import { Admission, ADMISSION_LIMITS, type AdmissionRequest, REJECTIONS } from "./admission.ts";
 import { BUDGET_LIMITS, ByteBudget } from "./byte_budget.ts";
@@ -75,6 +76,29 @@ describe("Admission", () => {
     expect(await submit(mustNotRun)).to.equal("overloaded");
     unblock();
     expect(await Promise.all(accepted)).to.deep.equal(["done", "done", "done"]);
+  });
+
+  it("does not count a request twice that is checked early and then again", async () => {
+    const lane = { name: "default", maxRunning: 1 };
+    const admission = new Admission({ ...ADMISSION_LIMITS, targetDelayMs: -1, burstPerSlot: 1 });
+    const request = { lane, lease: new ByteBudget().lease(() => {}), costBytes: 0 };
+    const gate = new EventEmitter();
+    const running = [async () => void (await once(gate, "open")), async () => {}].map((work) =>
+      admission.run(work, { ...request, isAbandoned: () => false }),
+    );
+
+    const verdicts = [1, 2, 3].map(() => [
+      admission.isOverloaded(lane),
+      admission.shouldShed(lane),
+    ]);
+
+    expect(verdicts).to.deep.equal([
+      [false, false],
+      [false, true],
+      [true, true],
+    ]);
+    gate.emit("open");
+    await Promise.all(running);
   });
 
   it("serves one lane while another is stuck", async () => {

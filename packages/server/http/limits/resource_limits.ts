@@ -17,10 +17,12 @@
 // A request that cannot start waits in a queue (admission.ts), and a queue that does not drain
 // rejects new requests before their bodies are read. Because a connection runs one request at a
 // time (connections.ts), the limit on connections bounds everything that the budget does not see.
+import { randomUUID } from "node:crypto";
 import { Readable } from "node:stream";
 import type { ConsistencyLevel } from "@dnd/api";
 import { needsQuorum } from "@dnd/replication";
 import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
+import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";
 import type { Middleware, RequestContext } from "../request_context.ts";
 import { parseHead, type Route } from "../route.ts";
 import { Admission, type Lane, REJECTIONS } from "./admission.ts";
@@ -36,6 +38,12 @@ const MAX_RUNNING_UPLOADS = 8;
 
 /** A client has made progress each time it has read this much of a response. */
 const PROGRESS_BYTES = 1024 * 1024;
+
+/** A larger body is not simply discarded (see connections.ts). */
+const MAX_EARLY_SHED_BYTES = 16 * 1024;
+
+const SHED_READ_BODY = JSON.stringify(toProblem(REJECTIONS.overloaded, { isWrite: false }));
+const SHED_WRITE_BODY = JSON.stringify(toProblem(REJECTIONS.overloaded, { isWrite: true }));
 
 /** The query parameters that determine how long a request may wait, and for whom. */
 interface WaitParameters {
@@ -58,6 +66,40 @@ export class ResourceLimits {
       bufferedBytes: () => this.#budget.usedBytes + this.connections.pipelinedBytes,
       queuedRequests: () => this.admission.queuedCount,
     });
+  }
+
+  /**
+   * Sheds small requests for single keys before they are routed, authenticated or measured. Under
+   * overload these rejections compete with the accepted requests for CPU, and must cost far less.
+   */
+  shedEarly(nodeId: string): Middleware {
+    return (ctx, next) => {
+      const { method, url, headers } = ctx;
+      const isSimple =
+        this.admission.hasBacklog &&
+        ctx.res.socket !== null &&
+        url.startsWith("/kv/") &&
+        Number(headers["content-length"] ?? 0) <= MAX_EARLY_SHED_BYTES &&
+        headers["transfer-encoding"] === undefined &&
+        headers.origin === undefined;
+      const route = { method: method.toLowerCase(), path: "/kv/{key}" };
+      if (!isSimple || !this.admission.isOverloaded(laneOf(route, ctx, ctx.query, 0))) {
+        return next();
+      }
+
+      const body = method === "GET" ? SHED_READ_BODY : SHED_WRITE_BODY;
+      this.#metrics.rejections.inc({ reason: "overloaded" });
+      ctx.respond = false;
+      ctx.res.writeHead(429, {
+        "Dnd-Node": nodeId,
+        "X-Request-Id": randomUUID(),
+        "Retry-After": "1",
+        "Content-Type": PROBLEM_CONTENT_TYPE,
+        "Content-Length": body.length,
+      });
+      ctx.res.end(body);
+      return undefined;
+    };
   }
 
   /** Returns the middleware that reads a request, and calls the route's handler when it may run. */
@@ -118,7 +160,7 @@ export class ResourceLimits {
  * Uploads are kept apart, and so are requests that the failure of different replicas can hold up.
  */
 function laneOf(
-  { method, path, cost }: Route,
+  { method, path, cost }: Pick<Route, "path" | "cost"> & { method: string },
   ctx: RequestContext,
   query: WaitParameters,
   bodyBytes: number,
