@@ -1,0 +1,68 @@
+import { createClient } from "@dnd/client";
+import { DEADLINE_MS, shuffle, startCluster, waitUntilReady } from "@dnd/harness";
+import { expect } from "chai";
+import { useNodeProcesses } from "../support/fixtures.ts";
+
+const CLIENTS_PER_NODE = 10;
+const INCREMENTS = 5000;
+
+describe("A counter that 50 clients increment at quorum through five nodes", function () {
+  const { define } = useNodeProcesses(this);
+  const nodes = ["a", "b", "c", "d", "e"].map((name) => define(name));
+
+  /** Increments for as long as the condition holds, and expects each number once and no errors. */
+  async function expectExactCount(key: string, shouldSend: (sent: number) => boolean) {
+    const values: number[] = [];
+    const errors: string[] = [];
+    let sent = 0;
+
+    const runClient = async (preferredUrl: string) => {
+      const otherUrls = shuffle(nodes.map(({ url }) => url).filter((url) => url !== preferredUrl));
+      await using client = createClient({
+        urls: [preferredUrl, ...otherUrls],
+        timeoutMs: DEADLINE_MS,
+      });
+
+      while (errors.length === 0 && shouldSend(sent)) {
+        sent++;
+        await client.increment(key, { w: "quorum" }).then(
+          ({ value }) => values.push(value),
+          (error: Error) => errors.push(error.message),
+        );
+      }
+    };
+    await Promise.all(
+      nodes.flatMap(({ url }) => Array.from({ length: CLIENTS_PER_NODE }, () => runClient(url))),
+    );
+
+    expect(errors).to.deep.equal([]);
+    expect(values.sort((a, b) => a - b)).to.deep.equal(
+      Array.from({ length: sent }, (_, index) => index + 1),
+    );
+    for (const { client } of nodes) {
+      expect(await client.get(key, { r: "quorum" })).to.equal(sent);
+    }
+  }
+
+  before(() => startCluster(nodes));
+
+  it("returns exactly 1 to 5,000, without errors", async () => {
+    await expectExactCount("healthy", (sent) => sent < INCREMENTS);
+  });
+
+  it("returns each number once during a rolling restart, without errors", async () => {
+    let isRestarting = true;
+    const restartAll = async () => {
+      for (const node of nodes) {
+        expect(await node.stop()).to.equal(0);
+        await node.start();
+        await waitUntilReady(nodes);
+      }
+    };
+
+    await Promise.all([
+      restartAll().finally(() => (isRestarting = false)),
+      expectExactCount("restarted", (sent) => isRestarting || sent < INCREMENTS),
+    ]);
+  });
+});
