@@ -69,7 +69,7 @@ async function awaitReplicasAndClocks(
   if (required > majority || map.clock.isAlone) {
     await queryQuorum(context, key, "header", required, signal);
     // Ballots and expiry go by the time, and this node's clock alone may be wrong.
-    await awaitSecondClock(map.clock, required, signal);
+    await awaitSecondClock(context, signal);
   }
 }
 

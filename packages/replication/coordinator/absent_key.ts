@@ -7,6 +7,7 @@
 // clock, and the PUT by the later one.
 import { sleep } from "@dnd/async";
 import { type Clock, nextVersion } from "@dnd/store/replica";
+import type { NodeContext } from "../context.ts";
 
 /** Before any write that is still in flight, and after any tombstone that has been purged. */
 const ABSENT_KEY_AGE_MS = 30 * 60_000;
@@ -16,13 +17,12 @@ const MAX_WRITE_AGE_MS = 10 * 60_000;
 
 const POLL_INTERVAL_MS = 20;
 
-/** Waits until a node that has just heard from a quorum of this size also knows a peer's time. */
+/** Waits until this node knows the time of a peer, unless none is alive. */
 export async function awaitSecondClock(
-  clock: Clock,
-  quorumSize: number,
+  { map, placement }: NodeContext,
   signal: AbortSignal,
 ): Promise<void> {
-  while (quorumSize > 1 && clock.isAlone && !signal.aborted) {
+  while (map.clock.isAlone && placement.livePeers.length > 0 && !signal.aborted) {
     await sleep(POLL_INTERVAL_MS);
   }
 }

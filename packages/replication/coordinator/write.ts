@@ -64,7 +64,7 @@ export async function write(
     : (await queryOne(context, key, "header", { signal, isBestEffort: true })).record;
   const isFirstQuorumWrite = needsQuorum(w) && replaces === undefined;
   if (isFirstQuorumWrite) {
-    await awaitSecondClock(map.clock, required, signal);
+    await awaitSecondClock(context, signal);
   }
   if (signal.aborted) {
     // `replaces` may be a write that the client made after it gave up on this one.

@@ -215,13 +215,13 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a first write does not wait for a second clock": {
     file: "replication/coordinator/write.ts",
-    original: "await awaitSecondClock(map.clock, required, signal);",
+    original: "await awaitSecondClock(context, signal);",
     replacement: "",
     caughtBy: "write-during-create-slow-writer",
   },
   "consensus: a create does not wait for a second clock": {
     file: "replication/atomic/read_modify_write.ts",
-    original: "await awaitSecondClock(map.clock, required, signal);",
+    original: "await awaitSecondClock(context, signal);",
     replacement: "",
     caughtBy: "write-during-create-fast-proposer",
   },
