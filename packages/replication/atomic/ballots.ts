@@ -1,15 +1,21 @@
 // How a proposer chooses ballots and paces its retries. None of this affects safety.
 //
 // A ballot is a timestamp, so of two competing rounds the later one wins, and a proposer far from
-// the replicas would always lose to those nearby. A proposer that has been outbid therefore dates
-// its next ballot ahead, by more with each conflict. Until that time has come, the Prepares of the
+// the replicas would always lose to those nearby. A proposer that keeps being outbid therefore
+// dates its ballot ahead, by more each time. Until that time has come, the Prepares of the
 // others are refused without disturbing it, and they wait. The ballot acts as a short reservation,
 // and the proposer that has lost most often gets the longest.
 import { sleep } from "@dnd/async";
 import type { Vote } from "@dnd/protocol";
 import { type Clock, latestStamp, nextVersion, versionTime } from "@dnd/store/replica";
 
+/** A reservation leaves the key idle once its round has ended, so the first retries make none. */
+const CONFLICTS_BEFORE_RESERVING = 2;
 const MAX_RESERVATION_MS = 1_000;
+
+/** The backoff shrinks with each conflict, so that whoever has waited longest retries first. */
+const FIRST_BACKOFF_ROUNDS = 12;
+const MAX_BACKOFF_MS = 500;
 
 /** The ballots of one proposer for one batch. */
 export class Ballots {
@@ -46,13 +52,19 @@ export class Ballots {
 
     this.#highestSeen = highest;
     const roundMs = Math.max(1, performance.now() - this.#startedAt);
-    const reservationMs = Math.min((++this.#conflicts * roundMs) / 2, MAX_RESERVATION_MS);
+    const conflicts = ++this.#conflicts;
+    const reservedRounds = Math.max(0, conflicts - CONFLICTS_BEFORE_RESERVING) / 2;
+    const reservationMs = Math.min(reservedRounds * roundMs, MAX_RESERVATION_MS);
+    const windowMs = Math.min(
+      Math.max(1, FIRST_BACKOFF_ROUNDS / conflicts) * roundMs,
+      MAX_BACKOFF_MS,
+    );
     const aheadMs = Math.max(0, versionTime(highest) - this.#clock.median());
 
     // A stamp that is too far ahead to be a reservation comes from a wrong clock, and is followed.
     const isReservation = aheadMs <= MAX_RESERVATION_MS;
     this.#leadMs = isReservation ? reservationMs : aheadMs;
-    await sleep((isReservation ? aheadMs : 0) + Math.random() * roundMs);
+    await sleep((isReservation ? aheadMs : 0) + Math.random() * windowMs);
     return true;
   }
 }

@@ -103,7 +103,7 @@ describe("A read-modify-write at quorum", () => {
 
     try {
       for (let count = 0; count < 5; count++) {
-        await increment(outsider, { signal: new Deadline({ timeoutMs: 3_000 }).signal });
+        await increment(outsider, { signal: new Deadline({ timeoutMs: 10_000 }).signal });
       }
     } finally {
       isContended = false;

@@ -127,9 +127,9 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "this.earliest();",
     caughtBy: "slow-proposer",
   },
-  "consensus: proposers do not back off": {
+  "consensus: proposers neither back off nor reserve": {
     file: "replication/atomic/ballots.ts",
-    original: "(isReservation ? aheadMs : 0) + Math.random() * roundMs",
+    original: "Math.max(1, performance.now() - this.#startedAt)",
     replacement: "0",
     caughtBy: "hot-key",
   },
