@@ -1,4 +1,4 @@
-// An *internal key* holds state that the cluster keeps about a client's key, its *owner*. It lies in
+// An *internal key* holds state that the cluster keeps about a client's key, its *owner*. It is in
 // the owner's bucket and is an ordinary entry in every other respect, so bootstrap, handoff and
 // anti-entropy carry it along. Clients can neither use such a key nor learn of it.
 

@@ -1,6 +1,6 @@
 // Folds the read-modify-writes of one key into shared consensus rounds, as group commit folds
 // writes into one fsync. A node has one round per key in progress, and the requests that arrive in
-// the meantime form the next. A hot key therefore costs a few rounds, however many requests it gets.
+// the meantime form the next. A hot key therefore costs a few rounds, however busy it is.
 //
 // A batch is fixed before its first Prepare, and all of its results wait for its commit. Its
 // requests are thus concurrent, and no client can tell that the states between them were never
