@@ -1,4 +1,4 @@
-import type { Mutant } from "./mutants.ts";
+import type { Mutant } from "./mutant.ts";
 
 /** The mutants of single-key Paxos. */
 export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {

@@ -2,7 +2,7 @@
 import { register } from "node:module";
 import process from "node:process";
 import { InvariantViolation } from "../invariant_violation.ts";
-import type { Mutant } from "./mutants.ts";
+import type { Mutant } from "./mutant.ts";
 import type { MutantResult } from "./run_mutant.ts";
 
 const mutant = JSON.parse(process.argv[2] ?? "") as Mutant;

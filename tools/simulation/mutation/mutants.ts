@@ -5,20 +5,7 @@
  * @module
  */
 import { CONSENSUS_MUTANTS } from "./consensus_mutants.ts";
-
-/** A deliberate bug: one replacement in a source file. */
-export interface Mutant {
-  /** The path of the file, starting with the name of its project. */
-  file: string;
-  /** The code to replace. It must occur exactly once, apart from whitespace and trailing commas. */
-  original: string;
-  replacement: string;
-  /**
-   * The id of the scenario that catches the mutant, or `seed <number>` for a random run. It is
-   * tried first, and the rest of the suite only if it passes.
-   */
-  caughtBy: string;
-}
+import type { Mutant } from "./mutant.ts";
 
 /** All mutants, keyed by the faulty behaviour that they introduce. */
 export const MUTANTS: Readonly<Record<string, Mutant>> = {

@@ -8,7 +8,7 @@
  */
 import { readFile } from "node:fs/promises";
 import type { InitializeHook, LoadHook } from "node:module";
-import type { Mutant } from "./mutants.ts";
+import type { Mutant } from "./mutant.ts";
 
 let activeMutant: Mutant;
 

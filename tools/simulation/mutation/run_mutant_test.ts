@@ -1,5 +1,6 @@
 import { expect } from "chai";
-import { type Mutant, MUTANTS } from "./mutants.ts";
+import type { Mutant } from "./mutant.ts";
+import { MUTANTS } from "./mutants.ts";
 import { runMutant } from "./run_mutant.ts";
 
 // `npx nx run simulation:mutants` runs all the others.
