@@ -86,19 +86,11 @@ export interface KeyValue {
   /**
    * Acquires an exclusive lock, which is a lease that renews itself until it is released. It always
    * uses a quorum. The wait outlasts failures of nodes, and waiters are served in no particular
-   * order. Nothing else may write the key.
+   * order. Nothing else may write the key. The documentation of `@dnd/client` has an example.
    *
    * @throws {DndError} `lock-held` after `waitMs`, or the last failure if the lock was never seen
    * to be held; `wrong-type` if the key has an ordinary value; `unreachable` if no node can be
    * reached at the start; `invalid-argument`; `closed`
-   * @example
-   * ```ts
-   * import { createClient } from "@dnd/client";
-   *
-   * await using dnd = createClient({ urls: ["http://127.0.0.1:6080"] });
-   * await using lock = await dnd.lock("locks/report", { waitMs: 60_000 });
-   * await dnd.put("report", { token: lock.token }, { w: "quorum", signal: lock.signal });
-   * ```
    */
   lock(key: string, options?: LockOptions): Promise<Lock>;
 

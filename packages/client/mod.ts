@@ -12,6 +12,15 @@
  * await dnd.close();
  * ```
  *
+ * @example Holding a lock
+ * ```ts
+ * import { createClient } from "@dnd/client";
+ *
+ * await using dnd = createClient({ urls: ["http://127.0.0.1:6080"] });
+ * await using lock = await dnd.lock("locks/report", { waitMs: 60_000 });
+ * await dnd.put("report", { token: lock.token }, { w: "quorum", signal: lock.signal });
+ * ```
+ *
  * @module
  */
 export type {
