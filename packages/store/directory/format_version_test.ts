@@ -7,7 +7,7 @@ import { VersionedMap } from "../versioned_map.ts";
 import { LOCK_FILE } from "./directory_lock.ts";
 import { FORMAT_FILE } from "./format_version.ts";
 
-const CURRENT_FORMAT = "dnd-store 2\n";
+const CURRENT_FORMAT = "dnd-store 3\n";
 
 /** Opens a store, writes one key and closes it. */
 async function writeStore(directory: string): Promise<void> {
@@ -76,17 +76,17 @@ describe("The on-disk format version", () => {
   describe("refuses, without modifying it,", () => {
     it("a store of another version", async () => {
       await writeStore(directory);
-      writeFileSync(formatFile, "dnd-store 3\n");
+      writeFileSync(formatFile, "dnd-store 4\n");
 
-      await expectRefusedUnmodified(directory, /format version 3.*only format version 2/);
+      await expectRefusedUnmodified(directory, /format version 4.*only format version 3/);
     });
 
     it("a store of another version that has no lock file", async () => {
       await writeStore(directory);
-      writeFileSync(formatFile, "dnd-store 3\n");
+      writeFileSync(formatFile, "dnd-store 4\n");
       rmSync(join(directory, LOCK_FILE));
 
-      await expectRefusedUnmodified(directory, /format version 3/);
+      await expectRefusedUnmodified(directory, /format version 4/);
     });
 
     it("a store whose format file is malformed", async () => {
