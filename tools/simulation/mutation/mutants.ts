@@ -20,7 +20,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "store/storage/record_reader.ts",
     original: "return indexed && tombstoneOf(indexed);",
     replacement: "return undefined;",
-    caughtBy: "seed 1",
+    caughtBy: "seed 2",
   },
   "a crash loses writes that the disk has acknowledged": {
     file: "simulation/cluster/disk.ts",
