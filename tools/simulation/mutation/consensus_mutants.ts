@@ -71,6 +71,12 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "!hasChanges",
     caughtBy: "unfinished-proposal",
   },
+  "consensus: a retry that changes nothing returns without an Accept": {
+    file: "replication/atomic/proposer.ts",
+    original: " && ownAttempts.size === 0",
+    replacement: "",
+    caughtBy: "refusal-after-own-attempt",
+  },
 
   // Proposers
   "consensus: the proposal with the lowest ballot is adopted": {
@@ -263,6 +269,18 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     original: "{ vote, isInSync: inSync.has(partitionOf(key)) }",
     replacement: "{ vote, isInSync: true }",
     caughtBy: "lost-registers",
+  },
+  "consensus: a local vote counts if the replica is in sync only afterwards": {
+    file: "replication/atomic/proposer.ts",
+    original: "wasInSync && ",
+    replacement: "",
+    caughtBy: "in-sync-during-local-vote",
+  },
+  "consensus: a remote vote counts if the replica is in sync only afterwards": {
+    file: "replication/rpc/handlers.ts",
+    original: "before.intersection(states.inSync)",
+    replacement: "states.inSync",
+    caughtBy: "in-sync-during-remote-vote",
   },
 
   // Registers

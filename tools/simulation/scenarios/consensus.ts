@@ -1,6 +1,6 @@
 // Read-modify-writes at `quorum`: competing proposers, unfinished rounds, and plain writes.
 import type { KeyVersion } from "@dnd/protocol";
-import { createEntry, derivedVersion, nextVersion } from "@dnd/store/replica";
+import { createEntry, derivedVersion, nextVersion, withBallot } from "@dnd/store/replica";
 import type { Rpc } from "../cluster/network.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertFitForClients } from "../cluster/registers.ts";
@@ -169,6 +169,33 @@ export const CONSENSUS_SCENARIOS: readonly Scenario[] = [
       stage.hold("accept", proposer, [second, third]);
       await stage.call(proposer, INCREMENT, STEP_MS);
       await stage.expect(first, INCREMENT, 2);
+    },
+  ),
+  interleaving(
+    "refusal-after-own-attempt",
+    "supersedes its own earlier attempt before it reports that the key has expired",
+    async (stage, [first, second, third, proposer]) => {
+      stage.holdAntiEntropy();
+      const overwritten = await put(first, { key: KEY, w: "all" });
+      await put(first, { key: KEY, w: "all", ttlMs: SECOND_MS });
+      const release = stage.hold("accept", proposer);
+      const { outcome } = await stage.begin(proposer, { kind: "touch" });
+
+      // A competitor that has read the overwritten value outbids the touch. Its proposal reaches
+      // one replica, where it hides the touch from the retry.
+      const ballot = nextVersion(Date.now());
+      const entry = { ...overwritten, version: withBallot(overwritten.version, ballot) };
+      const proposal = { entry, attempts: [], hasStoredBase: true };
+      await Promise.all([first, second].map((node) => sendPaxos(node, { key: KEY, ballot })));
+      await sendPaxos(first, { key: KEY, ballot, proposal });
+      stage.hold("prepare", proposer, [third]);
+      await sleep(SECOND_MS);
+      release();
+
+      const { status } = await outcome;
+      invariant(status === "refused", `The touch of an expired key is ${status}`);
+      first.crash();
+      await stage.expect(second, create(2), 2);
     },
   ),
   interleaving(

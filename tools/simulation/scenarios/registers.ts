@@ -87,15 +87,7 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
     "lost-registers",
     "does not count the vote of a replica that has lost an accepted proposal",
     async (stage, [damaged, intact, outdated, proposer]) => {
-      await outdated.stop();
-      const start = damaged.disk.batchCount;
-      await stage.interrupt(proposer, INCREMENT, { step: "write", reaching: [] });
-      await intact.stop();
-      await damaged.stop();
-      damaged.disk = damaged.disk.copy({ start, count: Infinity });
-      await damaged.start();
-      await outdated.start();
-      await sleep(2 * SECOND_MS);
+      await loseAcceptedIncrement(stage, { damaged, intact, outdated, proposer });
 
       await Promise.all([damaged, outdated, proposer].map((node) => stage.call(node, INCREMENT)));
       invariant(
@@ -107,6 +99,29 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
       await sleep(5 * SECOND_MS);
       await stage.expect(damaged, INCREMENT, 2);
     },
+  ),
+  ...["local", "remote"].map((voter) =>
+    interleaving(
+      `in-sync-during-${voter}-vote`,
+      `does not count a ${voter} vote that a replica has read before it was in sync again`,
+      async (stage, [damaged, intact, outdated, proposer]) => {
+        await loseAcceptedIncrement(stage, { damaged, intact, outdated, proposer });
+        const coordinator = voter === "local" ? damaged : proposer;
+        stage.hold("prepare", coordinator, [intact]);
+        const resumeSync = stage.holdAntiEntropy();
+        await intact.start();
+        await sleep(2 * SECOND_MS);
+
+        const resumeVote = pauseNextVote(damaged);
+        const finishSync = async () => {
+          await sleep(STEP_MS);
+          resumeSync();
+          await sleep(SECOND_MS);
+          resumeVote();
+        };
+        await Promise.all([stage.expect(coordinator, INCREMENT, 2), finishSync()]);
+      },
+    ),
   ),
   interleaving(
     "idle-registers",
@@ -284,6 +299,42 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
     },
   },
 ];
+
+/** Leaves an increment that a quorum has accepted only on the intact replica, which is stopped. */
+async function loseAcceptedIncrement(
+  stage: Stage,
+  nodes: Record<"damaged" | "intact" | "outdated" | "proposer", SimulatedNode>,
+): Promise<void> {
+  const { damaged, intact, outdated, proposer } = nodes;
+  await outdated.stop();
+  const start = damaged.disk.batchCount;
+  await stage.interrupt(proposer, INCREMENT, { step: "write", reaching: [] });
+  await intact.stop();
+  await damaged.stop();
+  damaged.disk = damaged.disk.copy({ start, count: Infinity });
+  await damaged.start();
+  await outdated.start();
+  await sleep(2 * SECOND_MS);
+}
+
+/** Stalls the last read of a replica's next promise, until the returned function is called. */
+function pauseNextVote({ map: { reader } }: SimulatedNode): () => void {
+  const read = reader.read.bind(reader);
+  let resume = (): void => {};
+  const resumed = new Promise<void>((resolve) => (resume = resolve));
+
+  Object.assign(reader, {
+    async read(...args: Parameters<typeof read>) {
+      const record = await read(...args);
+      if (args[0] === KEY && args[1] === "entry") {
+        Object.assign(reader, { read });
+        await resumed;
+      }
+      return record;
+    },
+  });
+  return resume;
+}
 
 /** Holds back the Accept of an increment until a competitor has finished, and a step after that. */
 async function acceptAfterCompetitor(
