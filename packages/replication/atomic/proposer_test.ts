@@ -18,7 +18,7 @@ import { read } from "../coordinator/read.ts";
 import { type CoordinatorWriteOptions, write } from "../coordinator/write.ts";
 import { readModifyWrite } from "./read_modify_write.ts";
 import { RegisterSweeper } from "./register_sweeper.ts";
-import { BALLOT_LIFETIME_MS } from "./registers.ts";
+import { BALLOT_LIFETIME_MS, proposalIn, proposalKey } from "./registers.ts";
 
 function isAccept({ name, body }: RecordedRpc): boolean {
   return name === "Paxos" && decode("PaxosRequest", body).messages[0]?.proposal !== undefined;
@@ -155,6 +155,20 @@ describe("A read-modify-write at quorum", () => {
 
     expect([await increment(outsider), await competitor]).to.deep.equal([1, 2]);
     expect(textOf(await quorumRead(first))).to.equal("2");
+  });
+
+  it("stops listing a member's attempt once it is older than a ballot's lifetime", async () => {
+    const { first, second, third } = roles;
+    await increment(first);
+    await sleep(0.6 * BALLOT_LIFETIME_MS);
+    await increment(second);
+    await sleep(0.6 * BALLOT_LIFETIME_MS);
+    await increment(third);
+
+    const register = await third.map.reader.read(proposalKey("k"), "entry");
+
+    const members = register && proposalIn(register).attempts.map(({ memberId }) => memberId);
+    expect(members).to.deep.equal([second.id, third.id]);
   });
 
   it("hides a proposal from reads until a later round finishes it", async () => {
