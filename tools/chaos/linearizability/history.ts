@@ -19,12 +19,12 @@ export class History {
   readonly operations: Operation[] = [];
 
   /**
-   * Sends exactly one request, which is a batch if there are several invocations. Records their
-   * results, including any failure.
+   * Sends exactly one request, which is a batch if there are several invocations or a touch, which
+   * has no route of its own. Records their results, including any failure.
    */
   async execute(invocations: readonly Invocation[], call: Call): Promise<Operation[]> {
     const [first, ...others] = invocations;
-    const isAlone = first !== undefined && others.length === 0;
+    const isAlone = first !== undefined && others.length === 0 && first.type !== "touch";
 
     const callNs = nowNs();
     const results = isAlone ? [await sendAlone(first, call)] : await sendBatch(invocations, call);
@@ -33,7 +33,8 @@ export class History {
     const operations = invocations.map((invocation, index) => {
       const { operand, type } = invocation;
       const result = results[index] as Result;
-      const isStored = result.outcome === "ok" && type !== "increment" && operand !== undefined;
+      const isAdded = type === "increment" || type === "patch";
+      const isStored = result.outcome === "ok" && !isAdded && operand !== undefined;
       return { ...invocation, ...result, ...(isStored && { value: operand }), ...context };
     });
     this.operations.push(...operations);

@@ -53,6 +53,19 @@ describe("History", () => {
     expect(operation).to.include({ outcome: "precondition-failed" });
   });
 
+  it("records a patched document as the sum of its members", async () => {
+    const [operation] = await record(["patch"], (_, response) =>
+      response.end('{"1":true,"4":true}'),
+    );
+    expect(operation).to.include({ outcome: "ok", value: 5 });
+  });
+
+  it("records a touch of a missing key as a failed precondition", async () => {
+    const results = [{ status: 404, code: "not-found", outcome: "not-applied" }];
+    const [operation] = await record(["touch"], problem(200, { results }));
+    expect(operation).to.include({ outcome: "precondition-failed" });
+  });
+
   it("records each operation of a batch with its own result", async () => {
     const results = [
       { status: 200, value: 4, etag: '"v1"' },

@@ -11,6 +11,8 @@ export const OPERATION_TYPES = [
   "create",
   "compare-and-set",
   "compare-and-delete",
+  "patch",
+  "touch",
 ] as const;
 
 export const OUTCOMES = ["ok", "precondition-failed", "not-applied", "partial", "unknown"] as const;
@@ -21,6 +23,8 @@ export interface Invocation {
   key: string;
   /** What a write stores or adds: a power of two that no other write of the key uses. */
   operand?: number;
+  /** Whether the key stores a sum of operands as an object, such as `{"1":true,"4":true}` for 5. */
+  isDocument?: boolean;
   /** The version that a comparison requires, and the value that was seen with that version. */
   ifMatch?: string;
   expected?: number;
@@ -43,16 +47,19 @@ export interface Target {
   sizeBytes?: number;
 }
 
+/** A value as it is stored: a counter, or a document whose members are named after operands. */
+type Json = number | Record<number, true>;
+
 /** The fields that an HTTP response and an element of a batch response have in common. */
 interface Reply {
   status: number;
   etag?: string;
-  value?: number;
+  value?: Json;
   code?: string;
   outcome?: Result["outcome"];
 }
 
-/** Sends an operation as a request of its own. Never rejects. */
+/** Sends an operation other than `touch` as a request of its own. Never rejects. */
 export async function sendAlone(invocation: Invocation, target: Target): Promise<Result> {
   const { op, key, value, by, ifMatch, ifNoneMatch } = toBatchOperation(invocation);
   const level = op === "get" ? "r=quorum" : "w=quorum";
@@ -67,9 +74,11 @@ export async function sendAlone(invocation: Invocation, target: Target): Promise
 
   try {
     const { status, etag, body } = await send(target, { ...route, headers, json: value });
-    const returnsValue = op === "get" || op === "increment";
+    const returnsValue = op === "get" || op === "increment" || op === "patch";
     const fields =
-      status < 300 ? { value: returnsValue ? Number(body) : undefined } : parseReply(body);
+      status < 300
+        ? { value: returnsValue ? (JSON.parse(body) as Json) : undefined }
+        : parseReply(body);
     return toResult(invocation, { ...fields, status, etag });
   } catch (error) {
     return transportFailure(error);
@@ -94,23 +103,29 @@ export async function sendBatch(
 }
 
 interface BatchOperation extends Pick<Invocation, "key" | "ifMatch"> {
-  op: "get" | "put" | "delete" | "increment";
-  value?: number;
+  op: "get" | "put" | "delete" | "increment" | "patch" | "touch";
+  value?: Json;
   by?: number;
   ifNoneMatch?: "*";
 }
 
-function toBatchOperation({ type, key, operand, ifMatch }: Invocation): BatchOperation {
+function toBatchOperation({ type, key, operand, isDocument, ifMatch }: Invocation): BatchOperation {
+  const value: Json | undefined =
+    isDocument && operand !== undefined ? { [operand]: true } : operand;
+
   switch (type) {
     case "get":
-      return { op: "get", key };
+    case "touch":
+      return { op: type, key };
+    case "patch":
+      return { op: "patch", key, value };
     case "increment":
       return { op: "increment", key, by: operand };
     case "create":
-      return { op: "put", key, value: operand, ifNoneMatch: "*" };
+      return { op: "put", key, value, ifNoneMatch: "*" };
     case "put":
     case "compare-and-set":
-      return { op: "put", key, value: operand, ifMatch };
+      return { op: "put", key, value, ifMatch };
     case "delete":
     case "compare-and-delete":
       return { op: "delete", key, ifMatch };
@@ -143,15 +158,27 @@ function parseReply(body: string): Reply & { results?: Reply[] } {
 
 function toResult({ type }: Invocation, { status, etag, value, code, outcome }: Reply): Result {
   if (status === 200 || status === 204) {
-    return { outcome: "ok", value, version: etag?.replaceAll('"', "") };
+    // A node that is short of memory leaves a patched document out of a batch response.
+    if (type === "patch" && value === undefined) {
+      return { outcome: "unknown", error: "no document" };
+    }
+    return { outcome: "ok", value: sumOf(value), version: etag?.replaceAll('"', "") };
   }
   if (type === "get" && code === "not-found") {
     return { outcome: "ok" };
   }
-  if (code === "precondition-failed") {
-    return { outcome: code };
+  // The precondition of a touch is that the key exists.
+  if (code === "precondition-failed" || (type === "touch" && code === "not-found")) {
+    return { outcome: "precondition-failed" };
   }
   return { outcome: outcome ?? "unknown", error: code };
+}
+
+function sumOf(value: Json | undefined): number | undefined {
+  if (typeof value !== "object") {
+    return value;
+  }
+  return Object.keys(value).reduce((sum, operand) => sum + Number(operand), 0);
 }
 
 /** Without a response, only a refused connection proves that the request was never executed. */

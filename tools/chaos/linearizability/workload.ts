@@ -10,7 +10,7 @@
 import { setTimeout } from "node:timers/promises";
 import { type Cluster, type NodeProcess, sample } from "@dnd/harness";
 import type { Call, History, Operation } from "./history.ts";
-import { type Invocation, OPERATION_TYPES } from "./requests.ts";
+import type { Invocation } from "./requests.ts";
 
 const WRITERS = 4;
 const READERS = 3;
@@ -36,9 +36,19 @@ const LATENCY_SMOOTHING = 0.02;
 const FAILURE_BACKOFF_MS = 10;
 const FINAL_READ_TIMEOUT_MS = 30_000;
 
+const COMMON_TYPES = ["get", "put", "delete", "create"] as const;
+const COUNTER_UPDATES = ["increment", "compare-and-set", "compare-and-delete"] as const;
+/**
+ * An increment needs a number and a patch needs an object, so each key is a counter or a document.
+ * Documents get no comparisons: the model knows a version by its value, which a touch keeps.
+ */
+const DOCUMENT_UPDATES = ["patch", "touch"] as const;
+const DOCUMENT_PROBABILITY = 0.4;
+
 /** What the clients know about one key. */
 class Key {
   readonly name: string;
+  readonly #isDocument = Math.random() < DOCUMENT_PROBABILITY;
   writes = 0;
   /** The value that was reported last, which may be stale by now. */
   #lastSeen: Pick<Invocation, "expected" | "ifMatch"> | undefined;
@@ -47,10 +57,15 @@ class Key {
     this.name = name;
   }
 
+  /** The read-modify-writes that apply to this key once it exists. */
+  get updateTypes(): readonly Invocation["type"][] {
+    return this.#isDocument ? DOCUMENT_UPDATES : COUNTER_UPDATES;
+  }
+
   /** Returns a new operation. A comparison becomes a create until there is a version to compare. */
   invoke(type: Invocation["type"]): Invocation {
     const key = this.name;
-    if (type === "get") {
+    if (type === "get" || type === "touch") {
       return { type, key };
     }
 
@@ -61,7 +76,13 @@ class Key {
 
     const bit = 2 ** this.writes++;
     const operand = type === "delete" || type === "compare-and-delete" ? undefined : bit;
-    return { type, key, operand, ...(isComparison && this.#lastSeen) };
+    return {
+      type,
+      key,
+      operand,
+      isDocument: this.#isDocument,
+      ...(isComparison && this.#lastSeen),
+    };
   }
 
   observe({ value, version }: Operation): void {
@@ -138,7 +159,8 @@ export class Workload {
       this.#hotKey = this.#createKey("hot");
     }
 
-    const types = Array.from({ length: sample(REQUEST_SIZES) }, () => sample(OPERATION_TYPES));
+    const choices = [...COMMON_TYPES, ...this.#hotKey.updateTypes];
+    const types = Array.from({ length: sample(REQUEST_SIZES) }, () => sample(choices));
     await this.#execute(this.#hotKey, types, { client });
   }
 
@@ -162,7 +184,7 @@ export class Workload {
   /** Lets all nodes compete to create a new key, and then to update it. */
   async #race(client: number): Promise<void> {
     const key = this.#createKey("race");
-    const update = sample(["compare-and-set", "compare-and-delete", "increment"] as const);
+    const update = sample(key.updateTypes);
 
     for (const type of ["create", update] as const) {
       const compete = (node: NodeProcess) =>

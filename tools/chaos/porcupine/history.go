@@ -11,13 +11,15 @@ import (
 // operation is one line of a history, as written by tools/chaos/linearizability/history.ts.
 //
 // Each write of a key stores or adds a different power of two. The bits of a value therefore name
-// the writes that it consists of, and a value identifies its version.
+// the writes that it consists of, and a value identifies its version. A patch adds its operand as
+// a member of a document, which is recorded as the sum of its members. A touch gives a value
+// another version, so a key must not have both touches and comparisons.
 type operation struct {
 	Client   int    `json:"client"`
 	Node     string `json:"node"`
 	Type     string `json:"type"`
 	Key      string `json:"key"`
-	Operand  int64  `json:"operand"`  // What a write stores or adds. Deletes have none.
+	Operand  int64  `json:"operand"`  // What a write stores or adds. Deletes and touches have none.
 	Expected int64  `json:"expected"` // The value whose version was sent as If-Match.
 	Value    int64  `json:"value"`    // What the key held after a successful operation.
 	Outcome  string `json:"outcome"`
@@ -30,6 +32,8 @@ var operationTypes = map[string]struct{ hasOperand, isConditional bool }{
 	"delete":             {},
 	"put":                {hasOperand: true},
 	"increment":          {hasOperand: true},
+	"patch":              {hasOperand: true},
+	"touch":              {isConditional: true},
 	"create":             {hasOperand: true, isConditional: true},
 	"compare-and-set":    {hasOperand: true, isConditional: true},
 	"compare-and-delete": {isConditional: true},
@@ -56,6 +60,10 @@ func (op operation) validate(earlier []operation) error {
 		if other.Operand&op.Operand != 0 {
 			return fmt.Errorf("two writes of %q have the operand %d", op.Key, op.Operand)
 		}
+		if op.Type == "touch" && other.Expected != absent ||
+			other.Type == "touch" && op.Expected != absent {
+			return fmt.Errorf("%q has both a touch and a comparison", op.Key)
+		}
 	}
 	return nil
 }
@@ -63,6 +71,11 @@ func (op operation) validate(earlier []operation) error {
 // An indeterminate write takes effect at most once, at any time after its call.
 func (op operation) isIndeterminate() bool {
 	return op.Outcome == "partial" || op.Outcome == "unknown"
+}
+
+// isAddition reports whether an operation adds its operand to the value instead of replacing it.
+func (op operation) isAddition() bool {
+	return op.Type == "increment" || op.Type == "patch"
 }
 
 func (op operation) String() string {
@@ -95,8 +108,8 @@ func intervals(history []operation) []porcupine.Operation {
 		switch {
 		case op.Outcome == "ok" || op.Outcome == "precondition-failed":
 			interval.Return = op.ReturnNs
-		case op.Type == "get":
-			// A failed read observed nothing.
+		case op.Type == "get" || op.Type == "touch":
+			// A failed read or touch observed nothing, and cannot have changed the value.
 			continue
 		case op.Outcome == "not-applied":
 			// The write is omitted, so an operation that observed it has no explanation.

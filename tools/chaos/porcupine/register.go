@@ -9,7 +9,7 @@ import (
 
 const (
 	absent int64 = 0
-	// unobserved stands for every value that no client has seen. Increments leave it negative.
+	// unobserved stands for every value that no client has seen. Additions leave it negative.
 	unobserved int64 = math.MinInt64
 )
 
@@ -42,11 +42,14 @@ func pendingWriteOf(op operation) pendingWrite {
 // apply returns the value after an operation, and whether its response is legal for this value.
 func apply(value int64, op operation) (next int64, isLegal bool) {
 	switch {
+	case op.Type == "touch":
+		// A touch keeps the value, and is refused exactly if there is none.
+		return value, (value == absent) == (op.Outcome == "precondition-failed")
 	case op.Outcome == "precondition-failed":
 		return value, value != op.Expected
 	case op.Type == "get":
 		return value, value == op.Value
-	case op.Type == "increment":
+	case op.isAddition():
 		sum := value + op.Operand
 		return sum, op.isIndeterminate() || sum == op.Value
 	case operationTypes[op.Type].isConditional:
@@ -63,8 +66,8 @@ func (r register) step(op operation) []any {
 	if next, isLegal := apply(r.value, op); isLegal {
 		successors = append(successors, register{next, r.pending})
 
-		// Only an increment without a response can have another result after a pending write.
-		if op.Type != "increment" || !op.isIndeterminate() {
+		// Only an addition without a response can have another result after a pending write.
+		if !op.isAddition() || !op.isIndeterminate() {
 			return successors
 		}
 	}

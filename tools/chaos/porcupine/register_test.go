@@ -49,16 +49,19 @@ func expectLinearizable(t *testing.T, expected bool, histories map[string]string
 
 func TestAccepts(t *testing.T) {
 	expectLinearizable(t, true, map[string]string{
-		"plain operations":        "ok get, ok put 1, ok get =1, ok delete, ok get",
-		"conditional writes":      "ok create 1, 412 create 2, ok cas ?1 4, 412 cad ?1, ok cad ?4, ok get",
-		"increments":              "ok increment 1 =1, ok put 2, ok increment 4 =6",
-		"failed read":             "ok put 1, unknown get, ok get =1",
-		"late put":                "partial put 1, ok put 2, ok get =2, ok get =1",
-		"late delete":             "unknown delete, ok get, ok put 1, ok get =1, ok get",
-		"late increment":          "unknown increment 1, ok put 2, ok get =2, ok increment 4 =7",
-		"writes never applied":    "ok put 1, unknown put 2, partial delete, unknown cas ?1 4, ok get =1",
-		"412 by an unseen write":  "ok put 1, unknown increment 2, 412 cas ?1 4, ok put 8",
-		"delete saved for a read": "ok put 1, unknown delete, unknown put 2, 412 cad ?1, ok put 4, ok get",
+		"plain operations":         "ok get, ok put 1, ok get =1, ok delete, ok get",
+		"conditional writes":       "ok create 1, 412 create 2, ok cas ?1 4, 412 cad ?1, ok cad ?4, ok get",
+		"increments":               "ok increment 1 =1, ok put 2, ok increment 4 =6",
+		"patches":                  "ok patch 1 =1, ok put 2, unknown patch 4, ok patch 8 =14",
+		"touches":                  "412 touch, ok put 1, ok touch, unknown touch, ok get =1",
+		"touch of an unseen write": "unknown patch 1, ok touch, unknown delete, 412 touch",
+		"failed read":              "ok put 1, unknown get, ok get =1",
+		"late put":                 "partial put 1, ok put 2, ok get =2, ok get =1",
+		"late delete":              "unknown delete, ok get, ok put 1, ok get =1, ok get",
+		"late increment":           "unknown increment 1, ok put 2, ok get =2, ok increment 4 =7",
+		"writes never applied":     "ok put 1, unknown put 2, partial delete, unknown cas ?1 4, ok get =1",
+		"412 by an unseen write":   "ok put 1, unknown increment 2, 412 cas ?1 4, ok put 8",
+		"delete saved for a read":  "ok put 1, unknown delete, unknown put 2, 412 cad ?1, ok put 4, ok get",
 	})
 }
 
@@ -67,6 +70,13 @@ func TestRejects(t *testing.T) {
 		"lost put":                "ok put 1, ok get",
 		"lost delete":             "ok put 1, ok delete, ok get =1",
 		"lost increment":          "ok increment 1 =1, ok increment 2 =2",
+		"lost patch":              "ok put 1, ok patch 2 =3, ok patch 4 =5",
+		"not-applied patch":       "not-applied patch 1, ok get =1",
+		"touch of an absent key":  "ok put 1, ok delete, ok touch",
+		"touch misses a value":    "ok put 1, 412 touch",
+		"touch undoes a put":      "ok put 1, ok put 2, ok touch, ok get =1",
+		"touch undoes a delete":   "ok put 1, unknown touch, ok delete, ok get =1",
+		"touch as a delete":       "ok put 1, unknown touch, ok get",
 		"new value, then old":     "ok put 1, partial put 2, ok get =2, ok get =1",
 		"absent, then old":        "ok put 1, partial delete, ok get, ok get =1",
 		"412, then old":           "ok put 1, unknown cas ?1 2, 412 cas ?1 4, ok get =1",
@@ -113,7 +123,8 @@ func isLinearizableExhaustively(history []operation) bool {
 
 // randomHistory returns overlapping operations that see a recent value, but not always the latest.
 func randomHistory(random *rand.Rand) []operation {
-	types := strings.Fields(abbreviations.Replace("get get put delete increment create cas cad"))
+	updates := []string{"increment cas cad", "patch touch"}[random.Intn(2)]
+	types := strings.Fields(abbreviations.Replace("get get put delete create " + updates))
 	values := []int64{absent, absent}
 	observed := absent
 	var history []operation
@@ -129,7 +140,7 @@ func randomHistory(random *rand.Rand) []operation {
 		}
 
 		value := values[len(values)-1-random.Intn(2)]
-		op.Value = value + op.Operand // The response that makes a get or an increment legal.
+		op.Value = value + op.Operand // The response that makes a get or an addition legal.
 		next, isLegal := apply(value, op)
 		if !isLegal {
 			next, op.Outcome = value, "precondition-failed"
@@ -139,7 +150,7 @@ func randomHistory(random *rand.Rand) []operation {
 		}
 
 		op.Value = absent
-		if op.Outcome == "ok" {
+		if op.Outcome == "ok" && op.Type != "touch" {
 			op.Value, observed = next, next
 		}
 		values = append(values, next)
