@@ -14,7 +14,7 @@ const DUPLICATE_SIGNAL_WINDOW_MS = 1000;
 
 /**
  * The process exits after this long even if the node has not finished shutting down. It must exceed
- * the sum of the steps' own limits: 3.1 s to drain HTTP requests, 4 s to withdraw from partitions,
+ * the sum of the steps' own limits: 3 s to drain HTTP requests, 4 s to withdraw from partitions,
  * and up to 2.5 s to announce the shutdown. Docker sends SIGKILL after 10 s.
  */
 const SHUTDOWN_TIMEOUT_MS = 9_900;

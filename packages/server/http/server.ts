@@ -5,7 +5,7 @@ import https from "node:https";
 import net, { type AddressInfo } from "node:net";
 import process from "node:process";
 import type { Duplex } from "node:stream";
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
 import { DndError, type DndErrorCode, invalidArgument } from "@dnd/api";
 import { formatHostPort } from "@dnd/gossip";
@@ -30,12 +30,10 @@ const ACCEPT_BACKLOG = 4_096;
 /** Closing a socket with unread data resets it, so the client first gets time to read its error. */
 const LINGER_MS = 1_000;
 
-/** How long `close()` keeps idle connections open, in case a request is already on the wire. */
-const IDLE_GRACE_MS = 100;
-
-/** How long `close()` then waits for in-flight requests. */
+/** How long `close()` waits for in-flight requests. */
 const DRAIN_TIMEOUT_MS = 3_000;
-const DRAIN_POLL_INTERVAL_MS = 10;
+
+const SHUTTING_DOWN = new DndError("not-ready", "The node is shutting down. Use another node");
 
 /**
  * A resumed session lacks the client's intermediate certificates, which `ClientCa` needs, and a
@@ -73,16 +71,20 @@ export class HttpServer {
   readonly #pendingResponses = new Map<Duplex, http.ServerResponse>();
   /** The connections that carry HTTP: with TLS, these wrap the TCP connections. */
   readonly #httpSockets = new Set<Duplex>();
+  readonly #getNodeId: () => string | undefined;
+  #acceptedCount = 0;
   #isReadingPaused = false;
   #isClosing = false;
 
   constructor(listener: RequestListener, options: HttpServerOptions) {
     const { tls, getNodeId, onConnection, onError } = options;
-    this.#server = createServer(listener, tls);
+    this.#server = createServer(tls);
+    this.#getNodeId = getNodeId;
 
     this.#server.timeout = STALL_TIMEOUT_MS;
     this.#server.maxConnections = MAX_CONNECTIONS;
     this.#server.on("connection", (socket: Duplex) => {
+      this.#acceptedCount++;
       this.#sockets.add(socket);
       socket.on("close", () => this.#sockets.delete(socket));
       onConnection();
@@ -99,6 +101,7 @@ export class HttpServer {
         this.#httpSockets.delete(socket);
         this.#pendingResponses.delete(socket);
       });
+      this.#closeIfShuttingDown(socket);
     });
 
     this.#server.on("clientError", (error: NodeJS.ErrnoException, socket: Duplex) => {
@@ -109,21 +112,32 @@ export class HttpServer {
       }
     });
 
-    this.#server.prependListener("request", ({ socket }, response) => {
+    this.#server.on("request", (request, response) => {
+      const { socket } = request;
+      if (socket.writableEnded && this.#pendingResponses.has(socket)) {
+        // The client keeps pipelining requests that will never be answered.
+        socket.destroy();
+      }
       if (socket.destroyed) {
         this.#pauseReading();
         return;
       }
 
-      if (this.#isClosing) {
-        response.setHeader("Connection", "close");
-      }
       this.#pendingResponses.set(socket, response);
       response.on("close", () => {
         if (this.#pendingResponses.get(socket) === response) {
           this.#pendingResponses.delete(socket);
+          this.#closeIfShuttingDown(socket);
         }
       });
+
+      if (socket.writableEnded) {
+        // The client has been told that this request was not applied.
+        request.resume();
+      } else {
+        this.#closeIfShuttingDown(socket);
+        listener(request, response);
+      }
     });
   }
 
@@ -153,41 +167,60 @@ export class HttpServer {
     }
   }
 
-  /** Stops accepting connections, and gives in-flight requests a few seconds to finish. */
+  /**
+   * Stops accepting connections, and gives in-flight requests a few seconds to finish. Every other
+   * request is answered with `not-applied`, so its client can safely send it to another node.
+   */
   async close(): Promise<void> {
-    this.#isClosing = true;
+    const drainTimer = setTimeout(() => {
+      this.#server.closeAllConnections();
+      this.#sockets.forEach((socket) => socket.destroy());
+    }, DRAIN_TIMEOUT_MS);
+    await this.#acceptQueuedConnections(performance.now() + DRAIN_TIMEOUT_MS / 3);
 
-    // A client would reuse the connection of a request in flight just as it is closed for being
-    // idle, and could not tell whether that next request was applied.
-    for (const response of this.#pendingResponses.values()) {
-      if (!response.headersSent) {
-        response.setHeader("Connection", "close");
-      }
-    }
-
-    // Bypass `http.Server.close()`, which would drop idle keep-alive connections immediately.
+    // Bypass `http.Server.close()`, which would drop idle keep-alive connections without a word.
     // On Bun, only that method releases the port.
     const base: net.Server = "bun" in process.versions ? this.#server : net.Server.prototype;
     const closed = new Promise((resolve) => base.close.call(this.#server, resolve));
-    if (this.#sockets.size > 0) {
-      await sleep(IDLE_GRACE_MS);
-    }
-
-    const deadline = performance.now() + DRAIN_TIMEOUT_MS;
-    const drainTimer = setInterval(() => {
-      if (this.#pendingResponses.size > 0 && performance.now() <= deadline) {
-        this.#server.closeIdleConnections();
-      } else {
-        // This includes connections that never sent a request, which Node.js does not deem idle.
-        this.#server.closeAllConnections();
-        this.#sockets.forEach((socket) => socket.destroy());
-      }
-    }, DRAIN_POLL_INTERVAL_MS);
+    this.#isClosing = true;
+    this.#httpSockets.forEach((socket) => this.#closeIfShuttingDown(socket));
 
     await closed;
-    clearInterval(drainTimer);
+    clearTimeout(drainTimer);
     // Only this method stops the timer that checks for request timeouts, which retains the server.
     this.#server.close();
+  }
+
+  /**
+   * Closing the port resets the connections that the kernel has queued, whose clients may have sent
+   * a request already. Node.js accepts one of them per event-loop iteration.
+   */
+  async #acceptQueuedConnections(deadline: number): Promise<void> {
+    await nextIteration();
+
+    let acceptedBefore: number;
+    do {
+      acceptedBefore = this.#acceptedCount;
+      await nextIteration();
+    } while (this.#acceptedCount > acceptedBefore && performance.now() < deadline);
+  }
+
+  /**
+   * A client may send a request on an idle connection at any moment, so no grace period makes it
+   * safe to close one silently (RFC 9112, section 9.5). The server therefore answers that request
+   * in advance. A client that has not sent one discards the response with the connection.
+   */
+  #closeIfShuttingDown(socket: Duplex): void {
+    if (!this.#isClosing || !socket.writable) {
+      return;
+    }
+
+    const pending = this.#pendingResponses.get(socket);
+    if (pending === undefined) {
+      rejectConnection(socket, rawProblemResponse(SHUTTING_DOWN, this.#getNodeId()));
+    } else if (!pending.headersSent) {
+      pending.setHeader("Connection", "close");
+    }
   }
 
   /**
@@ -261,21 +294,20 @@ export async function loadTlsFiles(
   }
 }
 
-function createServer(
-  listener: RequestListener,
-  tls: SecureContextOptions | undefined,
-): http.Server | https.Server {
+function createServer(tls: SecureContextOptions | undefined): http.Server | https.Server {
   if (tls === undefined) {
-    return http.createServer(SERVER_OPTIONS, listener);
+    return http.createServer(SERVER_OPTIONS);
   }
 
   // Health checks need no client certificate, so the handshake accepts every client, and the
   // authentication middleware verifies the certificate per request.
   const clientAuth = { requestCert: tls.ca !== undefined, rejectUnauthorized: false };
-  return https.createServer(
-    { ...SERVER_OPTIONS, ...tls, ...clientAuth, handshakeTimeout: HEADERS_TIMEOUT_MS },
-    listener,
-  );
+  return https.createServer({
+    ...SERVER_OPTIONS,
+    ...tls,
+    ...clientAuth,
+    handshakeTimeout: HEADERS_TIMEOUT_MS,
+  });
 }
 
 /** Translates an error from Node's HTTP parser into an API error. */

@@ -1,9 +1,13 @@
 import { EventEmitter, once } from "node:events";
-import type { Socket } from "node:net";
+import { connect, type Socket } from "node:net";
+import { text } from "node:stream/consumers";
+import { setImmediate } from "node:timers/promises";
 import { expect } from "chai";
 import type { ServerResponse } from "node:http";
 import { openSocket, useNode } from "./_test_utils.ts";
 import { HttpServer } from "./server.ts";
+
+const get = (path: string) => `GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`;
 
 describe("HttpServer", () => {
   const api = useNode();
@@ -19,25 +23,7 @@ describe("HttpServer", () => {
     expect(await api.request("nonsense")).to.include({ status: 400, code: "invalid-argument" });
   });
 
-  it("tells the client of a request in flight not to reuse its connection after close()", async () => {
-    const requests = new EventEmitter();
-    const server = new HttpServer((_, response) => requests.emit("request", response), {
-      getNodeId: () => undefined,
-      onConnection: () => {},
-      onError: () => {},
-    });
-    const received = fetch(`http://${await server.listen(0, "127.0.0.1")}`);
-    const [response] = (await once(requests, "request")) as [ServerResponse];
-
-    const closed = server.close();
-    response.end();
-
-    expect((await received).headers.get("connection")).to.equal("close");
-    await closed;
-  });
-
   it("pauses other connections while it parses the requests of a closed one", async () => {
-    const get = (path: string) => `GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`;
     let bystander: Socket | undefined;
     let wasPaused: boolean | undefined;
     const server = new HttpServer(
@@ -46,8 +32,8 @@ describe("HttpServer", () => {
           bystander = socket;
           response.end();
         } else {
-          wasPaused = bystander?.isPaused();
           socket.destroy();
+          queueMicrotask(() => (wasPaused = bystander?.isPaused()));
         }
       },
       { getNodeId: () => undefined, onConnection() {}, onError() {} },
@@ -63,5 +49,91 @@ describe("HttpServer", () => {
     await server.close();
 
     expect(wasPaused).to.equal(true);
+  });
+});
+
+describe("HttpServer.close", () => {
+  const requests = new EventEmitter();
+  let server: HttpServer;
+  let port: number;
+  let handled: (string | undefined)[];
+
+  beforeEach(async () => {
+    handled = [];
+    server = new HttpServer(
+      ({ url }, response) => {
+        handled.push(url);
+        requests.emit("request", response);
+      },
+      { getNodeId: () => undefined, onConnection() {}, onError() {} },
+    );
+    port = Number((await server.listen(0, "127.0.0.1")).split(":")[1]);
+  });
+
+  afterEach(() => requests.removeAllListeners());
+
+  const open = () => connect({ port, host: "127.0.0.1", allowHalfOpen: true });
+
+  async function send(client: Socket, path: string): Promise<ServerResponse> {
+    client.write(get(path));
+    const [response] = (await once(requests, "request")) as [ServerResponse];
+    return response;
+  }
+
+  /** Reads until the server has closed its side, and then closes the client's. */
+  async function readAll(client: Socket): Promise<string> {
+    const received = await text(client);
+    client.destroy();
+    return received;
+  }
+
+  it("finishes a request in flight, and tells its client not to reuse the connection", async () => {
+    const [idle, busy] = [open(), open()];
+    const response = await send(busy, "/busy");
+
+    const closed = server.close();
+    await readAll(idle);
+    response.end();
+
+    expect(await readAll(busy)).to.match(/^HTTP\/1.1 200 .*Connection: close/s);
+    await closed;
+  });
+
+  it("reports a request that crosses the closing of its connection as not applied", async () => {
+    const client = open();
+    (await send(client, "/first")).end();
+    await once(client, "data");
+
+    const closed = server.close();
+    await once(client, "readable");
+    client.end(get("/late"));
+
+    expect(await readAll(client)).to.match(/^HTTP\/1.1 503 .*"outcome":"not-applied"/s);
+    await closed;
+    expect(handled).to.deep.equal(["/first"]);
+  });
+
+  it("does the same after a response that had already promised keep-alive", async () => {
+    const [idle, streaming] = [open(), open()];
+    const response = await send(streaming, "/stream");
+    response.flushHeaders();
+
+    const closed = server.close();
+    await readAll(idle);
+    response.end();
+
+    expect(await readAll(streaming)).to.match(/^HTTP\/1.1 200 .*HTTP\/1.1 503 /s);
+    await closed;
+  });
+
+  it("responds on the connections that it had not accepted yet", async () => {
+    requests.on("request", (response: ServerResponse) => response.end());
+    const clients = Array.from({ length: 20 }, open);
+    clients.forEach((client) => client.write(get("/queued")));
+    await setImmediate();
+
+    const [received] = await Promise.all([Promise.all(clients.map(readAll)), server.close()]);
+
+    received.forEach((response) => expect(response).to.match(/^HTTP\/1.1 (200|503) /));
   });
 });

@@ -50,9 +50,7 @@ describe("A counter that 50 clients increment at quorum through five nodes", fun
     await expectExactCount("healthy", (sent) => sent < INCREMENTS);
   });
 
-  // A known defect. On a busy machine, a stopping node sometimes closes a connection that carries a
-  // request (see `HttpServer.close`), and the client then has to report an unknown outcome.
-  it.skip("returns each number once during a rolling restart, without errors", async () => {
+  it("returns each number once during a rolling restart, without errors", async () => {
     let isRestarting = true;
     const restartAll = async () => {
       for (const node of nodes) {
