@@ -14,6 +14,7 @@ x-node: &node
   # A node exits with code 0 after `dnd leave`, and with code 2 whenever it is started again. Docker
   # cannot exempt an exit code from restarts, so their number is limited instead.
   restart: on-failure:5
+  stop_grace_period: 20s
   environment:
     DND_SEEDS: node1:5000,node2:5000,node3:5000
     # Runs without encryption or authentication. Only these containers share the network, and the

@@ -14,10 +14,10 @@ const DUPLICATE_SIGNAL_WINDOW_MS = 1000;
 
 /**
  * The process exits after this long even if the node has not finished shutting down. It must exceed
- * the sum of the steps' own limits: 3 s to drain HTTP requests, 4 s to withdraw from partitions,
- * and up to 2.5 s to announce the shutdown. Docker sends SIGKILL after 10 s.
+ * the sum of the steps' own limits: 10.5 s to finish HTTP requests, 4 s to withdraw from
+ * partitions, and up to 2.5 s to announce the shutdown.
  */
-const SHUTDOWN_TIMEOUT_MS = 9_900;
+const SHUTDOWN_TIMEOUT_MS = 18_000;
 
 /** Runs a node until it is stopped by a signal or decommissioned, then exits the process. */
 export async function runNode(settings: NodeSettings): Promise<void> {

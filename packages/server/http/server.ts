@@ -10,6 +10,7 @@ import { createSecureContext, type SecureContextOptions } from "node:tls";
 import { DndError, type DndErrorCode, invalidArgument } from "@dnd/api";
 import { formatHostPort } from "@dnd/gossip";
 import type { NodeSettings } from "../options.ts";
+import { DEFAULT_TIMEOUT_MS } from "../services/deadline.ts";
 import { ClientCa } from "./client_ca.ts";
 import { STALL_TIMEOUT_MS } from "./limits/connections.ts";
 import { rawProblemResponse } from "./problem.ts";
@@ -30,8 +31,11 @@ const ACCEPT_BACKLOG = 4_096;
 /** Closing a socket with unread data resets it, so the client first gets time to read its error. */
 const LINGER_MS = 1_000;
 
-/** How long `close()` waits for in-flight requests. */
-const DRAIN_TIMEOUT_MS = 3_000;
+/** How long `close()` waits for a client to send its request or to read its response. */
+const CLIENT_DRAIN_TIMEOUT_MS = 3_000;
+
+/** How long it waits for the node. A request ends by its own timeout, with a precise outcome. */
+const DRAIN_TIMEOUT_MS = DEFAULT_TIMEOUT_MS + 500;
 
 const SHUTTING_DOWN = new DndError("not-ready", "The node is shutting down. Use another node");
 
@@ -168,15 +172,19 @@ export class HttpServer {
   }
 
   /**
-   * Stops accepting connections, and gives in-flight requests a few seconds to finish. Every other
-   * request is answered with `not-applied`, so its client can safely send it to another node.
+   * Stops accepting connections, and finishes the requests in flight. Every other request is
+   * answered with `not-applied`, so its client can safely send it to another node.
    */
   async close(): Promise<void> {
-    const drainTimer = setTimeout(() => {
-      this.#server.closeAllConnections();
-      this.#sockets.forEach((socket) => socket.destroy());
-    }, DRAIN_TIMEOUT_MS);
-    await this.#acceptQueuedConnections(performance.now() + DRAIN_TIMEOUT_MS / 3);
+    const clientTimer = setTimeout(() => {
+      if (this.#isWorkingOnRequest()) {
+        clientTimer.refresh();
+      } else {
+        this.#destroyConnections();
+      }
+    }, CLIENT_DRAIN_TIMEOUT_MS);
+    const drainTimer = setTimeout(() => this.#destroyConnections(), DRAIN_TIMEOUT_MS);
+    await this.#acceptQueuedConnections(performance.now() + CLIENT_DRAIN_TIMEOUT_MS / 3);
 
     // Bypass `http.Server.close()`, which would drop idle keep-alive connections without a word.
     // On Bun, only that method releases the port.
@@ -186,9 +194,20 @@ export class HttpServer {
     this.#httpSockets.forEach((socket) => this.#closeIfShuttingDown(socket));
 
     await closed;
+    clearTimeout(clientTimer);
     clearTimeout(drainTimer);
     // Only this method stops the timer that checks for request timeouts, which retains the server.
     this.#server.close();
+  }
+
+  #isWorkingOnRequest(): boolean {
+    const pending = [...this.#pendingResponses.values()];
+    return pending.some(({ req, headersSent }) => req.complete && !headersSent);
+  }
+
+  #destroyConnections(): void {
+    this.#server.closeAllConnections();
+    this.#sockets.forEach((socket) => socket.destroy());
   }
 
   /**

@@ -1,7 +1,7 @@
 import { EventEmitter, once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { text } from "node:stream/consumers";
-import { setImmediate } from "node:timers/promises";
+import { setImmediate, setTimeout } from "node:timers/promises";
 import { expect } from "chai";
 import type { ServerResponse } from "node:http";
 import { openSocket, useNode } from "./_test_utils.ts";
@@ -96,6 +96,18 @@ describe("HttpServer.close", () => {
     response.end();
 
     expect(await readAll(busy)).to.match(/^HTTP\/1.1 200 .*Connection: close/s);
+    await closed;
+  });
+
+  it("waits for a slow request longer than for a slow client @slow", async () => {
+    const client = open();
+    const response = await send(client, "/slow");
+
+    const closed = server.close();
+    await setTimeout(3_500);
+    response.end();
+
+    expect(await readAll(client)).to.match(/^HTTP\/1.1 200 /);
     await closed;
   });
 
