@@ -14,7 +14,13 @@ import { sleep } from "./delay.ts";
 
 // A conflict clears within a round trip, so these are far shorter than the delays after a failure.
 const INITIAL_WINDOW_MS = 10;
-const MAX_WINDOW_MS = 500;
+const MAX_WINDOW_MS = 2_000;
+
+/**
+ * A growing window alone would favour newcomers and starve those that have lost. It therefore also
+ * shrinks with the time that is left: to half after 8% of the timeout, and to a tenth after 25%.
+ */
+const URGENCY_EXPONENT = 8;
 
 /** A retry starts only if this share of the timeout is left, since a timeout hides its outcome. */
 const RESERVED_SHARE = 0.1;
@@ -65,7 +71,8 @@ export async function runUpdate<T>(
       return { ...result, value };
     } catch (error) {
       const isConflict = error instanceof DndError && error.code === "precondition-failed";
-      const delayMs = Math.random() * windowMs;
+      const remainingShare = (deadline - performance.now()) / timeoutMs;
+      const delayMs = Math.random() * windowMs * remainingShare ** URGENCY_EXPONENT;
       if (!isConflict || performance.now() + delayMs > deadline - timeoutMs * RESERVED_SHARE) {
         throw error;
       }

@@ -27,6 +27,9 @@
 // another proposer. Each proposal therefore lists the attempts that its state includes. A proposer
 // that finds one of its own there reports that attempt's results instead of evaluating again.
 //
+// Why a late request cannot recreate a key that its client has deleted since: a request is never
+// forwarded, so it is evaluated only where its timeout is known, and only before that has passed.
+//
 // Why a failed precondition is final: if the proposer has sent any Accept, or the current state is
 // only a proposal, it commits that state under its own ballot first. Versions include the ballot,
 // so this supersedes whatever earlier attempts have left on a minority.
