@@ -90,7 +90,10 @@ export interface LockOptions {
    * their being synchronized. Default: 15,000.
    */
   ttlMs?: number;
-  /** How long to wait for the lock, in milliseconds. 0 tries once. Default: no limit. */
+  /**
+   * How long to wait for the lock, in milliseconds. 0 tries once. An attempt that has begun is
+   * finished, which can take a few request timeouts if a node hangs. Default: no limit.
+   */
   waitMs?: number;
   /** Cancels the wait, which rejects with the signal's reason. It does not release the lock. */
   signal?: AbortSignal;

@@ -21,7 +21,8 @@ import { sleep } from "./delay.ts";
 import { Lease, leaseEnd } from "./lease.ts";
 import { closedError, isTransient, LockRecord, type LockTarget } from "./lock_record.ts";
 
-const DEFAULT_TTL_MS = 15_000;
+/** The `ttlMs` of a lock that does not set one. */
+export const DEFAULT_LOCK_TTL_MS = 15_000;
 
 /** A shorter lease would be over before a consensus round has confirmed it. */
 const MIN_TTL_MS = 100;
@@ -59,8 +60,6 @@ async function waitForLock(
   const waitEndsAt = performance.now() + waitMs;
   let windowMs = INITIAL_POLL_WINDOW_MS;
   let overtimeAttempts = 0;
-  let wasHeld = false;
-  let failure: unknown;
 
   for (let attempt = 1; ; attempt++) {
     signal?.throwIfAborted();
@@ -68,19 +67,19 @@ async function waitForLock(
       throw closedError(key);
     }
 
+    let failure: Error | undefined;
     try {
       const sentAt = await tryLock(record, signal);
       if (sentAt !== undefined) {
         return sentAt;
       }
-      wasHeld = true;
     } catch (error) {
       // Waiting would hide a wrong URL forever.
       const isMisconfigured = attempt === 1 && hasCode(error, "unreachable") && !record.mayBeOwned;
       if (isMisconfigured || !isTransient(error)) {
         throw error;
       }
-      failure = error;
+      failure = error as DndError;
     }
 
     const remainingMs = waitEndsAt - performance.now();
@@ -90,7 +89,7 @@ async function waitForLock(
       windowMs = Math.min(2 * windowMs, MAX_POLL_WINDOW_MS);
     } else if (!record.mayBeOwned || ++overtimeAttempts > MAX_OVERTIME_ATTEMPTS) {
       const message = `Cannot lock ${JSON.stringify(key)}: another holder has it`;
-      throw wasHeld ? new DndError("lock-held", message, { cause: failure }) : failure;
+      throw failure ?? new DndError("lock-held", message);
     }
   }
 }
@@ -131,7 +130,7 @@ function checkOptions(options: LockOptions): LockOptions & { ttlMs: number; wait
     throw invalidArgument(`Invalid options ${String(options)}: expected { ttlMs, waitMs, signal }`);
   }
 
-  const { ttlMs = DEFAULT_TTL_MS, waitMs = Infinity, signal } = options;
+  const { ttlMs = DEFAULT_LOCK_TTL_MS, waitMs = Infinity, signal } = options;
   if (!Number.isFinite(ttlMs) || ttlMs < MIN_TTL_MS || ttlMs > MAX_TIMEOUT_MS) {
     const expected = `between ${MIN_TTL_MS} ms and 24 days`;
     throw invalidArgument(`Invalid TTL of ${ttlMs} ms for a lock: expected ${expected}`);

@@ -13,6 +13,8 @@ export interface LockTarget {
   store: Pick<KeyValue, "entry" | "put" | "delete">;
   /** Aborts when the client or node closes. */
   closing: AbortSignal;
+  /** The client's request timeout in milliseconds, which applies if it is below 3 s. */
+  timeoutMs?: number;
 }
 
 /** `owned` means that this holder has the lock, and `held` that another one does. */
@@ -26,6 +28,7 @@ interface LockValue {
 export class LockRecord {
   readonly target: LockTarget;
   readonly ttlMs: number;
+  readonly #timeoutMs: number;
   readonly #holderId = randomId();
   #version: string | undefined;
   /** Once set, it stays set: such a write may take effect at any later time. */
@@ -34,6 +37,7 @@ export class LockRecord {
   constructor(target: LockTarget, ttlMs: number) {
     this.target = target;
     this.ttlMs = ttlMs;
+    this.#timeoutMs = Math.min(target.timeoutMs ?? Infinity, REQUEST_TIMEOUT_MS);
   }
 
   /** The latest version that is known to carry this holder's id. */
@@ -51,7 +55,7 @@ export class LockRecord {
     const { key, store } = this.target;
     const item = await store.entry<Partial<LockValue> | null>(key, {
       r: "quorum",
-      timeoutMs: REQUEST_TIMEOUT_MS,
+      timeoutMs: this.#timeoutMs,
       ...options,
     });
 
@@ -77,7 +81,7 @@ export class LockRecord {
       const { version } = await store.put(key, value, {
         w: "quorum",
         ttlMs: this.ttlMs,
-        timeoutMs: REQUEST_TIMEOUT_MS,
+        timeoutMs: this.#timeoutMs,
         ...condition,
         ...options,
       });
@@ -108,7 +112,7 @@ export class LockRecord {
         }
         const ifMatch = this.#version;
         if (ifMatch !== undefined) {
-          await store.delete(key, { w: "quorum", ifMatch, timeoutMs: REQUEST_TIMEOUT_MS });
+          await store.delete(key, { w: "quorum", ifMatch, timeoutMs: this.#timeoutMs });
         }
         return;
       } catch {

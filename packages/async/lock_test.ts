@@ -126,6 +126,16 @@ describe("acquireLock", () => {
     expect(client.requests).to.deep.equal(["entry"]);
   });
 
+  test("reports an outage that began during the wait, and not the holder before it", async () => {
+    await rival.lock();
+    const attempt = client.lock({ waitMs: 5_000 });
+    await sleep(1_000);
+
+    client.network = () => Promise.reject(new DndError("quorum-unavailable", "No quorum"));
+
+    await assert.rejects(attempt, { code: "quorum-unavailable" });
+  });
+
   test("recognizes its own acquisition after a lost response, even if waitMs is 0", async () => {
     client.network = onNext("put", loseResponse);
 

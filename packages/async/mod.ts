@@ -34,5 +34,5 @@ export {
   withTimeout,
 } from "./deadline.ts";
 export { resultWithin, sleep } from "./delay.ts";
-export { acquireLock } from "./lock.ts";
+export { acquireLock, DEFAULT_LOCK_TTL_MS } from "./lock.ts";
 export type { LockTarget } from "./lock_record.ts";

@@ -170,7 +170,10 @@ export function createKeyValueApi(transport: Transport): KeyValueApi {
       return runUpdate({ key, store: api, write }, fn, { ...options, timeoutMs });
     },
 
-    lock: (key, options) => acquireLock({ key, store: api, closing: transport.closing }, options),
+    lock: (key, options) => {
+      const { closing, defaultTimeoutMs: timeoutMs } = transport;
+      return acquireLock({ key, store: api, closing, timeoutMs }, options);
+    },
 
     deletePrefix: (prefix, options) => deletePrefix(transport, prefix, options),
 

@@ -5,11 +5,11 @@ import { type Client, createClient } from "@dnd/client";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { createHttpFetch } from "./http_fetch.ts";
 
-const DEFAULT_URL = "http://127.0.0.1:6080";
+const DEFAULT_URLS = ["http://127.0.0.1:6080"];
 
 /** The parsed values of the options that {@linkcode addClientCommand} declares. */
 export interface ClientFlags {
-  url: string;
+  url: string[];
   token?: string;
   /** In milliseconds. */
   timeout?: number;
@@ -28,7 +28,13 @@ export function addClientCommand(parent: Command, usage: string): Command {
   return parent
     .command(usage)
     .addOption(
-      new Option("--url <url>", "HTTP address of a node").env("DND_URL").default(DEFAULT_URL),
+      new Option(
+        "--url <urls>",
+        "HTTP address of a node, or several for failover, separated by commas",
+      )
+        .env("DND_URL")
+        .default(DEFAULT_URLS, DEFAULT_URLS.join())
+        .argParser(collectUrls),
     )
     .addOption(new Option("--token <token>", "API token").env("DND_TOKEN"))
     .option(
@@ -42,15 +48,15 @@ export function addClientCommand(parent: Command, usage: string): Command {
     .option("--json", "print machine-readable JSON");
 }
 
-/** Creates a client for the node at `--url`. An address without a scheme means HTTP. */
+/** Creates a client for the nodes at `--url`. An address without a scheme means HTTP. */
 export function createClientFromFlags(flags: ClientFlags): Client {
-  const url = flags.url.includes("://") ? flags.url : `http://${flags.url}`;
+  const urls = flags.url.map((url) => (url.includes("://") ? url : `http://${url}`));
   const fetch = createHttpFetch({
     ca: readOptionalFile(flags.tlsCa),
     cert: readOptionalFile(flags.tlsCert),
     key: readOptionalFile(flags.tlsKey),
   });
-  return createClient({ urls: [url], token: flags.token, timeoutMs: flags.timeout, fetch });
+  return createClient({ urls, token: flags.token, timeoutMs: flags.timeout, fetch });
 }
 
 /** Parses the value of a duration option into milliseconds. A bare number means seconds. */
@@ -66,6 +72,12 @@ export function parseDurationFlag(text: string): number {
 export function consistencyOption(): Option {
   const description = "replicas to wait for: one, quorum, all or a number (default: one)";
   return new Option("--consistency <level>", description).argParser(parseConsistencyFlag);
+}
+
+/** Collects the values of `--url`, which may be repeated. They replace the default. */
+function collectUrls(text: string, previous: string[]): string[] {
+  const urls = text.split(",").map((url) => url.trim());
+  return previous === DEFAULT_URLS ? urls : [...previous, ...urls];
 }
 
 function parseConsistencyFlag(text: string): ConsistencyLevel {

@@ -1,6 +1,6 @@
 import process from "node:process";
 import { DndError, type Lock, parseDuration } from "@dnd/api";
-import { withTimeout } from "@dnd/async";
+import { DEFAULT_LOCK_TTL_MS, withTimeout } from "@dnd/async";
 import { type Command, InvalidArgumentError } from "commander";
 import {
   addClientCommand,
@@ -11,12 +11,10 @@ import {
 import { CommandError, ExitCode } from "../exit_code.ts";
 import { exitCodeOfSignal, ProcessGroup } from "../process_group.ts";
 
-const DEFAULT_TTL_MS = 15_000;
-
 /** A lost lock is reported a third of its TTL early. The command gets half of that to exit. */
 const GRACE_SHARE = 1 / 6;
 
-const FORWARDED_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR2"] as const;
+const FORWARDED_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2"] as const;
 
 interface LockFlags extends ClientFlags {
   /** In milliseconds. */
@@ -49,7 +47,7 @@ export function register(program: Command): void {
 }
 
 async function runLocked(key: string, argv: string[], flags: LockFlags): Promise<void> {
-  const { ttl: ttlMs = DEFAULT_TTL_MS, wait: waitMs } = flags;
+  const { ttl: ttlMs = DEFAULT_LOCK_TTL_MS, wait: waitMs } = flags;
   const interruption = new AbortController();
   onSignals((name) => interruption.abort(name));
 

@@ -53,6 +53,16 @@ describe("dnd lock @slow", () => {
     expect(await lock("--", "echo", "ran").result).to.include({ exitCode: 1, stdout: "" });
   });
 
+  it("fails over between several URLs", async () => {
+    const stopped = await createNode({ http: {} });
+    await stopped.close();
+    const urls = `--url=${stopped.httpAddress},${node.httpAddress}`;
+
+    const { result } = spawnDnd("lock", "job", urls, `--url=${stopped.httpAddress}`, "--", "true");
+
+    expect(await result).to.include({ exitCode: 0 });
+  });
+
   it("releases the lock if the command cannot be started", async () => {
     const { exitCode, stderr } = await lock("--", "no-such-program").result;
 
