@@ -5,16 +5,21 @@ import { expect } from "chai";
 
 const MAIN_PATH = fileURLToPath(new URL("main.js", import.meta.url));
 
-/** Yields the JSON payload of each server-sent event of a chat server. */
+/** Yields the messages of a chat server. Like the page, it drops duplicates by key. */
 async function* subscribe(url: string): AsyncGenerator<unknown, void> {
   const { body } = await fetch(`${url}/messages`);
+  const seenKeys = new Set<string>();
   let incompleteEvent = "";
 
   for await (const chunk of body?.pipeThrough(new TextDecoderStream()) ?? []) {
     const events = (incompleteEvent + chunk).split("\n\n");
     incompleteEvent = events.pop() ?? "";
     for (const event of events) {
-      yield JSON.parse(event.replace("data: ", ""));
+      const message = JSON.parse(event.replace("data: ", "")) as { key: string };
+      if (!seenKeys.has(message.key)) {
+        seenKeys.add(message.key);
+        yield message;
+      }
     }
   }
 }
