@@ -95,6 +95,7 @@ export { formatDuration, parseDuration } from "./wire/duration.ts";
 export { type ExportLine, ExportVerifier, serializeExport } from "./wire/export_format.ts";
 export {
   readEtag,
+  type StreamedResult,
   type WireEncoding,
   type WireItem,
   type WireOperation,

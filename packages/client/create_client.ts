@@ -1,7 +1,13 @@
 import { type AdminApi, invalidArgument, type KeyValue } from "@dnd/api";
 import { createAdminApi, waitUntilReady } from "./http/admin.ts";
+import { createFetchClient, type Fetch, type HttpClient } from "./http/http_client.ts";
 import { createKeyValueApi } from "./http/key_value.ts";
-import type { Fetch } from "./http/request.ts";
+import {
+  createNodeHttpClient,
+  hasNodeModules,
+  isNodeJs,
+  type TlsOptions,
+} from "./http/node_http_client.ts";
 import { Transport } from "./http/transport.ts";
 
 const DEFAULT_TIMEOUT_MS = 10_000;
@@ -10,7 +16,7 @@ const DEFAULT_TIMEOUT_MS = 10_000;
 const BLOCKED_PORT = "6000";
 
 /** Options for {@linkcode createClient}. */
-export interface ClientOptions {
+export interface ClientOptions extends TlsOptions {
   /**
    * Base URLs of nodes in one cluster, such as `http://10.0.0.7:6080`. List several to enable
    * failover.
@@ -20,7 +26,16 @@ export interface ClientOptions {
   token?: string;
   /** The default timeout of a call, including retries, in milliseconds. Default: 10,000. */
   timeoutMs?: number;
-  /** Replaces the global `fetch`, for example to present a TLS client certificate. */
+  /**
+   * Whether calls on single keys that are made in the same turn of the event loop share a request.
+   * Each keeps its own result, options and retries, and calls on one key run in the order in which
+   * they were made. Default: true.
+   */
+  autoBatch?: boolean;
+  /**
+   * Sends the requests, for example through a proxy. Default: `node:http` on Node.js, and the
+   * global `fetch` elsewhere.
+   */
   fetch?: Fetch;
 }
 
@@ -34,7 +49,7 @@ export interface Client extends KeyValue, AdminApi {}
  * URL. Reads are retried. A write is retried only if it is known not to have been applied.
  *
  * @throws {DndError} `invalid-argument` if `urls` is empty, or contains a URL that is malformed or
- * that `fetch` blocks
+ * that a browser blocks; or if `ca`, `cert` or `key` is set in a browser or together with `fetch`
  *
  * @example
  * ```ts
@@ -47,8 +62,7 @@ export interface Client extends KeyValue, AdminApi {}
  * ```
  */
 export function createClient(options: ClientOptions): Client {
-  const usesGlobalFetch = options.fetch === undefined;
-  const urls = options.urls.map((url) => parseBaseUrl(url, { usesGlobalFetch }));
+  const urls = options.urls.map(parseBaseUrl);
   if (urls.length === 0) {
     throw invalidArgument("Cannot create a client: urls must contain at least one URL");
   }
@@ -57,12 +71,12 @@ export function createClient(options: ClientOptions): Client {
     urls,
     token: options.token,
     timeoutMs: options.timeoutMs ?? DEFAULT_TIMEOUT_MS,
-    fetch: options.fetch ?? globalFetch(),
+    http: createHttpClient(urls, options),
   });
   const close = async (): Promise<void> => transport.close();
 
   return {
-    ...createKeyValueApi(transport),
+    ...createKeyValueApi(transport, { autoBatch: options.autoBatch ?? true }),
     ...createAdminApi(transport),
     ready: (callOptions) => waitUntilReady(transport, callOptions),
     close,
@@ -70,27 +84,32 @@ export function createClient(options: ClientOptions): Client {
   };
 }
 
-/**
- * Returns the runtime's own `fetch`. Next.js replaces the global one with a wrapper that treats
- * each request as data of the page being rendered, and that never sends it during a prerender.
- */
-function globalFetch(): Fetch {
-  const fetch: Fetch & { _nextOriginalFetch?: Fetch } = globalThis.fetch;
-  return fetch._nextOriginalFetch ?? fetch;
+/** Chooses the fastest HTTP implementation that supports the URLs and the options. */
+function createHttpClient(urls: string[], { fetch, ca, cert, key }: ClientOptions): HttpClient {
+  const hasTlsOptions = (ca ?? cert ?? key) !== undefined;
+  const blockedUrl = urls.find((url) => new URL(url).port === BLOCKED_PORT);
+  const prefersNodeHttp = isNodeJs() || hasTlsOptions || blockedUrl !== undefined;
+  if (fetch === undefined && prefersNodeHttp && hasNodeModules()) {
+    return createNodeHttpClient({ ca, cert, key });
+  }
+
+  if (hasTlsOptions) {
+    throw invalidArgument("Cannot use ca, cert or key with fetch: configure TLS in fetch itself");
+  }
+  if (fetch === undefined && blockedUrl !== undefined) {
+    throw invalidArgument(
+      `Cannot use ${blockedUrl}: fetch blocks port ${BLOCKED_PORT} as unsafe. ` +
+        "Use the node's web port, 6080 by default",
+    );
+  }
+  return createFetchClient(fetch);
 }
 
 /** Validates a node's URL and returns it without a query or trailing slash. */
-function parseBaseUrl(text: string, { usesGlobalFetch }: { usesGlobalFetch: boolean }): string {
+function parseBaseUrl(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url === undefined || !/^https?:$/.test(url.protocol)) {
     throw invalidArgument(`Invalid URL ${JSON.stringify(text)}: expected http(s)://host:port`);
-  }
-
-  if (url.port === BLOCKED_PORT && usesGlobalFetch) {
-    throw invalidArgument(
-      `Cannot use ${text}: fetch blocks port ${BLOCKED_PORT} as unsafe. ` +
-        "Use the node's web port, 6080 by default",
-    );
   }
 
   return url.origin + url.pathname.replace(/\/$/, "");

@@ -3,8 +3,8 @@ import { rejectionOf, sendJson, sendProblem, useScriptedNode } from "./_test_uti
 import { createClient } from "./create_client.ts";
 
 describe("createClient()", () => {
-  it("rejects port 6000, which fetch blocks, and suggests the web port", () => {
-    expect(() => createClient({ urls: ["http://127.0.0.1:6000"] })).to.throw(/6080/);
+  it("rejects TLS options that a custom fetch would ignore", () => {
+    expect(() => createClient({ urls: ["https://node"], ca: "", fetch })).to.throw(/ca, cert/);
   });
 });
 

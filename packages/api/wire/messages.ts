@@ -50,7 +50,14 @@ export interface WireResult extends Partial<WireItem> {
   code?: DndErrorCode;
   detail?: string;
   outcome?: WriteOutcome;
+  retryAfterMs?: number;
 }
+
+/**
+ * One line of a streamed batch response, for the operation at `index`. A declined operation has had
+ * no effect, and should be sent as a request of its own.
+ */
+export type StreamedResult = { index: number } & (WireResult | { declined: true });
 
 /**
  * Extracts the version from an entity tag.

@@ -15,7 +15,7 @@ import { Backoff } from "@dnd/async";
 import { consistencyQuery } from "./consistency.ts";
 import { decodeJson } from "./decode.ts";
 import { withQuery } from "./paths.ts";
-import type { BulkOptions } from "./request.ts";
+import type { ApiRequest, BulkOptions } from "./request.ts";
 import type { Transport } from "./transport.ts";
 
 type BatchOptions = ReadOptions & WriteOptions & BulkOptions;
@@ -99,35 +99,27 @@ async function postBatch(
   operations: readonly WireOperation[],
   options: BatchOptions,
 ): Promise<WireResult[]> {
-  const response = await transport.send({
+  const request = batchRequest(operations, options, transport.defaultTimeoutMs);
+  return decodeJson<{ results: WireResult[] }>(await transport.send(request)).results;
+}
+
+/** Builds a `POST /batch` whose response has all results in one document. */
+export function batchRequest(
+  operations: readonly WireOperation[],
+  options: BatchOptions,
+  defaultTimeoutMs: number,
+): ApiRequest & { body: string } {
+  return {
     action: `send a batch of ${operations.length}`,
     method: "POST",
-    path: withQuery("/batch", consistencyQuery(options, transport.defaultTimeoutMs)),
+    path: withQuery("/batch", consistencyQuery(options, defaultTimeoutMs)),
     headers: { "content-type": "application/json" },
     body: JSON.stringify({ ops: operations }),
     isWrite: operations.some(({ op }) => op !== "get"),
     signal: options.signal,
     timeoutMs: options.timeoutMs,
     overloadTimeoutMs: options.overloadTimeoutMs,
-  });
-
-  return decodeJson<{ results: WireResult[] }>(response).results;
-}
-
-/** Sends an operation that `/kv/{key}` cannot express as a batch of one, and throws if it fails. */
-export async function sendAsBatch(
-  transport: Transport,
-  operation: WireOperation,
-  options: ReadOptions & WriteOptions = {},
-): Promise<WireResult> {
-  const { ifMatch, ifNoneMatch } = options;
-  const [result] = await sendBatch(transport, [{ ...operation, ifMatch, ifNoneMatch }], options);
-  if (result === undefined) {
-    throw new DndError("invalid-response", "Invalid response: the batch returned no result");
-  }
-
-  throwIfFailed(result);
-  return result;
+  };
 }
 
 /** Throws the error that a failed operation's result describes. */

@@ -59,6 +59,26 @@ export function decodeEntry<T>(
   return item;
 }
 
+/** Decodes the result of a `get` with `raw`, to the same item as {@linkcode decodeEntry}. */
+export function decodeRawResult<T>(
+  result: WireResult,
+  { key, raw = false }: { key: string; raw?: boolean },
+): Item<T> {
+  const { etag, contentType = "application/octet-stream", expires } = result;
+  const version = readEtag(etag);
+  const bytes = textToBytes({ encoding: "base64", value: String(result.value) });
+
+  return {
+    key,
+    version,
+    contentType,
+    size: bytes.length,
+    modifiedAt: versionTime(version),
+    value: (raw ? bytes : decodeValue(bytes, contentType)) as T,
+    ...decodeExpiry(expires),
+  };
+}
+
 /** Decodes the response to `GET /kv`. */
 export function decodePage<T>(response: ApiResponse): Page<T> {
   const body = decodeJson<{ items: WireItem[]; prefixes?: string[]; cursor?: string }>(response);
@@ -152,7 +172,7 @@ export function decodeUpdateResponse<T>(
   };
 }
 
-/** Decodes the result of an increment or a patch that was sent as a batch of one. */
+/** Decodes the result of an increment or a patch that was sent in a batch. */
 export function decodeUpdateResult<T>(
   result: WireResult,
   { raw = false }: { raw?: boolean } = {},

@@ -8,7 +8,7 @@ export interface ApiRequest extends CallOptions {
   /** The path, including the query string. */
   path: string;
   headers?: Record<string, string>;
-  body?: Uint8Array<ArrayBuffer> | string;
+  body?: Uint8Array<ArrayBuffer> | string | undefined;
   /** A write is retried only if it is known not to have been applied. */
   isWrite?: boolean;
   /**
@@ -33,15 +33,6 @@ export function bulkOptions({ timeoutMs }: CallOptions): BulkOptions {
 
 /** A successful response whose body has been read in full. */
 export interface ApiResponse {
-  headers: FetchResponse["headers"];
-  body: Uint8Array<ArrayBuffer>;
-}
-
-/** The subset of `fetch` that the client uses. */
-export type Fetch = (url: string, init: RequestInit) => Promise<FetchResponse>;
-
-/** The subset of `Response` that the client uses. */
-export interface FetchResponse extends Pick<Response, "ok" | "status" | "body" | "text"> {
   headers: Pick<Headers, "get">;
-  arrayBuffer(): Promise<ArrayBuffer>;
+  body: Uint8Array<ArrayBuffer>;
 }

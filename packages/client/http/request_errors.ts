@@ -2,8 +2,9 @@
 // the transport retries only writes that were `not-applied`. Retrying a write that did succeed
 // would give it a new version, which could overwrite a later write by another client. Whenever
 // there is doubt, the outcome is therefore `unknown`.
-import { DndError, type DndErrorCode, type WriteOutcome } from "@dnd/api";
-import type { ApiRequest, FetchResponse } from "./request.ts";
+import { DndError, type DndErrorCode, type WireResult, type WriteOutcome } from "@dnd/api";
+import type { HttpResponse } from "./http_client.ts";
+import type { ApiRequest } from "./request.ts";
 
 /** Node.js and Bun use these codes only before a connection is established. */
 const CONNECT_ERROR_CODES = new Set([
@@ -68,10 +69,10 @@ export function unreachableError(
 /** Reads the body of an error response and creates the error that it describes. */
 export async function responseError(
   request: ApiRequest,
-  { url, response }: { url: string; response: FetchResponse },
+  { url, response }: { url: string; response: HttpResponse },
 ): Promise<DndError> {
   const { status, headers } = response;
-  const body = await response.text();
+  const body = new TextDecoder().decode(await response.bytes());
   const problem = parseProblem(body);
   const details = {
     status,
@@ -89,6 +90,20 @@ export async function responseError(
   const { code, acked, required } = problem;
   const message = problem.detail ?? `Cannot ${request.action}: ${code}`;
   return new DndError(code, message, { ...details, acked, required });
+}
+
+/** Creates the error that the result of a failed operation in a batch describes. */
+export function resultError(result: WireResult, headers: HttpResponse["headers"]): DndError {
+  const { code = "internal", detail = "", status, outcome, acked, required, retryAfterMs } = result;
+  const requestId = headers.get("x-request-id") ?? undefined;
+  return new DndError(code, detail, { status, outcome, acked, required, requestId, retryAfterMs });
+}
+
+/** Copies the error of a whole batch for one of its calls. A read has no outcome. */
+export function errorFor({ isWrite }: ApiRequest, error: DndError): DndError {
+  const { code, message, status, requestId, retryAfterMs } = error;
+  const outcome = isWrite === true ? error.outcome : undefined;
+  return new DndError(code, message, { status, outcome, requestId, retryAfterMs });
 }
 
 /**

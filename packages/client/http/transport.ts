@@ -4,7 +4,8 @@
 // a request after a few rounds. Overload (429) is expected to pass, so only the deadline ends it.
 import { DndError } from "@dnd/api";
 import { Backoff, Deadline, sleep } from "@dnd/async";
-import type { ApiRequest, ApiResponse, Fetch, FetchResponse } from "./request.ts";
+import type { HttpClient, HttpResponse } from "./http_client.ts";
+import type { ApiRequest, ApiResponse } from "./request.ts";
 import { requestError, responseError, unreachableError } from "./request_errors.ts";
 
 /** How many times a request is tried on each URL, unless a node is overloaded. */
@@ -16,18 +17,15 @@ export interface TransportOptions {
   token?: string;
   /** The timeout of a request that does not set its own. */
   timeoutMs: number;
-  fetch: Fetch;
+  http: HttpClient;
 }
 
-/** A successful response whose body has not been read yet. */
-interface OpenResponse {
-  url: string;
-  response: FetchResponse;
+/** One try of a request. */
+export interface Attempt {
   deadline: Deadline;
+  /** The node that the request has been sent to. Until then, it cannot have had any effect. */
+  url?: string | undefined;
 }
-
-/** Runs as part of an attempt, so a failure to read the body can be retried. */
-type ResponseHandler<T> = (open: OpenResponse) => Promise<T>;
 
 /** Sends requests to the nodes of a cluster. */
 export class Transport {
@@ -52,6 +50,11 @@ export class Transport {
     return this.#closing.signal;
   }
 
+  /** The node that gets the next request. */
+  get currentUrl(): string {
+    return String(this.urls[this.#urlIndex]);
+  }
+
   get isClosed(): boolean {
     return this.#closing.signal.aborted;
   }
@@ -59,14 +62,14 @@ export class Transport {
   /** Aborts all pending requests. Later requests fail with the code `closed`. */
   close(): void {
     this.#closing.abort();
+    this.#options.http.close();
   }
 
   /** Sends a request and reads the whole response. */
   send(request: ApiRequest): Promise<ApiResponse> {
-    return this.#sendWithRetries(request, async ({ response, deadline }) => {
-      const body = new Uint8Array(await response.arrayBuffer());
-      deadline.release();
-      return { headers: response.headers, body };
+    return this.retry(request, async (attempt) => {
+      const response = await this.open(request, attempt);
+      return { headers: response.headers, body: await response.bytes() };
     });
   }
 
@@ -76,32 +79,31 @@ export class Transport {
    * body is not retried.
    */
   async *stream(request: ApiRequest, idleTimeoutMs: number): AsyncGenerator<string, void> {
-    const { url, response, deadline } = await this.#sendWithRetries(request, async (open) => open);
-    const reader = response.body?.getReader();
-    const decoder = new TextDecoder();
-
-    deadline.signal.addEventListener("abort", () => {
-      // Cancelling rejects only if the stream has already failed, which `read()` reports.
-      reader?.cancel().catch(() => undefined);
+    const { attempt, chunks } = await this.retry(request, async (attempt) => {
+      return { attempt, chunks: (await this.open(request, attempt)).chunks() };
     });
+    const { deadline } = attempt;
+    const decoder = new TextDecoder();
+    deadline.abortWith(request.signal);
+    deadline.abortWith(this.#closing.signal);
 
     try {
       while (true) {
         deadline.restart(idleTimeoutMs);
-        const chunk = await deadline.wait(Promise.resolve(reader?.read()));
+        const chunk = await deadline.wait(chunks.next());
         // The time that the consumer spends on a chunk must not count against the node.
         deadline.restart(undefined);
 
-        if (chunk?.value === undefined) {
+        if (chunk.done === true) {
           return;
         }
         yield decoder.decode(chunk.value, { stream: true });
       }
     } catch (error) {
       if (deadline.hasExpired) {
-        this.#failOver(url);
+        this.#failOver(attempt);
       }
-      throw this.#translateError(error, { request, url, deadline });
+      throw this.#translateError(error, request, attempt);
     } finally {
       deadline.abort();
     }
@@ -112,18 +114,15 @@ export class Transport {
     return sleep(delayMs, signal, this.#closing.signal);
   }
 
-  get #currentUrl(): string {
-    return String(this.urls[this.#urlIndex]);
-  }
-
   /** Moves to the next URL, unless a concurrent request has already moved past the failed one. */
-  #failOver(failedUrl: string): void {
-    if (failedUrl === this.#currentUrl) {
+  #failOver(failed: Attempt): void {
+    if (failed.url === this.currentUrl) {
       this.#urlIndex = (this.#urlIndex + 1) % this.urls.length;
     }
   }
 
-  async #sendWithRetries<T>(request: ApiRequest, handle: ResponseHandler<T>): Promise<T> {
+  /** Calls `run` for each attempt of a request, until one succeeds or a retry is not possible. */
+  async retry<T>(request: ApiRequest, run: (attempt: Attempt) => Promise<T>): Promise<T> {
     const urlCount = this.urls.length;
     const { timeoutMs: totalMs = this.defaultTimeoutMs, overloadTimeoutMs } = request;
     const backoff = new Backoff(Math.max(totalMs, overloadTimeoutMs ?? 0));
@@ -135,27 +134,40 @@ export class Transport {
     // out cannot be retried, so it gets all the time.
     const reservesTimeForFailover = request.isWrite !== true && urlCount > 1;
 
-    for (let attempt = 1; ; attempt++) {
-      const url = this.#currentUrl;
+    for (let attemptCount = 1; ; attemptCount++) {
+      request.signal?.throwIfAborted();
+      if (this.isClosed) {
+        const reason = "the client is closed";
+        throw requestError(request, { code: "closed", reason, outcome: "not-applied" });
+      }
+
       const remainingMs = endsAt - performance.now();
       const timeoutMs = reservesTimeForFailover ? remainingMs / 2 : remainingMs;
+      const deadline = new Deadline({ timeoutMs, signal: request.signal });
+      deadline.abortWith(this.#closing.signal);
+      const attempt: Attempt = { deadline };
 
       try {
-        return await this.#sendOnce(request, { url, timeoutMs, handle });
-      } catch (error) {
+        const result = await deadline.wait(run(attempt));
+        deadline.release();
+        return result;
+      } catch (cause) {
+        deadline.release();
+        const error = this.#translateError(cause, request, attempt);
         if (!isNodeFailure(error)) {
           throw error;
         }
-        this.#failOver(url);
+        this.#failOver(attempt);
 
         const isSafeToRetry = request.isWrite !== true || error.outcome === "not-applied";
-        if (!isSafeToRetry) {
+        const isOutOfTime = deadline.hasExpired && !reservesTimeForFailover;
+        if (!isSafeToRetry || (isOutOfTime && attempt.url === undefined)) {
           throw error;
         }
         if (error.status === 429) {
           rejection = error;
         }
-        const isEndOfRound = attempt % urlCount === 0;
+        const isEndOfRound = attemptCount % urlCount === 0;
         if (!isEndOfRound) {
           continue;
         }
@@ -180,61 +192,30 @@ export class Transport {
     }
   }
 
-  async #sendOnce<T>(
-    request: ApiRequest,
-    { url, timeoutMs, handle }: { url: string; timeoutMs: number; handle: ResponseHandler<T> },
-  ): Promise<T> {
-    request.signal?.throwIfAborted();
-    if (this.isClosed) {
-      const reason = "the client is closed";
-      throw requestError(request, { code: "closed", reason, outcome: "not-applied" });
-    }
-
-    const deadline = new Deadline({ timeoutMs, signal: request.signal });
-    deadline.abortWith(this.#closing.signal);
-
-    try {
-      const response = await deadline.wait(this.#fetch(request, { url, signal: deadline.signal }));
-      deadline.signal.throwIfAborted();
-      return await deadline.wait(handle({ url, response, deadline }));
-    } catch (error) {
-      deadline.release();
-      throw this.#translateError(error, { request, url, deadline });
-    }
-  }
-
-  /** Calls `fetch`, and throws if the response has an error status. */
-  async #fetch(
-    request: ApiRequest,
-    { url, signal }: { url: string; signal: AbortSignal },
-  ): Promise<FetchResponse> {
-    const { token, fetch } = this.#options;
+  /** Sends a request once, to the current node, and throws if the response has an error status. */
+  async open(request: ApiRequest, attempt: Attempt): Promise<HttpResponse> {
+    const { token, http } = this.#options;
+    const { method, path, body, acceptedStatus } = request;
     const headers = { ...request.headers };
     if (token !== undefined) {
       headers["authorization"] = `Bearer ${token}`;
     }
 
-    const response = await fetch(url + request.path, {
-      method: request.method,
-      headers,
-      body: request.body ?? null,
-      signal,
-      cache: "no-store",
-      // Following a redirect could leak the token to another server.
-      redirect: "error",
-    });
-    if (!response.ok && response.status !== request.acceptedStatus) {
+    const url = this.currentUrl;
+    const { signal } = attempt.deadline;
+    attempt.url = url;
+    const response = await http.request(url + path, { method, headers, body, signal });
+    signal.throwIfAborted();
+
+    const isSuccess = response.status >= 200 && response.status < 300;
+    if (!isSuccess && response.status !== acceptedStatus) {
       throw await responseError(request, { url, response });
     }
-
     return response;
   }
 
   /** Converts the error of an attempt into a `DndError`, or into the caller's abort reason. */
-  #translateError(
-    cause: unknown,
-    { request, url, deadline }: { request: ApiRequest; url: string; deadline: Deadline },
-  ): unknown {
+  #translateError(cause: unknown, request: ApiRequest, { url, deadline }: Attempt): unknown {
     if (cause instanceof DndError && !deadline.hasExpired) {
       return cause;
     }
@@ -243,7 +224,12 @@ export class Transport {
     }
     if (this.isClosed) {
       const reason = "the client was closed during the request";
-      return requestError(request, { code: "closed", reason, outcome: "unknown" });
+      const outcome = url === undefined ? "not-applied" : "unknown";
+      return requestError(request, { code: "closed", reason, outcome });
+    }
+    if (url === undefined) {
+      const reason = "it timed out before it was sent, behind earlier calls on the key";
+      return requestError(request, { code: "timeout", reason, outcome: "not-applied" });
     }
     if (deadline.hasExpired) {
       const reason = `the request to ${url} timed out`;

@@ -2,6 +2,7 @@ import type { Change } from "@dnd/api";
 import { expect } from "chai";
 import type { ServerResponse } from "node:http";
 import { fetchIgnoringSignal, ScriptedNode } from "../_test_utils.ts";
+import { createFetchClient } from "./http_client.ts";
 import { Transport } from "./transport.ts";
 import { watchChanges } from "./watch.ts";
 
@@ -45,7 +46,11 @@ describe("watchChanges()", () => {
     first = await ScriptedNode.start();
     second = await ScriptedNode.start();
     const urls = [first.url, second.url];
-    transport = new Transport({ urls, timeoutMs: 10_000, fetch: fetchIgnoringSignal });
+    transport = new Transport({
+      urls,
+      timeoutMs: 10_000,
+      http: createFetchClient(fetchIgnoringSignal),
+    });
   });
 
   afterEach(async () => {

@@ -3,7 +3,6 @@ import { readFileSync } from "node:fs";
 import { type ConsistencyLevel, parseDuration } from "@dnd/api";
 import { type Client, createClient } from "@dnd/client";
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { createHttpFetch } from "./http_fetch.ts";
 
 const DEFAULT_URLS = ["http://127.0.0.1:6080"];
 
@@ -51,12 +50,14 @@ export function addClientCommand(parent: Command, usage: string): Command {
 /** Creates a client for the nodes at `--url`. An address without a scheme means HTTP. */
 export function createClientFromFlags(flags: ClientFlags): Client {
   const urls = flags.url.map((url) => (url.includes("://") ? url : `http://${url}`));
-  const fetch = createHttpFetch({
+  return createClient({
+    urls,
+    token: flags.token,
+    timeoutMs: flags.timeout,
     ca: readOptionalFile(flags.tlsCa),
     cert: readOptionalFile(flags.tlsCert),
     key: readOptionalFile(flags.tlsKey),
   });
-  return createClient({ urls, token: flags.token, timeoutMs: flags.timeout, fetch });
 }
 
 /** Parses the value of a duration option into milliseconds. A bare number means seconds. */

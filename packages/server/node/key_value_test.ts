@@ -12,6 +12,10 @@ const IMPLEMENTATIONS: Record<string, (node: DndNode) => KeyValue> = {
   "the HTTP client": (node) => {
     return createClient({ urls: [`http://${node.httpAddress}`], timeoutMs: DEADLINE_MS });
   },
+  "the HTTP client without automatic batching": (node) => {
+    const urls = [`http://${node.httpAddress}`];
+    return createClient({ urls, timeoutMs: DEADLINE_MS, autoBatch: false });
+  },
 };
 
 /** Too large to be sent with its change event, so the watcher's node has to fetch it. */

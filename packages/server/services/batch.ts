@@ -23,6 +23,12 @@ const OPERATION_WORKING_BYTES = 8 * 1024;
 /** A batch yields to the event loop after starting this many operations. */
 const OPERATIONS_PER_TICK = 50;
 
+/** In a streamed batch, a larger value would delay the results behind it. */
+const MAX_STREAMED_VALUE_BYTES = 64 * 1024;
+
+/** A streamed batch that has finished no operation for this long declines those that still wait. */
+const STALL_MS = 250;
+
 interface OperationBase extends Pick<CoordinatorWriteOptions, "ifMatch" | "ifNoneMatch" | "ttlMs"> {
   key: string;
 }
@@ -65,12 +71,16 @@ export interface OperationResult {
   error?: DndError;
 }
 
-interface BatchOptions extends CoordinatorReadOptions, Pick<CoordinatorWriteOptions, "w"> {
+/** The consistency levels, the signal and the memory limits of a batch. */
+export interface BatchOptions extends CoordinatorReadOptions, Pick<CoordinatorWriteOptions, "w"> {
   /** How many values may be read at a time. Default: as many as fit into the response. */
   maxReads?: number;
   /** Returns whether the results may keep a value of this size. Default: always. */
   tryReserve?: (bytes: number) => boolean;
 }
+
+/** Receives the result of the operation at `index`, or learns that it was declined. */
+export type ResultListener = (index: number, result: OperationResult | "declined") => void;
 
 /**
  * Runs operations concurrently, so that their writes share disk flushes. Operations on the same key
@@ -91,17 +101,127 @@ export async function runBatch(
     );
   }
 
+  const { run, schedule } = createRunner(core, options, Infinity);
+  const lastResultByKey = new Map<string, Promise<OperationResult>>();
+  const results: Promise<OperationResult>[] = [];
+  for (const operation of operations) {
+    const previous = lastResultByKey.get(operation.key);
+    const start = () => schedule(operation, () => run(operation));
+    const result = previous === undefined ? start() : previous.then(start);
+    lastResultByKey.set(operation.key, result);
+    results.push(result);
+
+    if (results.length % OPERATIONS_PER_TICK === 0) {
+      await setImmediate();
+    }
+  }
+  return Promise.all(results);
+}
+
+/**
+ * Runs a batch whose operations belong to independent callers, and reports each result as soon as
+ * it is ready. Unlike {@linkcode runBatch}:
+ *
+ * - It declines what would hold others up or be held up: the read of a large value, and operations
+ *   that wait for their turn to read while the batch is stalled.
+ * - An operation that is declined, or that may be retried, passes its result on to the later ones
+ *   on its key. They do not run, so the caller can send them all again in order.
+ * - Adjacent gets or increments of one key start together, so that a hot key takes few rounds.
+ */
+export async function streamBatch(
+  core: Core,
+  operations: readonly Operation[],
+  { onResult, ...options }: BatchOptions & { onResult: ResultListener },
+): Promise<void> {
+  const { run, schedule, stopLimiting } = createRunner(core, options, MAX_STREAMED_VALUE_BYTES);
+  let isStalled = false;
+  const stallTimer = setTimeout(() => {
+    isStalled = true;
+    stopLimiting();
+  }, STALL_MS);
+
+  const runOrDecline = async (operation: Operation) => {
+    if (isStalled && readsValue(operation)) {
+      return "declined";
+    }
+    const result = await run(operation);
+    stallTimer.refresh();
+    return result.error?.code === "body-too-large" ? "declined" : result;
+  };
+
+  let startedCount = 0;
+  const runKey = async (steps: Step[]) => {
+    let blocker: OperationResult | "declined" | undefined;
+    for (const step of steps) {
+      const inherited = blocker;
+      const running = step.map(async ([index, operation]) => {
+        const result = inherited ?? (await schedule(operation, () => runOrDecline(operation)));
+        if (result === "declined" || (operation.op !== "get" && isRetryable(result))) {
+          blocker = result;
+        }
+        onResult(index, result);
+      });
+      startedCount += step.length;
+      await Promise.all(running);
+    }
+  };
+
+  const keys: Promise<void>[] = [];
+  for (const steps of stepsByKey(operations)) {
+    keys.push(runKey(steps));
+    if (startedCount >= OPERATIONS_PER_TICK) {
+      await setImmediate();
+      startedCount = 0;
+    }
+  }
+  await Promise.all(keys).finally(() => clearTimeout(stallTimer));
+}
+
+/** Operations on one key that start together, each with its index in the batch. */
+type Step = [index: number, operation: Operation][];
+
+function stepsByKey(operations: readonly Operation[]): Iterable<Step[]> {
+  const stepsOfKeys = new Map<string, Step[]>();
+  for (const entry of operations.entries()) {
+    const [, { op, key }] = entry;
+    const steps = stepsOfKeys.get(key) ?? [];
+    stepsOfKeys.set(key, steps);
+
+    const lastStep = steps.at(-1);
+    if ((op === "get" || op === "increment") && lastStep?.[0]?.[1].op === op) {
+      lastStep.push(entry);
+    } else {
+      steps.push([entry]);
+    }
+  }
+  return stepsOfKeys.values();
+}
+
+function isRetryable({ status, error }: OperationResult): boolean {
+  return (status === 429 || status >= 500) && error?.outcome === "not-applied";
+}
+
+/**
+ * Creates the functions that keep one batch within its memory limits.
+ *
+ * @param maxReadBytes the size of the largest value that a get may return
+ */
+function createRunner(core: Core, options: BatchOptions, maxReadBytes: number) {
   // The size of a value is unknown until it has been read, so only as many are read at a time as
   // would fit into the rest of the response.
   const { maxReads = Infinity, tryReserve = () => true } = options;
+  const largestBytes = Math.min(core.settings.maxValueBytes, maxReadBytes);
   let remainingBytes = MAX_RESPONSE_BYTES;
   const readConcurrency = () =>
-    Math.max(1, Math.min(maxReads, Math.floor(remainingBytes / core.settings.maxValueBytes)));
+    Math.max(1, Math.min(maxReads, Math.floor(remainingBytes / largestBytes)));
   const limitReads = pLimit(readConcurrency());
+  let isLimited = true;
 
   const addToResponse = (bytes: number) => {
     remainingBytes -= bytes;
-    limitReads.concurrency = readConcurrency();
+    if (isLimited && readConcurrency() < limitReads.concurrency) {
+      limitReads.concurrency = readConcurrency();
+    }
     if (remainingBytes < 0) {
       const message = `The batch response would exceed ${MAX_RESPONSE_BYTES} bytes: read this key separately`;
       throw new DndError("body-too-large", message);
@@ -115,6 +235,9 @@ export async function runBatch(
         addToResponse(0);
         const result = await runOperation(core, operation, options);
         const bytes = result.entry?.value?.length ?? 0;
+        if (bytes > maxReadBytes) {
+          throw new DndError("body-too-large", "The value is large: read this key separately");
+        }
         addToResponse(bytes);
         if (!tryReserve(bytes)) {
           throw new DndError("too-many-requests", "The node has no memory to spare; retry later");
@@ -140,23 +263,17 @@ export async function runBatch(
     }
   };
 
-  const runWithinLimit = (operation: Operation) =>
-    readsValue(operation) ? limitReads(() => run(operation)) : run(operation);
-
-  const lastResultByKey = new Map<string, Promise<OperationResult>>();
-  const results: Promise<OperationResult>[] = [];
-  for (const operation of operations) {
-    const previous = lastResultByKey.get(operation.key);
-    const start = () => runWithinLimit(operation);
-    const result = previous === undefined ? start() : previous.then(start);
-    lastResultByKey.set(operation.key, result);
-    results.push(result);
-
-    if (results.length % OPERATIONS_PER_TICK === 0) {
-      await setImmediate();
-    }
-  }
-  return Promise.all(results);
+  return {
+    run,
+    /** Calls `start` once the operation may load a value. */
+    schedule: <T>(operation: Operation, start: () => Promise<T>): Promise<T> =>
+      readsValue(operation) ? limitReads(start) : start(),
+    /** Starts everything that is waiting, which must then not load a value. */
+    stopLimiting: () => {
+      isLimited = false;
+      limitReads.concurrency = Infinity;
+    },
+  };
 }
 
 function isCancelled(signal: AbortSignal | undefined): boolean {
@@ -172,8 +289,10 @@ export function batchWorkingBytes(operations: readonly OperationKind[]): number 
 export function maxConcurrentReads(
   { settings }: Core,
   operations: readonly OperationKind[],
+  { isStreamed }: { isStreamed: boolean },
 ): number {
-  const fitting = Math.floor(MAX_RESPONSE_BYTES / settings.maxValueBytes);
+  const largestBytes = isStreamed ? MAX_STREAMED_VALUE_BYTES : settings.maxValueBytes;
+  const fitting = Math.floor(MAX_RESPONSE_BYTES / largestBytes);
   return Math.max(1, Math.min(operations.filter(readsValue).length, fitting));
 }
 
@@ -244,12 +363,13 @@ async function runOperation(
   }
 }
 
-function toFailedResult(operation: Operation, error: DndError): OperationResult {
-  const { code, message, status } = error;
+/** Converts an error into the result of an operation. */
+export function toFailedResult({ op }: OperationKind, error: DndError): OperationResult {
+  const { code, message, status, retryAfterMs } = error;
 
-  if (operation.op === "get") {
+  if (op === "get") {
     // `outcome` says whether a write was applied, so the error of a read is rebuilt without it.
-    return { status, error: new DndError(code, message, { status }) };
+    return { status, error: new DndError(code, message, { status, retryAfterMs }) };
   }
   return { status, error };
 }

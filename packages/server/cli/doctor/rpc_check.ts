@@ -6,9 +6,9 @@
 // The second step is an RPC addressed to a node id that does not exist. A node verifies the key,
 // the protocol version and the cluster name before the id, so the error `wrong-node` proves that
 // all three match, and no handler ever runs.
+import { get, type IncomingMessage } from "node:http";
 import type { DndError } from "@dnd/api";
 import { isRpcError, PeerClient } from "@dnd/replication";
-import { createHttpFetch } from "../http_fetch.ts";
 import {
   CHECK_TIMEOUT_MS,
   type CheckOptions,
@@ -48,12 +48,14 @@ export async function checkRpc(address: string, options: CheckOptions): Promise<
 }
 
 async function probePort(address: string): Promise<PortState> {
-  const fetch = createHttpFetch();
   const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS);
 
   try {
-    const response = await fetch(`http://${address}/health`, { headers: {}, signal });
-    return response.headers.get("dnd-node") === null ? "plain-http" : "http-api";
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      get(`http://${address}/health`, { signal }, resolve).on("error", reject);
+    });
+    response.destroy();
+    return response.headers["dnd-node"] === undefined ? "plain-http" : "http-api";
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "ECONNREFUSED") {

@@ -1,26 +1,35 @@
 // `POST /batch`: many independent operations in one request.
+import { setImmediate } from "node:timers/promises";
 import {
   DndError,
+  type DndErrorCode,
   type EncodedValue,
   encodeValue,
   isJsonType,
+  type StreamedResult,
   type WireResult,
   writeEtag,
 } from "@dnd/api";
 import { z } from "zod";
 import type { Core } from "../../node/core.ts";
 import {
+  type BatchOptions,
   batchWorkingBytes,
   MAX_OPERATIONS,
   type Operation,
   type OperationResult,
   maxConcurrentReads,
+  type ResultListener,
   runBatch,
+  streamBatch,
+  toFailedResult,
 } from "../../services/batch.ts";
 import { withDeadline } from "../../services/deadline.ts";
+import { toDndError } from "../../services/errors.ts";
 import { asBuffer, decodeBytes, toItem, toWireItem, toWireValue } from "../../services/item.ts";
 import { checkValueSize } from "../../services/validation.ts";
 import type { ApiContext } from "../api_context.ts";
+import { toProblem } from "../problem.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   ackedSchema,
@@ -36,6 +45,8 @@ import {
 } from "../schemas.ts";
 import { findInexactValues } from "./inexact_values.ts";
 
+const NDJSON = "application/x-ndjson";
+
 const MAX_BODY_BYTES = 16 * 1024 * 1024;
 
 /**
@@ -43,6 +54,11 @@ const MAX_BODY_BYTES = 16 * 1024 * 1024;
  * more. None waits for it, so batches that a replica holds up can only make the others narrower.
  */
 const READ_AHEAD_BYTES = 64 * 1024 * 1024;
+
+/** A streamed response is serialized in chunks of about this many characters. */
+const CHUNK_LENGTH = 64 * 1024;
+
+const DECLINED = { declined: true } as const;
 
 const DEFAULT_CONTENT_TYPE = {
   json: "application/json",
@@ -119,6 +135,7 @@ const resultSchema = z.toZod<WireResult>()(
     code: errorCodeSchema.optional().describe("Error code, if the operation failed"),
     detail: z.string().optional().describe("Error message, if the operation failed"),
     outcome: outcomeSchema.optional(),
+    retryAfterMs: z.number().optional().describe("Like Retry-After, but in milliseconds"),
   }),
 );
 
@@ -135,7 +152,13 @@ export function batchRoute({ core, access }: ApiContext): Route {
       "`touch` replaces a key's TTL and keeps its value. `increment` and `patch` return the new " +
       "`value`, but a patched document is left out if the response would exceed 16 MiB or the " +
       "node is short of memory. A batch " +
-      "with any operation other than `get` also needs the `write` role.",
+      "with any operation other than `get` also needs the `write` role. " +
+      "With `Accept: application/x-ndjson`, each result is sent as soon as it is ready, as a " +
+      "line with the `index` of its operation. An operation that would delay others or be " +
+      "delayed by them, such as a `get` of more than 64 KiB, then gets `declined: true` and " +
+      "should be sent separately. If an operation is declined, or a write is `not-applied` with " +
+      "status 429 or 5xx, later operations on its key get the same result without running. " +
+      "Adjacent gets or increments of one key start together.",
     role: "read",
     cost: { bytes: ({ body }) => batchWorkingBytes(body.ops) },
     maxBodyBytes: MAX_BODY_BYTES,
@@ -151,26 +174,91 @@ export function batchRoute({ core, access }: ApiContext): Route {
         z.strictObject({ results: z.array(resultSchema) }),
       ),
     },
-    async handle(ctx, { query, body: { ops }, bytes, tryReserve }) {
+    handle(ctx, { query, body: { ops }, bytes, tryReserve }) {
       if (ops.some(({ op }) => op !== "get")) {
         access.requireRole(ctx, "write");
       }
 
-      const sourceTexts = findInexactValues(bytes.toString());
-      const operations = ops.map((op, index) => toOperation(core, op, sourceTexts.get(index)));
+      const sourceTexts = ops.some(embedsJson) ? findInexactValues(bytes.toString()) : undefined;
+      const operations = ops.map((op, index) => toOperation(core, op, sourceTexts?.get(index)));
+      const isStreamed = ctx.get("accept") === NDJSON;
 
-      const extraReads = Math.min(maxConcurrentReads(core, ops) - 1, spareReads);
-      spareReads -= extraReads;
-      const options = { w: query.w, r: query.r, maxReads: 1 + extraReads, tryReserve };
-      const results = await withDeadline(
-        (signal) => runBatch(core, operations, { ...options, signal }),
-        { timeoutMs: query.timeout, signal: ctx.state.revocation.signal },
-      ).finally(() => (spareReads += extraReads));
+      const withinLimits = <T>(run: (options: BatchOptions) => Promise<T>): Promise<T> => {
+        const extraReads = Math.min(maxConcurrentReads(core, ops, { isStreamed }) - 1, spareReads);
+        spareReads -= extraReads;
+        return withDeadline(
+          (signal) => run({ w: query.w, r: query.r, maxReads: 1 + extraReads, tryReserve, signal }),
+          { timeoutMs: query.timeout, signal: ctx.state.revocation.signal },
+        ).finally(() => (spareReads += extraReads));
+      };
 
-      ctx.type = "json";
-      ctx.body = serializeResults(results, ops);
+      if (isStreamed) {
+        // The second header stops nginx from holding results back.
+        ctx.set({ "Content-Type": NDJSON, "X-Accel-Buffering": "no" });
+        return streamResults(ops, (onResult) =>
+          withinLimits((options) => streamBatch(core, operations, { ...options, onResult })),
+        );
+      }
+
+      return withinLimits((options) => runBatch(core, operations, options)).then((results) => {
+        ctx.type = "json";
+        ctx.body = serializeResults(results, ops);
+      });
     },
   });
+}
+
+function embedsJson(operation: WireOperation): boolean {
+  return "encoding" in operation && operation.encoding === "json";
+}
+
+/** Yields the results as lines. Those of one event-loop iteration share a chunk. */
+async function* streamResults(
+  operations: WireOperation[],
+  run: (onResult: ResultListener) => Promise<void>,
+): AsyncGenerator<string, void> {
+  const unfinished = new Map(operations.entries());
+  let ready: Parameters<ResultListener>[] = [];
+  let wake = () => {};
+
+  const onResult: ResultListener = (index, result) => {
+    if (unfinished.delete(index)) {
+      ready.push([index, result]);
+      wake();
+    }
+  };
+  const running = run(onResult).catch((error: unknown) => {
+    for (const [index, operation] of unfinished) {
+      onResult(index, toFailedResult(operation, toDndError(error)));
+    }
+  });
+
+  try {
+    while (unfinished.size > 0 || ready.length > 0) {
+      if (ready.length === 0) {
+        await new Promise<void>((resolve) => (wake = resolve));
+        await setImmediate();
+      }
+
+      const results = ready;
+      ready = [];
+      let chunk = "";
+      for (const [index, result] of results) {
+        const fields = result === "declined" ? DECLINED : toWireResult(result, operations[index]);
+        chunk += `${JSON.stringify({ index, ...fields } satisfies StreamedResult)}\n`;
+        if (chunk.length >= CHUNK_LENGTH) {
+          yield chunk;
+          chunk = "";
+        }
+      }
+      if (chunk !== "") {
+        yield chunk;
+      }
+    }
+  } finally {
+    // The operations count against the node's limits until they end, even if the client has left.
+    await running;
+  }
 }
 
 function toOperation(core: Core, operation: WireOperation, sourceText?: string): Operation {
@@ -260,5 +348,17 @@ function toWireResult(result: OperationResult, operation?: WireOperation): WireR
     return { status, etag: writeEtag(version), existed, ...counts, expires, ...newValue };
   }
 
-  return { status, code: error?.code, detail: error?.message, outcome: error?.outcome };
+  if (error === undefined) {
+    return { status };
+  }
+  const { code, detail, outcome, acked, required } = toProblem(error, { isWrite: true });
+  return {
+    status,
+    code: code as DndErrorCode,
+    detail,
+    outcome,
+    acked,
+    required,
+    retryAfterMs: error.retryAfterMs,
+  };
 }

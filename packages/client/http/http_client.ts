@@ -1,0 +1,81 @@
+/** A request to one node. */
+export interface HttpRequest {
+  method: string;
+  headers: Record<string, string>;
+  body: Uint8Array<ArrayBuffer> | string | undefined;
+  /** Aborts the request, and the reading of its response. */
+  signal: AbortSignal;
+}
+
+/** A response whose body can be read once, either whole or in chunks. */
+export interface HttpResponse {
+  status: number;
+  headers: Pick<Headers, "get">;
+  bytes(): Promise<Uint8Array<ArrayBuffer>>;
+  chunks(): AsyncIterator<Uint8Array, void> & AsyncIterable<Uint8Array>;
+}
+
+/** The HTTP implementation of a runtime. It neither follows redirects nor uses a cache. */
+export interface HttpClient {
+  request(url: string, request: HttpRequest): Promise<HttpResponse>;
+  /** Closes the connections that it owns. */
+  close(): void;
+}
+
+/** The subset of `fetch` that the client uses. */
+export type Fetch = (url: string, init: RequestInit) => Promise<FetchResponse>;
+
+/** The subset of `Response` that the client uses. */
+export interface FetchResponse extends Pick<Response, "status" | "body"> {
+  headers: Pick<Headers, "get">;
+  arrayBuffer(): Promise<ArrayBuffer>;
+}
+
+/** Sends requests with `fetch`. */
+export function createFetchClient(fetch: Fetch = globalFetch()): HttpClient {
+  return {
+    async request(url, { method, headers, body = null, signal }) {
+      // Following a redirect could leak the token to another server.
+      const init = { method, headers, body, signal, cache: "no-store", redirect: "error" } as const;
+      const response = await fetch(url, init);
+
+      return {
+        status: response.status,
+        headers: response.headers,
+        bytes: async () => new Uint8Array(await response.arrayBuffer()),
+        chunks: () => readChunks(response, signal),
+      };
+    },
+    close() {
+      // The connections belong to `fetch`.
+    },
+  };
+}
+
+async function* readChunks(
+  { body }: FetchResponse,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array, void> {
+  const reader = body?.getReader();
+  signal.addEventListener("abort", () => {
+    // Cancelling rejects only if the stream has already failed, which `read()` reports.
+    reader?.cancel().catch(() => undefined);
+  });
+
+  while (true) {
+    const chunk = await reader?.read();
+    if (chunk?.value === undefined) {
+      return;
+    }
+    yield chunk.value;
+  }
+}
+
+/**
+ * Returns the runtime's own `fetch`. Next.js replaces the global one with a wrapper that treats
+ * each request as data of the page being rendered, and that never sends it during a prerender.
+ */
+function globalFetch(): Fetch {
+  const fetch: Fetch & { _nextOriginalFetch?: Fetch } = globalThis.fetch;
+  return fetch._nextOriginalFetch ?? fetch;
+}

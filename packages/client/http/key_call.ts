@@ -1,0 +1,265 @@
+// A call on a single key can be sent in two ways: as a request of its own, or as an operation in a
+// batch. This file describes both for each method, so that they give the same result.
+//
+// A request of its own normally goes to `/kv/{key}`. It is a batch of one where that route cannot
+// express the call: for `touch` and `update`, for keys with dot segments, and for form types.
+import {
+  bytesToText,
+  type ConsistencyLevel,
+  DndError,
+  encodePatch,
+  encodeValue,
+  formatDuration,
+  type IncrementOptions,
+  isFormType,
+  type Item,
+  type PatchOptions,
+  type PutOptions,
+  type ReadOptions,
+  type UpdateResult,
+  type WireOperation,
+  type WireResult,
+  writeEtag,
+  type WriteOptions,
+} from "@dnd/api";
+import { batchRequest, encodeOperation } from "./batch.ts";
+import { consistencyQuery } from "./consistency.ts";
+import {
+  decodeEntry,
+  decodeJson,
+  decodeRawResult,
+  decodeUpdateResponse,
+  decodeUpdateResult,
+  parseWriteHeaders,
+  type WireWriteResult,
+} from "./decode.ts";
+import { hasDotSegment, keyPath, withQuery } from "./paths.ts";
+import type { ApiRequest, ApiResponse } from "./request.ts";
+import { resultError } from "./request_errors.ts";
+import type { Attempt, Transport } from "./transport.ts";
+
+/** Only headers can reject or normalize any other precondition. */
+const PLAIN_PRECONDITION = /^(\*|\w{1,64})$/;
+
+/** One call on one key. */
+export interface KeyCall<T> {
+  key: string;
+  /** `r` of a read, or `w` of a write. */
+  level: ConsistencyLevel | undefined;
+  /** The approximate size of the key and the value. */
+  sizeBytes: number;
+  /** The call as a request of its own. */
+  request: ApiRequest;
+  decodeResponse(response: ApiResponse): T;
+  /** Encodes the call for a batch. Undefined if it must not share one. */
+  toOperation: (() => WireOperation) | undefined;
+  decodeResult(result: WireResult): T;
+}
+
+/** The options of any call, with the client's default timeout filled in. */
+type Options = ReadOptions & PutOptions & { timeoutMs: number };
+
+/** Makes one attempt to send a call as a request of its own. */
+export async function sendAlone<T>(
+  transport: Transport,
+  call: KeyCall<T>,
+  attempt: Attempt,
+): Promise<T> {
+  const response = await transport.open(call.request, attempt);
+  return call.decodeResponse({ headers: response.headers, body: await response.bytes() });
+}
+
+/** Reads a key. The call fails with `not-found` if the key is absent. */
+export function getCall<T>(key: string, options: Options): KeyCall<Item<T>> {
+  const { raw } = options;
+  const toOperation = (): WireOperation => ({ op: "get", key, raw: true });
+  const decodeResult = (result: WireResult) => decodeRawResult<T>(result, { key, raw });
+  if (hasDotSegment(key)) {
+    return operationCall(toOperation(), options, decodeResult);
+  }
+
+  const { r, w, ttlMs } = options;
+  return {
+    key,
+    level: r,
+    sizeBytes: key.length,
+    request: keyRequest("GET", key, options),
+    decodeResponse: (response) => decodeEntry<T>(response, { key, raw }),
+    // The route rejects the options of a write, which a batch would ignore.
+    toOperation: w === undefined && ttlMs === undefined ? toOperation : undefined,
+    decodeResult,
+  };
+}
+
+export function putCall(key: string, value: unknown, options: Options): KeyCall<WireWriteResult> {
+  const { bytes, contentType } = encodeValue(value, options.contentType);
+  const { ifMatch, ifNoneMatch } = options;
+  const ttl = formatTtl(options);
+  const toOperation = (): WireOperation => {
+    return { op: "put", key, ttl, ifMatch, ifNoneMatch, contentType, ...bytesToText(bytes) };
+  };
+
+  // PUT interprets the form media type as JSON, whereas a batch stores it verbatim.
+  if (hasDotSegment(key) || isFormType(contentType)) {
+    return operationCall(toOperation(), options, (result) => result);
+  }
+
+  const request = keyRequest("PUT", key, options);
+  request.headers["content-type"] = contentType;
+  request.body = bytes;
+  return {
+    key,
+    level: options.w,
+    sizeBytes: key.length + bytes.length,
+    request,
+    decodeResponse: parseWriteHeaders,
+    toOperation: isPlainWrite(options) ? toOperation : undefined,
+    decodeResult: (result) => result,
+  };
+}
+
+export function deleteCall(key: string, options: Options): KeyCall<WireWriteResult> {
+  if (hasDotSegment(key)) {
+    return operationCall({ op: "delete", key }, options, (result) => result);
+  }
+
+  const { w, ttlMs, ifMatch, ifNoneMatch } = options;
+  const toOperation = (): WireOperation => ({ op: "delete", key, ifMatch, ifNoneMatch });
+  return {
+    key,
+    level: w,
+    sizeBytes: key.length,
+    request: keyRequest("DELETE", key, options),
+    decodeResponse: parseWriteHeaders,
+    toOperation: isPlainWrite(options) && ttlMs === undefined ? toOperation : undefined,
+    decodeResult: (result) => result,
+  };
+}
+
+export function incrementCall(
+  key: string,
+  { by, ttlMs, w, signal, timeoutMs }: IncrementOptions & Options,
+): KeyCall<UpdateResult<number>> {
+  const options = { w, signal, timeoutMs };
+  const operation = encodeOperation({ op: "increment", key, by, ttlMs });
+  const decodeResult = (result: WireResult) => decodeUpdateResult<number>(result);
+  if (hasDotSegment(key)) {
+    return operationCall(operation, options, decodeResult);
+  }
+
+  const query = { by, ttl: operation.ttl, ...consistencyQuery(options, timeoutMs) };
+  return {
+    key,
+    level: w,
+    sizeBytes: key.length,
+    request: {
+      action: `increment ${JSON.stringify(key)}`,
+      method: "POST",
+      path: withQuery(keyPath("/increment", key), query),
+      isWrite: true,
+      signal,
+      timeoutMs,
+    },
+    decodeResponse: (response) => decodeUpdateResponse(response),
+    toOperation: () => operation,
+    decodeResult,
+  };
+}
+
+/** A patch never shares a batch, which may have to omit the new document from its response. */
+export function patchCall<T>(
+  key: string,
+  patch: unknown,
+  options: PatchOptions & Options,
+): KeyCall<UpdateResult<T>> {
+  const { raw, ttlMs } = options;
+  const decodeResult = (result: WireResult) => decodeUpdateResult<T>(result, { raw });
+  if (hasDotSegment(key)) {
+    const operation = encodeOperation({ op: "patch", key, value: patch, ttlMs });
+    return { ...operationCall(operation, options, decodeResult), toOperation: undefined };
+  }
+
+  const request = keyRequest("PATCH", key, options);
+  request.headers["content-type"] = "application/merge-patch+json";
+  request.body = encodePatch(patch);
+  return {
+    key,
+    level: options.w,
+    sizeBytes: key.length + request.body.length,
+    request,
+    decodeResponse: (response) => decodeUpdateResponse<T>(response, { raw }),
+    toOperation: undefined,
+    decodeResult,
+  };
+}
+
+/** Describes a call whose own request is a batch of one. */
+export function operationCall<T>(
+  fields: WireOperation,
+  options: Options,
+  decodeResult: (result: WireResult) => T,
+): KeyCall<T> {
+  const { r, w, ifMatch, ifNoneMatch, timeoutMs } = options;
+  const operation = { ...fields, ifMatch, ifNoneMatch };
+  const request = batchRequest([operation], options, timeoutMs);
+
+  return {
+    key: operation.key,
+    level: operation.op === "get" ? r : w,
+    sizeBytes: request.body.length,
+    request,
+    decodeResponse(response) {
+      const [result] = decodeJson<{ results: WireResult[] }>(response).results;
+      if (result === undefined) {
+        throw new DndError("invalid-response", "Invalid response: the batch returned no result");
+      }
+      if (result.code !== undefined) {
+        throw resultError(result, response.headers);
+      }
+      return decodeResult(result);
+    },
+    toOperation: () => operation,
+    decodeResult,
+  };
+}
+
+function keyRequest(
+  method: "GET" | "PUT" | "PATCH" | "DELETE",
+  key: string,
+  options: Options,
+): ApiRequest & { headers: Record<string, string> } {
+  const { signal, timeoutMs } = options;
+  const query = { ttl: formatTtl(options), ...consistencyQuery(options, timeoutMs) };
+
+  return {
+    action: `${method} ${JSON.stringify(key)}`,
+    method,
+    path: withQuery(keyPath("/kv", key), query),
+    headers: preconditionHeaders(options),
+    body: undefined,
+    isWrite: method !== "GET",
+    signal,
+    timeoutMs,
+  };
+}
+
+function formatTtl({ ttlMs }: PutOptions): string | undefined {
+  return ttlMs === undefined ? undefined : formatDuration(ttlMs);
+}
+
+function preconditionHeaders({ ifMatch, ifNoneMatch }: WriteOptions): Record<string, string> {
+  const headers: Record<string, string> = {};
+  if (ifMatch !== undefined) {
+    headers["if-match"] = writeEtag(ifMatch);
+  }
+  if (ifNoneMatch !== undefined) {
+    headers["if-none-match"] = writeEtag(ifNoneMatch);
+  }
+
+  return headers;
+}
+
+/** Whether a batch interprets the options of a write as `/kv/{key}` does. */
+function isPlainWrite({ r, ifMatch = "*", ifNoneMatch = "*" }: Options): boolean {
+  return r === undefined && [ifMatch, ifNoneMatch].every((tag) => PLAIN_PRECONDITION.test(tag));
+}

@@ -1,0 +1,92 @@
+// On Node.js, `node:http` takes a fraction of the CPU time of `fetch`, accepts a client certificate
+// and does not block port 6000. Its modules are looked up instead of imported, so that bundlers
+// for browsers never see them.
+import type { Agent, IncomingMessage } from "node:http";
+import type { AgentOptions } from "node:https";
+import type { Duplex } from "node:stream";
+import type { HttpClient, HttpResponse } from "./http_client.ts";
+
+/** Shorter than the keep-alive timeout of common proxies, which close without a response. */
+const IDLE_TIMEOUT_MS = 4_000;
+
+/** PEM-encoded TLS material for HTTPS connections. Not available in browsers, or with `fetch`. */
+export interface TlsOptions {
+  /** The certificate authorities to trust. Default: those of the runtime. */
+  ca?: string | Uint8Array | undefined;
+  /** The client certificate, for mutual TLS. Default: none. */
+  cert?: string | Uint8Array | undefined;
+  /** The private key of the client certificate. */
+  key?: string | Uint8Array | undefined;
+}
+
+const runtime = (globalThis as { process?: Partial<NodeJS.Process> }).process;
+
+/** Whether the runtime provides the modules of Node.js, as Deno and Bun also do. */
+export function hasNodeModules(): boolean {
+  return runtime?.getBuiltinModule !== undefined;
+}
+
+/** Whether the runtime is Node.js itself. Those that imitate it have a faster, native `fetch`. */
+export function isNodeJs(): boolean {
+  const { navigator } = globalThis as { navigator?: { userAgent?: string } };
+  return hasNodeModules() && !/^(Deno|Bun|Cloudflare)/.test(navigator?.userAgent ?? "");
+}
+
+/** Sends requests with `node:http` and `node:https`, over keep-alive connections. */
+export function createNodeHttpClient({ ca, cert, key }: TlsOptions): HttpClient {
+  const agents = new Map<string, Agent>();
+  const agentOptions = { ca, cert, key, keepAlive: true, timeout: IDLE_TIMEOUT_MS } as AgentOptions;
+
+  return {
+    request(url, { method, headers, body, signal }) {
+      const moduleName = url.startsWith("https:") ? "node:https" : "node:http";
+      const http = process.getBuiltinModule(moduleName as "node:https");
+      const agent = agents.get(moduleName) ?? discardUnsolicited(new http.Agent(agentOptions));
+      agents.set(moduleName, agent);
+
+      return new Promise((resolve, reject) => {
+        const request = http.request(url, { method, headers, agent });
+        // The option `signal` does the same, at the cost of several more listeners.
+        signal.addEventListener("abort", () => request.destroy());
+        request.on("response", (response) => resolve(toHttpResponse(response)));
+        request.on("error", reject).end(body);
+      });
+    },
+    close() {
+      agents.forEach((agent) => agent.destroy());
+    },
+  };
+}
+
+/**
+ * A stopping node writes `503 not-applied` to its idle connections, for a request that may be on
+ * its way. An agent would drop that response and reuse the connection, and the next write would
+ * fail with an unknown outcome. This closes such a connection instead.
+ */
+function discardUnsolicited(agent: Agent): Agent {
+  const keepSocketAlive = agent.keepSocketAlive.bind(agent);
+  const reuseSocket = agent.reuseSocket.bind(agent);
+
+  agent.keepSocketAlive = (socket) => keepSocketAlive(socket.on("data", destroySocket));
+  agent.reuseSocket = (socket, request) => reuseSocket(socket.off("data", destroySocket), request);
+  return agent;
+}
+
+function destroySocket(this: Duplex): void {
+  this.destroy();
+}
+
+function toHttpResponse(response: IncomingMessage): HttpResponse {
+  return {
+    status: response.statusCode ?? 0,
+    headers: { get: (name) => response.headers[name]?.toString() ?? null },
+    bytes: () =>
+      new Promise((resolve, reject) => {
+        const chunks: Buffer[] = [];
+        response.on("data", (chunk: Buffer) => chunks.push(chunk)).on("error", reject);
+        // The copy has its own memory, whereas a `Buffer` may be part of a shared pool.
+        response.on("end", () => resolve(new Uint8Array(Buffer.concat(chunks))));
+      }),
+    chunks: () => response[Symbol.asyncIterator](),
+  };
+}
