@@ -15,6 +15,7 @@ export const RPC_NAMES = [
   "Paxos",
   "GetDigests",
   "ListVersions",
+  "AwaitHints",
   "GetStatus",
   "GetTime",
 ] as const;

@@ -266,6 +266,16 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
     hex: "0a060a016b12017612016b",
   },
   {
+    name: "AwaitHintsRequest",
+    message: { memberIds: ["a", "b"] },
+    hex: "0a01610a0162",
+  },
+  {
+    name: "AwaitHintsResponse",
+    message: { isPending: true },
+    hex: "0801",
+  },
+  {
     name: "GetStatusRequest",
     message: {},
     hex: "",

@@ -14,6 +14,8 @@ import { ProposalQueue } from "./atomic/proposal_queue.ts";
 import { ChangeFeed } from "./change_feed.ts";
 import type { NodeContext } from "./context.ts";
 import type { ReplicationEmitter } from "./events.ts";
+import { HintDelivery } from "./hints/delivery.ts";
+import { HintStore } from "./hints/hint_store.ts";
 import type { Peer } from "./peer.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import { Placement } from "./placement/placement.ts";
@@ -126,6 +128,7 @@ export class TestNetwork {
 export interface TestNode extends NodeContext {
   readonly id: string;
   readonly proposals: ProposalQueue;
+  readonly hintDelivery: HintDelivery;
 }
 
 /**
@@ -170,7 +173,9 @@ export class StaticCluster {
     });
     const events: ReplicationEmitter = new EventEmitter();
     const quarantine = new Quarantine(map, events, {});
+    const hints = new HintStore({ placement, events });
     const rpc = new RpcClient({
+      hints,
       placement,
       events,
       quarantine,
@@ -180,11 +185,13 @@ export class StaticCluster {
       map,
       placement,
       rpc,
+      hints,
       events,
       quarantine,
       changeFeed: new ChangeFeed({ map, placement, rpc }),
     };
-    const node = { id, ...context, proposals: new ProposalQueue(context) };
+    const hintDelivery = new HintDelivery(context);
+    const node = { id, ...context, hintDelivery, proposals: new ProposalQueue(context) };
 
     const localStatus = async () => ({
       inSyncPartitions: placement.states.inSync.toBytes(),
@@ -199,6 +206,7 @@ export class StaticCluster {
       membersChanged() {
         placement.membersChanged();
         rpc.membersChanged();
+        hintDelivery.membersChanged();
       },
     });
     this.nodes.push(node);
@@ -236,7 +244,8 @@ export class StaticCluster {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const { map, rpc, changeFeed } of this.nodes) {
+    for (const { map, rpc, changeFeed, hintDelivery } of this.nodes) {
+      await hintDelivery.close();
       rpc.close();
       changeFeed.close();
       await map.close();

@@ -4,6 +4,7 @@ import type { VersionedMap } from "@dnd/store";
 import type { ChangeFeed } from "./change_feed.ts";
 import { withoutObsoleteRegisters } from "./atomic/registers.ts";
 import type { ReplicationEmitter } from "./events.ts";
+import type { HintStore } from "./hints/hint_store.ts";
 import type { Placement } from "./placement/placement.ts";
 import type { Quarantine } from "./rebalance/quarantine.ts";
 import type { RpcClient } from "./rpc/client.ts";
@@ -14,6 +15,7 @@ export interface NodeContext {
   readonly map: VersionedMap;
   readonly placement: Placement;
   readonly rpc: RpcClient;
+  readonly hints: HintStore;
   readonly quarantine: Quarantine;
   readonly changeFeed: ChangeFeed;
   readonly events: ReplicationEmitter;

@@ -34,6 +34,8 @@ export interface ReplicationEvents {
   quorumFailure: [operation: "read" | "write"];
   /** A quorum read has found outdated replicas, and is repairing them. */
   readRepair: [];
+  /** Hints have been sent to their peer, or were given up and left to anti-entropy. */
+  hints: [{ result: "delivered" | "dropped"; count: number }];
   /** An anti-entropy session has succeeded. Its deferred partitions still need a repair. */
   sync: [{ peer: Peer; deferredPartitions: number }];
   /** Anti-entropy has stored `count` entries on this node (`pulled`) or on a peer (`pushed`). */

@@ -3,7 +3,8 @@
 //     learn the replication factor -> start bootstraps -> sync with peers -> finish transfers
 //
 // Rebalancing has no data path of its own. It tells anti-entropy which partitions to sync with
-// which peers, and decides from the results which transfers are complete.
+// which peers, and decides from the results which transfers are complete. Each round also
+// starts the delivery of hints, which then runs on its own.
 import { setMaxListeners } from "node:events";
 import type { Issue } from "@dnd/api";
 import { detectPauses } from "./anti_entropy/pause_detector.ts";
@@ -11,6 +12,7 @@ import { rebuildFromReplicas } from "./anti_entropy/rebuild.ts";
 import { AntiEntropyScheduler } from "./anti_entropy/scheduler.ts";
 import { RegisterSweeper } from "./atomic/register_sweeper.ts";
 import type { NodeContext } from "./context.ts";
+import type { HintDelivery } from "./hints/delivery.ts";
 import { displayName } from "./peer.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
@@ -34,6 +36,7 @@ export interface MaintenanceOptions extends RebalancerOptions {
 export class MaintenanceLoop {
   readonly #context: NodeContext;
   readonly #discovery: Discovery;
+  readonly #hintDelivery: HintDelivery;
   readonly #antiEntropy: AntiEntropyScheduler;
   readonly #rebalancer: Rebalancer;
   readonly #replacement: ReplacementMonitor;
@@ -46,14 +49,15 @@ export class MaintenanceLoop {
   #hasWakeUpRequest = false;
   #interruptSleep = (): void => {};
 
-  constructor(context: NodeContext, options: MaintenanceOptions) {
+  constructor(context: NodeContext, hintDelivery: HintDelivery, options: MaintenanceOptions) {
     const { replicationFactor, replacement } = options;
     // The pings of all peers may be in flight at once.
     setMaxListeners(0, this.#shutdown.signal);
 
     this.#context = context;
     this.#discovery = new Discovery(context, { replicationFactor });
-    this.#antiEntropy = new AntiEntropyScheduler(context);
+    this.#hintDelivery = hintDelivery;
+    this.#antiEntropy = new AntiEntropyScheduler(context, hintDelivery);
     this.#rebalancer = new Rebalancer(context, options);
     this.#replacement = new ReplacementMonitor(context, replacement);
     this.#sweeper = new RegisterSweeper(context);
@@ -162,6 +166,7 @@ export class MaintenanceLoop {
   /** Returns the delay before the next round, in milliseconds. */
   async #runRound(signal: AbortSignal): Promise<number> {
     const { map, placement } = this.#context;
+    this.#hintDelivery.start();
     if (placement.hasUnsavedChanges) {
       await placement.save();
     }

@@ -28,6 +28,8 @@ import {
 } from "./diagnostics.ts";
 import { DiskSampler } from "./disk_sampler.ts";
 import type { ReplicationEmitter } from "./events.ts";
+import { HintDelivery } from "./hints/delivery.ts";
+import { HintStore } from "./hints/hint_store.ts";
 import { MaintenanceLoop, type MaintenanceOptions } from "./maintenance.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import { Placement } from "./placement/placement.ts";
@@ -82,6 +84,7 @@ export class Replicator {
   readonly #otherIssues: () => Issue[];
   /** Whether this node had no partitions when it started. */
   readonly #isNewcomer: boolean;
+  readonly #hintDelivery: HintDelivery;
   readonly #maintenance: MaintenanceLoop;
   readonly #clockSync: ClockSync;
   readonly #startupGate: StartupGate;
@@ -103,16 +106,22 @@ export class Replicator {
     const placement = new Placement(this.#seal.placementOptions);
     const { events } = this;
     const quarantine = new Quarantine(map, events, options);
-    const rpc = new RpcClient({ placement, transport, events, quarantine });
+    const hints = new HintStore({ placement, events });
+    const rpc = new RpcClient({ placement, transport, events, quarantine, hints });
 
     this.changeFeed = new ChangeFeed({ map, placement, rpc });
-    const context = { map, placement, rpc, events, quarantine, changeFeed: this.changeFeed };
+    const context = { map, placement, rpc, hints, events, quarantine, changeFeed: this.changeFeed };
     this.#context = { ...context, proposals: new ProposalQueue(context) };
     this.quarantine = quarantine;
-    this.handleRpc = createRpcHandler({ ...this.#context, localStatus: () => this.#localStatus() });
+    this.#hintDelivery = new HintDelivery(context);
+    this.handleRpc = createRpcHandler({
+      ...this.#context,
+      hintDelivery: this.#hintDelivery,
+      localStatus: () => this.#localStatus(),
+    });
     this.#isNewcomer = placement.states.registered.size === 0 && this.#seal.problem !== "corrupted";
     this.#clockSync = new ClockSync(map.clock, { placement, rpc });
-    this.#maintenance = new MaintenanceLoop(this.#context, options);
+    this.#maintenance = new MaintenanceLoop(this.#context, this.#hintDelivery, options);
     this.#diskSampler = new DiskSampler(map.disk);
     this.#startupGate = new StartupGate(placement, {
       hasCaughtUp: () => this.hasCaughtUp,
@@ -153,6 +162,11 @@ export class Replicator {
   /** How many partitions this node still has to bootstrap, catch up on, or hand off. */
   get pendingPartitions(): number {
     return this.#maintenance.pendingPartitions;
+  }
+
+  /** How many keys this node has yet to send to replicas that have missed a write of them. */
+  get pendingHints(): number {
+    return this.#context.hints.size;
   }
 
   /**
@@ -276,6 +290,7 @@ export class Replicator {
     this.#context.rpc.membersChanged();
     this.#clockSync.membersChanged();
     this.changeFeed.membersChanged();
+    this.#hintDelivery.membersChanged();
     this.#maintenance.wakeUp();
   }
 
@@ -358,8 +373,8 @@ export class Replicator {
   }
 
   /**
-   * Prepares a graceful shutdown: stops acting as a primary replica, stops the background work, and
-   * withdraws from the partitions that this node has not finished taking over.
+   * Prepares a graceful shutdown: stops acting as a primary replica, stops the background work,
+   * withdraws from the partitions that this node has not finished taking over, and delivers hints.
    * Takes a few seconds at most, and needs the transport.
    *
    * @returns whether this node joined during this run and has no partitions left. It should then
@@ -370,6 +385,7 @@ export class Replicator {
     placement.isStopping = true;
     await this.#maintenance.close();
     await withdraw(this.#context, { isNewcomer: this.#isNewcomer });
+    await this.#hintDelivery.flush();
     return (
       this.#isNewcomer && placement.livePeers.length > 0 && placement.states.registered.size === 0
     );
@@ -381,7 +397,7 @@ export class Replicator {
     this.#clockSync.close();
     this.changeFeed.close();
     this.#context.rpc.close();
-    await this.#maintenance.close();
+    await Promise.all([this.#maintenance.close(), this.#hintDelivery.close()]);
     // This only records the store's last commit, so the previous snapshot is good enough.
     await this.#context.placement.save().catch(() => undefined);
   }

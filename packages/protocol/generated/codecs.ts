@@ -8914,6 +8914,248 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             return KeyVersion;
         })();
 
+        v1.AwaitHintsRequest = (function() {
+
+            const AwaitHintsRequest = function (properties) {
+                this.memberIds = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            AwaitHintsRequest.prototype.memberIds = $util.emptyArray;
+
+            AwaitHintsRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.memberIds != null && message.memberIds.length)
+                    for (let i = 0; i < message.memberIds.length; ++i)
+                        writer.uint32(10).string(message.memberIds[i]);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            AwaitHintsRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.AwaitHintsRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.memberIds && message.memberIds.length))
+                                message.memberIds = [];
+                            message.memberIds.push(reader.stringVerify());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            AwaitHintsRequest.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.AwaitHintsRequest)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.AwaitHintsRequest: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.AwaitHintsRequest();
+                if (object.memberIds) {
+                    if (!$Array.isArray(object.memberIds))
+                        throw $TypeError(".dnd.v1.AwaitHintsRequest.memberIds: array expected");
+                    message.memberIds = $Array(object.memberIds.length);
+                    for (let i = 0; i < object.memberIds.length; ++i)
+                        message.memberIds[i] = $String(object.memberIds[i]);
+                }
+                return message;
+            };
+
+            AwaitHintsRequest.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.memberIds = [];
+                if (message.memberIds && message.memberIds.length) {
+                    object.memberIds = $Array(message.memberIds.length);
+                    for (let j = 0; j < message.memberIds.length; ++j)
+                        object.memberIds[j] = message.memberIds[j];
+                }
+                return object;
+            };
+
+            AwaitHintsRequest.prototype.toJSON = function() {
+                return AwaitHintsRequest.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return AwaitHintsRequest;
+        })();
+
+        v1.AwaitHintsResponse = (function() {
+
+            const AwaitHintsResponse = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            AwaitHintsResponse.prototype.isPending = false;
+
+            AwaitHintsResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.isPending != null && $Object.hasOwnProperty.call(message, "isPending") && message.isPending !== false)
+                    writer.uint32(8).bool(message.isPending);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            AwaitHintsResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.AwaitHintsResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isPending = value;
+                            else
+                                delete message.isPending;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            AwaitHintsResponse.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.AwaitHintsResponse)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.AwaitHintsResponse: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.AwaitHintsResponse();
+                if (object.isPending != null)
+                    if (object.isPending)
+                        message.isPending = $Boolean(object.isPending);
+                return message;
+            };
+
+            AwaitHintsResponse.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults)
+                    object.isPending = false;
+                if (message.isPending != null && $Object.hasOwnProperty.call(message, "isPending"))
+                    object.isPending = message.isPending;
+                return object;
+            };
+
+            AwaitHintsResponse.prototype.toJSON = function() {
+                return AwaitHintsResponse.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return AwaitHintsResponse;
+        })();
+
         v1.GetStatusRequest = (function() {
 
             const GetStatusRequest = function (properties) {

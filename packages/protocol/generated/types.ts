@@ -3029,6 +3029,84 @@ export declare namespace dnd {
         }
 
         /**
+         * Properties of an AwaitHintsRequest.
+         * @deprecated Use dnd.v1.AwaitHintsRequest.$Properties instead.
+         */
+        interface IAwaitHintsRequest extends dnd.v1.AwaitHintsRequest.$Properties {
+        }
+
+        /** The request of PeerService.AwaitHints. */
+        class AwaitHintsRequest {
+
+            /**
+             * Constructs a new AwaitHintsRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.AwaitHintsRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The members whose replicas differ. At most two. */
+            memberIds: string[];
+        }
+
+        namespace AwaitHintsRequest {
+
+            /** Properties of an AwaitHintsRequest. */
+            interface $Properties {
+
+                /** The members whose replicas differ. At most two. */
+                memberIds?: string[];
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an AwaitHintsRequest. */
+            type $Shape = dnd.v1.AwaitHintsRequest.$Properties;
+        }
+
+        /**
+         * Properties of an AwaitHintsResponse.
+         * @deprecated Use dnd.v1.AwaitHintsResponse.$Properties instead.
+         */
+        interface IAwaitHintsResponse extends dnd.v1.AwaitHintsResponse.$Properties {
+        }
+
+        /** The response of PeerService.AwaitHints. */
+        class AwaitHintsResponse {
+
+            /**
+             * Constructs a new AwaitHintsResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.AwaitHintsResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Whether the receiver has more hints for these members, and expects to deliver them soon. */
+            isPending: boolean;
+        }
+
+        namespace AwaitHintsResponse {
+
+            /** Properties of an AwaitHintsResponse. */
+            interface $Properties {
+
+                /** Whether the receiver has more hints for these members, and expects to deliver them soon. */
+                isPending?: boolean;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an AwaitHintsResponse. */
+            type $Shape = dnd.v1.AwaitHintsResponse.$Properties;
+        }
+
+        /**
          * Properties of a GetStatusRequest.
          * @deprecated Use dnd.v1.GetStatusRequest.$Properties instead.
          */

@@ -4,6 +4,7 @@
 // per round. A partition that is being transferred, or is stale, is synced in every round. The
 // remaining peers are only pinged, which detects broken connections and spreads the routing table.
 import type { NodeContext } from "../context.ts";
+import type { HintDelivery } from "../hints/delivery.ts";
 import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { type SyncResult, syncWithPeer } from "./sync.ts";
@@ -61,12 +62,14 @@ interface Round extends RoundPlan, RoundResult {
 
 export class AntiEntropyScheduler {
   readonly #context: NodeContext;
+  readonly #hintDelivery: HintDelivery;
   readonly #peerStates = new Map<string, PeerSyncState>();
   /** Counts the calls of `discardSessionsInFlight`. */
   #generation = 0;
 
-  constructor(context: NodeContext) {
+  constructor(context: NodeContext, hintDelivery: HintDelivery) {
     this.#context = context;
+    this.#hintDelivery = hintDelivery;
   }
 
   /** Whether the latest contact with every live peer succeeded. */
@@ -161,6 +164,7 @@ export class AntiEntropyScheduler {
         shouldRepair,
         shouldPull,
         shouldMerge: (partition) => round.orphans.has(partition) && shouldPull(partition),
+        awaitHints: () => this.#hintDelivery.awaitClusterHints(peer, signal),
         signal,
       });
     } catch (error) {

@@ -3,9 +3,9 @@
 //
 //     partition digests -> bucket digests -> pages of versions -> entries, in both directions
 //
-// Its cost therefore depends on the size of the difference, not on the size of the store. Each page
-// is repaired before the next is requested, so a session that fails keeps its progress. The same
-// session serves bootstrap and handoff, which are only larger differences.
+// It therefore scans only the buckets that differ, and only once hints have had their chance. Each
+// page is repaired before the next is requested, so a session that fails keeps its progress. The
+// same session serves bootstrap and handoff, which are only larger differences.
 import { sleep, withTimeout } from "@dnd/async";
 import {
   bucketOf,
@@ -41,6 +41,11 @@ export interface SyncOptions {
   shouldPull: (partition: number) => boolean;
   /** Whether to pull a partition although the peer is not in sync for it. Default: never. */
   shouldMerge?: (partition: number) => boolean;
+  /**
+   * Waits for hints before buckets are scanned. Resolves to true if more are on their way, which
+   * defers the repair. Default: hints are not waited for.
+   */
+  awaitHints?: () => Promise<boolean>;
   /** Abandons the session. */
   signal?: AbortSignal | undefined;
 }
@@ -70,6 +75,7 @@ interface Session extends NodeContext {
   peer: Peer;
   peerDigests: BigUint64Array;
   shouldPull: SyncOptions["shouldPull"];
+  awaitHints: SyncOptions["awaitHints"];
   signal: AbortSignal | undefined;
   result: SyncResult;
 }
@@ -81,7 +87,7 @@ interface Session extends NodeContext {
 export async function syncWithPeer(
   context: NodeContext,
   peer: Peer,
-  { shouldCompare, shouldRepair, shouldPull, shouldMerge, signal }: SyncOptions,
+  { shouldCompare, shouldRepair, shouldPull, shouldMerge, awaitHints, signal }: SyncOptions,
 ): Promise<SyncResult> {
   const { map, rpc } = context;
   await withTimeout(map.digestsReady, { signal });
@@ -121,7 +127,7 @@ export async function syncWithPeer(
   // Pages are read in ascending order.
   toRepair.sort((a, b) => a - b);
 
-  const session = { ...context, peer, peerDigests, shouldPull, signal, result };
+  const session = { ...context, peer, peerDigests, shouldPull, awaitHints, signal, result };
   const shares = Array.from({ length: CONCURRENCY }, (_, worker) =>
     toRepair.filter((_, index) => index % CONCURRENCY === worker),
   );
@@ -134,7 +140,7 @@ export async function syncWithPeer(
 }
 
 async function repairPartitions(session: Session, partitions: number[]): Promise<void> {
-  const { map, peerDigests, shouldPull, result } = session;
+  const { map, peerDigests, shouldPull, awaitHints, result } = session;
   const partitionDigests = map.digests.partitions;
 
   // An empty partition has no versions to compare, so it is fetched whole.
@@ -147,7 +153,15 @@ async function repairPartitions(session: Session, partitions: number[]): Promise
   const differing = finished.filter(
     (partition) => partitionDigests[partition] !== peerDigests[partition],
   );
-  const buckets = await findDivergedBuckets(session, differing);
+  let buckets = await findDivergedBuckets(session, differing);
+  if (buckets.length > 0 && awaitHints !== undefined) {
+    if (await awaitHints()) {
+      result.deferred.push(...partitions);
+      return;
+    }
+    buckets = await stillDiffering(session, differing, buckets);
+  }
+
   for (let start = 0; start < buckets.length; start += MAX_BUCKETS_PER_PAGE) {
     await repairBuckets(session, buckets.slice(start, start + MAX_BUCKETS_PER_PAGE));
   }
@@ -190,8 +204,17 @@ async function findDivergedBuckets(session: Session, partitions: number[]): Prom
   }
 
   await sleep(SETTLE_DELAY_MS);
-  const second = new Set(await findDifferingBuckets(session, partitions));
-  return first.filter((bucket) => second.has(bucket));
+  return stillDiffering(session, partitions, first);
+}
+
+/** Compares the partitions again, and returns those of the buckets that differ now as well. */
+async function stillDiffering(
+  session: Session,
+  partitions: number[],
+  buckets: number[],
+): Promise<number[]> {
+  const differing = new Set(await findDifferingBuckets(session, partitions));
+  return buckets.filter((bucket) => differing.has(bucket));
 }
 
 async function findDifferingBuckets(session: Session, partitions: number[]): Promise<number[]> {

@@ -47,7 +47,7 @@ import type { VoteResponse } from "../rpc/peer_channel.ts";
 import { voteOnAll } from "./acceptor.ts";
 import { Ballots } from "./ballots.ts";
 import { type Command, type Evaluated, evaluateAll, isApplied } from "./evaluate.ts";
-import { BALLOT_LIFETIME_MS, hasExpired, isCovered } from "./registers.ts";
+import { BALLOT_LIFETIME_MS, hasExpired, isCovered, registerKey } from "./registers.ts";
 
 /** The outcome of some commands, all of which have taken effect or are known not to. */
 export interface Decided extends Evaluated {
@@ -167,8 +167,9 @@ async function pollQuorum(
   required: number,
   signal: AbortSignal,
 ): Promise<Vote[]> {
-  const { placement, rpc } = context;
+  const { placement, rpc, hints } = context;
   const partition = partitionOf(message.key);
+  hints.addForDownReplicas(registerKey(message));
 
   const { responses, reachedQuorum, shortfall } = await awaitQuorum(context, {
     partition,

@@ -28,11 +28,16 @@ export function proposalKey(key: string): string {
   return internalKey("a", key);
 }
 
+/** Returns the key of the register in which a Prepare or an Accept is stored. */
+export function registerKey({ key, proposal }: PaxosMessage): string {
+  return proposal === undefined ? promiseKey(key) : proposalKey(key);
+}
+
 /** Returns the entry that records a Prepare or an Accept in its register. */
-export function toRegister({ key, ballot, proposal }: PaxosMessage): Entry {
-  return proposal === undefined
-    ? { key: promiseKey(key), version: ballot, value: EMPTY }
-    : { key: proposalKey(key), version: ballot, value: encode("Proposal", proposal) };
+export function toRegister(message: PaxosMessage): Entry {
+  const { ballot, proposal } = message;
+  const value = proposal === undefined ? EMPTY : encode("Proposal", proposal);
+  return { key: registerKey(message), version: ballot, value };
 }
 
 export function proposalIn({ value = EMPTY }: Entry): Proposal {

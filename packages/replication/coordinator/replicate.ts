@@ -11,8 +11,9 @@ export function replicateToQuorum(
   required: number,
   signal: AbortSignal,
 ): Promise<QuorumResult> {
-  const { map, placement, rpc, changeFeed } = context;
+  const { map, placement, rpc, hints, changeFeed } = context;
   const partition = partitionOf(entry.key);
+  hints.addForDownReplicas(entry.key);
 
   return awaitQuorum(context, {
     partition,
@@ -31,15 +32,16 @@ export function replicateToQuorum(
 
 /**
  * Sends an entry that one member has already stored to the other live replicas. Waits only for the
- * local replica, if there is one. Failures are ignored, because anti-entropy repairs them.
+ * local replica, if there is one. Failures are ignored, because they leave hints.
  */
 export async function replicateAsync(
   context: NodeContext,
   entry: Entry,
   storedOn: string,
 ): Promise<void> {
-  const { placement, rpc, changeFeed } = context;
+  const { placement, rpc, hints, changeFeed } = context;
   const partition = partitionOf(entry.key);
+  hints.addForDownReplicas(entry.key);
 
   const peers = placement.liveReplicas(partition).filter(({ id }) => id !== storedOn);
   void Promise.allSettled(peers.map((peer) => rpc.to(peer).replicate(entry)));

@@ -1,9 +1,10 @@
-// Sloppy writes and hinted handoff (Dynamo, section 4.6), which keep the store always writable.
+// Sloppy writes (Dynamo, section 4.6), which keep the store always writable.
 //
 // A write at the consistency level `one` goes to every live replica and returns once one has stored
-// it. If none is reachable, a fallback member stores it. Unlike Dynamo, the fallback keeps no hint:
-// it has data of a partition that is not assigned to it, which the rebalancer hands off like any
-// other (rebalance/rebalancer.ts).
+// it. If none is reachable, a fallback member stores it. The fallback then has data of a partition
+// that is not assigned to it, which the rebalancer hands off like any other
+// (rebalance/rebalancer.ts). Unlike in Dynamo, it is the coordinator that keeps a hint for each
+// replica that has missed the write (hints/delivery.ts), and durability never depends on one.
 import { DndError, hasCode } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
@@ -17,9 +18,10 @@ export async function sloppyWrite(
   entry: Entry,
   signal: AbortSignal,
 ): Promise<void> {
-  const { map, placement, rpc } = context;
+  const { map, placement, rpc, hints } = context;
   const partition = partitionOf(entry.key);
   const isReplica = placement.states.acceptsWrites(partition);
+  hints.addForDownReplicas(entry.key);
 
   const peers = placement.liveReplicas(partition);
   if (isReplica && peers.length === 0) {

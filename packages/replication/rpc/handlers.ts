@@ -17,6 +17,7 @@ import { applyOnPrimary } from "../atomic/primary.ts";
 import { mergeReplicated, type NodeContext } from "../context.ts";
 import { listLocal } from "../coordinator/list.ts";
 import { replicateAsync } from "../coordinator/replicate.ts";
+import type { HintDelivery } from "../hints/delivery.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import { readBatch, readHeaders } from "./read_batch.ts";
@@ -27,6 +28,7 @@ import { isOverload, MAX_MESSAGE_ENTRIES, type RpcHandler } from "./transport.ts
 const DIGESTS_TIMEOUT_MS = 1_000;
 
 export interface HandlerContext extends NodeContext {
+  readonly hintDelivery: HintDelivery;
   localStatus(): Promise<RpcResponse<"GetStatus">>;
 }
 
@@ -127,6 +129,10 @@ const handlers: Handlers = {
 
   ListVersions({ map }, request) {
     return listVersions(map, request);
+  },
+
+  async AwaitHints({ hintDelivery }, { memberIds }) {
+    return { isPending: await hintDelivery.awaitLocalHints(memberIds) };
   },
 
   GetStatus(context) {

@@ -15,7 +15,9 @@ import {
   type Vote,
 } from "@dnd/protocol";
 import { headerOf, type RecordForm, type Records } from "@dnd/store/replica";
+import { registerKey } from "../atomic/registers.ts";
 import type { ReplicationEmitter } from "../events.ts";
+import type { HintStore } from "../hints/hint_store.ts";
 import { displayName, type Peer } from "../peer.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
@@ -73,6 +75,7 @@ export interface ChannelOptions {
   transport: Transport;
   events: ReplicationEmitter;
   quarantine: Quarantine;
+  hints: HintStore;
 }
 
 /** Returns the partitions for which the sender of a response was in sync. */
@@ -90,6 +93,7 @@ export class PeerChannel {
   readonly #transport: Transport;
   readonly #events: ReplicationEmitter;
   readonly #quarantine: Quarantine;
+  readonly #hints: HintStore;
   readonly #breaker = new CircuitBreaker(() => this.#probe());
   readonly #enqueueWrite = batched((entries: Entry[]) => this.#sendWrites(entries), {
     sizeOf: entryBytes,
@@ -117,12 +121,13 @@ export class PeerChannel {
   /** When gossip reported the peer as down. */
   #downAt: number | undefined;
 
-  constructor(peer: Peer, { placement, transport, events, quarantine }: ChannelOptions) {
+  constructor(peer: Peer, { placement, transport, events, quarantine, hints }: ChannelOptions) {
     this.#peer = peer;
     this.#placement = placement;
     this.#transport = transport;
     this.#events = events;
     this.#quarantine = quarantine;
+    this.#hints = hints;
     this.update(peer);
   }
 
@@ -210,13 +215,14 @@ export class PeerChannel {
 
   /**
    * Sends a write, and resolves once the peer has it on disk. A queued write is never dropped. One
-   * that does not fit into the queue is left to anti-entropy.
+   * that does not fit into the queue, or whose RPC fails, leaves a hint.
    *
    * @throws {Error} if the RPC fails, the partition is draining on the peer, or the queue is full
    */
   async replicate(entry: Entry): Promise<ReplicaResponse> {
     if (!this.hasRoomFor(entry)) {
       this.#events.emit("rejection", "send-queue-full");
+      this.#hints.add(this.#peer.id, entry.key);
       throw new Error(`Cannot replicate to ${displayName(this.#peer)}: its send queue is full`);
     }
 
@@ -291,13 +297,25 @@ export class PeerChannel {
     }
   }
 
-  /** Sends a Prepare or an Accept. */
-  vote(message: PaxosMessage): Promise<VoteResponse> {
-    return this.#enqueuePaxos(message);
+  /** Sends a Prepare or an Accept. One that fails leaves a hint for its register. */
+  async vote(message: PaxosMessage): Promise<VoteResponse> {
+    try {
+      return await this.#enqueuePaxos(message);
+    } catch (error) {
+      this.#hints.add(this.#peer.id, registerKey(message));
+      throw error;
+    }
   }
 
   async #sendWrites(entries: Entry[]): Promise<(ReplicaResponse | Error)[]> {
-    const response = await this.call("Replicate", { update: { entries } });
+    let response: RpcResponse<"Replicate">;
+    try {
+      response = await this.call("Replicate", { update: { entries } });
+    } catch (error) {
+      entries.forEach(({ key }) => this.#hints.add(this.#peer.id, key));
+      throw error;
+    }
+
     const inSync = inSyncPartitionsOf(response);
     const draining = new Set(response.drainingPartitions);
 

@@ -67,6 +67,7 @@ const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
       checkRange(buckets, PARTITION_COUNT * BUCKETS_PER_PARTITION);
     },
   },
+  AwaitHints: { maxBytes: 64 * KIB, check: ({ memberIds }) => checkCount(memberIds, "members", 2) },
   GetStatus: { maxBytes: 64 * KIB },
   GetTime: { maxBytes: 64 * KIB },
 };

@@ -1,4 +1,4 @@
-// RPCs, quorums, read repair, anti-entropy and rebalancing.
+// RPCs, quorums, read repair, hinted handoff, anti-entropy and rebalancing.
 import { REJECTION_REASONS } from "@dnd/replication";
 import { Counter, Histogram, type Registry } from "prom-client";
 import type { Core } from "../node/core.ts";
@@ -7,6 +7,7 @@ import { LATENCY_BUCKETS_SECONDS, registerGauge, registerLabelledCounter } from 
 export function registerReplicationMetrics(registry: Registry, core: Core): void {
   registerRpcMetrics(registry, core);
   registerQuorumMetrics(registry, core);
+  registerHintMetrics(registry, core);
   registerAntiEntropyMetrics(registry, core);
 
   registerGauge(registry, {
@@ -19,7 +20,7 @@ export function registerReplicationMetrics(registry: Registry, core: Core): void
 function registerRpcMetrics(registry: Registry, { replicator }: Core): void {
   const duration = new Histogram({
     name: "dnd_rpc_duration_seconds",
-    help: "Latency of RPCs to peers in seconds, excluding the long poll for changes",
+    help: "Latency of RPCs to peers in seconds, excluding the long polls for changes and hints",
     labelNames: ["rpc"],
     buckets: LATENCY_BUCKETS_SECONDS,
     registers: [registry],
@@ -46,7 +47,7 @@ function registerRpcMetrics(registry: Registry, { replicator }: Core): void {
     }
 
     errors.inc({ rpc }, error === undefined ? 0 : 1);
-    if (rpc !== "PollChanges") {
+    if (rpc !== "PollChanges" && rpc !== "AwaitHints") {
       duration.observe({ rpc }, durationMs / 1000);
     }
   });
@@ -67,6 +68,22 @@ function registerQuorumMetrics(registry: Registry, { replicator }: Core): void {
     registers: [registry],
   });
   replicator.events.on("readRepair", () => readRepairs.inc());
+}
+
+function registerHintMetrics(registry: Registry, { replicator }: Core): void {
+  const hints = registerLabelledCounter(registry, {
+    name: "dnd_hints_total",
+    help: "Number of hints that this node has delivered, or has dropped and left to anti-entropy",
+    label: "result",
+    values: ["delivered", "dropped"],
+  });
+  replicator.events.on("hints", ({ result, count }) => hints.inc({ result }, count));
+
+  registerGauge(registry, {
+    name: "dnd_hints_pending",
+    help: "Number of keys that this node has yet to send to replicas that have missed a write",
+    read: () => replicator.pendingHints,
+  });
 }
 
 function registerAntiEntropyMetrics(registry: Registry, { replicator, gossip }: Core): void {

@@ -1,0 +1,224 @@
+// Hinted handoff (Dynamo, section 4.6): sends a peer the current entries of the keys that it has
+// missed (hint_store.ts). That costs one read and one write per key, whereas anti-entropy has to
+// scan the whole bucket of each key, on both replicas.
+//
+// The saving is lost if anti-entropy gets there first, and any member may have coordinated the
+// missed writes. So before a session scans, it asks every live member to deliver its hints for the
+// two replicas, and defers the scan for as long as a delivery makes progress.
+//
+// No guarantee depends on hints. A stale replica still catches up only by comparing digests, and a
+// delivery sends what anti-entropy would: an entry that a member stores now, in a `Repair` RPC that
+// is subject to the same quarantine.
+import { hasCode } from "@dnd/api";
+import { resultWithin, sleep } from "@dnd/async";
+import { partitionOf } from "@dnd/protocol";
+import type { NodeContext } from "../context.ts";
+import type { Peer } from "../peer.ts";
+import { readBatch } from "../rpc/read_batch.ts";
+import { MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
+
+/** One batch is read while the peer stores another. */
+const CONCURRENCY = 2;
+
+/** How long one call waits for a delivery. The caller's maintenance loop is blocked meanwhile. */
+const LONG_POLL_MS = 1_000;
+const POLL_INTERVAL_MS = 50;
+
+/** Anti-entropy stops waiting for a delivery that has made no progress for this long. */
+const MAX_STALL_MS = 5_000;
+
+/** It also stops after this long, because new hints may arrive as fast as old ones are sent. */
+const MAX_WAIT_MS = 120_000;
+
+/** Since when anti-entropy has been waiting for the hints for one peer. */
+interface Wait {
+  readonly startedAt: number;
+  lastProgressAt: number;
+}
+
+export class HintDelivery {
+  readonly #context: NodeContext;
+  readonly #shutdown = new AbortController();
+  /** The running deliveries, by peer id. They never reject. */
+  readonly #deliveries = new Map<string, Promise<void>>();
+  readonly #waits = new Map<string, Wait>();
+
+  constructor(context: NodeContext) {
+    this.#context = context;
+  }
+
+  /** Starts a delivery, in the background, to each reachable peer for which there are hints. */
+  start(): void {
+    const { hints, placement } = this.#context;
+    hints.dropObsolete();
+
+    for (const id of hints.peerIds) {
+      const peer = placement.findPeer(id);
+      if (peer !== undefined && this.#isReachable(peer) && !this.#deliveries.has(id)) {
+        this.#deliveries.set(id, this.#deliver(peer));
+      }
+    }
+  }
+
+  /** A peer that goes down is waited for afresh when it returns. */
+  membersChanged(): void {
+    for (const id of this.#waits.keys()) {
+      if (this.#context.placement.findPeer(id)?.isAlive !== true) {
+        this.#waits.delete(id);
+      }
+    }
+  }
+
+  /**
+   * Waits for a moment for this node's hints for some members to be delivered. A member that seems
+   * to be down is waited for too, because the caller may have learned of its return first.
+   *
+   * @returns whether it is worth waiting longer
+   */
+  async awaitLocalHints(memberIds: readonly string[]): Promise<boolean> {
+    const { signal } = this.#shutdown;
+    const deadline = performance.now() + LONG_POLL_MS;
+
+    while (!signal.aborted && memberIds.some((id) => this.#isWorthWaitingFor(id))) {
+      if (performance.now() >= deadline) {
+        return true;
+      }
+      this.start();
+      await sleep(POLL_INTERVAL_MS);
+    }
+    return false;
+  }
+
+  /** Like {@linkcode awaitLocalHints}, for the hints of all members for this node and a peer. */
+  async awaitClusterHints(peer: Peer, signal: AbortSignal): Promise<boolean> {
+    const { placement, rpc } = this.#context;
+    const memberIds = [placement.self.id, peer.id];
+
+    // A member that fails, or does not know this RPC, is not waited for.
+    const askMember = async (member: Peer) => {
+      const call = rpc.to(member).call("AwaitHints", { memberIds }, signal);
+      const response = await resultWithin(call, 2 * LONG_POLL_MS);
+      return response?.isPending === true;
+    };
+
+    const members = placement.peers.filter((member) => this.#isReachable(member));
+    const answers = await Promise.all([this.awaitLocalHints(memberIds), ...members.map(askMember)]);
+    return answers.includes(true);
+  }
+
+  /** Gives the hints for reachable peers a last moment to be delivered before a shutdown. */
+  async flush(): Promise<void> {
+    this.start();
+    await resultWithin(Promise.all(this.#deliveries.values()), 2 * LONG_POLL_MS);
+  }
+
+  async close(): Promise<void> {
+    this.#shutdown.abort();
+    await Promise.all(this.#deliveries.values());
+  }
+
+  #isReachable(peer: Peer): boolean {
+    return peer.isAlive && this.#context.rpc.to(peer).isResponsive;
+  }
+
+  #isWorthWaitingFor(id: string): boolean {
+    if (!this.#context.hints.has(id) && !this.#deliveries.has(id)) {
+      return false;
+    }
+
+    const now = performance.now();
+    const wait = this.#waits.get(id) ?? { startedAt: now, lastProgressAt: now };
+    this.#waits.set(id, wait);
+    return now - wait.lastProgressAt < MAX_STALL_MS && now - wait.startedAt < MAX_WAIT_MS;
+  }
+
+  async #deliver(peer: Peer): Promise<void> {
+    await Promise.all(Array.from({ length: CONCURRENCY }, () => this.#deliverBatches(peer)));
+
+    this.#deliveries.delete(peer.id);
+    if (!this.#context.hints.has(peer.id)) {
+      this.#waits.delete(peer.id);
+    }
+  }
+
+  /** Ends when no hints are left, or at the first failure. A later call of `start` retries. */
+  async #deliverBatches(peer: Peer): Promise<void> {
+    const { hints, events } = this.#context;
+
+    while (hints.has(peer.id) && !this.#shutdown.signal.aborted) {
+      // The hints are removed first, so that a write that is missed meanwhile leaves a new one.
+      const keys = hints.take(peer.id, MAX_MESSAGE_ENTRIES);
+      try {
+        for (const [source, group] of this.#groupBySource(peer, keys)) {
+          await this.#sendEntries(peer, source, group);
+        }
+      } catch (error) {
+        if (hasCode(error, "internal", "invalid-request")) {
+          // These entries may never be accepted, and must not hold up the others.
+          events.emit("hints", { result: "dropped", count: keys.length });
+        } else {
+          keys.forEach((key) => hints.add(peer.id, key));
+        }
+        return;
+      }
+    }
+  }
+
+  /**
+   * Chooses where to read each key: locally, or on another replica if this node is not in sync for
+   * it. Leaves out the keys of partitions that the target has given up.
+   */
+  #groupBySource(target: Peer, keys: readonly string[]): Map<Peer | "local", string[]> {
+    const { placement, rpc, events } = this.#context;
+    const registered = placement.routingTable.partitionsOf(target.id);
+    const groups = new Map<Peer | "local", string[]>();
+
+    const sourceOf = (partition: number) => {
+      if (placement.states.isInSync(partition)) {
+        return "local";
+      }
+      // Without another live replica, this node may have stored the write as a fallback.
+      const others = placement.liveReplicas(partition).filter(({ id }) => id !== target.id);
+      return rpc.preferredOf(others) ?? "local";
+    };
+
+    for (const key of keys) {
+      const partition = partitionOf(key);
+      if (!registered.has(partition)) {
+        events.emit("hints", { result: "dropped", count: 1 });
+        continue;
+      }
+
+      const source = sourceOf(partition);
+      const group = groups.get(source) ?? [];
+      group.push(key);
+      groups.set(source, group);
+    }
+    return groups;
+  }
+
+  async #sendEntries(target: Peer, source: Peer | "local", keys: string[]): Promise<void> {
+    const { map, rpc, events } = this.#context;
+    const { signal } = this.#shutdown;
+    let remaining = keys;
+
+    while (remaining.length > 0) {
+      const { entries, remainingKeys } =
+        source === "local"
+          ? await readBatch(map, remaining)
+          : await rpc.to(source).call("Read", { keys: remaining }, signal);
+      if (remainingKeys.length >= remaining.length) {
+        throw new Error(`Cannot deliver hints: none of ${remaining.length} keys was read`);
+      }
+      await rpc.to(target).call("Repair", { update: { entries } }, signal);
+
+      events.emit("hints", { result: "delivered", count: remaining.length - remainingKeys.length });
+      remaining = remainingKeys;
+
+      const wait = this.#waits.get(target.id);
+      if (wait !== undefined) {
+        wait.lastProgressAt = performance.now();
+      }
+    }
+  }
+}
