@@ -461,6 +461,68 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "withdrawal-of-quorum",
   },
 
+  // Hinted handoff
+  "hints: a plain write leaves no hint for a replica that is down": {
+    file: "replication/coordinator/sloppy_write.ts",
+    original: "hints.addForDownReplicas(entry.key);",
+    replacement: "",
+    caughtBy: "hints-after-restart",
+  },
+  "hints: a quorum write leaves no hint for a replica that is down": {
+    file: "replication/coordinator/replicate.ts",
+    original: "hints.addForDownReplicas(entry.key); return",
+    replacement: "return",
+    caughtBy: "hints-after-restart",
+  },
+  "hints: a primary's result leaves no hint for a replica that is down": {
+    file: "replication/coordinator/replicate.ts",
+    original: "hints.addForDownReplicas(entry.key); const",
+    replacement: "const",
+    caughtBy: "hints-after-restart",
+  },
+  "hints: a register leaves no hint for a replica that is down": {
+    file: "replication/atomic/proposer.ts",
+    original: "hints.addForDownReplicas(registerKey(message));",
+    replacement: "",
+    caughtBy: "hints-after-restart",
+  },
+  "hints: a failed write leaves no hint": {
+    file: "replication/rpc/peer_channel.ts",
+    original: "this.#hints.add(this.#peer.id, key)",
+    replacement: "key",
+    caughtBy: "hints-after-failed-rpcs",
+  },
+  "hints: a failed vote leaves no hint": {
+    file: "replication/rpc/peer_channel.ts",
+    original: "this.#hints.add(this.#peer.id, registerKey(message));",
+    replacement: "",
+    caughtBy: "hints-after-failed-rpcs",
+  },
+  "hints: a coordinator that is no replica reads its own store": {
+    file: "replication/hints/delivery.ts",
+    original: "placement.states.isInSync(partition)",
+    replacement: "true",
+    caughtBy: "hints-after-restart",
+  },
+  "hints: anti-entropy scans while hints are on their way": {
+    file: "replication/hints/delivery.ts",
+    original: "answers.includes(true)",
+    replacement: "false",
+    caughtBy: "hints-after-restart",
+  },
+  "hints: anti-entropy waits for a delivery that makes no progress": {
+    file: "replication/hints/delivery.ts",
+    original: "now - wait.lastProgressAt < MAX_STALL_MS",
+    replacement: "true",
+    caughtBy: "undeliverable-hints",
+  },
+  "hints: the hints for a removed member are kept": {
+    file: "replication/hints/delivery.ts",
+    original: "hints.dropObsolete();",
+    replacement: "",
+    caughtBy: "undeliverable-hints",
+  },
+
   // Version paging
   "a page of versions has no size limit": {
     file: "replication/anti_entropy/version_pages.ts",
