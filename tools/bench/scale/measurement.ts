@@ -19,8 +19,8 @@ export class Measurement {
     this.#peakMegabytes.set(node, 0);
   }
 
-  /** Ends the measurement and prints it. */
-  report(): void {
+  /** Ends the measurement and prints it. Returns its duration in seconds. */
+  report(): number {
     const seconds = (performance.now() - this.#startedAt) / 1000;
     clearInterval(this.#sampler);
     this.#sample();
@@ -32,6 +32,7 @@ export class Measurement {
       const stall = `longest stall ${node.longestStallMs.toFixed()} ms`;
       console.log(`  ${node.name}: peak memory ${megabytes.toFixed()} MB, ${stall}`);
     }
+    return seconds;
   }
 
   #sample(): void {
