@@ -205,7 +205,7 @@ export class Replicator {
    */
   read(key: string, options: CoordinatorReadOptions = {}): Promise<Entry | undefined> {
     this.#readRate.record();
-    return this.#coordinate((signal) => read(this.#context, key, { ...options, signal }), {
+    return this.#coordinate((signal) => read(this.#context, key, { r: options.r, signal }), {
       signal: options.signal,
     });
   }
@@ -225,7 +225,8 @@ export class Replicator {
     }
 
     this.#writeRate.record();
-    return this.#coordinate((signal) => write(this.#context, entry, { ...options, signal }), {
+    const { w, ttlMs } = options;
+    return this.#coordinate((signal) => write(this.#context, entry, { w, ttlMs, signal }), {
       signal: options.signal,
       writesTo: partitionOf(entry.key),
     });

@@ -60,7 +60,7 @@ export function evaluateAll(
       ...createEntry({ key, value, contentType }, request.requestedAt, options),
       version: derivedVersion(clock.median(), entry.version),
     };
-    return { ...result, entry };
+    return { status: result.status, existed: result.existed, entry };
   });
   return { entry, results };
 }

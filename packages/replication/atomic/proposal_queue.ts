@@ -101,7 +101,7 @@ export class ProposalQueue {
     try {
       const { entry, results, acked } = await propose(this.#context, key, commands, batch.signal);
       return results.map((result) =>
-        result.status === ModifyStatus.deferred ? DEFERRED : { ...result, committed: entry, acked },
+        result.status === ModifyStatus.deferred ? DEFERRED : { committed: entry, acked, ...result },
       );
     } finally {
       signals.forEach((signal) => offAbort(signal, handleAbort));

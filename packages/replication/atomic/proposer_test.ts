@@ -145,9 +145,13 @@ describe("A read-modify-write at quorum", () => {
   });
 
   it("is applied once if a competitor adopts its proposal", async () => {
-    const { outsider, first } = roles;
+    const { outsider, first, third } = roles;
     let competitor: Promise<number> | undefined;
     cluster.network.intercept = async (rpc) => {
+      // The competitor's quorum must include the only replica that has the proposal.
+      if (rpc.from === first.id && rpc.to === third.id) {
+        await blackhole();
+      }
       if (rpc.from === outsider.id && isAccept(rpc) && rpc.to !== first.id) {
         await (competitor ??= sleep(10).then(() => increment(first)));
       }

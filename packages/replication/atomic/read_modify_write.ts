@@ -39,11 +39,11 @@ export async function readModifyWrite(
   // Of two clocks that disagree, a lock must expire by neither before its TTL has passed.
   const requestedAt = Math.floor(needsQuorum(w) ? map.clock.latest() : receivedAt);
   const request = {
-    ...operation,
     ifMatch,
     ifNoneMatch,
     requestedAt,
     ttlMs: ttlMs && Math.ceil(ttlMs),
+    ...operation,
   };
   const result = needsQuorum(w)
     ? await decideByConsensus(context, request, required, signal)

@@ -85,7 +85,9 @@ export async function requiredResponses(
     throw new DndError("invalid-argument", message);
   }
 
-  await awaitJoined(placement, signal);
+  if (!hasJoined(placement)) {
+    await awaitJoined(placement, signal);
+  }
 
   const replicaCount = placement.preferenceList(partition).length;
   if (level === "all") {
@@ -211,15 +213,22 @@ function chooseQuorum(
   { isResponsive }: Hedging,
 ): string[] | undefined {
   const selfId = placement.self.id;
-  const ids = placement.routingTable.replicasOf(partition).sort();
-  const rotated = [...ids.filter((id) => id >= selfId), ...ids.filter((id) => id < selfId)];
-
-  const candidates = rotated.filter((id) => {
-    const peer = placement.findPeer(id);
-    return id === selfId || (peer?.isAlive === true && isResponsive(peer));
-  });
+  const ids = placement.routingTable.replicasOf(partition);
   const size = Math.max(required, Math.floor(ids.length / 2) + 1);
-  return candidates.length < size ? undefined : candidates.slice(0, size);
+  const start = Math.max(
+    0,
+    ids.findIndex((id) => id >= selfId),
+  );
+
+  const chosen: string[] = [];
+  for (let offset = 0; offset < ids.length && chosen.length < size; offset++) {
+    const id = ids[(start + offset) % ids.length] as string;
+    const peer = id === selfId ? undefined : placement.findPeer(id);
+    if (id === selfId || (peer?.isAlive === true && isResponsive(peer))) {
+      chosen.push(id);
+    }
+  }
+  return chosen.length < size ? undefined : chosen;
 }
 
 export function countInSync(responses: readonly ReplicaResponse[]): number {
@@ -250,9 +259,13 @@ async function sendTo<T>(
  */
 function isQuorum(
   responses: ReadonlyMap<string, ReplicaResponse>,
-  replicaIds: string[],
+  replicaIds: readonly string[],
   required: number,
 ): boolean {
+  if (responses.size < required) {
+    return false;
+  }
+
   const inSync = replicaIds.filter((id) => responses.get(id)?.isInSync === true).length;
   const notInSync = replicaIds.filter((id) => responses.get(id)?.isInSync === false).length;
   const possiblyInSync = replicaIds.length - notInSync;
@@ -322,13 +335,16 @@ function describeShortfall({ placement }: NodeContext, partition: number, tally:
   return missing.map(describe).join("; ");
 }
 
+function hasJoined(placement: Placement): boolean {
+  return placement.isInitialized && !placement.awaitsFirstPeer;
+}
+
 async function awaitJoined(placement: Placement, signal: AbortSignal): Promise<void> {
-  const hasJoined = () => placement.isInitialized && !placement.awaitsFirstPeer;
-  while (!hasJoined() && !placement.isProvisional && !signal.aborted) {
+  while (!hasJoined(placement) && !placement.isProvisional && !signal.aborted) {
     await sleep(JOIN_POLL_INTERVAL_MS);
   }
 
-  if (!hasJoined()) {
+  if (!hasJoined(placement)) {
     const message = "Cannot reach a quorum: this node has not joined its cluster. Check its seeds";
     throw new DndError("quorum-unavailable", message);
   }

@@ -53,7 +53,14 @@ export class StartupGate {
    *
    * @throws {DndError} `not-ready` at the deadline, `closed` after {@linkcode close}
    */
-  async run<T>(request: () => Promise<T>, { signal, writesTo }: RequestOptions): Promise<T> {
+  run<T>(request: () => Promise<T>, options: RequestOptions): Promise<T> {
+    return this.#state === "running" ? request() : this.#runOnceStarted(request, options);
+  }
+
+  async #runOnceStarted<T>(
+    request: () => Promise<T>,
+    { signal, writesTo }: RequestOptions,
+  ): Promise<T> {
     let cause: unknown;
 
     while (this.#state === "starting") {

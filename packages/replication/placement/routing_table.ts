@@ -46,7 +46,9 @@ export class RoutingTable {
   readonly #tombstones = new Map<string, Registration>();
   #replicationFactor: ReplicationFactor | undefined;
   #replicationFactorVersion = "";
+  // Every request needs these, so they are cached until the next change.
   #digest: number | undefined;
+  #replicasByPartition: (readonly string[])[] = [];
 
   constructor(selfId: string) {
     this.#selfId = selfId;
@@ -75,15 +77,12 @@ export class RoutingTable {
     return this.#digest;
   }
 
-  /** Returns the ids of the members that accept writes for a partition. */
-  replicasOf(partition: number): string[] {
-    const memberIds: string[] = [];
-    for (const [memberId, { partitions }] of this.#registrations) {
-      if (partitions.has(partition)) {
-        memberIds.push(memberId);
-      }
-    }
-    return memberIds;
+  /** Returns the ids of the members that accept writes for a partition, in ascending order. */
+  replicasOf(partition: number): readonly string[] {
+    this.#replicasByPartition[partition] ??= this.memberIds
+      .filter((memberId) => this.partitionsOf(memberId).has(partition))
+      .sort();
+    return this.#replicasByPartition[partition];
   }
 
   /** Returns the partitions for which a member accepts writes. */
@@ -187,6 +186,7 @@ export class RoutingTable {
 
   #store(memberId: string, registration: Registration): void {
     this.#digest = undefined;
+    this.#replicasByPartition = [];
     this.#tombstones.delete(memberId);
     if (!isEmpty(registration.partitions.toBytes())) {
       this.#registrations.set(memberId, registration);

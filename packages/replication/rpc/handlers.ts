@@ -78,7 +78,7 @@ const handlers: Handlers = {
     const before = eligiblePartitions();
     const batch = headersOnly ? await readHeaders(map, keys) : await readBatch(map, keys);
     const inSync = before.intersection(eligiblePartitions());
-    return { ...batch, status: replicaStatus(placement, inSync) };
+    return { status: replicaStatus(placement, inSync), ...batch };
   },
 
   async FetchPartitions({ map, placement }, { partitions, after }) {

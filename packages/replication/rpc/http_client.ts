@@ -1,8 +1,9 @@
 // The client of the HTTP transport for peer RPCs. If the cluster has keys, it uses TLS 1.3 with a
 // pre-shared key instead of certificates: knowing the key is what makes a node a member.
-import http, { type IncomingMessage } from "node:http";
+import http, { type ClientRequest, type IncomingMessage } from "node:http";
 import https from "node:https";
 import { DndError } from "@dnd/api";
+import { offAbort, onAbort } from "@dnd/async";
 import {
   decode,
   RPC_CONTENT_TYPE,
@@ -39,12 +40,40 @@ export class PeerClient {
    * @throws {DndError} if a dnd node refused the request; other errors come from the network
    */
   readonly send: Transport = async (peer, request) => {
-    const response = await this.#post(peer, request);
-    const body = await readResponseBody(response);
-    if (response.statusCode !== 200) {
-      throw decodeError(peer, response, body);
+    const { name, body, signal } = request;
+    signal.throwIfAborted();
+    const outgoing = this.#createRequest(peer, request);
+
+    // This costs far less than the `signal` option, and lets many RPCs share one signal.
+    const cancel = () => outgoing.destroy(signal.reason as Error);
+    onAbort(signal, cancel);
+
+    let response: IncomingMessage | undefined;
+    try {
+      response = await new Promise<IncomingMessage>((resolve, reject) => {
+        outgoing.on("response", resolve).on("error", reject).end(body);
+      });
+      const responseBody = await readResponseBody(response);
+      if (response.statusCode !== 200) {
+        throw decodeError(peer, response, responseBody);
+      }
+      return responseBody;
+    } catch (error) {
+      const { code, syscall, message } = error as NodeJS.ErrnoException;
+      if (syscall === "connect") {
+        throw notDeliveredError(message, error);
+      }
+
+      // The peer probably closed an idle connection, but it may have executed the request first.
+      const wasIdleClosed =
+        response === undefined && outgoing.reusedSocket && code === "ECONNRESET";
+      if (wasIdleClosed && name !== "Modify") {
+        return await this.send(peer, request);
+      }
+      throw error;
+    } finally {
+      offAbort(signal, cancel);
     }
-    return body;
   };
 
   /** Checks whether the member with this id responds at this address. */
@@ -82,24 +111,22 @@ export class PeerClient {
     return agent;
   }
 
-  async #post(peer: Peer, request: TransportRequest): Promise<IncomingMessage> {
+  #createRequest(peer: Peer, { name, body }: TransportRequest): ClientRequest {
     if (this.#isClosed) {
       throw new Error("Cannot send an RPC: this node is shutting down");
     }
 
-    const { name, body, signal } = request;
     const { hostname, port } = new URL(`http://${peer.address}`);
     const agent = this.#activeAgent();
     const protocol = agent instanceof https.Agent ? https : http;
     const clusterId = this.#identity.clusterId?.();
-    const outgoing = protocol.request({
+    return protocol.request({
       // URLs put IPv6 addresses in brackets, but sockets do not.
       host: hostname.replace(/^\[|\]$/g, ""),
       port,
       method: "POST",
       path: rpcPath(name),
       agent,
-      signal,
       headers: {
         "Content-Type": RPC_CONTENT_TYPE,
         "Content-Length": body.length,
@@ -109,24 +136,6 @@ export class PeerClient {
         [RPC_HEADERS.to]: peer.id,
       },
     });
-
-    try {
-      return await new Promise((resolve, reject) => {
-        outgoing.on("response", resolve).on("error", reject).end(body);
-      });
-    } catch (error) {
-      const { code, syscall, message } = error as NodeJS.ErrnoException;
-      if (syscall === "connect") {
-        throw notDeliveredError(message, error);
-      }
-
-      // The peer probably closed an idle connection, but it may have executed the request first.
-      const isIdempotent = name !== "Modify";
-      if (isIdempotent && outgoing.reusedSocket && code === "ECONNRESET") {
-        return this.#post(peer, request);
-      }
-      throw error;
-    }
   }
 }
 

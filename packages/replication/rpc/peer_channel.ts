@@ -1,4 +1,4 @@
-import { batched, DEFERRED, type ItemResult, withTimeout } from "@dnd/async";
+import { batched, DEFERRED, type ItemResult, SharedDeadlines, withTimeout } from "@dnd/async";
 import {
   decode,
   encode,
@@ -95,6 +95,7 @@ export class PeerChannel {
   readonly #quarantine: Quarantine;
   readonly #hints: HintStore;
   readonly #breaker = new CircuitBreaker(() => this.#probe());
+  readonly #deadlines = new SharedDeadlines({ timeoutMs: RPC_TIMEOUT_MS, graceMs: 0 });
   readonly #enqueueWrite = batched((entries: Entry[]) => this.#sendWrites(entries), {
     sizeOf: entryBytes,
   });
@@ -402,7 +403,7 @@ export class PeerChannel {
     try {
       this.#quarantine.checkRpc(name);
       const send = (timeout: AbortSignal) => this.#transport(peer, { name, body, signal: timeout });
-      return await withTimeout(send, { timeoutMs, signal });
+      return await this.#deadlines.run(send, { timeoutMs, signal });
     } catch (cause) {
       error = cause as Error;
       throw cause;
