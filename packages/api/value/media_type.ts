@@ -65,11 +65,15 @@ function isMediaType(text: unknown): boolean {
 
 /** The type and subtype in lower case, without parameters. */
 function essenceOf(contentType: string): string {
-  const [essence = ""] = contentType.split(";", 1);
-  return essence.trim().toLowerCase();
+  const end = contentType.indexOf(";");
+  return (end === -1 ? contentType : contentType.slice(0, end)).trim().toLowerCase();
 }
 
 function charsetOf(contentType: string): string {
+  if (!contentType.includes(";")) {
+    return "utf-8";
+  }
+
   // The search is quadratic in a run of spaces, and a valid media type is never longer than this.
   const parameters = contentType.slice(0, MAX_LENGTH).matchAll(PARAMETERS);
   for (const [, name = "", token, quoted = ""] of parameters) {

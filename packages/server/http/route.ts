@@ -76,6 +76,8 @@ export interface RouteResponse {
   headers?: Record<string, string>;
 }
 
+const PRECONDITION_HEADERS = ["If-Unmodified-Since", "If-Match", "If-None-Match"];
+
 const NO_QUERY = z.strictObject({});
 
 /** A `.` or `..` between slashes, which clients and proxies remove (RFC 3986, section 5.2.4). */
@@ -100,10 +102,8 @@ export function parseHead(route: Route, ctx: RequestContext): { query: unknown; 
   // Ignoring a precondition would silently turn a conditional write into an unconditional one. Of
   // the routes that write, only those that support conditional writes declare `headers`.
   if (route.method !== "get") {
-    const etagHeaders = route.headers === undefined ? ["If-Match", "If-None-Match"] : [];
-    const unsupported = ["If-Unmodified-Since", ...etagHeaders].find(
-      (name) => ctx.get(name) !== "",
-    );
+    const names = route.headers === undefined ? PRECONDITION_HEADERS : ["If-Unmodified-Since"];
+    const unsupported = names.find((name) => ctx.request.get(name) !== "");
     if (unsupported !== undefined) {
       const message = `${ctx.method} ${route.path} does not support the ${unsupported} header`;
       throw new DndError("invalid-argument", message);
@@ -111,8 +111,8 @@ export function parseHead(route: Route, ctx: RequestContext): { query: unknown; 
   }
 
   return {
-    query: validate(route.query ?? NO_QUERY, parseQuery(ctx.querystring)),
-    headers: route.headers && validate(route.headers, ctx.headers),
+    query: validate(route.query ?? NO_QUERY, parseQuery(ctx.request.querystring)),
+    headers: route.headers && validate(route.headers, ctx.req.headers),
   };
 }
 
@@ -171,6 +171,6 @@ export function keyFromPath(ctx: RequestContext): string {
  * so that `curl -d '{}'` works without a `Content-Type` header.
  */
 export function bodyContentType(ctx: RequestContext): string {
-  const contentType = ctx.get("content-type").trim();
+  const contentType = ctx.request.get("content-type").trim();
   return contentType === "" || isFormType(contentType) ? "application/json" : contentType;
 }

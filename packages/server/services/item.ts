@@ -43,11 +43,11 @@ export function toDecodedItem<T>(
   entry: Entry | ListedEntry,
   { raw = false }: { raw?: boolean } = {},
 ): Item<T> {
-  const item = toItem(entry);
+  const item = toItem(entry) as Item<T>;
   // The caller may modify the bytes, so it gets a copy.
   const bytes = new Uint8Array(entry.value ?? []);
-  const value = raw ? bytes : decodeValue(bytes, item.contentType);
-  return { ...item, value: value as T };
+  item.value = (raw ? bytes : decodeValue(bytes, item.contentType)) as T;
+  return item;
 }
 
 /** Returns the JSON form of an item, which includes the value if one is given. */

@@ -111,8 +111,14 @@ export class Admission {
     return [...this.#backlog].reduce((count, { queue }) => count + queue.length, 0);
   }
 
-  get hasBacklog(): boolean {
-    return this.#backlog.size > 0;
+  /** Whether any request has waited too long. Otherwise no lane is overloaded. */
+  get hasOverdueRequests(): boolean {
+    for (const state of this.#backlog) {
+      if (this.#isOverdue(state)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Like `shouldShed`, but records the arrival only if the lane is overloaded already. */
@@ -123,14 +129,13 @@ export class Admission {
 
   /** Records the arrival of a request, and returns whether its lane is overloaded. */
   shouldShed(lane: Lane): boolean {
-    const { targetDelayMs, recoveryMs, burstPerSlot } = this.#limits;
+    const { recoveryMs, burstPerSlot } = this.#limits;
     const state = this.#stateOf(lane);
-    const [oldest] = state.queue;
-    const now = performance.now();
-    if (oldest === undefined || now - oldest.queuedAt <= targetDelayMs) {
+    if (!this.#isOverdue(state)) {
       return false;
     }
 
+    const now = performance.now();
     const hasRecovered = now - state.lastLateArrivalAt > recoveryMs;
     state.lateArrivals = hasRecovered ? 1 : state.lateArrivals + 1;
     state.lastLateArrivalAt = now;
@@ -195,6 +200,10 @@ export class Admission {
         this.#startWaiters();
       }
     });
+  }
+
+  #isOverdue({ queue: [oldest] }: LaneState): boolean {
+    return oldest !== undefined && performance.now() - oldest.queuedAt > this.#limits.targetDelayMs;
   }
 
   #stateOf({ name }: Lane): LaneState {

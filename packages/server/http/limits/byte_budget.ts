@@ -38,7 +38,8 @@ export interface Lease {
   release(): void;
 }
 
-interface Account {
+/** A lease as the budget sees it. */
+interface Account extends Lease {
   bytes: number;
   isReleased: boolean;
 }
@@ -65,12 +66,9 @@ export class ByteBudget {
    * @param disconnect closes the client's connection, when the lease is reclaimed
    */
   lease(disconnect: () => void): Lease {
-    const account: Account = { bytes: 0, isReleased: false };
-
-    return {
-      get bytes() {
-        return account.bytes;
-      },
+    const account: Account = {
+      bytes: 0,
+      isReleased: false,
       tryResize: (bytes) => this.#tryResize(account, bytes),
       forceResize: (bytes) => {
         this.#resize(account, bytes);
@@ -90,6 +88,7 @@ export class ByteBudget {
         account.isReleased = true;
       },
     };
+    return account;
   }
 
   #tryResize(account: Account, bytes: number): boolean {

@@ -114,7 +114,8 @@ export class Connections {
     await setImmediate();
   }
 
-  #closeIfStalled({ socket, req, res }: RequestContext): void {
+  #closeIfStalled({ req, res }: RequestContext): void {
+    const { socket } = req;
     // The server of a program that embeds the node has no socket timeout by default.
     if ((socket.timeout ?? 0) === 0) {
       socket.setTimeout(STALL_TIMEOUT_MS);
@@ -139,12 +140,13 @@ export class Connections {
    * CPU as receiving, so beyond an allowance, the connections of shed uploads are closed.
    */
   #disposeOfUnreadBody(ctx: RequestContext): void {
-    const { socket, req, res, body } = ctx;
+    const { req, res } = ctx;
     const hasBody = "content-length" in req.headers || "transfer-encoding" in req.headers;
     if (!hasBody || req.complete) {
       return;
     }
 
+    const { socket, body } = ctx;
     // A chunked body may be of any size.
     const bytes = ctx.request.length ?? DISCARDED_BYTES_PER_SECOND;
     if (ctx.status === 429 && Buffer.isBuffer(body) && !this.#mayDiscard(bytes)) {

@@ -52,6 +52,9 @@ interface WaitParameters {
   timeout?: number;
 }
 
+/** The replicas whose failure would hold a request up. */
+type AwaitedReplicas = "one" | "primary" | "quorum" | "all";
+
 /** The limits that all HTTP requests of one node share, on whichever port they arrive. */
 export class ResourceLimits {
   readonly connections: Connections;
@@ -74,16 +77,20 @@ export class ResourceLimits {
    */
   shedEarly(nodeId: string): Middleware {
     return (ctx, next) => {
+      if (!this.admission.hasOverdueRequests) {
+        return next();
+      }
+
       const { method, url, headers } = ctx;
       const isSimple =
-        this.admission.hasBacklog &&
         ctx.res.socket !== null &&
         url.startsWith("/kv/") &&
         Number(headers["content-length"] ?? 0) <= MAX_EARLY_SHED_BYTES &&
         headers["transfer-encoding"] === undefined &&
         headers.origin === undefined;
       const route = { method: method.toLowerCase(), path: "/kv/{key}" };
-      if (!isSimple || !this.admission.isOverloaded(laneOf(route, ctx, ctx.query, 0))) {
+      const lane = createLane(route, awaitedReplicas(ctx, ctx.query), { isUpload: false });
+      if (!isSimple || !this.admission.isOverloaded(lane)) {
         return next();
       }
 
@@ -104,14 +111,20 @@ export class ResourceLimits {
 
   /** Returns the middleware that reads a request, and calls the route's handler when it may run. */
   middleware(route: Route): Middleware {
+    const lanes = createLanes(route, { isUpload: false });
+    const uploadLanes = createLanes(route, { isUpload: true });
+    const laneOf = (awaited: AwaitedReplicas, bodyBytes: number) =>
+      (bodyBytes > UPLOAD_THRESHOLD_BYTES ? uploadLanes : lanes)[awaited];
+
     return async (ctx) => {
       ctx.state.routePath = route.path;
       const head = parseHead(route, ctx);
       const query = head.query as WaitParameters;
+      const awaited = awaitedReplicas(ctx, query);
       const lease = this.#budget.lease(() => this.connections.close(ctx.socket, "memory"));
 
       try {
-        if (this.admission.shouldShed(laneOf(route, ctx, query, ctx.request.length ?? 0))) {
+        if (this.admission.shouldShed(laneOf(awaited, ctx.request.length ?? 0))) {
           throw REJECTIONS.overloaded;
         }
 
@@ -119,12 +132,12 @@ export class ResourceLimits {
         const { body, bytes } = await readBody(route, ctx, lease);
         const lines = () => readLines(ctx, lease);
         const tryReserve = (extraBytes: number) => lease.tryResize(lease.bytes + extraBytes);
-        const input = { ...head, body, bytes, lines, tryReserve };
+        const input = { query, headers: head.headers, body, bytes, lines, tryReserve };
         const handle = async () => {
           const chunks = await route.handle(ctx, input);
           if (chunks === undefined) {
             holdUntilFlushed(ctx, lease, {
-              mayDrop: ctx.method === "GET" && route.cost !== "exempt",
+              mayDrop: ctx.req.method === "GET" && route.cost !== "exempt",
             });
           } else {
             await stream(ctx, lease, chunks);
@@ -136,11 +149,11 @@ export class ResourceLimits {
           return;
         }
         await this.admission.run(handle, {
-          lane: laneOf(route, ctx, query, bytes.length),
+          lane: laneOf(awaited, bytes.length),
           lease,
           costBytes: route.cost?.bytes(input) ?? 0,
           timeoutMs: query.timeout,
-          isAbandoned: () => !ctx.writable,
+          isAbandoned: () => !ctx.response.writable,
         });
       } catch (error) {
         lease.release();
@@ -159,33 +172,43 @@ export class ResourceLimits {
  * Each route has its own queue, so that a flood of one kind of request does not delay the others.
  * Uploads are kept apart, and so are requests that the failure of different replicas can hold up.
  */
-function laneOf(
+function createLane(
   { method, path, cost }: Pick<Route, "path" | "cost"> & { method: string },
-  ctx: RequestContext,
-  query: WaitParameters,
-  bodyBytes: number,
+  awaited: AwaitedReplicas,
+  { isUpload }: { isUpload: boolean },
 ): Lane {
-  const awaited = awaitedReplicas(ctx, query);
-  const lane = { name: `${method} ${path} ${awaited}`, mayStall: awaited !== "one" };
+  const name = `${method} ${path} ${awaited}`;
+  const mayStall = awaited !== "one";
 
   if (typeof cost === "object" && cost.maxRunning !== undefined) {
-    return { ...lane, maxRunning: cost.maxRunning };
+    return { name, mayStall, maxRunning: cost.maxRunning };
   }
-  if (bodyBytes > UPLOAD_THRESHOLD_BYTES && cost !== "exempt") {
-    return { ...lane, name: `${lane.name} upload`, maxRunning: MAX_RUNNING_UPLOADS };
+  if (isUpload && cost !== "exempt") {
+    return { name: `${name} upload`, mayStall, maxRunning: MAX_RUNNING_UPLOADS };
   }
-  return { ...lane, maxRunning: MAX_RUNNING_REQUESTS };
+  return { name, mayStall, maxRunning: MAX_RUNNING_REQUESTS };
 }
 
-/** Names the replicas whose failure would hold a request up. */
-function awaitedReplicas(ctx: RequestContext, { r = "one", w = "one" }: WaitParameters): string {
+function createLanes(route: Route, options: { isUpload: boolean }): Record<AwaitedReplicas, Lane> {
+  return {
+    one: createLane(route, "one", options),
+    primary: createLane(route, "primary", options),
+    quorum: createLane(route, "quorum", options),
+    all: createLane(route, "all", options),
+  };
+}
+
+function awaitedReplicas(
+  { req: { method, headers } }: RequestContext,
+  { r = "one", w = "one" }: WaitParameters,
+): AwaitedReplicas {
   const levels = [r, w].filter(needsQuorum);
   if (levels.length > 0) {
     return levels.every((level) => level === "quorum") ? "quorum" : "all";
   }
 
-  const isConditional = ctx.get("if-match") !== "" || ctx.get("if-none-match") !== "";
-  return isConditional && ctx.method !== "GET" ? "primary" : "one";
+  const isConditional = "if-match" in headers || "if-none-match" in headers;
+  return isConditional && method !== "GET" ? "primary" : "one";
 }
 
 /**
@@ -198,17 +221,19 @@ function holdUntilFlushed(
   lease: Lease,
   { mayDrop }: { mayDrop: boolean },
 ): void {
-  if (!ctx.socket.writable) {
+  const { req, response } = ctx;
+  if (!req.socket.writable) {
     lease.release();
     return;
   }
 
   // Koa would serialize the body only later, when it is too late to measure it.
-  if (typeof ctx.body === "object" && ctx.body !== null && !Buffer.isBuffer(ctx.body)) {
-    ctx.body = Buffer.from(JSON.stringify(ctx.body));
+  const { body } = response;
+  if (typeof body === "object" && body !== null && !Buffer.isBuffer(body)) {
+    response.body = Buffer.from(JSON.stringify(body));
   }
 
-  const length = ctx.method === "HEAD" ? 0 : (ctx.length ?? 0);
+  const length = req.method === "HEAD" ? 0 : (response.length ?? 0);
   if (mayDrop && !lease.tryResize(length)) {
     // These headers describe the response that is being dropped.
     for (const name of ["ETag", "Last-Modified", "Dnd-Expires", "Content-Encoding"]) {

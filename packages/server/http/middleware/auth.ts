@@ -36,22 +36,13 @@ export class AccessControl {
 
   /** Returns middleware that requires a role for the whole duration of a request. */
   authorize(required: Role): Middleware {
-    return async (ctx, next) => {
-      const { res, socket } = ctx;
+    return (ctx, next) => {
       this.requireRole(ctx, required);
-
       ctx.state.revocation = new AbortController();
-      this.#requests.add(ctx);
-      this.#trackConnection(socket);
-      try {
-        await next();
-      } finally {
-        if (res.writableFinished || socket.destroyed) {
-          this.#requests.delete(ctx);
-        } else {
-          res.on("close", () => this.#requests.delete(ctx));
-        }
-      }
+
+      // A reload can replace credentials, but cannot make an open node require them.
+      const { tokens, clientCa } = this.#policy;
+      return tokens === undefined && clientCa === undefined ? next() : this.#track(ctx, next);
     };
   }
 
@@ -78,9 +69,25 @@ export class AccessControl {
     throw decision;
   }
 
+  /** Subjects a request to later policies, until its response has been flushed. */
+  async #track(ctx: RequestContext, run: () => Promise<unknown>): Promise<void> {
+    const { res, socket } = ctx;
+    this.#requests.add(ctx);
+    this.#trackConnection(socket);
+    try {
+      await run();
+    } finally {
+      if (res.writableFinished || socket.destroyed) {
+        this.#requests.delete(ctx);
+      } else {
+        res.on("close", () => this.#requests.delete(ctx));
+      }
+    }
+  }
+
   /** Returns the role of the client, or the reason to refuse its request. */
   #decide(ctx: RequestContext): Role | DndError {
-    if (!this.#acceptsConnection(ctx.socket)) {
+    if (!this.#acceptsConnection(ctx.req.socket)) {
       const message = "An unexpired client certificate signed by this node's client CA is required";
       return new DndError("unauthorized", message);
     }
@@ -143,6 +150,6 @@ export class AccessControl {
 }
 
 function roleFromBearerToken(ctx: RequestContext, tokens: Tokens): Role | undefined {
-  const token = /^bearer +(\S+)$/i.exec(ctx.get("authorization"))?.[1];
+  const token = /^bearer +(\S+)$/i.exec(ctx.req.headers.authorization ?? "")?.[1];
   return token === undefined ? undefined : tokens.roleOf(token);
 }

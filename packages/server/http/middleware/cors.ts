@@ -61,11 +61,11 @@ export function cors({ allowOrigin }: NodeSettings): Middleware {
 }
 
 function isCrossOrigin(ctx: RequestContext): boolean {
+  const { origin = "", "sec-fetch-site": fetchSite } = ctx.req.headers;
+
   // Browsers omit Origin from some cross-site requests, such as those for images and scripts.
-  if (ctx.get("sec-fetch-site") === "cross-site") {
+  if (fetchSite === "cross-site") {
     return true;
   }
-
-  const origin = ctx.get("origin");
   return origin !== "" && origin !== `${ctx.protocol}://${ctx.host}`;
 }

@@ -18,17 +18,19 @@ export function observeRequests({ core, metrics }: ApiContext): Middleware {
   const generateId = () => `${prefix}-${(++counter).toString(36)}`;
 
   return async (ctx, next) => {
-    const suppliedId = ctx.get("x-request-id");
+    const { req, res } = ctx;
+    const suppliedId = String(req.headers["x-request-id"] ?? "");
     const requestId = VALID_REQUEST_ID.test(suppliedId) ? suppliedId : generateId();
     ctx.state.requestId = requestId;
-    ctx.set("Dnd-Node", core.id);
-    ctx.set("X-Request-Id", requestId);
+    res.setHeader("Dnd-Node", core.id);
+    res.setHeader("X-Request-Id", requestId);
 
     const startedAt = performance.now();
     await next();
     const durationMs = performance.now() - startedAt;
 
-    const { method, url, status } = ctx;
+    const { method, url } = req;
+    const status = res.statusCode;
     const { routePath = "" } = ctx.state;
 
     // A watch lasts until the client disconnects, so its duration says nothing about latency.

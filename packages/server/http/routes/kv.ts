@@ -74,7 +74,8 @@ function putRoute(core: Core, method: "put" | "post"): Route {
       );
 
       setWriteResultHeaders(ctx, result);
-      ctx.body = "OK";
+      ctx.res.setHeader("Content-Type", "text/plain; charset=utf-8");
+      ctx.response.body = "OK";
     },
   });
 }
@@ -115,13 +116,14 @@ function getRoute(core: Core): Route {
         throw keyNotFoundError(key);
       }
 
-      // `ctx.fresh` depends on the status and the ETag, so set those first.
-      ctx.status = 200;
-      ctx.set(entryHeaders(entry));
-      if (ctx.get("if-none-match") !== "" && ctx.fresh) {
-        ctx.status = 304;
+      // `request.fresh` depends on the status and the ETag, so set those first.
+      const { request, response } = ctx;
+      response.status = 200;
+      setEntryHeaders(ctx, entry);
+      if (request.get("if-none-match") !== "" && request.fresh) {
+        response.status = 304;
       } else {
-        ctx.body = asBuffer(entry.value);
+        response.body = asBuffer(entry.value);
       }
     },
   });
@@ -167,26 +169,23 @@ export function toPreconditions(
   return { ifMatch: headers["if-match"], ifNoneMatch: headers["if-none-match"] };
 }
 
-export function setWriteResultHeaders(ctx: RequestContext, result: WriteResult): void {
+export function setWriteResultHeaders({ res }: RequestContext, result: WriteResult): void {
   const { entry, acked, required, replicas } = result;
-  ctx.set("ETag", writeEtag(entry.version));
-  ctx.set("Dnd-Replicas", `acked=${acked}, required=${required}, replicas=${replicas}`);
+  res.setHeader("ETag", writeEtag(entry.version));
+  res.setHeader("Dnd-Replicas", `acked=${acked}, required=${required}, replicas=${replicas}`);
 }
 
-function entryHeaders(entry: Entry): Record<string, string> {
+function setEntryHeaders({ res }: RequestContext, entry: Entry): void {
   const { version, contentType, modifiedAt, expiresAt } = toItem(entry);
-  const headers: Record<string, string> = {
-    ETag: writeEtag(version),
-    "Last-Modified": new Date(modifiedAt).toUTCString(),
-    "Cache-Control": "no-cache",
-    "Content-Type": contentType,
-    // The value may be untrusted HTML, which must not run scripts in this node's origin.
-    "X-Content-Type-Options": "nosniff",
-    "Content-Security-Policy": "sandbox; default-src 'none'",
-  };
-
+  res.setHeader("ETag", writeEtag(version));
+  res.setHeader("Last-Modified", new Date(modifiedAt).toUTCString());
+  res.setHeader("Cache-Control", "no-cache");
+  res.setHeader("Content-Type", contentType);
   if (expiresAt !== undefined) {
-    headers["Dnd-Expires"] = new Date(expiresAt).toISOString();
+    res.setHeader("Dnd-Expires", new Date(expiresAt).toISOString());
   }
-  return headers;
+
+  // The value may be untrusted HTML, which must not run scripts in this node's origin.
+  res.setHeader("X-Content-Type-Options", "nosniff");
+  res.setHeader("Content-Security-Policy", "sandbox; default-src 'none'");
 }
