@@ -18,6 +18,8 @@ export interface NodeProcessOptions {
   dataDir?: string;
   /** Default: a loopback address of its own. */
   host?: Host;
+  /** The path of `dnd.js`. Default: the one in this checkout. */
+  bin?: string;
   /** Flags for `dnd`. A later flag overrides an earlier one. */
   flags?: readonly string[];
   /** Flags for Node.js. */
@@ -172,12 +174,12 @@ export class NodeProcess {
   }
 
   #commandLine(seeds: readonly NodeProcess[]): string[] {
-    const { dataDir, flags = [], execArgv = [] } = this.#options;
+    const { bin = DND_BIN, dataDir, flags = [], execArgv = [] } = this.#options;
 
     return [
       ...execArgv,
       `--import=${AGENT_URL.href}`,
-      DND_BIN,
+      bin,
       ...(seeds.length > 0 ? ["join", ...seeds.map((seed) => seed.gossipAddress)] : ["start"]),
       `--name=${this.name}`,
       dataDir === undefined ? "--ephemeral" : `--data-dir=${dataDir}`,

@@ -1,56 +1,60 @@
-// Compares dnd with etcd and Redis. packages/docs/benchmarks.md describes the method.
+// Compares dnd with etcd and Redis, on Linux. packages/docs/benchmarks.md describes the method.
 //
-//     npx nx run bench:comparison                    runs table, ycsb and embedded
-//     npx nx run bench:comparison -- --publish       also updates the benchmarks page
-//     npx nx run bench:comparison -- --only table    runs some of the benchmarks
+//     npx nx run bench:comparison                        runs all cases
+//     npx nx run bench:comparison -- --publish           also updates the page and the README
+//     npx nx run bench:comparison -- --only put,get      runs some cases
+//     npx nx run bench:comparison -- --checkout ../old   measures another built checkout
+import { resolve } from "node:path";
+import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { parsePositive, runProgram, select } from "@dnd/harness";
-import { measureEmbedded } from "./embedded.ts";
+import { CASES } from "./cases.ts";
+import { describeEnvironment, withInstalledDrivers } from "./environment.ts";
+import { DEFAULT_SETTINGS, measureCases } from "./measure.ts";
 import { publish } from "./report/publish.ts";
-import { DEFAULT_SETTINGS, describeEnvironment, type Results } from "./report/results.ts";
-import { renderResults } from "./report/tables.ts";
-import { runSuite } from "./run_suite.ts";
-import { SMALL_RECORD_COUNT, smallValueSuite, ycsbSuite } from "./workloads.ts";
+import { renderReport } from "./report/tables.ts";
 
-const BENCHMARKS = [{ name: "table" }, { name: "ycsb" }, { name: "embedded" }] as const;
+const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 
 await runProgram(async () => {
   const { values: flags } = parseArgs({
     options: {
       only: { type: "string" },
-      duration: { type: "string", default: String(DEFAULT_SETTINGS.durationMs / 1000) },
-      "warm-up": { type: "string", default: String(DEFAULT_SETTINGS.warmUpMs / 1000) },
-      records: { type: "string", default: String(DEFAULT_SETTINGS.recordCount) },
+      duration: { type: "string", default: String(DEFAULT_SETTINGS.seconds) },
+      "warm-up": { type: "string", default: String(DEFAULT_SETTINGS.warmUpSeconds) },
+      rounds: { type: "string", default: String(DEFAULT_SETTINGS.rounds) },
+      checkout: { type: "string" },
       publish: { type: "boolean", default: false },
     },
   });
-  if (flags.publish && flags.only !== undefined) {
-    throw new RangeError("--publish needs all benchmarks, and cannot be combined with --only");
+  if (flags.publish && (flags.only ?? flags.checkout) !== undefined) {
+    throw new RangeError("--publish cannot be combined with --only or --checkout");
   }
 
-  const timing = {
-    warmUpMs: 1000 * parsePositive("--warm-up", flags["warm-up"]),
-    durationMs: 1000 * parsePositive("--duration", flags.duration),
+  // wrk takes whole seconds.
+  const settings = {
+    seconds: Math.ceil(parsePositive("--duration", flags.duration)),
+    warmUpSeconds: Math.ceil(parsePositive("--warm-up", flags["warm-up"])),
+    rounds: Math.ceil(parsePositive("--rounds", flags.rounds)),
   };
-  const recordCount = Math.ceil(parsePositive("--records", flags.records));
-  const suites = {
-    table: smallValueSuite(Math.min(recordCount, SMALL_RECORD_COUNT)),
-    ycsb: ycsbSuite(recordCount),
-  };
+  const checkout = resolve(flags.checkout ?? ROOT);
 
-  const environment = describeEnvironment();
-  const results: Results = { table: [], ycsb: [], embedded: [] };
-  for (const { name } of select(BENCHMARKS, flags.only)) {
-    if (name === "embedded") {
-      results.embedded = await measureEmbedded(timing);
-    } else {
-      results[name] = await runSuite(suites[name], timing);
-    }
+  const selected = select(CASES, flags.only);
+  const cases = withInstalledDrivers(selected);
+  const isComplete = cases.every(
+    ({ drivers }, index) => drivers.length === selected[index]?.drivers.length,
+  );
+  if (flags.publish && !isComplete) {
+    throw new RangeError("--publish needs every program on the PATH");
   }
-  console.log(`\n${renderResults(results)}`);
+
+  const environment = describeEnvironment(cases, checkout);
+  const results = await measureCases(cases, { ...settings, checkout });
+  const report = { ...environment, settings, results };
+  console.log(`\n${renderReport(report)}`);
 
   if (flags.publish) {
-    await publish({ ...environment, settings: { ...timing, recordCount }, ...results });
-    console.log("\nUpdated benchmarks.md, benchmarks.svg and benchmarks.json in packages/docs");
+    await publish(report, ROOT);
+    console.log("\nUpdated README.md, and benchmarks.{md,svg,json} in packages/docs");
   }
 });

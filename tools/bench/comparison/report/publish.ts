@@ -1,42 +1,39 @@
-// Writes a run into @dnd/docs: the raw results, the chart and the generated part of the page.
+// Writes a run into the repository: the raw results, the chart, and the generated parts of the
+// benchmarks page and the README.
 import { readFileSync, writeFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import { joinBlocks } from "@dnd/reference/markdown";
 import { format, resolveConfig } from "prettier";
 import { renderChart } from "./chart.ts";
-import type { Report } from "./results.ts";
-import { renderEnvironment, renderResults } from "./tables.ts";
+import { renderReport, renderSummary, type Report } from "./tables.ts";
 
-const DOCS_ROOT = new URL("../", import.meta.resolve("@dnd/docs"));
 const START_MARKER = "<!-- Start of the generated results. Do not edit them. -->";
 const END_MARKER = "<!-- End of the generated results. -->";
 
-/** @throws if the page lacks its markers. The raw results are saved even then. */
-export async function publish(report: Report): Promise<void> {
-  await writeFormatted("benchmarks.json", JSON.stringify(report, roundFractions, 2));
-  writeFileSync(docsPath("benchmarks.svg"), renderChart([...report.table, ...report.ycsb]));
+/** @throws if a page lacks its markers. The raw results are saved even then. */
+export async function publish(report: Report, root: string): Promise<void> {
+  const basePath = join(root, "packages/docs/benchmarks");
 
-  const page = readFileSync(docsPath("benchmarks.md"), "utf8");
+  await writeFormatted(`${basePath}.json`, JSON.stringify(report, roundFractions, 2));
+  writeFileSync(`${basePath}.svg`, renderChart(report.results));
+  await replaceGenerated(`${basePath}.md`, renderReport(report));
+  await replaceGenerated(join(root, "README.md"), renderSummary(report));
+}
+
+async function replaceGenerated(path: string, markdown: string): Promise<void> {
+  const page = readFileSync(path, "utf8");
   const start = page.indexOf(START_MARKER);
   const end = page.indexOf(END_MARKER);
   if (start === -1 || end < start) {
-    throw new Error(`benchmarks.md must contain ${START_MARKER}, followed by ${END_MARKER}`);
+    throw new Error(`${path} must contain ${START_MARKER}, followed by ${END_MARKER}`);
   }
 
-  const generated = joinBlocks([START_MARKER, renderEnvironment(report), renderResults(report)]);
-  await writeFormatted(
-    "benchmarks.md",
-    `${page.slice(0, start)}${generated}\n\n${page.slice(end)}`,
-  );
+  const blocks = [page.slice(0, start) + START_MARKER, markdown, page.slice(end)];
+  await writeFormatted(path, joinBlocks(blocks));
 }
 
-async function writeFormatted(name: string, text: string): Promise<void> {
-  const filepath = docsPath(name);
+async function writeFormatted(filepath: string, text: string): Promise<void> {
   writeFileSync(filepath, await format(text, { ...(await resolveConfig(filepath)), filepath }));
-}
-
-function docsPath(name: string): string {
-  return fileURLToPath(new URL(name, DOCS_ROOT));
 }
 
 function roundFractions(_key: string, value: unknown): unknown {

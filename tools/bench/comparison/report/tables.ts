@@ -1,172 +1,75 @@
-// Renders results as Markdown, for the terminal and for the benchmarks page.
-import { codeBlock, joinBlocks, table } from "@dnd/reference/markdown";
-import type { EmbeddedResult } from "../embedded.ts";
-import type { CaseResult } from "../run_suite.ts";
-import { DEFAULT_SETTINGS, formatNumber, type Report, type Results } from "./results.ts";
+// Renders a run as Markdown, for the terminal, the benchmarks page and the README.
+import { joinBlocks, table } from "@dnd/reference/markdown";
+import type { CaseName } from "../cases.ts";
+import type { Environment } from "../environment.ts";
+import { DEFAULT_SETTINGS, type Result, type Settings } from "../measure.ts";
+import { dndWithClient, dndWithWrk } from "../systems/dnd.ts";
+import { etcd } from "../systems/etcd.ts";
+import { formatNumber, formatRange, medianOf, valuesOf } from "./figures.ts";
+import { renderTargets } from "./targets.ts";
 
-/** Renders a section for each benchmark that ran, followed by the ratios and the losses. */
-export function renderResults(results: Results): string {
-  const cases = [...results.table, ...results.ycsb];
+const SUMMARY_CASES: CaseName[] = ["put", "get", "single-put"];
 
-  return joinBlocks([
-    section("Small values", renderCases(results.table)),
-    section("YCSB", renderCases(results.ycsb)),
-    section("Embedded", renderEmbedded(results.embedded)),
-    section("Targets", renderTargets(results)),
-    section("Where dnd loses", renderLosses(cases)),
-    section("Errors", renderErrors(cases)),
-  ]);
+/** The content of benchmarks.json. */
+export interface Report extends Environment {
+  settings: Settings;
+  results: Result[];
 }
 
-export function renderEnvironment(report: Report): string {
-  const { warmUpMs, durationMs, recordCount } = report.settings;
+export function renderReport(report: Report): string {
+  const { date, machine, loadAverage, settings, results } = report;
   const versions = Object.entries(report.versions).map((entry) => entry.join(" "));
-  const isShortened =
-    warmUpMs < DEFAULT_SETTINGS.warmUpMs ||
-    durationMs < DEFAULT_SETTINGS.durationMs ||
-    recordCount < DEFAULT_SETTINGS.recordCount;
+  const targets = renderTargets(results);
 
   return joinBlocks([
-    isShortened ? "**This run was shorter or smaller than the default. Do not rely on it.**" : "",
-    list([
-      `Measured on ${report.date}, for ${durationMs / 1000} s per case, with a warm-up of ` +
-        `${warmUpMs / 1000} s and ${recordCount.toLocaleString("en-US")} YCSB records.`,
-      `Machine: ${report.machine}. Load average at the start: ${report.loadAverage.toFixed(2)}.`,
-      `Versions: ${versions.join(", ")}.`,
-    ]),
+    renderWarning(settings),
+    [
+      `- Measured on ${date}. Rounds: ${settings.rounds}, of ${settings.seconds} s per row, ` +
+        `after a warm-up of ${settings.warmUpSeconds} s per row.`,
+      `- Machine: ${machine}. Load average at the start: ${loadAverage.toFixed(2)}.`,
+      `- Versions: ${versions.join(", ")}.`,
+    ].join("\n"),
+    "## Results",
+    "Each figure is the median of the rounds. CPU time is in microseconds per operation.",
+    renderResults(results),
+    targets === "" ? "" : `## Targets\n\n${targets}`,
   ]);
 }
 
-function renderCases(cases: readonly CaseResult[]): string {
-  const labels = [...new Set(cases.map(labelOf))];
-  const grouped = labels.flatMap((label) => cases.filter((result) => labelOf(result) === label));
-
-  return table(
-    ["Case", "System", "ops/s", "p50 ms", "p99 ms", "Errors", "Server CPU µs/op", "Generator CPU"],
-    grouped.map((result) => [
-      labelOf(result),
-      result.system,
-      formatNumber(result.opsPerSecond),
-      formatNumber(result.p50Ms),
-      formatNumber(result.p99Ms),
-      result.errorCount.toLocaleString("en-US"),
-      formatNumber(result.serverCpuMicros),
-      result.generatorCpuShare === undefined
-        ? "-"
-        : `${Math.round(100 * result.generatorCpuShare)}%`,
-    ]),
-  );
-}
-
-function renderEmbedded(results: readonly EmbeddedResult[]): string {
-  const labels = {
-    get: "`node.get` and `map.get`, one hot key",
-    put: "`node.put` and `map.set`, concurrent",
-  };
-
-  return table(
-    ["Case", "Node µs/op", "Map µs/op", "Ratio"],
-    results.map(({ operation, nodeMicros, mapMicros }) => [
-      labels[operation],
-      formatNumber(nodeMicros),
-      formatNumber(mapMicros),
-      formatRatio(nodeMicros / mapMicros),
-    ]),
-  );
-}
-
-function renderTargets({ table: cases, embedded }: Results): string {
-  const rows: string[][] = [];
-  const find = (label: string, system: string) =>
-    cases.find((result) => labelOf(result) === label && result.system === system);
-
-  function addMinimum(
-    title: string,
-    minimum: number,
-    [ours, baseline]: (CaseResult | undefined)[],
-  ) {
-    if (ours !== undefined && baseline !== undefined) {
-      const ratio = ours.opsPerSecond / baseline.opsPerSecond;
-      const isMet = Number.isFinite(ratio) && ratio >= minimum && ours.errorCount === 0;
-      rows.push([title, `at least ${minimum}x`, formatRatio(ratio), isMet ? "yes" : "no"]);
-    }
-  }
-
-  for (const rival of ["etcd (JSON)", "etcd (gRPC)"]) {
-    const pair = (label: string) => [find(label, "dnd"), find(label, rival)];
-    addMinimum(`Quorum PUT throughput, relative to ${rival}`, 1, pair("PUT, quorum"));
-    addMinimum(`Quorum GET throughput, relative to ${rival}`, 1.5, pair("GET, quorum"));
-  }
-  addMinimum("Increments of one key, relative to plain PUTs", 1, [
-    find("Increment, one", "dnd"),
-    find("PUT, one", "dnd"),
-  ]);
-
-  const get = embedded.find(({ operation }) => operation === "get");
-  if (get !== undefined) {
-    const ratio = get.nodeMicros / get.mapMicros;
-    const title = "Time of `node.get`, relative to `map.get`";
-    rows.push([title, "at most 2x", formatRatio(ratio), ratio <= 2 ? "yes" : "no"]);
-  }
-  return table(["Ratio", "Target", "Measured", "Met"], rows);
-}
-
-/** Lists every figure in which another system beats dnd, on the same workload and level. */
-export function renderLosses(cases: readonly CaseResult[]): string {
-  const pairs = cases
-    .filter(({ system }) => system === "dnd")
-    .flatMap((ours) =>
-      cases
-        .filter((rival) => rival !== ours && labelOf(rival) === labelOf(ours))
-        .map((rival) => ({ ours, rival })),
-    );
-
-  const losses = pairs.flatMap(({ ours, rival }) => {
-    const deficits = describeDeficits(ours, rival).join(", ");
-    return deficits === "" ? [] : [`**${labelOf(ours)}**, against ${rival.system}: ${deficits}.`];
+/** Renders the comparison with etcd, for the README. */
+export function renderSummary({ settings, versions, results }: Report): string {
+  const rows = SUMMARY_CASES.map((name) => {
+    const ofCase = results.filter((result) => result.case === name);
+    const cells = [dndWithClient, dndWithWrk, etcd].map((driver) => {
+      const result = ofCase.find((each) => each.driver === driver.name);
+      return result === undefined ? "-" : formatNumber(medianOf(result, "opsPerSecond"));
+    });
+    return [ofCase[0]?.title ?? name, ...cells];
   });
-  return pairs.length > 0 && losses.length === 0 ? "dnd lost no case in this run." : list(losses);
+
+  const header = ["Requests per second", "`@dnd/client`", "dnd with wrk", `etcd ${versions.etcd}`];
+  return joinBlocks([renderWarning(settings), table(header, rows)]);
 }
 
-function describeDeficits(ours: CaseResult, rival: CaseResult): string[] {
-  const deficits: string[] = [];
-  if (ours.opsPerSecond < rival.opsPerSecond) {
-    deficits.push(`${formatRatio(ours.opsPerSecond / rival.opsPerSecond)} the throughput`);
-  }
+function renderResults(results: readonly Result[]): string {
+  const figures = ["p50Ms", "p99Ms", "serverCpuMicros", "clientCpuMicros"] as const;
 
-  const costs = [
-    ["p50Ms", "the p50 latency"],
-    ["p99Ms", "the p99 latency"],
-    ["serverCpuMicros", "the server CPU"],
-  ] as const;
-  for (const [field, name] of costs) {
-    const ratio = (ours[field] ?? NaN) / (rival[field] ?? NaN);
-    if (ratio > 1) {
-      deficits.push(`${formatRatio(ratio)} ${name}`);
-    }
-  }
-  return deficits;
+  return table(
+    ["Case", "System", "ops/s", "Range", "p50 ms", "p99 ms", "Server CPU", "Client CPU"],
+    results.map((result, index) => [
+      result.case === results[index - 1]?.case ? "" : result.title,
+      result.driver,
+      formatNumber(medianOf(result, "opsPerSecond")),
+      formatRange(valuesOf(result, "opsPerSecond")),
+      ...figures.map((figure) => formatNumber(medianOf(result, figure))),
+    ]),
+  );
 }
 
-function renderErrors(cases: readonly CaseResult[]): string {
-  const lines = cases
-    .filter(({ firstError }) => firstError !== undefined)
-    .map((result) => `${result.system}, ${labelOf(result)}: ${result.firstError?.trim()}`);
-  return lines.length === 0 ? "" : codeBlock(lines.join("\n"));
-}
-
-function labelOf({ workload, level }: CaseResult): string {
-  return `${workload}, ${level}`;
-}
-
-function formatRatio(ratio: number): string {
-  return Number.isFinite(ratio) ? `${ratio.toFixed(2)}x` : "-";
-}
-
-function section(title: string, body: string): string {
-  return body === "" ? "" : `## ${title}\n\n${body}`;
-}
-
-function list(items: readonly string[]): string {
-  return items.map((item) => `- ${item}`).join("\n");
+function renderWarning({ seconds, warmUpSeconds, rounds }: Settings): string {
+  const isShortened =
+    seconds < DEFAULT_SETTINGS.seconds ||
+    warmUpSeconds < DEFAULT_SETTINGS.warmUpSeconds ||
+    rounds < DEFAULT_SETTINGS.rounds;
+  return isShortened ? "**This run was shorter than the default. Do not rely on it.**" : "";
 }

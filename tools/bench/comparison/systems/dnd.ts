@@ -1,62 +1,87 @@
 // Three `dnd` processes with the default options, so each has a replica of every key.
-import { execFileSync } from "node:child_process";
-import { DND_BIN } from "@dnd/harness";
-import { HttpConnection, postJson } from "./http_connection.ts";
+import { join } from "node:path";
+import { createHistogram } from "node:perf_hooks";
+import process from "node:process";
+import { pathToFileURL } from "node:url";
+import type * as ClientModule from "@dnd/client";
+import { localHost, startCluster } from "@dnd/harness";
 import {
-  type Connection,
-  type KeyValuePair,
+  type Driver,
+  HOST,
+  KEY_COUNT,
   NODE_COUNT,
-  roundRobin,
+  randomValue,
+  type Run,
+  type Sample,
   type System,
 } from "./system.ts";
+import { runWrk } from "./wrk.ts";
 
-const LEVELS = ["quorum", "one"] as const;
+const LOAD_BATCH_SIZE = 100;
 
-export const dnd: System = {
-  name: "dnd",
-  hasJit: true,
-  version: () => execFileSync(DND_BIN, ["--version"], { encoding: "utf8" }).trim(),
+const system: System = async (cluster, checkout) => {
+  const defineNode = (index: number) =>
+    cluster.define(`dnd${index}`, {
+      bin: join(checkout, "packages/server/bin/dnd.js"),
+      host: localHost(HOST),
+      flags: ["--log-level=error"],
+    });
+  const coordinator = defineNode(0);
+  const peers = Array.from({ length: NODE_COUNT - 1 }, (_, index) => defineNode(index + 1));
+  const nodes = [coordinator, ...peers];
+  await startCluster(nodes);
 
-  async start(cluster) {
-    await cluster.start(NODE_COUNT);
-    const addresses = cluster.nodes.map(({ url }) => new URL(url).host);
-
-    return {
-      pids: cluster.nodes.map(({ pid }) => pid),
-      load: (records) => load(roundRobin(addresses, 0), records),
-      drivers: [
-        {
-          name: "dnd",
-          levels: { get: LEVELS, put: LEVELS, increment: LEVELS },
-          connect: (worker) => connect(roundRobin(addresses, worker)),
-        },
-      ],
-    };
-  },
+  await using client = await connect(checkout, coordinator.httpPort);
+  for (let start = 0; start < KEY_COUNT; start += LOAD_BATCH_SIZE) {
+    const keys = Array.from({ length: LOAD_BATCH_SIZE }, (_, offset) => `user${start + offset}`);
+    await Promise.all(keys.map((key) => client.put(key, randomValue(), { w: "all" })));
+  }
+  return { pids: nodes.map(({ pid }) => pid), findPort: () => coordinator.httpPort };
 };
 
-function connect(address: string): Connection {
-  const http = new HttpConnection(address);
-  return {
-    get: async (key, level) => (await http.send("GET", `/kv/${key}?r=${level}`)).length,
-    put: (key, value, level) => http.send("PUT", `/kv/${key}?w=${level}`, value),
-    increment: (key, level) => http.send("POST", `/increment/${key}?w=${level}`),
-    close: () => http.close(),
-  };
+export const dndWithWrk: Driver = { name: "dnd, wrk", programs: ["wrk"], system, run: runWrk };
+
+export const dndWithClient: Driver = { name: "dnd, client", programs: [], system, run: runClient };
+
+/** Uses the checkout's own client, which is sure to match its server. */
+async function connect(checkout: string, port: number): Promise<ClientModule.Client> {
+  const moduleUrl = pathToFileURL(join(checkout, "packages/client/dist/mod.js"));
+  const module = (await import(moduleUrl.href)) as typeof ClientModule;
+  return module.createClient({ urls: [`http://${HOST}:${port}`] });
 }
 
-async function load(address: string, records: KeyValuePair[]): Promise<void> {
-  const ops = records.map(([key, json]) => ({
-    op: "put",
-    key,
-    value: JSON.parse(json) as unknown,
-  }));
-  const { results } = await postJson<{ results: { status: number }[] }>(address, "/batch?w=all", {
-    ops,
-  });
+/** Shares one client with the default options among workers that each await one call at a time. */
+async function runClient(run: Run): Promise<Sample> {
+  const { operation, level, concurrency, keyCount, port, seconds, checkout } = run;
+  await using client = await connect(checkout, port);
 
-  const failure = results.find(({ status }) => status >= 300);
-  if (failure !== undefined) {
-    throw new Error(`Cannot load a record into dnd: ${JSON.stringify(failure)}`);
+  const value = randomValue();
+  const call = {
+    put: (index: number) => client.put(`user${index}`, value, { w: level }),
+    increment: (index: number) => client.increment(`counter${index}`, { w: level }),
+    get: async (index: number) => {
+      if ((await client.get(`user${index}`, { r: level })) === undefined) {
+        throw new Error(`Cannot find user${index}`);
+      }
+    },
+  }[operation];
+
+  const latenciesNs = createHistogram();
+  const startedAt = performance.now();
+
+  async function runWorker(): Promise<void> {
+    while (performance.now() - startedAt < 1000 * seconds) {
+      const calledAt = process.hrtime.bigint();
+      await call(Math.floor(Math.random() * keyCount));
+      latenciesNs.record(process.hrtime.bigint() - calledAt);
+    }
   }
+
+  await Promise.all(Array.from({ length: concurrency }, runWorker));
+  return {
+    requestCount: latenciesNs.count,
+    opsPerSecond: (1000 * latenciesNs.count) / (performance.now() - startedAt),
+    p50Ms: latenciesNs.percentile(50) / 1e6,
+    p99Ms: latenciesNs.percentile(99) / 1e6,
+  };
 }

@@ -1,162 +1,128 @@
-// Three etcd members with the default options, which fsync the Raft log before each commit.
+// Three etcd members with the default options, which fsync the Raft log before each commit, driven
+// by etcd's own `benchmark` tool. Requests go to the leader, which saves them a hop.
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { eventually } from "@dnd/harness";
-import { loadClient } from "../../clients.ts";
-import { HttpConnection, postJson } from "./http_connection.ts";
 import {
-  type Connection,
   type Driver,
   freePorts,
-  installedVersion,
-  type KeyValuePair,
+  HOST,
+  KEY_COUNT,
   NODE_COUNT,
-  REQUEST_TIMEOUT_MS,
-  roundRobin,
-  type System,
+  randomValue,
+  readNumber,
+  runTool,
+  type Sample,
+  VALUE_BYTES,
 } from "./system.ts";
 
-/** The compiler does not copy the schema to `dist`. */
-const PROTO_URL = new URL("../../../comparison/systems/etcd.proto", import.meta.url);
+/** `benchmark range` can only read the same key again and again. */
+const READ_KEY = "user0";
 
-/** Every write goes through Raft. A serializable read is answered by one member. */
-const LEVELS: Driver["levels"] = { get: ["quorum", "one"], put: ["quorum"], increment: [] };
+/** Calls that share a gRPC connection also share system calls, so more connections cost more. */
+const CONNECTION_COUNT = 1;
 
-interface RangeResponse<Bytes> {
-  kvs?: { value: Bytes }[];
-}
+const LOAD_CONCURRENCY = 256;
 
-type KvService = Record<
-  "Range" | "Put",
-  Record<"path" | "requestSerialize" | "responseDeserialize", unknown>
->;
-
-interface GrpcClient {
-  makeUnaryRequest(...args: [...unknown[], (error: Error | null, response?: object) => void]): void;
-  close(): void;
-}
-
-const { Client, credentials } = loadClient<{
-  Client: new (address: string, credentials: object, options: object) => GrpcClient;
-  credentials: { createInsecure(): object };
-}>("@grpc/grpc-js");
-const { loadSync } = loadClient<{ loadSync: (path: string) => Record<string, unknown> }>(
-  "@grpc/proto-loader",
-);
-
-export const etcd: System = {
+export const etcd: Driver = {
   name: "etcd",
-  hasJit: false,
-  version: () => installedVersion("etcd"),
+  programs: ["etcd", "benchmark"],
 
-  async start(cluster) {
-    const allAddresses = (await freePorts(2 * NODE_COUNT)).map((port) => `127.0.0.1:${port}`);
-    const addresses = allAddresses.slice(0, NODE_COUNT);
-    const peerUrls = allAddresses.slice(NODE_COUNT).map((address) => `http://${address}`);
-    const initialCluster = peerUrls.map((url, index) => `member${index}=${url}`).join(",");
+  async system(cluster) {
+    const allPorts = await freePorts(2 * NODE_COUNT);
+    const ports = allPorts.slice(0, NODE_COUNT);
+    const peerUrls = allPorts.slice(NODE_COUNT).map((port) => `http://${HOST}:${port}`);
+    const initialCluster = peerUrls.map((url, index) => `etcd${index}=${url}`).join(",");
 
     const pids = peerUrls.map((peerUrl, index) =>
       cluster.spawnServer("etcd", [
-        `--name=member${index}`,
-        `--data-dir=${join(cluster.directory, `${index}`)}`,
-        `--listen-client-urls=http://${addresses[index]}`,
-        `--advertise-client-urls=http://${addresses[index]}`,
+        `--name=etcd${index}`,
+        `--data-dir=${join(cluster.directory, `etcd${index}`)}`,
+        `--listen-client-urls=http://${HOST}:${ports[index]}`,
+        `--advertise-client-urls=http://${HOST}:${ports[index]}`,
         `--listen-peer-urls=${peerUrl}`,
         `--initial-advertise-peer-urls=${peerUrl}`,
         `--initial-cluster=${initialCluster}`,
-        "--logger=zap",
         "--log-level=error",
       ]),
     );
-    for (const address of addresses) {
-      await eventually(() => postJson(address, "/v3/kv/range", { key: toBase64("probe") }));
+
+    const findPort = () => eventually(() => findLeader(ports));
+    await load(await findPort());
+    return { pids, findPort };
+  },
+
+  async run({ operation, level, concurrency, keyCount, port, requestCount }) {
+    if (operation === "increment" || level !== "quorum") {
+      throw new Error(`Cannot compare etcd for a ${operation} at level ${level}`);
     }
 
-    const service = loadSync(fileURLToPath(PROTO_URL))["etcdserverpb.KV"] as KvService;
-    return {
-      pids,
-      load: (records) => load(roundRobin(addresses, 0), records),
-      drivers: [
-        {
-          name: "etcd (JSON)",
-          levels: LEVELS,
-          connect: (worker) => connectToGateway(roundRobin(addresses, worker)),
-        },
-        {
-          name: "etcd (gRPC)",
-          levels: LEVELS,
-          connect: (worker) => connectOverGrpc(roundRobin(addresses, worker), service),
-        },
-      ],
-    };
+    const command =
+      operation === "put" ? putCommand(keyCount) : ["range", READ_KEY, "--consistency=l"];
+    return runBenchmark(command, { port, concurrency, requestCount });
   },
 };
 
-async function load(address: string, records: KeyValuePair[]): Promise<void> {
-  const success = records.map(([key, value]) => ({ requestPut: encodePut(key, value) }));
-  await postJson(address, "/v3/kv/txn", { success });
+async function findLeader(ports: readonly number[]): Promise<number> {
+  for (const port of ports) {
+    const status = await callGateway(port, "maintenance/status", {});
+    const { header, leader } = status as { header: { member_id: string }; leader?: string };
+    if (header.member_id === leader) {
+      return port;
+    }
+  }
+  throw new Error("etcd has no leader");
 }
 
-function connectToGateway(address: string): Connection {
-  const http = new HttpConnection(address);
-  return {
-    async get(key, level) {
-      const request = JSON.stringify({ key: toBase64(key), serializable: level === "one" });
-      const body = await http.send("POST", "/v3/kv/range", request);
-      return Buffer.byteLength(valueOf(JSON.parse(body) as RangeResponse<string>), "base64");
-    },
-    put: (key, value) => http.send("POST", "/v3/kv/put", JSON.stringify(encodePut(key, value))),
-    close: () => http.close(),
-  };
-}
-
-/** Clients of the same address share one HTTP/2 connection, as is usual with gRPC. */
-function connectOverGrpc(address: string, service: KvService): Connection {
-  const client = new Client(address, credentials.createInsecure(), {
-    // These features cost the load generator CPU time, or could route it away from loopback.
-    "grpc.enable_channelz": 0,
-    "grpc.enable_retries": 0,
-    "grpc.enable_http_proxy": 0,
+async function load(port: number): Promise<void> {
+  await callGateway(port, "kv/put", {
+    key: btoa(READ_KEY),
+    value: btoa(JSON.stringify(randomValue())),
   });
+  await runBenchmark([...putCommand(KEY_COUNT), "--sequential-keys"], {
+    port,
+    concurrency: LOAD_CONCURRENCY,
+    requestCount: KEY_COUNT,
+  });
+}
 
-  function call(method: keyof KvService, request: object): Promise<object> {
-    const { path, requestSerialize, responseDeserialize } = service[method];
-    const options = { deadline: Date.now() + REQUEST_TIMEOUT_MS };
+async function callGateway(port: number, path: string, request: object): Promise<unknown> {
+  const url = `http://${HOST}:${port}/v3/${path}`;
+  const response = await fetch(url, { method: "POST", body: JSON.stringify(request) });
+  if (!response.ok) {
+    throw new Error(`Cannot call ${url}: ${await response.text()}`);
+  }
+  return response.json();
+}
 
-    return new Promise((resolve, reject) => {
-      client.makeUnaryRequest(
-        path,
-        requestSerialize,
-        responseDeserialize,
-        request,
-        options,
-        (error, response = {}) => (error ? reject(error) : resolve(response)),
-      );
-    });
+function putCommand(keyCount: number): string[] {
+  return ["put", `--key-space-size=${keyCount}`, `--val-size=${VALUE_BYTES}`];
+}
+
+async function runBenchmark(
+  command: string[],
+  { port, concurrency, requestCount }: { port: number; concurrency: number; requestCount: number },
+): Promise<Sample> {
+  const output = await runTool("benchmark", [
+    ...command,
+    `--endpoints=${HOST}:${port}`,
+    `--conns=${CONNECTION_COUNT}`,
+    `--clients=${concurrency}`,
+    `--total=${requestCount}`,
+    "--precise",
+  ]);
+  return { requestCount, ...parseBenchmarkOutput(output) };
+}
+
+/** @throws if any request failed, which the tool's exit code does not show */
+export function parseBenchmarkOutput(output: string): Omit<Sample, "requestCount"> {
+  const errors = /Error distribution:.*/s.exec(output)?.[0];
+  if (errors !== undefined) {
+    throw new Error(errors);
   }
 
   return {
-    async get(key, level) {
-      const request = { key: Buffer.from(key), serializable: level === "one" };
-      return valueOf<Buffer>(await call("Range", request)).length;
-    },
-    put: (key, value) => call("Put", { key: Buffer.from(key), value: Buffer.from(value) }),
-    close: () => client.close(),
+    opsPerSecond: readNumber(output, /Requests\/sec:\s+(\S+)/),
+    p50Ms: 1000 * readNumber(output, / 50% in (\S+) secs/),
+    p99Ms: 1000 * readNumber(output, / 99% in (\S+) secs/),
   };
-}
-
-function valueOf<Bytes>({ kvs }: RangeResponse<Bytes>): Bytes {
-  const value = kvs?.[0]?.value;
-  if (value === undefined) {
-    throw new Error("Key not found");
-  }
-  return value;
-}
-
-function encodePut(key: string, value: string): { key: string; value: string } {
-  return { key: toBase64(key), value: toBase64(value) };
-}
-
-function toBase64(text: string): string {
-  return Buffer.from(text).toString("base64");
 }

@@ -1,104 +1,90 @@
 // A Redis primary with two asynchronous replicas, all with `appendfsync always`. The primary serves
 // every request, and acknowledges a write after its own fsync, like dnd with `w=one`.
+import { once } from "node:events";
 import { mkdirSync } from "node:fs";
+import { connect } from "node:net";
 import { join } from "node:path";
 import { waitUntil } from "@dnd/harness";
-import { loadClient } from "../../clients.ts";
 import {
-  type Connection,
+  type Driver,
   freePorts,
-  installedVersion,
-  type KeyValuePair,
+  HOST,
+  KEY_COUNT,
   NODE_COUNT,
-  roundRobin,
+  readNumber,
+  type Run,
+  runTool,
+  type Sample,
   type System,
+  VALUE_BYTES,
 } from "./system.ts";
 
-interface RedisClient {
-  on(event: "error", listener: () => void): this;
-  connect(): Promise<this>;
-  sendCommand<T>(command: string[]): Promise<T>;
-  get(key: string): Promise<string | null>;
-  set(key: string, value: string): Promise<unknown>;
-  destroy(): void;
-}
+/** `redis-benchmark` picks keys at random. This many writes per key are all but sure to hit it. */
+const LOAD_WRITES_PER_KEY = 20;
+const LOAD_PIPELINE_DEPTH = 1000;
 
-const { createClient } = loadClient<{ createClient: (options: object) => RedisClient }>(
-  "@redis/client",
-);
+const system: System = async (cluster) => {
+  const ports = await freePorts(NODE_COUNT);
+  const [primaryPort] = ports;
 
-export const redis: System = {
-  name: "redis-server",
-  hasJit: false,
-  version: () => installedVersion("redis-server"),
+  const pids = ports.map((port) => {
+    const dataDir = join(cluster.directory, `redis${port}`);
+    mkdirSync(dataDir);
 
-  async start(cluster) {
-    const ports = await freePorts(NODE_COUNT);
-    const primaryPort = roundRobin(ports, 0);
+    return cluster.spawnServer("redis-server", [
+      ...["--bind", HOST, "--port", `${port}`, "--dir", dataDir],
+      ...["--appendonly", "yes", "--appendfsync", "always", "--repl-diskless-sync-delay", "0"],
+      // Snapshots and log rewrites run in child processes, whose CPU time would go uncounted.
+      ...["--save", "", "--auto-aof-rewrite-percentage", "0"],
+      ...(port === primaryPort ? [] : ["--replicaof", HOST, `${primaryPort}`]),
+    ]);
+  });
+  await waitUntil("the Redis replicas are online", () => hasAllReplicas(primaryPort));
 
-    const pids = ports.map((port) => {
-      const dataDir = join(cluster.directory, `${port}`);
-      mkdirSync(dataDir, { recursive: true });
-
-      return cluster.spawnServer("redis-server", [
-        ...["--bind", "127.0.0.1", "--port", `${port}`, "--dir", dataDir],
-        ...["--appendonly", "yes", "--appendfsync", "always", "--repl-diskless-sync-delay", "0"],
-        // Snapshots and log rewrites run in child processes, whose CPU time would go uncounted.
-        ...["--save", "", "--auto-aof-rewrite-percentage", "0"],
-        ...(port === primaryPort ? [] : ["--replicaof", "127.0.0.1", `${primaryPort}`]),
-      ]);
-    });
-    await waitUntil("the replicas are online", () => hasAllReplicas(primaryPort));
-
-    return {
-      pids,
-      load: (records) => load(primaryPort, records),
-      drivers: [
-        {
-          name: "Redis",
-          levels: { get: ["one"], put: ["one"], increment: [] },
-          connect: () => connect(primaryPort),
-        },
-      ],
-    };
-  },
+  await runTool("redis-benchmark", [
+    ...["-h", HOST, "-p", primaryPort, "-t", "set", "-d", VALUE_BYTES, "-r", KEY_COUNT],
+    ...["-n", LOAD_WRITES_PER_KEY * KEY_COUNT, "-c", 1, "-P", LOAD_PIPELINE_DEPTH],
+  ]);
+  return { pids, findPort: () => primaryPort };
 };
 
-function openClient(port: number) {
-  const client = createClient({ socket: { host: "127.0.0.1", port, reconnectStrategy: false } });
-  // A connection error also rejects the pending commands, which is where it is reported.
-  return client.on("error", () => {}).connect();
-}
+/** The counterpart of wrk: one connection for each request in flight. */
+export const redis: Driver = {
+  name: "Redis",
+  programs: ["redis-server", "redis-benchmark"],
+  system,
+  run: (run) => runBenchmark(run, ["-c", run.concurrency]),
+};
 
-async function sendOnce<T>(port: number, command: string[]): Promise<T> {
-  const client = await openClient(port);
-  try {
-    return await client.sendCommand<T>(command);
-  } finally {
-    client.destroy();
-  }
-}
+/** The counterpart of a client that batches: all requests in flight share one round trip. */
+export const pipelinedRedis: Driver = {
+  ...redis,
+  name: "Redis, pipelined",
+  run: (run) => runBenchmark(run, ["-c", 1, "-P", run.concurrency]),
+};
 
 async function hasAllReplicas(port: number): Promise<boolean> {
-  const info = await sendOnce<string>(port, ["INFO", "replication"]);
-  return info.match(/state=online/g)?.length === NODE_COUNT - 1;
+  const socket = connect(port, HOST).end("INFO replication\r\n");
+  const [info] = (await once(socket, "data")) as [Buffer];
+  return info.toString().match(/state=online/g)?.length === NODE_COUNT - 1;
 }
 
-async function load(port: number, records: KeyValuePair[]): Promise<void> {
-  await sendOnce(port, ["MSET", ...records.flat()]);
-}
+/** The tool exits with code 1 at the first error reply. */
+async function runBenchmark(run: Run, connectionFlags: (string | number)[]): Promise<Sample> {
+  const { operation, keyCount, port, requestCount } = run;
+  const test = { put: "set", get: "get", increment: "incr" }[operation];
 
-async function connect(port: number): Promise<Connection> {
-  const client = await openClient(port);
+  const output = await runTool("redis-benchmark", [
+    ...["-h", HOST, "-p", port, "-t", test, "-d", VALUE_BYTES, "-r", keyCount],
+    ...["-n", requestCount, "--csv", ...connectionFlags],
+  ]);
+  const [header = [], row = []] = output.split("\n").map((line) => line.split(","));
+  const read = (column: string) => readNumber(row[header.indexOf(`"${column}"`)] ?? "", /"(.+)"/);
+
   return {
-    async get(key) {
-      const value = await client.get(key);
-      if (value === null) {
-        throw new Error("Key not found");
-      }
-      return value.length;
-    },
-    put: (key, value) => client.set(key, value),
-    close: () => client.destroy(),
+    requestCount,
+    opsPerSecond: read("rps"),
+    p50Ms: read("p50_latency_ms"),
+    p99Ms: read("p99_latency_ms"),
   };
 }

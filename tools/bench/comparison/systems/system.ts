@@ -1,72 +1,90 @@
-// What the comparison needs from each store.
-import { spawnSync } from "node:child_process";
+// What the comparison needs from a server, and from a program that generates load for it.
+import { execFile } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
+import { promisify } from "node:util";
 import type { Cluster } from "@dnd/harness";
 
-/** The number of requests in flight. */
-export const CONCURRENCY = 64;
+export const HOST = "127.0.0.1";
 export const NODE_COUNT = 3;
-export const REQUEST_TIMEOUT_MS = 15_000;
+export const KEY_COUNT = 10_000;
+export const VALUE_BYTES = 100;
 
-/** `quorum` is linearizable. With `one`, a single node acknowledges a write or answers a read. */
-export type Level = "quorum" | "one";
-
-export type KeyValuePair = readonly [key: string, value: string];
-
-/** Sends one request at a time. Each method rejects unless the store reports success. */
-export interface Connection {
-  /** Resolves to the size of the value in bytes, and rejects if the key is absent. */
-  get(key: string, level: Level): Promise<number>;
-  put(key: string, value: string, level: Level): Promise<unknown>;
-  increment?(key: string, level: Level): Promise<unknown>;
-  close(): Promise<void> | void;
+export interface Workload {
+  operation: "put" | "get" | "increment";
+  level: "quorum" | "one";
+  /** The number of requests in flight. */
+  concurrency: number;
+  /** Each request picks one of this many keys at random. */
+  keyCount: number;
 }
 
-/** One way to talk to a running cluster. */
-export interface Driver {
-  /** The label in the results. */
-  name: string;
-  /** The consistency levels that the store offers for each kind of operation. */
-  levels: Record<"get" | "put" | "increment", readonly Level[]>;
-  /** Opens the connection of the worker with this index. */
-  connect(worker: number): Promise<Connection> | Connection;
+export interface Run extends Workload {
+  /** The port of the node that receives every request. */
+  port: number;
+  seconds: number;
+  /** For a tool that cannot stop after a time: the requests that should take `seconds`. */
+  requestCount: number;
+  /** The root of the built checkout whose server and client are measured. */
+  checkout: string;
+}
+
+/** What a load generator reports about a run in which every request succeeded. */
+export interface Sample {
+  requestCount: number;
+  opsPerSecond: number;
+  p50Ms: number;
+  p99Ms: number;
 }
 
 export interface Deployment {
   pids: number[];
-  drivers: Driver[];
-  /** Writes up to 100 records in one request. */
-  load(records: KeyValuePair[]): Promise<void>;
+  /** Finds the node that should receive the requests. */
+  findPort(): Promise<number> | number;
 }
 
-export interface System {
+/** Starts processes that belong to the cluster, and stores {@linkcode KEY_COUNT} values. */
+export type System = (cluster: Cluster, checkout: string) => Promise<Deployment>;
+
+/** A system together with one way to generate load for it. */
+export interface Driver {
+  /** The label in the results. */
   name: string;
-  /** Whether the server needs the full warm-up, because it has a JIT compiler. */
-  hasJit: boolean;
-  /** Returns undefined if the program is not installed. */
-  version(): string | undefined;
-  /** Starts NODE_COUNT processes, which belong to the cluster. */
-  start(cluster: Cluster): Promise<Deployment>;
+  /** The programs that must be on the PATH. */
+  programs: string[];
+  system: System;
+  /** Rejects if any request fails. */
+  run(run: Run): Promise<Sample>;
 }
 
-/** Returns the version that a program prints, or undefined if it is not installed. */
-export function installedVersion(command: string): string | undefined {
-  const { error, stdout } = spawnSync(command, ["--version"], { encoding: "utf8" });
-  return error === undefined ? (/\d+\.\d+\.\d+/.exec(stdout)?.[0] ?? "unknown") : undefined;
+/** Returns a JSON document of {@linkcode VALUE_BYTES} bytes, with random content. */
+export function randomValue(): { data: string } {
+  const length = VALUE_BYTES - JSON.stringify({ data: "" }).length;
+  return { data: randomBytes(length).toString("base64url").slice(0, length) };
+}
+
+/** Returns the standard output of a program. Rejects unless it exits with code 0. */
+export async function runTool(program: string, args: (string | number)[]): Promise<string> {
+  const { stdout } = await promisify(execFile)(program, args.map(String), { maxBuffer: Infinity });
+  return stdout;
+}
+
+/** Returns the number that the pattern's first group captures in a tool's output. */
+export function readNumber(output: string, pattern: RegExp): number {
+  const value = Number(pattern.exec(output)?.[1]);
+  if (!Number.isFinite(value)) {
+    throw new Error(`Cannot find ${pattern} in this output:\n${output}`);
+  }
+  return value;
 }
 
 /** Returns distinct free ports, for servers that must know each other's addresses in advance. */
-export async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
+export async function freePorts(count: number): Promise<[number, ...number[]]> {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, HOST));
   await Promise.all(servers.map((server) => once(server, "listening")));
 
   const ports = servers.map((server) => (server.address() as AddressInfo).port);
   await Promise.all(servers.map((server) => once(server.close(), "close")));
-  return ports;
-}
-
-/** Spreads the workers evenly over the nodes. */
-export function roundRobin<T>(nodes: readonly T[], worker: number): T {
-  return nodes[worker % nodes.length] as T;
+  return ports as [number, ...number[]];
 }

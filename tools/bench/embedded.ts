@@ -1,58 +1,50 @@
 // What an embedded node adds to the cost of its store. Single operations are too short to time
 // without distorting them, so this measures rounds, and alternates them to cancel out drift.
+//
+//     npx nx run bench:embedded
+import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import { Cluster, median } from "@dnd/harness";
+import { Cluster, median, runProgram } from "@dnd/harness";
 import { createNode } from "@dnd/server";
 import { VersionedMap } from "@dnd/store";
-import type { Timing } from "./closed_loop.ts";
-import { CONCURRENCY } from "./systems/system.ts";
-import { keyOf, randomValue, SMALL_VALUE_BYTES } from "./workloads.ts";
 
+const WARM_UP_MS = 5000;
+const DURATION_MS = 4000;
+const WRITE_CONCURRENCY = 64;
+const VALUE_BYTES = 100;
 const OPERATIONS_PER_ROUND = 2048;
 const HOT_KEY = "hot";
 
 type Operation = (index: number) => unknown;
 
-/** Elapsed microseconds per operation, in the median round. */
-export interface EmbeddedResult {
-  operation: "get" | "put";
-  nodeMicros: number;
-  mapMicros: number;
-}
-
-/** Compares `node.get` with `map.get` for one hot key, and concurrent `node.put` with `map.set`. */
-export async function measureEmbedded(timing: Timing): Promise<EmbeddedResult[]> {
+await runProgram(async () => {
   await using cluster = new Cluster();
   const { directory } = cluster;
   await using map = await VersionedMap.open(join(directory, "map"), { sync: true });
   await using node = await createNode({ dataDir: join(directory, "node"), durability: "sync" });
 
-  const value = randomValue(SMALL_VALUE_BYTES);
+  const value = randomBytes(VALUE_BYTES / 2).toString("hex");
   await map.set(HOT_KEY, value);
   await node.put(HOT_KEY, value);
 
-  const get = await compare(
-    { node: () => node.get(HOT_KEY), map: () => map.get(HOT_KEY) },
-    { ...timing, concurrency: 1 },
-  );
-  const put = await compare(
-    {
-      node: (index) => node.put(keyOf(index), value),
-      map: (index) => map.set(keyOf(index), value),
-    },
-    { ...timing, concurrency: CONCURRENCY },
-  );
-  return [
-    { operation: "get", ...get },
-    { operation: "put", ...put },
-  ];
-}
+  console.table({
+    "get, one hot key": await compare(
+      { node: () => node.get(HOT_KEY), map: () => map.get(HOT_KEY) },
+      1,
+    ),
+    "put, concurrent": await compare(
+      {
+        node: (index) => node.put(`user${index}`, value),
+        map: (index) => map.set(`user${index}`, value),
+      },
+      WRITE_CONCURRENCY,
+    ),
+  });
+});
 
-async function compare(
-  { node, map }: { node: Operation; map: Operation },
-  { warmUpMs, durationMs, concurrency }: Timing & { concurrency: number },
-): Promise<Omit<EmbeddedResult, "operation">> {
+/** Returns the elapsed microseconds per operation in the median round, and their ratio. */
+async function compare({ node, map }: { node: Operation; map: Operation }, concurrency: number) {
   async function alternateFor(ms: number) {
     const endsAt = performance.now() + ms;
     const nodeRounds: number[] = [];
@@ -65,8 +57,13 @@ async function compare(
     return { nodeMicros: median(nodeRounds), mapMicros: median(mapRounds) };
   }
 
-  await alternateFor(warmUpMs);
-  return alternateFor(durationMs);
+  await alternateFor(WARM_UP_MS);
+  const { nodeMicros, mapMicros } = await alternateFor(DURATION_MS);
+  return {
+    "node µs": nodeMicros.toFixed(1),
+    "map µs": mapMicros.toFixed(1),
+    ratio: (nodeMicros / mapMicros).toFixed(2),
+  };
 }
 
 /** Returns the elapsed microseconds per operation. */

@@ -1,0 +1,140 @@
+// Runs the cases in rounds. A machine's speed drifts, so every round measures every driver once,
+// and the drivers of a case run back to back. The servers stay up throughout, because a restart
+// would discard the work of the JIT compiler.
+import { readFileSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
+import { Cluster, cpuTimeMs } from "@dnd/harness";
+import type { Case } from "./cases.ts";
+import type { Deployment, Driver, Sample, System, Workload } from "./systems/system.ts";
+
+/** Sizes the warm-up of a tool that takes a request count. Later runs use the last throughput. */
+const INITIAL_OPS_PER_SECOND_PER_WORKER = 50;
+
+/** Fewer requests would not have a 99th percentile. */
+const MIN_REQUEST_COUNT = 200;
+
+const IDLE_POLL_MS = 100;
+const IDLE_CPU_MS_PER_POLL = 10;
+const MAX_IDLE_POLLS = 8;
+
+const MS_PER_CLOCK_TICK = 10;
+
+export interface Settings {
+  /** The length of each measured run. */
+  seconds: number;
+  warmUpSeconds: number;
+  rounds: number;
+}
+
+export const DEFAULT_SETTINGS: Settings = { seconds: 3, warmUpSeconds: 4, rounds: 3 };
+
+export interface Measurement extends Sample {
+  /** User and system time per operation, of all the server's processes. */
+  serverCpuMicros: number;
+  /** User and system time per operation, of the load generator. */
+  clientCpuMicros: number;
+}
+
+/** The measurements of one driver on one case. */
+export interface Result {
+  case: string;
+  title: string;
+  driver: string;
+  rounds: Measurement[];
+}
+
+/** Prints its progress. Rejects as soon as a run has a failed request. */
+export async function measureCases(
+  cases: readonly Case[],
+  { seconds, warmUpSeconds, rounds, checkout }: Settings & { checkout: string },
+): Promise<Result[]> {
+  await using cluster = new Cluster();
+  const deployments = new Map<System, Deployment>();
+  const series = [];
+
+  for (const { name, title, workload, drivers } of cases) {
+    for (const driver of drivers) {
+      const deployment = deployments.get(driver.system) ?? (await driver.system(cluster, checkout));
+      deployments.set(driver.system, deployment);
+
+      const result: Result = { case: name, title, driver: driver.name, rounds: [] };
+      const opsPerSecond = INITIAL_OPS_PER_SECOND_PER_WORKER * workload.concurrency;
+      series.push({ driver, deployment, workload, result, opsPerSecond });
+    }
+  }
+
+  for (let round = 0; round <= rounds; round++) {
+    const isWarmUp = round === 0;
+    console.log(isWarmUp ? "Warm-up" : `Round ${round} of ${rounds}`);
+
+    // Reversing the order keeps a driver from always running after the same one.
+    for (const each of round % 2 === 0 ? series : series.toReversed()) {
+      const label = `${each.result.title}: ${each.driver.name}`;
+      const options = { ...each, checkout, seconds: isWarmUp ? warmUpSeconds : seconds };
+      const measurement = await measure(each.driver, options).catch((cause: unknown) => {
+        throw new Error(`Cannot measure ${label}`, { cause });
+      });
+
+      each.opsPerSecond = measurement.opsPerSecond;
+      if (!isWarmUp) {
+        each.result.rounds.push(measurement);
+      }
+      console.log(`  ${label}: ${Math.round(measurement.opsPerSecond)} ops/s`);
+    }
+  }
+  return series.map(({ result }) => result);
+}
+
+interface MeasureOptions {
+  deployment: Deployment;
+  workload: Workload;
+  /** The expected throughput. */
+  opsPerSecond: number;
+  seconds: number;
+  checkout: string;
+}
+
+async function measure(
+  driver: Driver,
+  { deployment, workload, opsPerSecond, seconds, checkout }: MeasureOptions,
+): Promise<Measurement> {
+  const port = await deployment.findPort();
+  const requestCount = Math.max(MIN_REQUEST_COUNT, Math.round(opsPerSecond * seconds));
+
+  const serverStartMs = serverCpuMs(deployment);
+  const clientStartMs = clientCpuMs();
+  const sample = await driver.run({ ...workload, port, seconds, requestCount, checkout });
+  const clientMs = clientCpuMs() - clientStartMs;
+  if (sample.requestCount === 0) {
+    throw new Error("No request finished");
+  }
+
+  await waitUntilIdle(deployment);
+  return {
+    ...sample,
+    serverCpuMicros: (1000 * (serverCpuMs(deployment) - serverStartMs)) / sample.requestCount,
+    clientCpuMicros: (1000 * clientMs) / sample.requestCount,
+  };
+}
+
+/** Lets deferred work, such as replication, count against its own run instead of the next one. */
+async function waitUntilIdle(deployment: Deployment): Promise<void> {
+  for (let poll = 0; poll < MAX_IDLE_POLLS; poll++) {
+    const startMs = serverCpuMs(deployment);
+    await setTimeout(IDLE_POLL_MS);
+    if (serverCpuMs(deployment) - startMs <= IDLE_CPU_MS_PER_POLL) {
+      return;
+    }
+  }
+}
+
+function serverCpuMs({ pids }: Deployment): number {
+  return pids.reduce((sum, pid) => sum + cpuTimeMs(pid), 0);
+}
+
+/** Sums `utime`, `stime`, `cutime` and `cstime`: this process, and the tools that have exited. */
+function clientCpuMs(): number {
+  const stat = readFileSync("/proc/self/stat", "utf8");
+  const ticks = stat.slice(stat.lastIndexOf(")")).split(" ").slice(12, 16);
+  return MS_PER_CLOCK_TICK * ticks.reduce((sum, text) => sum + Number(text), 0);
+}

@@ -1,0 +1,77 @@
+// The ratios that dnd aims for. Ratios within a run vary less than the figures themselves.
+import { table } from "@dnd/reference/markdown";
+import type { CaseName } from "../cases.ts";
+import type { Result } from "../measure.ts";
+import { dndWithClient, dndWithWrk } from "../systems/dnd.ts";
+import { etcd } from "../systems/etcd.ts";
+import { koa } from "../systems/koa.ts";
+import type { Driver } from "../systems/system.ts";
+import { formatRange, medianOf, valuesOf } from "./figures.ts";
+
+type Series = [CaseName, Driver];
+
+interface Target {
+  title: string;
+  subject: Series;
+  baseline: Series;
+  /** The goal is a minimum for throughput, and a maximum for CPU time. */
+  figure: "opsPerSecond" | "serverCpuMicros";
+  goal: number;
+}
+
+function throughput(title: string, subject: Series, baseline: Series, goal: number): Target {
+  return { title, subject, baseline, figure: "opsPerSecond", goal };
+}
+
+function againstEtcd(title: string, [name, driver]: Series, goal: number): Target {
+  return throughput(`${title}, relative to etcd`, [name, driver], [name, etcd], goal);
+}
+
+function againstPuts(title: string, name: CaseName, goal: number): Target {
+  const baseline: Series = ["put", dndWithWrk];
+  return throughput(`${title}, relative to quorum PUTs`, [name, dndWithWrk], baseline, goal);
+}
+
+const TARGETS: Target[] = [
+  againstEtcd("Quorum PUTs with `@dnd/client`", ["put", dndWithClient], 1),
+  againstEtcd("Quorum GETs with `@dnd/client`", ["get", dndWithClient], 1),
+  againstEtcd("Quorum PUTs with wrk", ["put", dndWithWrk], 0.75),
+  againstEtcd("Quorum GETs with wrk", ["get", dndWithWrk], 0.75),
+  againstEtcd("Quorum PUTs with wrk, one at a time", ["single-put", dndWithWrk], 0.67),
+  {
+    title: "Server CPU of a plain GET, relative to Koa without a store",
+    subject: ["plain-get", dndWithWrk],
+    baseline: ["plain-get", koa],
+    figure: "serverCpuMicros",
+    goal: 1.4,
+  },
+  againstPuts("Quorum increments of one key", "hot-increment", 1),
+  againstPuts("Quorum increments of distinct keys", "increment", 0.4),
+];
+
+/** Renders the targets for which both sides were measured. */
+export function renderTargets(results: readonly Result[]): string {
+  const find = ([name, driver]: Series) =>
+    results.find((result) => result.case === name && result.driver === driver.name);
+  const format = (ratio: number) => ratio.toFixed(2);
+
+  const rows = TARGETS.flatMap(({ title, figure, goal, ...target }) => {
+    const subject = find(target.subject);
+    const baseline = find(target.baseline);
+    if (subject === undefined || baseline === undefined) {
+      return [];
+    }
+
+    const ratio = medianOf(subject, figure) / medianOf(baseline, figure);
+    const divisors = valuesOf(baseline, figure);
+    const ratios = valuesOf(subject, figure).map(
+      (value, round) => value / (divisors[round] ?? NaN),
+    );
+
+    const isMinimum = figure === "opsPerSecond";
+    const bound = `${isMinimum ? "at least" : "at most"} ${format(goal)}`;
+    const isMet = isMinimum ? ratio >= goal : ratio <= goal;
+    return [[title, format(ratio), formatRange(ratios, format), bound, isMet ? "yes" : "no"]];
+  });
+  return table(["Ratio", "Of the medians", "Per round", "Target", "Met"], rows);
+}
