@@ -2,16 +2,20 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { mock } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { collectKeys, createDirectory, numberedKeys } from "../_test_utils.ts";
 import { directorySize } from "../directory/directory_size.ts";
 import { compact } from "../leveldb/compactor.ts";
+import type { Database } from "../leveldb/database.ts";
 import { RESERVE_BYTES } from "../leveldb/disk_space.ts";
 import { openDatabase } from "../leveldb/open_database.ts";
 import { type MapEvents, type SetOptions, VersionedMap } from "../mod.ts";
+import { headerOf, tombstoneOf } from "../model/header.ts";
 import { CompactionScheduler } from "./compaction_scheduler.ts";
+import type { KeyChange } from "./row_layout.ts";
 
 const KEYS = numberedKeys(300);
 const VALUE_BYTES = 100_000;
@@ -103,21 +107,6 @@ describe("Background compaction", () => {
     expect(await directorySize(level.location)).to.be.below(10 * VALUE_BYTES);
   });
 
-  it("waits until the garbage is a tenth of the database, and then compacts once", async () => {
-    const database = await openDatabase(undefined, { sync: false });
-    let compactionCount = 0;
-    database.diskUsage = () => Promise.resolve(1e9);
-    database.compact = () => Promise.resolve(++compactionCount > 0);
-    const scheduler = new CompactionScheduler(database);
-
-    for (let megabytes = 1; megabytes < 200; megabytes++) {
-      scheduler.recordGarbage(1e6);
-      await scheduler.runIfDue();
-      expect(compactionCount).to.equal(megabytes < 100 ? 0 : 1);
-    }
-    await database.close();
-  });
-
   it("reports a failure", async () => {
     const directory = createDirectory();
     await using map = await VersionedMap.open(directory);
@@ -136,5 +125,81 @@ describe("Background compaction", () => {
 
     const [failure] = (await once(reopened, "backgroundError")) as MapEvents["backgroundError"];
     expect(failure.task).to.equal("compaction");
+  });
+});
+
+describe("CompactionScheduler", () => {
+  const MEGABYTE = new Uint8Array(1e6);
+  const entry = { key: "k", version: "1", value: MEGABYTE };
+  const INSERT = { key: "k", before: undefined, after: entry };
+  const OVERWRITE = { key: "k", before: headerOf(entry), after: entry };
+  const DELETE = { key: "k", before: headerOf(entry), after: tombstoneOf(entry) };
+
+  let database: Database;
+  let scheduler: CompactionScheduler;
+  let compactionCount: number;
+
+  beforeEach(async () => {
+    mock.method(performance, "now", () => 0);
+    compactionCount = 0;
+    database = await openDatabase(undefined, { sync: false });
+    database.diskUsage = () => Promise.resolve(1e9);
+    database.compact = () => Promise.resolve(++compactionCount > 0);
+    scheduler = new CompactionScheduler(database);
+  });
+
+  afterEach(async () => {
+    mock.restoreAll();
+    await database.close();
+  });
+
+  /** Commits each change by itself, and repeats them all. */
+  async function repeat(times: number, ...changes: KeyChange[]): Promise<void> {
+    for (let round = 0; round < times; round++) {
+      for (const change of changes) {
+        scheduler.recordChanges([change]);
+        await scheduler.runIfDue();
+      }
+    }
+  }
+
+  it("compacts once when a tenth of the database has been deleted, even under load", async () => {
+    await repeat(1000, INSERT);
+
+    await repeat(99, DELETE, OVERWRITE);
+    expect(compactionCount).to.equal(0);
+
+    await repeat(100, DELETE, OVERWRITE);
+    expect(compactionCount).to.equal(1);
+  });
+
+  it("leaves a steady load to LevelDB, also after a restart", async () => {
+    await repeat(1000, INSERT, OVERWRITE, DELETE);
+
+    await database.write(scheduler.takeRowWrites());
+    const restarted = new CompactionScheduler(database);
+    await restarted.load();
+    await restarted.runIfDue();
+
+    expect(compactionCount).to.equal(0);
+  });
+
+  it("compacts once when a steady load has ended", async () => {
+    await repeat(200, OVERWRITE);
+
+    mock.method(performance, "now", () => 60_000);
+    await scheduler.runIfDue();
+    await scheduler.runIfDue();
+
+    expect(compactionCount).to.equal(1);
+  });
+
+  it("compacts when a steady load has filled the disk", async () => {
+    await repeat(200, OVERWRITE);
+
+    database.availableBytes = () => Promise.resolve(0);
+    await scheduler.runIfDue();
+
+    expect(compactionCount).to.equal(1);
   });
 });

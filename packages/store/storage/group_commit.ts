@@ -176,9 +176,7 @@ export class GroupCommit {
     });
 
     const { changes, accepted } = group;
-    for (const { before } of changes) {
-      compactionScheduler.recordGarbage(before === undefined ? 0 : storedBytesOf(before));
-    }
+    compactionScheduler.recordChanges(changes);
 
     if (changes.length > 0 || compactionScheduler.hasUnsavedCount) {
       await this.#write(changes);

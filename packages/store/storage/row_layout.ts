@@ -7,7 +7,7 @@
 //     index    i/<bucket><key>  the EntryHeader            writes and anti-entropy, in bucket order
 //     GC       d/<time><key>    empty                      expiry and tombstone purging, by time
 //     size     c/size           number of keys with value  `size` without a scan
-//     garbage  c/garbage        bytes of obsolete rows     scheduling compactions
+//     garbage  c/garbage        bytes of excess garbage    scheduling compactions
 //
 // `recovery/witness.ts` adds the rows c/id and c/commit/<number>.
 //
@@ -183,7 +183,10 @@ export function rowsAgree(indexed: EntryHeader | undefined, stored: Entry | unde
 }
 
 /** Estimates the uncompressed size of a key's rows. */
-export function storedBytesOf({ key, version, size }: EntryHeader): number {
+export function storedBytesOf(record: Entry | EntryHeader): number {
+  const { key, version } = record;
+  const size = "value" in record ? record.value?.length : record.size;
+
   // The key is in both the name and the content of a row.
   const rowBytes = 2 * key.length + version.length;
   return size === undefined ? rowBytes : 2 * rowBytes + size;
