@@ -2,7 +2,7 @@
 // LevelDB's thread pool, and never waits for the disk.
 //
 // The cache must never return a row that is older than one that a reader has already seen on disk.
-// A key is therefore removed before it is written and stored again afterwards, and a read that
+// A key is therefore hidden while it is being written and updated afterwards, and a read that
 // overlaps a write of its key does not fill the cache.
 import type { Entry, EntryHeader } from "@dnd/protocol";
 import { LRUCache } from "lru-cache";
@@ -14,6 +14,12 @@ const VALUE_CACHE_BYTES = 20 * 1024 * 1024;
 
 /** For a larger row, copying it costs more than reading it again. */
 const MAX_ROW_BYTES = 16 * 1024;
+
+/**
+ * A commit saves its trip to the thread pool only if all its keys are cached. That is unlikely for
+ * a large one, whose keys would cost more to cache than to read again.
+ */
+const MAX_ADDED_KEYS_PER_WRITE = 4;
 
 /** The approximate memory use of a cached row, apart from its strings. */
 const ROW_OVERHEAD_BYTES = 300;
@@ -54,6 +60,9 @@ export class RecordCache {
   /** Looks up the value row of a key for its `entry`, or its index row for its `header`. */
   get<F extends RecordForm>(key: string, form: F): CacheHit<Records[F]> | undefined;
   get(key: string, form: RecordForm): CacheHit<Entry | EntryHeader> | undefined {
+    if (this.#keysBeingWritten.has(key)) {
+      return undefined;
+    }
     if (form === "header") {
       return this.#headers.get(key);
     }
@@ -92,24 +101,30 @@ export class RecordCache {
 
   /** Runs the write of a group commit, and updates the cache if it succeeds. */
   async write(changes: readonly KeyChange[], write: () => Promise<void>): Promise<void> {
-    // Values that are only written would displace those that are being read.
-    const recentlyRead = changes.filter(({ key }) => this.#entries.has(key));
     for (const { key } of changes) {
-      this.invalidate(key);
+      this.#readTokens.delete(key);
       this.#keysBeingWritten.add(key);
     }
 
     try {
       await write();
+    } catch (error) {
+      // The write may have reached the disk.
+      this.clear();
+      throw error;
     } finally {
       this.#keysBeingWritten.clear();
     }
 
+    const addsKeys = changes.length <= MAX_ADDED_KEYS_PER_WRITE;
     for (const { key, after } of changes) {
-      this.#setters.header(key, after && headerOf(after));
-    }
-    for (const { key, after } of recentlyRead) {
-      this.#setters.entry(key, after);
+      if (addsKeys || this.#headers.has(key)) {
+        this.#setters.header(key, after && headerOf(after));
+      }
+      // Values that are only written would displace those that are being read.
+      if (this.#entries.delete(key)) {
+        this.#setters.entry(key, after);
+      }
     }
   }
 

@@ -1,6 +1,6 @@
 import type { Entry } from "@dnd/protocol";
 import { expect } from "chai";
-import { InstrumentedLevel, withRandom } from "../_test_utils.ts";
+import { InstrumentedLevel, numberedKeys, withRandom } from "../_test_utils.ts";
 import { headerOf } from "../model/header.ts";
 import { VersionedMap } from "../versioned_map.ts";
 import { RecordCache } from "./record_cache.ts";
@@ -40,6 +40,21 @@ describe("RecordCache", () => {
     open();
     await write;
     expect(cache.get("k", "entry")?.record).to.deep.include(NEW);
+  });
+
+  it("updates the cached keys of a large write, and adds no others", async () => {
+    const cache = new RecordCache();
+    await cache.fill("k", "header", () => Promise.resolve({ record: headerOf(OLD) }));
+    const inserts = numberedKeys(10).map((key) => ({
+      key,
+      before: undefined,
+      after: { ...NEW, key },
+    }));
+
+    await cache.write([...OVERWRITE, ...inserts], () => Promise.resolve());
+
+    expect(cache.get("k", "header")?.record).to.deep.equal(headerOf(NEW));
+    expect(cache.get("key0", "header")).to.equal(undefined);
   });
 
   it("is not affected by a caller that modifies a value", async () => {
