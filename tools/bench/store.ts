@@ -1,14 +1,24 @@
-// Measures the startup time and memory use of a store with a million keys, and its durable write
-// throughput relative to plain LevelDB.
+// Measures the store without a network. The arguments select sections; by default, all of them run.
 //
 //     npx nx run bench:store
-import { randomBytes } from "node:crypto";
-import { mkdtempSync, rmSync } from "node:fs";
+//     node tools/bench/dist/store.js [large] [writes] [merges] [overwrites] [--baseline <checkout>]
+//
+//     large       the startup time and memory use of a store with a million keys
+//     writes      durable write throughput, relative to plain LevelDB
+//     merges      CPU time per replicated entry
+//     overwrites  bytes written to files per byte overwritten (Linux only)
+//
+// With `--baseline`, the last three alternate with the store of another built checkout.
+import { randomBytes, randomInt } from "node:crypto";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import process from "node:process";
+import { pathToFileURL } from "node:url";
+import { parseArgs } from "node:util";
 import { median } from "@dnd/harness";
 import { VersionedMap } from "@dnd/store";
+import { createEntry } from "@dnd/store/replica";
 import { ClassicLevel } from "classic-level";
 
 const WRITER_COUNT = 64;
@@ -20,6 +30,18 @@ const VALUE_BYTES = 100;
 /** Roughly the size of the version, content type and checksum that a row also holds. */
 const METADATA_BYTES = 40;
 const VALUE = "v".repeat(VALUE_BYTES);
+const MERGED_ENTRIES = 128_000;
+const ENTRIES_PER_MERGE = 32;
+const OVERWRITE_ROUND_COUNT = 3;
+const OVERWRITTEN_VALUE_BYTES = 1000;
+const OVERWRITES_PER_KEY = 5;
+/** The cost grows with the number of levels that LevelDB needs for the data. */
+const OVERWRITTEN_KEY_COUNTS = [20_000, 50_000];
+
+type Store = typeof VersionedMap;
+
+/** Takes one sample on an empty map. */
+type Measurement = (map: VersionedMap) => Promise<number>;
 
 const keyAt = (index: number) => `user/${index}`;
 
@@ -59,9 +81,10 @@ async function fillLargeStore(directory: string): Promise<void> {
   }
 }
 
-async function benchmarkDurableWrites(directory: string): Promise<void> {
-  await using map = await VersionedMap.open(join(directory, "map"));
-  const level = new ClassicLevel<string, unknown>(join(directory, "level"), {
+/** Returns the rate of durable writes, as a fraction of that of LevelDB with ideal batching. */
+async function measureDurableWrites(map: VersionedMap): Promise<number> {
+  const directory = mkdtempSync(join(rootDirectory, "level-"));
+  const level = new ClassicLevel<string, unknown>(directory, {
     valueEncoding: "buffer",
   });
   await level.open();
@@ -78,26 +101,73 @@ async function benchmarkDurableWrites(directory: string): Promise<void> {
     return batch.write({ sync: true });
   };
 
-  console.log(`Durable writes by ${WRITER_COUNT} concurrent writers`);
-  const ratiosToUnbatched: number[] = [];
-  const ratiosToBatched: number[] = [];
+  const mapRate = await measureRate(WRITER_COUNT, (index) => map.set(keyAt(index), VALUE));
+  // The ideal group commit: every batch contains one key from each writer.
+  const batchRate = await measureRate(1, (index) =>
+    writeBaseline(index * WRITER_COUNT, WRITER_COUNT),
+  );
 
-  for (let round = 1; round <= ROUND_COUNT; round++) {
-    const mapRate = await measureRate(WRITER_COUNT, (index) => map.set(keyAt(index), VALUE));
-    const unbatchedRate = await measureRate(WRITER_COUNT, (index) => writeBaseline(index, 1));
-    // The ideal group commit: every batch contains one key from each writer.
-    const batchRate = await measureRate(1, (index) =>
-      writeBaseline(index * WRITER_COUNT, WRITER_COUNT),
-    );
-
-    ratiosToUnbatched.push(mapRate / unbatchedRate);
-    ratiosToBatched.push(mapRate / (batchRate * WRITER_COUNT));
-    console.log(`  round ${round}: ${mapRate.toFixed()} per second`);
-  }
   await level.close();
+  return mapRate / (batchRate * WRITER_COUNT);
+}
 
-  console.log(`  ${median(ratiosToUnbatched).toFixed(2)}x LevelDB with one batch per write`);
-  console.log(`  ${median(ratiosToBatched).toFixed(2)}x LevelDB with ideal batching`);
+/** Returns the CPU time per merged entry in microseconds, including that of LevelDB's threads. */
+async function measureMerges(map: VersionedMap): Promise<number> {
+  const createRandomEntry = () =>
+    createEntry({ key: keyAt(randomInt(1e9)), value: randomBytes(VALUE_BYTES) }, Date.now());
+  const groups = Array.from({ length: MERGED_ENTRIES / ENTRIES_PER_MERGE }, () =>
+    Array.from({ length: ENTRIES_PER_MERGE }, createRandomEntry),
+  );
+
+  const usageBefore = process.cpuUsage();
+  for (const entries of groups) {
+    await map.merge(entries);
+  }
+  const { user, system } = process.cpuUsage(usageBefore);
+  return (user + system) / MERGED_ENTRIES;
+}
+
+/** Returns the bytes that the process writes per byte of value, while it overwrites random keys. */
+async function measureOverwrites(map: VersionedMap, keyCount: number): Promise<number> {
+  const write = async (count: number, chooseIndex: (position: number) => number) => {
+    let position = 0;
+    const runWriter = async () => {
+      while (position < count) {
+        await map.set(keyAt(chooseIndex(position++)), randomBytes(OVERWRITTEN_VALUE_BYTES));
+      }
+    };
+    await Promise.all(Array.from({ length: WRITER_COUNT }, runWriter));
+  };
+  await write(keyCount, (position) => position);
+
+  const overwriteCount = OVERWRITES_PER_KEY * keyCount;
+  const bytesBefore = bytesWritten();
+  await write(overwriteCount, () => randomInt(keyCount));
+  return (bytesWritten() - bytesBefore) / (overwriteCount * OVERWRITTEN_VALUE_BYTES);
+}
+
+/** Alternates between the stores, and prints the median and range of each. */
+async function compare(title: string, roundCount: number, measure: Measurement): Promise<void> {
+  console.log(title);
+  const results = stores.map((store) => ({ ...store, samples: [] as number[] }));
+
+  for (let round = 0; round < roundCount; round++) {
+    for (const { store, samples } of results) {
+      const directory = mkdtempSync(join(rootDirectory, "map-"));
+      const map = await store.open(directory);
+      samples.push(await measure(map).finally(() => map.close()));
+      rmSync(directory, { recursive: true });
+    }
+  }
+
+  for (const { name, samples } of results) {
+    const range = `${Math.min(...samples).toFixed(2)} to ${Math.max(...samples).toFixed(2)}`;
+    console.log(`  ${name}: ${median(samples).toFixed(2)} (${range})`);
+  }
+  const [current, baseline] = results.map(({ samples }) => median(samples));
+  if (current !== undefined && baseline !== undefined) {
+    console.log(`  relative to the baseline: ${(current / baseline).toFixed(2)}`);
+  }
 }
 
 /** Returns the calls per second of writers that each wait for one write before the next. */
@@ -122,11 +192,47 @@ function peakMemoryMegabytes(): number {
   return Math.round(process.resourceUsage().maxRSS / 1024);
 }
 
+function bytesWritten(): number {
+  return Number(/^wchar: (\d+)/m.exec(readFileSync("/proc/self/io", "utf8"))?.[1]);
+}
+
+async function importStore(checkout: string): Promise<Store> {
+  const url = pathToFileURL(resolve(checkout, "packages/store/dist/mod.js"));
+  const module = (await import(url.href)) as { VersionedMap: Store };
+  return module.VersionedMap;
+}
+
+const { values: options, positionals: sections } = parseArgs({
+  options: { baseline: { type: "string" } },
+  allowPositionals: true,
+});
+const isSelected = (section: string) => sections.length === 0 || sections.includes(section);
+
+const stores = [{ name: "this checkout", store: VersionedMap }];
+if (options.baseline !== undefined) {
+  stores.push({ name: "baseline", store: await importStore(options.baseline) });
+}
+
 const rootDirectory = mkdtempSync(join(tmpdir(), "dnd-bench-"));
 try {
   // This runs first, because it measures the peak memory of the whole process.
-  await benchmarkLargeStore(join(rootDirectory, "large"));
-  await benchmarkDurableWrites(rootDirectory);
+  if (isSelected("large")) {
+    await benchmarkLargeStore(join(rootDirectory, "large"));
+  }
+  if (isSelected("writes")) {
+    const title = `Durable writes by ${WRITER_COUNT} writers, relative to batches on plain LevelDB`;
+    await compare(title, ROUND_COUNT, measureDurableWrites);
+  }
+  if (isSelected("merges")) {
+    const title = `CPU per replicated entry in µs, with ${ENTRIES_PER_MERGE} entries per fsync`;
+    await compare(title, ROUND_COUNT, measureMerges);
+  }
+  if (isSelected("overwrites") && process.platform === "linux") {
+    for (const keyCount of OVERWRITTEN_KEY_COUNTS) {
+      const title = `Bytes written per byte overwritten, with ${keyCount} values of 1 kB`;
+      await compare(title, OVERWRITE_ROUND_COUNT, (map) => measureOverwrites(map, keyCount));
+    }
+  }
 } finally {
   rmSync(rootDirectory, { recursive: true, force: true });
 }
