@@ -166,6 +166,26 @@ describe("A map on a full disk @slow", () => {
     await waitUntil(async () => (await map.disk.diskUsage()) < 30e6);
   });
 
+  it("frees a large disk whose log and newest tables exceed the initial reserve", async () => {
+    resize(16_000);
+    await using map = await VersionedMap.open(mapDirectory);
+    const keys = numberedKeys(900);
+    for (const key of keys) {
+      await map.set(key, randomBytes(LARGE_VALUE_BYTES));
+    }
+    const reserveFile = join(mapDirectory, "reserve");
+    await waitUntil(() => Promise.resolve(statSync(reserveFile).size > 60e6));
+
+    // Filling the disk at its full size would take too much memory.
+    resize(600);
+    exhaustDisk(foreignFile);
+    const [deletedKeys, keptKeys] = [keys.slice(0, 200), keys.slice(200)];
+    await Promise.all(deletedKeys.map((key) => map.delete(key)));
+
+    await waitUntil(async () => (await map.disk.diskUsage()) < 75e6);
+    expect(await collectKeys(map.entries())).to.have.members(keptKeys);
+  });
+
   it("does not report a batch that may be on disk as rejected", async () => {
     await using map = await VersionedMap.open(mapDirectory);
     await map.set("user1", "Jack");

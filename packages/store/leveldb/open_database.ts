@@ -9,6 +9,7 @@ import {
 import type { WitnessStorage } from "../recovery/witness.ts";
 import { inUseError, openFailedError } from "../store_error.ts";
 import { Database, type DatabaseOptions } from "./database.ts";
+import { chooseWriteBufferBytes } from "./disk_space.ts";
 import { type Level, rootCause, ROW_ENCODING } from "./level.ts";
 
 export interface OpenDatabaseOptions {
@@ -28,7 +29,8 @@ export async function openDatabase(
   if (location === undefined) {
     await removeAbandonedDirectories(tmpdir());
     const directory = await TemporaryDirectory.create(tmpdir());
-    const level = new ClassicLevel(directory.path, ROW_ENCODING);
+    const writeBufferSize = await chooseWriteBufferBytes(directory.path);
+    const level = new ClassicLevel(directory.path, { ...ROW_ENCODING, writeBufferSize });
     // Temporary data does not outlive the process, so fsync would gain nothing.
     return openOrCleanUp(level, { location: { type: "temporary", directory }, sync: false });
   }
@@ -38,10 +40,17 @@ export async function openDatabase(
   }
 
   const directory = await StoreDirectory.open(location);
-  const level = new ClassicLevel(directory.path, ROW_ENCODING);
+  const writeBufferBytes = await chooseWriteBufferBytes(directory.path);
+  const level = new ClassicLevel(directory.path, {
+    ...ROW_ENCODING,
+    writeBufferSize: writeBufferBytes,
+  });
   // A new ClassicLevel opens itself unless it is closed at once. Its files must be checked first.
   await level.close();
-  return openOrCleanUp(level, { location: { type: "directory", directory }, sync });
+  return openOrCleanUp(level, {
+    location: { type: "directory", directory, writeBufferBytes },
+    sync,
+  });
 }
 
 /** Unlike later errors, those of the first open go to the operator, so they include the path. */

@@ -11,7 +11,13 @@
 // any garbage is worth freeing, and a cheaper compaction rewrites only the tables that it affects.
 import type { Database } from "../leveldb/database.ts";
 import type { RowWrite } from "../leveldb/level.ts";
-import { counterRowWrite, decodeCounter, GARBAGE_ROW, type KeyChange, storedBytesOf } from "./row_layout.ts";
+import {
+  counterRowWrite,
+  decodeCounter,
+  GARBAGE_ROW,
+  type KeyChange,
+  storedBytesOf,
+} from "./row_layout.ts";
 
 /** Less garbage is not worth a compaction, however small the database is. */
 const MIN_GARBAGE_BYTES = 4 * 1024 * 1024;
@@ -89,15 +95,19 @@ export class CompactionScheduler {
     return writes;
   }
 
-  /** Compacts the database, unless that is already happening or is not worthwhile. */
+  /** Compacts the database if that is worthwhile, and keeps the space for it in reserve. */
   async runIfDue(): Promise<void> {
-    const isPaused = performance.now() < this.#pausedUntil || this.#database.recovery.isNeeded;
-    if (this.#isRunning || isPaused) {
+    if (this.#isRunning || this.#database.recovery.isNeeded) {
       return;
     }
 
     this.#isRunning = true;
     try {
+      await this.#database.growReserve();
+      if (performance.now() < this.#pausedUntil) {
+        return;
+      }
+
       const isDiskFull = (await this.#database.availableBytes()) === 0;
       const isIdle = performance.now() - this.#lastChangeAt >= IDLE_MS;
       const bytes = isDiskFull || isIdle ? this.#garbageBytes : this.#excessBytes;
