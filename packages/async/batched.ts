@@ -75,7 +75,7 @@ export function batched<Item, Result>(
 ): BatchQueue<Item, Result> {
   const { name = "the queue", sizeOf, maxQueuedBytes = DEFAULT_MAX_QUEUED_BYTES } = options;
   /** In order of arrival, starting with the running batch. */
-  const waiters = new Set<Waiter<Item, Result>>();
+  let waiters = new Set<Waiter<Item, Result>>();
   let queuedBytes = 0;
   let isDraining = false;
 
@@ -151,6 +151,12 @@ export function batched<Item, Result>(
       const batch = startBatch();
       if (batch.length > 0) {
         await runBatch(batch);
+      }
+
+      // V8 links each table that a long-lived set has outgrown to the next one, with its contents.
+      // Finished items would survive until a full garbage collection, so the set is replaced.
+      if (waiters.size <= MAX_BATCH_ITEMS) {
+        waiters = new Set(waiters);
       }
     }
     isDraining = false;

@@ -43,7 +43,7 @@ export class RecordCache {
   readonly #entries = new LRUCache<string, CachedEntry>({ maxSize: VALUE_CACHE_BYTES });
   /** A token for each key that is being read. A write removes it, so the read is not cached. */
   readonly #readTokens = new Map<string, object>();
-  readonly #keysBeingWritten = new Set<string>();
+  #keysBeingWritten = new Set<string>();
   readonly #setters: { [F in RecordForm]: (key: string, record: Records[F] | undefined) => void } =
     {
       header: (key, record) => {
@@ -113,7 +113,7 @@ export class RecordCache {
       this.clear();
       throw error;
     } finally {
-      this.#keysBeingWritten.clear();
+      this.#keysBeingWritten = new Set();
     }
 
     const addsKeys = changes.length <= MAX_ADDED_KEYS_PER_WRITE;
