@@ -30,7 +30,7 @@ const VALUE_BYTES = 100;
 /** Roughly the size of the version, content type and checksum that a row also holds. */
 const METADATA_BYTES = 40;
 const VALUE = "v".repeat(VALUE_BYTES);
-const MERGED_ENTRIES = 128_000;
+const MERGED_ENTRIES = 64_000;
 const ENTRIES_PER_MERGE = 32;
 const OVERWRITE_ROUND_COUNT = 3;
 const OVERWRITTEN_VALUE_BYTES = 1000;
