@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
-import type { BatchOperation } from "@dnd/api";
+import { type BatchOperation, DndError } from "@dnd/api";
 import type { Core } from "../node/core.ts";
 import { createNode } from "../node/create_node.ts";
-import { type Operation, runBatch } from "./batch.ts";
+import { type Operation, runBatch, streamBatch } from "./batch.ts";
 
 describe("runBatch", () => {
   it("keeps only the values for which there is room", async () => {
@@ -25,6 +25,56 @@ describe("runBatch", () => {
     const statuses = results.map(({ status }) => status);
     assert.deepEqual(statuses.slice(2, 5), [200, 429, 429]);
     assert.equal(loadedBytes, 17 * value.length);
+  });
+});
+
+describe("streamBatch", () => {
+  /** Streams a batch over a scripted replicator, and lists the results as they are reported. */
+  function stream(replicator: object, operations: Operation[], onResult = () => {}) {
+    const core = { replicator, settings: { maxValueBytes: 1024 * 1024 } } as Core;
+    const results: string[] = [];
+    return streamBatch(core, operations, {
+      maxReads: 1,
+      onResult(index, result) {
+        results.push(`${index}: ${result === "declined" ? result : result.status}`);
+        onResult();
+      },
+    }).then(() => results);
+  }
+
+  it("declines the read of a large value", async () => {
+    const read = async (key: string) => ({ key, value: new Uint8Array(Number(key)) });
+
+    const results = await stream({ read }, [
+      { op: "get", key: "100000" },
+      { op: "get", key: "10" },
+    ]);
+
+    assert.deepEqual(results, ["0: declined", "1: 200"]);
+  });
+
+  it("declines a read that waits behind an unavailable key", async () => {
+    let recover = () => {};
+    const read = () => new Promise<void>((resolve) => (recover = resolve));
+    const gets = ["unavailable", "other"].map((key): Operation => ({ op: "get", key }));
+
+    const results = await stream({ read }, gets, () => recover());
+
+    assert.deepEqual(results, ["1: declined", "0: 404"]);
+  });
+
+  it("does not let a write overtake one that will be retried", async () => {
+    let writeCount = 0;
+    const write = async () => {
+      writeCount++;
+      throw new DndError("too-many-requests", "Busy");
+    };
+    const operation: Operation = { op: "delete", key: "a" };
+
+    const results = await stream({ write }, [operation, operation]);
+
+    assert.deepEqual(results, ["0: 429", "1: 429"]);
+    assert.equal(writeCount, 1);
   });
 });
 
