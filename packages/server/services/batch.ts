@@ -7,9 +7,9 @@ import type {
   WriteResult,
 } from "@dnd/replication";
 import { checkKey } from "@dnd/store/replica";
-import pLimit from "p-limit";
 import type { Core } from "../node/core.ts";
 import { keyNotFoundError, toDndError } from "./errors.ts";
+import { type ReadAhead, ReadLimiter } from "./read_limiter.ts";
 import { checkValueSize } from "./validation.ts";
 
 export const MAX_OPERATIONS = 1000;
@@ -73,8 +73,8 @@ export interface OperationResult {
 
 /** The consistency levels, the signal and the memory limits of a batch. */
 export interface BatchOptions extends CoordinatorReadOptions, Pick<CoordinatorWriteOptions, "w"> {
-  /** How many values may be read at a time. Default: as many as fit into the response. */
-  maxReads?: number;
+  /** Limits the values that are loaded at a time. Default: as many as fit into the response. */
+  readAhead?: ReadAhead;
   /** Returns whether the results may keep a value of this size. Default: always. */
   tryReserve?: (bytes: number) => boolean;
 }
@@ -133,11 +133,11 @@ export async function streamBatch(
   operations: readonly Operation[],
   { onResult, ...options }: BatchOptions & { onResult: ResultListener },
 ): Promise<void> {
-  const { run, schedule, stopLimiting } = createRunner(core, options, MAX_STREAMED_VALUE_BYTES);
+  const { run, schedule, limiter } = createRunner(core, options, MAX_STREAMED_VALUE_BYTES);
   let isStalled = false;
   const stallTimer = setTimeout(() => {
     isStalled = true;
-    stopLimiting();
+    limiter.lift();
   }, STALL_MS);
 
   const runOrDecline = async (operation: Operation) => {
@@ -209,19 +209,13 @@ function isRetryable({ status, error }: OperationResult): boolean {
 function createRunner(core: Core, options: BatchOptions, maxReadBytes: number) {
   // The size of a value is unknown until it has been read, so only as many are read at a time as
   // would fit into the rest of the response.
-  const { maxReads = Infinity, tryReserve = () => true } = options;
+  const { readAhead = { spareReads: Infinity }, tryReserve = () => true } = options;
   const largestBytes = Math.min(core.settings.maxValueBytes, maxReadBytes);
   let remainingBytes = MAX_RESPONSE_BYTES;
-  const readConcurrency = () =>
-    Math.max(1, Math.min(maxReads, Math.floor(remainingBytes / largestBytes)));
-  const limitReads = pLimit(readConcurrency());
-  let isLimited = true;
+  const limiter = new ReadLimiter(readAhead, () => Math.floor(remainingBytes / largestBytes));
 
   const addToResponse = (bytes: number) => {
     remainingBytes -= bytes;
-    if (isLimited && readConcurrency() < limitReads.concurrency) {
-      limitReads.concurrency = readConcurrency();
-    }
     if (remainingBytes < 0) {
       const message = `The batch response would exceed ${MAX_RESPONSE_BYTES} bytes: read this key separately`;
       throw new DndError("body-too-large", message);
@@ -267,12 +261,8 @@ function createRunner(core: Core, options: BatchOptions, maxReadBytes: number) {
     run,
     /** Calls `start` once the operation may load a value. */
     schedule: <T>(operation: Operation, start: () => Promise<T>): Promise<T> =>
-      readsValue(operation) ? limitReads(start) : start(),
-    /** Starts everything that is waiting, which must then not load a value. */
-    stopLimiting: () => {
-      isLimited = false;
-      limitReads.concurrency = Infinity;
-    },
+      readsValue(operation) ? limiter.run(start) : start(),
+    limiter,
   };
 }
 
@@ -283,17 +273,6 @@ function isCancelled(signal: AbortSignal | undefined): boolean {
 /** Estimates the memory that a batch needs apart from the values that it reads, in bytes. */
 export function batchWorkingBytes(operations: readonly OperationKind[]): number {
   return operations.length * OPERATION_WORKING_BYTES;
-}
-
-/** Returns how many values a batch could read at a time. */
-export function maxConcurrentReads(
-  { settings }: Core,
-  operations: readonly OperationKind[],
-  { isStreamed }: { isStreamed: boolean },
-): number {
-  const largestBytes = isStreamed ? MAX_STREAMED_VALUE_BYTES : settings.maxValueBytes;
-  const fitting = Math.floor(MAX_RESPONSE_BYTES / largestBytes);
-  return Math.max(1, Math.min(operations.filter(readsValue).length, fitting));
 }
 
 /** Whether an operation loads the stored value. A plain put or delete needs only its version. */

@@ -20,7 +20,10 @@ describe("runBatch", () => {
     const gets = Array.from({ length: 50 }, (_, key): Operation => ({ op: "get", key: `${key}` }));
 
     let room = 3;
-    const results = await runBatch(core, gets, { maxReads: 1, tryReserve: () => room-- > 0 });
+    const results = await runBatch(core, gets, {
+      readAhead: { spareReads: 0 },
+      tryReserve: () => room-- > 0,
+    });
 
     const statuses = results.map(({ status }) => status);
     assert.deepEqual(statuses.slice(2, 5), [200, 429, 429]);
@@ -34,7 +37,7 @@ describe("streamBatch", () => {
     const core = { replicator, settings: { maxValueBytes: 1024 * 1024 } } as Core;
     const results: string[] = [];
     return streamBatch(core, operations, {
-      maxReads: 1,
+      readAhead: { spareReads: 0 },
       onResult(index, result) {
         results.push(`${index}: ${result === "declined" ? result : result.status}`);
         onResult();

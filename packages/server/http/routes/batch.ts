@@ -18,7 +18,6 @@ import {
   MAX_OPERATIONS,
   type Operation,
   type OperationResult,
-  maxConcurrentReads,
   type ResultListener,
   runBatch,
   streamBatch,
@@ -49,11 +48,11 @@ const NDJSON = "application/x-ndjson";
 
 const MAX_BODY_BYTES = 16 * 1024 * 1024;
 
-/**
- * Like any request, a batch may read one value at a time. All batches share this much for reading
- * more. None waits for it, so batches that a replica holds up can only make the others narrower.
- */
+/** All batches that are not streamed share this much for loading more than one value each. */
 const READ_AHEAD_BYTES = 64 * 1024 * 1024;
+
+/** Streamed batches stand in for single requests, of which this many may each load a value. */
+const STREAMED_READ_AHEAD = 128;
 
 /** A streamed response is serialized in chunks of about this many characters. */
 const CHUNK_LENGTH = 64 * 1024;
@@ -140,7 +139,10 @@ const resultSchema = z.toZod<WireResult>()(
 );
 
 export function batchRoute({ core, access }: ApiContext): Route {
-  let spareReads = Math.floor(READ_AHEAD_BYTES / core.settings.maxValueBytes);
+  const bufferedReadAhead = {
+    spareReads: Math.floor(READ_AHEAD_BYTES / core.settings.maxValueBytes),
+  };
+  const streamedReadAhead = { spareReads: STREAMED_READ_AHEAD };
 
   return defineRoute({
     method: "post",
@@ -183,14 +185,12 @@ export function batchRoute({ core, access }: ApiContext): Route {
       const operations = ops.map((op, index) => toOperation(core, op, sourceTexts?.get(index)));
       const isStreamed = ctx.get("accept") === NDJSON;
 
-      const withinLimits = <T>(run: (options: BatchOptions) => Promise<T>): Promise<T> => {
-        const extraReads = Math.min(maxConcurrentReads(core, ops, { isStreamed }) - 1, spareReads);
-        spareReads -= extraReads;
-        return withDeadline(
-          (signal) => run({ w: query.w, r: query.r, maxReads: 1 + extraReads, tryReserve, signal }),
-          { timeoutMs: query.timeout, signal: ctx.state.revocation.signal },
-        ).finally(() => (spareReads += extraReads));
-      };
+      const readAhead = isStreamed ? streamedReadAhead : bufferedReadAhead;
+      const withinLimits = <T>(run: (options: BatchOptions) => Promise<T>): Promise<T> =>
+        withDeadline((signal) => run({ w: query.w, r: query.r, readAhead, tryReserve, signal }), {
+          timeoutMs: query.timeout,
+          signal: ctx.state.revocation.signal,
+        });
 
       if (isStreamed) {
         // The second header stops nginx from holding results back.
