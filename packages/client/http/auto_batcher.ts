@@ -9,9 +9,10 @@
 // Each key has a queue, in which a call keeps its place until it settles, even between attempts.
 // Adjacent writes may share a batch, because the node runs them in order and stops at one that has
 // to be retried. Adjacent reads never wait for each other.
-import { DndError, type StreamedResult } from "@dnd/api";
+import { DndError, isJsonType, type StreamedResult, type WireResult } from "@dnd/api";
 import { Deadline } from "@dnd/async";
 import { consistencyQuery } from "./consistency.ts";
+import { decodeJson } from "./decode.ts";
 import type { HttpResponse } from "./http_client.ts";
 import { type KeyCall, sendAlone } from "./key_call.ts";
 import { withQuery } from "./paths.ts";
@@ -189,7 +190,7 @@ export class AutoBatcher {
         }
       });
       if (unanswered.size > 0) {
-        throw new Error("the response ended without a result for every operation");
+        throw new DndError("invalid-response", "Invalid response: the batch lacks some results");
       }
     } catch (error) {
       // After an abort, each member fails by its own deadline, which has the precise reason.
@@ -224,9 +225,10 @@ export class AutoBatcher {
       return;
     }
 
-    const error = errorFor(member.queued.call.request, cause);
+    const { request } = member.queued.call;
+    const error = errorFor(request, cause);
     const isRefused = error.status < 500 && error.status !== 429;
-    const hadNoEffect = error.outcome === undefined || error.outcome === "not-applied";
+    const hadNoEffect = request.isWrite !== true || error.outcome === "not-applied";
     if (isRefused && hadNoEffect) {
       this.#resendAlone(member);
     } else {
@@ -287,6 +289,14 @@ async function readResults(
   response: HttpResponse,
   onResult: (result: StreamedResult) => void,
 ): Promise<void> {
+  // A gateway that replaces the Accept header gets all results in one document.
+  if (isJsonType(response.headers.get("content-type") ?? "")) {
+    const body = await response.bytes();
+    const { results } = decodeJson<{ results: WireResult[] }>({ headers: response.headers, body });
+    results.forEach((result, index) => onResult({ ...result, index }));
+    return;
+  }
+
   const decoder = new TextDecoder();
   let partialLine = "";
 
@@ -294,7 +304,16 @@ async function readResults(
     const lines = (partialLine + decoder.decode(chunk, { stream: true })).split("\n");
     partialLine = lines.pop() ?? "";
     for (const line of lines) {
-      onResult(JSON.parse(line) as StreamedResult);
+      onResult(parseResult(line));
     }
+  }
+}
+
+function parseResult(line: string): StreamedResult {
+  try {
+    return JSON.parse(line) as StreamedResult;
+  } catch (cause) {
+    const message = "Invalid response: a result is not JSON. Check that the URL is a dnd node's";
+    throw new DndError("invalid-response", message, { cause });
   }
 }

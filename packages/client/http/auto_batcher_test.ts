@@ -3,7 +3,13 @@ import { json } from "node:stream/consumers";
 import { setImmediate } from "node:timers/promises";
 import type { WireOperation, WireResult } from "@dnd/api";
 import { expect } from "chai";
-import { rejectionOf, ScriptedNode, sendProblem, useScriptedNode } from "../_test_utils.ts";
+import {
+  rejectionOf,
+  ScriptedNode,
+  sendJson,
+  sendProblem,
+  useScriptedNode,
+} from "../_test_utils.ts";
 import { createClient } from "../create_client.ts";
 
 const WRITTEN: WireResult = { status: 200, etag: '"1"' };
@@ -178,6 +184,25 @@ describe("AutoBatcher", () => {
     await calls;
 
     expect(node.requests).to.deep.equal(["POST /batch", "PUT /kv/a", "DELETE /kv/a"]);
+  });
+
+  it("accepts the results in one document", async () => {
+    const { node, client } = fixture;
+    const calls = Promise.all([client.put("a", 1), client.put("b", 1)]);
+
+    sendJson((await nextBatch(node)).response, { results: [WRITTEN, WRITTEN] });
+
+    expect(await calls).to.have.length(2);
+  });
+
+  it("does not resend a write whose result is missing", async () => {
+    const { node, client } = fixture;
+    const calls = [client.put("a", 1), client.put("b", 1)].map(rejectionOf);
+
+    (await nextBatch(node)).response.end("<h1>Hello</h1>");
+
+    expect(await calls[0]).to.include({ code: "invalid-response", outcome: "unknown" });
+    expect(node.requests).to.have.length(1);
   });
 
   it("holds a call back while an earlier write of its key is pending", async () => {

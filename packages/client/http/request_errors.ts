@@ -102,7 +102,7 @@ export function resultError(result: WireResult, headers: HttpResponse["headers"]
 /** Copies the error of a whole batch for one of its calls. A read has no outcome. */
 export function errorFor({ isWrite }: ApiRequest, error: DndError): DndError {
   const { code, message, status, requestId, retryAfterMs } = error;
-  const outcome = isWrite === true ? error.outcome : undefined;
+  const outcome = isWrite === true ? (error.outcome ?? "unknown") : undefined;
   return new DndError(code, message, { status, outcome, requestId, retryAfterMs });
 }
 
