@@ -207,7 +207,10 @@ export class AutoBatcher {
     const { call } = member.queued;
     try {
       if ("declined" in result) {
-        this.#resendAlone(member);
+        // A write behind another one has to wait anyway, and a hot key needs batches the most.
+        const [first] = this.#queues.get(call.key) ?? [];
+        const isWaiting = call.request.isWrite === true && first !== member.queued;
+        this.#resend(member, { alone: !isWaiting });
       } else if (result.code === undefined) {
         member.resolve(call.decodeResult(result));
       } else {
@@ -230,18 +233,21 @@ export class AutoBatcher {
     const isRefused = error.status < 500 && error.status !== 429;
     const hadNoEffect = request.isWrite !== true || error.outcome === "not-applied";
     if (isRefused && hadNoEffect) {
-      this.#resendAlone(member);
+      this.#resend(member, { alone: true });
     } else {
       member.reject(error);
     }
   }
 
-  #resendAlone(member: PendingAttempt): void {
+  #resend(member: PendingAttempt, { alone }: { alone: boolean }): void {
     // A read may have timed out and begun another attempt in the meantime.
-    if (!member.attempt.deadline.hasExpired) {
-      member.queued.group = undefined;
-      this.#enqueue(member);
+    if (member.attempt.deadline.hasExpired) {
+      return;
     }
+    if (alone) {
+      member.queued.group = undefined;
+    }
+    this.#enqueue(member);
   }
 }
 

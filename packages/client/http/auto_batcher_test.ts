@@ -176,6 +176,19 @@ describe("AutoBatcher", () => {
     expect(node.requests).to.deep.equal(["POST /batch", "GET /kv/large"]);
   });
 
+  it("batches declined writes again if they wait behind another one", async () => {
+    const { node, client } = fixture;
+    const calls = Promise.all([1, 2, 3].map((value) => client.put("a", value)));
+
+    const batch = await nextBatch(node);
+    const retry = nextBatch(node);
+    [0, 1, 2].forEach((index) => batch.answer(index, { declined: true }));
+    (await retry).answerAll(WRITTEN);
+    await calls;
+
+    expect(node.requests).to.deep.equal(["POST /batch", "PUT /kv/a", "POST /batch"]);
+  });
+
   it("sends each call alone if the batch is refused", async () => {
     const { node, client } = fixture;
     const calls = Promise.all([client.put("a", 1), client.delete("a")]);
