@@ -46,8 +46,8 @@ interface QueuedCall {
 interface PendingAttempt {
   queued: QueuedCall;
   attempt: Attempt;
-  resolve(result: unknown): void;
-  reject(error: unknown): void;
+  resolve: (result: unknown) => void;
+  reject: (error: unknown) => void;
 }
 
 interface Batch {
@@ -74,11 +74,12 @@ export class AutoBatcher {
     this.#queues.set(key, queue.add(queued));
 
     try {
-      return (await this.#transport.retry(call.request, (attempt) => {
+      const result = await this.#transport.retry<unknown>(call.request, (attempt) => {
         return new Promise((resolve, reject) =>
           this.#enqueue({ queued, attempt, resolve, reject }),
         );
-      })) as T;
+      });
+      return result as T;
     } finally {
       queued.leaveBatch?.();
       queue.delete(queued);

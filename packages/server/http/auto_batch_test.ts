@@ -43,7 +43,7 @@ const KEY_SUFFIXES = ["a", "a", "b", "/../c", "?%2F é//", "\uD800", "k".repeat(
 /** Reduces a result or an error to what two runs on different keys have in common. */
 async function observe(call: Promise<unknown>): Promise<unknown> {
   try {
-    const fields = Object.entries((await call) ?? {});
+    const fields = Object.entries({ ...((await call) as Record<string, unknown> | undefined) });
     const varying = ["key", "version", "modifiedAt", "expiresAt"];
     return fields.map(([name, value]) => [name, varying.includes(name) ? typeof value : value]);
   } catch (error) {

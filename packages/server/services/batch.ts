@@ -9,6 +9,7 @@ import type {
 import { checkKey } from "@dnd/store/replica";
 import type { Core } from "../node/core.ts";
 import { keyNotFoundError, toDndError } from "./errors.ts";
+import { asBuffer } from "./item.ts";
 import { type ReadAhead, ReadLimiter } from "./read_limiter.ts";
 import { checkValueSize } from "./validation.ts";
 
@@ -79,8 +80,10 @@ export interface BatchOptions extends CoordinatorReadOptions, Pick<CoordinatorWr
   tryReserve?: (bytes: number) => boolean;
 }
 
+type StreamResult = OperationResult | "declined";
+
 /** Receives the result of the operation at `index`, or learns that it was declined. */
-export type ResultListener = (index: number, result: OperationResult | "declined") => void;
+export type ResultListener = (index: number, result: StreamResult) => void;
 
 /**
  * Runs operations concurrently, so that their writes share disk flushes. Operations on the same key
@@ -126,7 +129,8 @@ export async function runBatch(
  *   that wait for their turn to read while the batch is stalled.
  * - An operation that is declined, or that may be retried, passes its result on to the later ones
  *   on its key. They do not run, so the caller can send them all again in order.
- * - Adjacent gets or increments of one key start together, so that a hot key takes few rounds.
+ * - Adjacent gets, or equal increments, of one key run together, so that a hot key takes few
+ *   rounds. They are interchangeable, so handing out their results in order hides the overlap.
  */
 export async function streamBatch(
   core: Core,
@@ -151,18 +155,18 @@ export async function streamBatch(
 
   let startedCount = 0;
   const runKey = async (steps: Step[]) => {
-    let blocker: OperationResult | "declined" | undefined;
-    for (const step of steps) {
-      const inherited = blocker;
-      const running = step.map(async ([index, operation]) => {
-        const result = inherited ?? (await schedule(operation, () => runOrDecline(operation)));
-        if (result === "declined" || (operation.op !== "get" && isRetryable(result))) {
-          blocker = result;
-        }
-        onResult(index, result);
-      });
-      startedCount += step.length;
-      await Promise.all(running);
+    let blocker: StreamResult | undefined;
+
+    for (const { operation, indexes } of steps) {
+      const start = async () => blocker ?? schedule(operation, () => runOrDecline(operation));
+      startedCount += indexes.length;
+      const results = await Promise.all(indexes.map(start));
+      if (operation.op === "increment") {
+        results.sort((a, b) => compareIncrements(a, b, operation));
+      }
+
+      results.forEach((result, position) => onResult(indexes[position] as number, result));
+      blocker = results.find(mustBeResent);
     }
   };
 
@@ -177,27 +181,61 @@ export async function streamBatch(
   await Promise.all(keys).finally(() => clearTimeout(stallTimer));
 }
 
-/** Operations on one key that start together, each with its index in the batch. */
-type Step = [index: number, operation: Operation][];
+/** An operation, and the indexes of its adjacent repetitions on its key, which run together. */
+interface Step {
+  operation: Operation;
+  indexes: number[];
+}
 
 function stepsByKey(operations: readonly Operation[]): Iterable<Step[]> {
   const stepsOfKeys = new Map<string, Step[]>();
-  for (const entry of operations.entries()) {
-    const [, { op, key }] = entry;
-    const steps = stepsOfKeys.get(key) ?? [];
-    stepsOfKeys.set(key, steps);
+  for (const [index, operation] of operations.entries()) {
+    const steps = stepsOfKeys.get(operation.key) ?? [];
+    stepsOfKeys.set(operation.key, steps);
 
     const lastStep = steps.at(-1);
-    if ((op === "get" || op === "increment") && lastStep?.[0]?.[1].op === op) {
-      lastStep.push(entry);
+    if (lastStep !== undefined && areInterchangeable(lastStep.operation, operation)) {
+      lastStep.indexes.push(index);
     } else {
-      steps.push([entry]);
+      steps.push({ operation, indexes: [index] });
     }
   }
   return stepsOfKeys.values();
 }
 
-function isRetryable({ status, error }: OperationResult): boolean {
+function areInterchangeable(a: Operation, b: Operation): boolean {
+  if (a.op === "increment" && b.op === "increment") {
+    return a.by === b.by && a.ttlMs === b.ttlMs;
+  }
+  return a.op === "get" && b.op === "get";
+}
+
+/** Orders the results of equal increments as if they had run in turn, with the failures last. */
+function compareIncrements(
+  a: StreamResult,
+  b: StreamResult,
+  { by = 1 }: IncrementOperation,
+): number {
+  const [first, second] = [countOf(a), countOf(b)];
+  if (first !== undefined && second !== undefined) {
+    return (first - second) * Math.sign(by);
+  }
+
+  const rank = (result: StreamResult, count?: number) =>
+    Number(count === undefined) + Number(mustBeResent(result));
+  return rank(a, first) - rank(b, second);
+}
+
+function countOf(result: StreamResult): number | undefined {
+  const value = result === "declined" ? undefined : result.write?.entry.value;
+  return value && Number(asBuffer(value).toString());
+}
+
+function mustBeResent(result: StreamResult): boolean {
+  if (result === "declined") {
+    return true;
+  }
+  const { status, error } = result;
   return (status === 429 || status >= 500) && error?.outcome === "not-applied";
 }
 

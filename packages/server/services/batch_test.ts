@@ -66,6 +66,28 @@ describe("streamBatch", () => {
     assert.deepEqual(results, ["1: declined", "0: 404"]);
   });
 
+  it("hands out the results of equal increments in order", async () => {
+    const counts = [undefined, 2, 1];
+    const increment = async () => {
+      const count = counts.shift();
+      if (count === undefined) {
+        throw new DndError("too-many-requests", "Busy");
+      }
+      return { entry: { value: Buffer.from(`${count}`) } };
+    };
+    const core = { replicator: { increment }, settings: { maxValueBytes: 1 } } as unknown as Core;
+    const operation: Operation = { op: "increment", key: "a" };
+    const values: unknown[] = [];
+
+    await streamBatch(core, [operation, operation, operation], {
+      onResult(index, result) {
+        values[index] = result === "declined" ? result : result.write?.entry.value?.toString();
+      },
+    });
+
+    assert.deepEqual(values, ["1", "2", undefined]);
+  });
+
   it("does not let a write overtake one that will be retried", async () => {
     let writeCount = 0;
     const write = async () => {

@@ -159,8 +159,7 @@ export function batchRoute({ core, access }: ApiContext): Route {
       "line with the `index` of its operation. An operation that would delay others or be " +
       "delayed by them, such as a `get` of more than 64 KiB, then gets `declined: true` and " +
       "should be sent separately. If an operation is declined, or a write is `not-applied` with " +
-      "status 429 or 5xx, later operations on its key get the same result without running. " +
-      "Adjacent gets or increments of one key start together.",
+      "status 429 or 5xx, later operations on its key get the same result without running.",
     role: "read",
     cost: { bytes: ({ body }) => batchWorkingBytes(body.ops) },
     maxBodyBytes: MAX_BODY_BYTES,
