@@ -1,5 +1,6 @@
 import { DndError } from "@dnd/api";
 import { MAX_QUEUED_ITEMS, sleep } from "@dnd/async";
+import { PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import {
@@ -135,6 +136,14 @@ describe("Hinted handoff", () => {
   beforeEach(async () => {
     cluster = new LiveCluster();
     [absent, ...others] = (await cluster.addBalanced(4)) as [LiveNode, ...LiveNode[]];
+
+    // An empty partition would be fetched whole, which needs neither hints nor a comparison.
+    const keyByPartition = new Map<number, string>();
+    for (let index = 0; keyByPartition.size < PARTITION_COUNT; index++) {
+      keyByPartition.set(partitionOf(`old/${index}`), `old/${index}`);
+    }
+    const entries = [...keyByPartition.values()].map((key) => textEntry(key, "old"));
+    await Promise.all(entries.map((entry) => absent.replicator.write(entry, { w: "all" })));
   });
   afterEach(() => cluster[Symbol.asyncDispose]());
 
@@ -185,6 +194,7 @@ describe("Hinted handoff", () => {
   });
 
   it("leaves the repair to anti-entropy if the hints are lost in a restart @slow", async () => {
+    const sizeBefore = absent.map.size;
     await cluster.stop(absent);
     await writeInEveryWay();
     for (const node of others) {
@@ -194,6 +204,6 @@ describe("Hinted handoff", () => {
 
     cluster.start(absent);
     await cluster.untilBalanced();
-    expect(absent.map.size).to.be.above(0);
+    expect(absent.map.size).to.be.above(sizeBefore);
   });
 });

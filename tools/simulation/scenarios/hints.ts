@@ -1,11 +1,12 @@
 // Hinted handoff. These scenarios test the folder hints/ of @dnd/replication.
+import { PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { MINUTE_MS, SECOND_MS, sleep, waitUntil } from "../virtual_time.ts";
 import { assertStored } from "./assertions.ts";
 import { KEY, put, rankNodes, VALUE } from "./fixtures.ts";
-import type { Scenario } from "./scenario.ts";
+import type { Nodes, Scenario } from "./scenario.ts";
 
 const REPLICATION_FACTOR = 3;
 
@@ -19,6 +20,7 @@ export const HINT_SCENARIOS: readonly Scenario[] = [
     size: 4,
     replicationFactor: REPLICATION_FACTOR,
     async run(cluster, [absent, first, second, third]) {
+      await fillAllPartitions(cluster);
       absent.crash();
       await sleep(DETECTION_MS);
       const expected = await writeInEveryWay(cluster, absent, [first, second, third]);
@@ -42,6 +44,7 @@ export const HINT_SCENARIOS: readonly Scenario[] = [
     title: "repairs a replica whose RPCs were blocked from hints, without a scan",
     size: 3,
     async run(cluster, [blocked, coordinator]) {
+      await fillAllPartitions(cluster);
       cluster.network.shouldDrop = ({ from, to }) => from === blocked.id || to === blocked.id;
       await put(coordinator, { key: KEY, w: "quorum" });
       await coordinator.replicator.increment({ key: "counter", by: 1 }, { w: "quorum" });
@@ -59,6 +62,7 @@ export const HINT_SCENARIOS: readonly Scenario[] = [
     title: "lets a replica catch up although a coordinator cannot deliver its hints",
     size: 3,
     async run(cluster, [absent, coordinator]) {
+      await fillAllPartitions(cluster);
       await absent.stop();
       await sleep(DETECTION_MS);
       await put(coordinator, { key: KEY, w: "quorum" });
@@ -78,6 +82,17 @@ export const HINT_SCENARIOS: readonly Scenario[] = [
     },
   },
 ];
+
+/** Anti-entropy fetches an empty partition whole, and does not wait for hints to do so. */
+async function fillAllPartitions(cluster: SimulatedCluster): Promise<void> {
+  const keyByPartition = new Map<number, string>();
+  for (let index = 0; keyByPartition.size < PARTITION_COUNT; index++) {
+    keyByPartition.set(partitionOf(`old/${index}`), `old/${index}`);
+  }
+
+  const [coordinator] = cluster.nodes as Nodes;
+  await Promise.all([...keyByPartition.values()].map((key) => put(coordinator, { key, w: "all" })));
+}
 
 /** Makes each kind of write through each coordinator, to keys that `replica` should have. */
 async function writeInEveryWay(

@@ -67,7 +67,7 @@ export class Stage extends History {
 
   /** Keeps entries and registers where they are, until the returned function is called. */
   holdAntiEntropy(): () => void {
-    return this.cluster.network.hold(({ name }) => name === "GetDigests");
+    return this.cluster.network.hold(({ name }) => name === "GetDigests" || name === "Repair");
   }
 
   /** Starts an operation, and lets it get as far as it can. */

@@ -14,6 +14,7 @@ import {
   SECOND_MS,
   skipTime,
   sleep,
+  waitUntil,
 } from "../virtual_time.ts";
 import { KEY, keyWithPrimary, put, rankNodes } from "./fixtures.ts";
 import {
@@ -116,7 +117,8 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
         const finishSync = async () => {
           await sleep(STEP_MS);
           resumeSync();
-          await sleep(SECOND_MS);
+          const isInSync = () => damaged.replicator.partitionsBehind === 0;
+          await waitUntil(isInSync, { timeoutMs: 3 * SECOND_MS, intervalMs: 10 });
           resumeVote();
         };
         await Promise.all([stage.expect(coordinator, INCREMENT, 2), finishSync()]);
