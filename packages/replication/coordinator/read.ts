@@ -142,8 +142,8 @@ export async function queryOne<F extends RecordForm>(
     placement.routingTable.replicasOf(partition).length > 1;
 
   if (local !== undefined && (!isUnverified || options.isBestEffort === true)) {
-    // A stale replica cannot confirm that a key is absent.
-    responses.push({ record: local.record, isInSync: isCaughtUp() });
+    // A replica that was stale when it was read cannot confirm that a key is absent.
+    responses.push({ record: local.record, isInSync: wasCaughtUp && isCaughtUp() });
   }
   return { record: newestRecord(responses), isInSync: countInSync(responses) > 0 };
 }

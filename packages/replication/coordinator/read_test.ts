@@ -1,3 +1,4 @@
+import { sleep } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import { blackhole, briefly, failureOf, patiently, StaticCluster, textOf } from "../_test_utils.ts";
@@ -29,6 +30,20 @@ describe("read", () => {
       cluster.stop(roles.third);
 
       expect(textOf(await read(second, "k", patiently()))).to.equal("new");
+    });
+
+    it("does not confirm an absence with a local read from before it caught up", async () => {
+      const { first, second } = roles;
+      const entry = await first.map.set("k", "value");
+      second.placement.transition("markStale", [partitionOf("k")]);
+      cluster.network.intercept = async () => {
+        await sleep(10);
+        await second.map.merge([entry]);
+        second.placement.transition("catchUp", [partitionOf("k")]);
+        await blackhole();
+      };
+
+      expect(await failureOf(read(second, "k", patiently()))).to.include({ code: "not-ready" });
     });
 
     it("hedges to the other replicas if the preferred one does not respond", async () => {
