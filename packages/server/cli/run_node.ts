@@ -15,9 +15,9 @@ const DUPLICATE_SIGNAL_WINDOW_MS = 1000;
 /**
  * The process exits after this long even if the node has not finished shutting down. It must exceed
  * the sum of the steps' own limits: 10.5 s to finish HTTP requests, 4 s to withdraw from
- * partitions, and up to 2.5 s to announce the shutdown.
+ * partitions, 2 s to deliver hints, and up to 2.5 s to announce the shutdown.
  */
-const SHUTDOWN_TIMEOUT_MS = 18_000;
+const SHUTDOWN_TIMEOUT_MS = 19_500;
 
 /** Runs a node until it is stopped by a signal or decommissioned, then exits the process. */
 export async function runNode(settings: NodeSettings): Promise<void> {
