@@ -5,8 +5,6 @@ import { type ChannelOptions, PeerChannel } from "./peer_channel.ts";
 export class RpcClient {
   readonly #options: ChannelOptions;
   readonly #channels = new Map<string, PeerChannel>();
-  /** Saves building the key for every request. */
-  #channelByPeer = new WeakMap<Peer, PeerChannel>();
   #isClosed = false;
 
   constructor(options: ChannelOptions) {
@@ -18,7 +16,7 @@ export class RpcClient {
   }
 
   to(peer: Peer): PeerChannel {
-    let channel = this.#channelByPeer.get(peer) ?? this.#channels.get(channelKey(peer));
+    let channel = this.#channels.get(channelKey(peer));
     if (channel === undefined) {
       channel = new PeerChannel(peer, this.#options);
       this.#channels.set(channelKey(peer), channel);
@@ -26,7 +24,6 @@ export class RpcClient {
         channel.close();
       }
     }
-    this.#channelByPeer.set(peer, channel);
     return channel;
   }
 
@@ -42,7 +39,6 @@ export class RpcClient {
 
   /** Updates the channels, and closes those of members that were removed or have moved. */
   membersChanged(): void {
-    this.#channelByPeer = new WeakMap();
     const peers = new Map(this.#options.placement.peers.map((peer) => [channelKey(peer), peer]));
     for (const [key, channel] of this.#channels) {
       if (!peers.has(key)) {

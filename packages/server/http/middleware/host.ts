@@ -48,16 +48,8 @@ export function checkHost({ serverAddress, advertise = "", allowHost }: NodeSett
     );
   }
 
-  // Nearly all requests repeat the header of the one before.
-  let lastAllowedHost: string | undefined;
-
   return (ctx, next) => {
-    const { host = "" } = ctx.req.headers;
-    if (host === lastAllowedHost) {
-      return next();
-    }
-
-    const hostname = parseHostname(host);
+    const hostname = parseHostname(ctx.get("host"));
     if (hostname === undefined) {
       throw new DndError("host-not-allowed", "The Host header is missing or malformed");
     }
@@ -65,7 +57,6 @@ export function checkHost({ serverAddress, advertise = "", allowHost }: NodeSett
       const message = `The host "${hostname}" is not allowed; add it to --allow-host (allowHost)`;
       throw new DndError("host-not-allowed", message);
     }
-    lastAllowedHost = host;
     return next();
   };
 }
