@@ -1,0 +1,45 @@
+import { createEntry } from "@dnd/store/replica";
+import { expect } from "chai";
+import { SimulatedCluster } from "../cluster/cluster.ts";
+import type { SimulatedNode } from "../cluster/node.ts";
+import { KEY, textEntry } from "../scenarios/fixtures.ts";
+import { DAY_MS, inVirtualTime, SECOND_MS, sleep } from "../virtual_time.ts";
+import { Checker } from "./checker.ts";
+
+describe("Checker, after an isolated node has dated a delete eight days back", () => {
+  /** Resolves to the message of the violation, if the checker finds one. */
+  function verify(injectFault?: (other: SimulatedNode) => Promise<void>) {
+    return inVirtualTime(1, async () => {
+      const cluster = new SimulatedCluster({ size: 3, replicationFactor: 3 });
+      const [slow, other] = cluster.nodes as [SimulatedNode, SimulatedNode];
+      await cluster.startAll();
+      await sleep(15 * SECOND_MS);
+
+      cluster.network.isolate([slow]);
+      await slow.stop();
+      slow.clockOffsetMs = -8 * DAY_MS;
+      await slow.start();
+      await slow.map.delete(KEY);
+      await injectFault?.(other);
+      slow.clockOffsetMs = 0;
+      cluster.network.heal();
+
+      const violation = await new Checker(cluster).verify().catch((error: Error) => error.message);
+      await cluster.close();
+      return violation;
+    });
+  }
+
+  it("accepts that only this node keeps the tombstone until it may purge it", async () => {
+    expect(await verify()).to.equal(undefined);
+  });
+
+  it("reports a replica that keeps the deleted value", async () => {
+    const violation = await verify(async ({ map }) => {
+      await map.merge([createEntry(textEntry(KEY), Date.now() - 9 * DAY_MS)]);
+      map.merge = async () => [];
+    });
+
+    expect(violation).to.match(/did not converge/);
+  });
+});
