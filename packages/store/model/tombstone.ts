@@ -28,7 +28,8 @@ export function applyExpiry<T extends Entry | EntryHeader>(record: T, now: numbe
 /**
  * Like `applyExpiry`, for a write that depends on the record. Overwriting a value as expired cannot
  * be undone, so this goes by the confirmed time. A value that was written after that time got its
- * TTL from an unconfirmed one, and is judged by the same.
+ * TTL from an unconfirmed one, and is judged by the same. So is every value until the first
+ * confirmation, or nothing would expire for the updates of a node that has restarted alone.
  */
 export function stateForUpdate<T extends Entry | EntryHeader>(
   record: T | undefined,
