@@ -132,8 +132,19 @@ export class HintDelivery {
     return now - wait.lastProgressAt < MAX_STALL_MS && now - wait.startedAt < MAX_WAIT_MS;
   }
 
+  /** Ends when no hints are left, or at the first failure. A later call of `start` retries. */
   async #deliver(peer: Peer): Promise<void> {
-    await Promise.all(Array.from({ length: CONCURRENCY }, () => this.#deliverBatches(peer)));
+    const deliverBatches = async () => {
+      let isAccepted = true;
+      while (isAccepted && this.#context.hints.has(peer.id) && !this.#shutdown.signal.aborted) {
+        isAccepted = await this.#deliverBatch(peer, MAX_MESSAGE_ENTRIES);
+      }
+    };
+
+    // A peer with a full disk fails every attempt, so the first batch is a single entry.
+    if (await this.#deliverBatch(peer, 1)) {
+      await Promise.all(Array.from({ length: CONCURRENCY }, deliverBatches));
+    }
 
     this.#deliveries.delete(peer.id);
     if (!this.#context.hints.has(peer.id)) {
@@ -141,26 +152,25 @@ export class HintDelivery {
     }
   }
 
-  /** Ends when no hints are left, or at the first failure. A later call of `start` retries. */
-  async #deliverBatches(peer: Peer): Promise<void> {
+  /** Delivers up to `limit` hints, and returns whether that has succeeded. */
+  async #deliverBatch(peer: Peer, limit: number): Promise<boolean> {
     const { hints, events } = this.#context;
 
-    while (hints.has(peer.id) && !this.#shutdown.signal.aborted) {
-      // The hints are removed first, so that a write that is missed meanwhile leaves a new one.
-      const keys = hints.take(peer.id, MAX_MESSAGE_ENTRIES);
-      try {
-        for (const [source, group] of this.#groupBySource(peer, keys)) {
-          await this.#sendEntries(peer, source, group);
-        }
-      } catch (error) {
-        if (hasCode(error, "internal", "invalid-request")) {
-          // These entries may never be accepted, and must not hold up the others.
-          events.emit("hints", { result: "dropped", count: keys.length });
-        } else {
-          keys.forEach((key) => hints.add(peer.id, key));
-        }
-        return;
+    // The hints are removed first, so that a write that is missed meanwhile leaves a new one.
+    const keys = hints.take(peer.id, limit);
+    try {
+      for (const [source, group] of this.#groupBySource(peer, keys)) {
+        await this.#sendEntries(peer, source, group);
       }
+      return true;
+    } catch (error) {
+      if (hasCode(error, "invalid-request")) {
+        // These entries will never be accepted, and must not hold up the others.
+        events.emit("hints", { result: "dropped", count: keys.length });
+      } else {
+        keys.forEach((key) => hints.add(peer.id, key));
+      }
+      return false;
     }
   }
 

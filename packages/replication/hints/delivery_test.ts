@@ -105,6 +105,31 @@ describe("HintDelivery", () => {
     expect(target.map.get(KEY)).to.equal("missed");
   });
 
+  it("keeps the hints for a peer with a full disk, and retries with one entry", async () => {
+    const keys = Array.from({ length: 20 }, (_, index) => `key${index}`);
+    for (const key of keys) {
+      await write(coordinator, textEntry(key, "missed"), { w: "all", ...patiently() });
+      coordinator.hints.add(target.id, key);
+    }
+    const hintCount = coordinator.hints.size;
+
+    const sizesInFlight: number[] = [];
+    cluster.network.intercept = ({ name }) => {
+      if (name === "Repair") {
+        sizesInFlight.push(hintCount - coordinator.hints.size);
+        // The peer protocol has no code for a full disk.
+        throw new DndError("internal", "The disk is full");
+      }
+    };
+    await coordinator.hintDelivery.flush();
+    expect(coordinator.hints.size).to.equal(hintCount);
+    expect(sizesInFlight).to.deep.equal([1]);
+
+    cluster.network.intercept = () => {};
+    await coordinator.hintDelivery.flush();
+    expect(coordinator.hints.size).to.equal(0);
+  });
+
   it("drops the hints whose entries the peer rejects", async () => {
     await missWrite(coordinator);
     failRepairs(new DndError("invalid-request", "Invalid"));

@@ -14,9 +14,6 @@ const CHUNK_BYTES = RESERVE_BYTES / 2;
 /** A line of the `leveldb.sstables` property: ` 17:2048['first' @ 5 : 1 .. 'last' @ 9 : 1]`. */
 const TABLE_PATTERN = /^ \d+:(?<bytes>\d+)\['(?<firstName>.*?)' @ \d+ : \d+ \.\. '/gm;
 
-/** The lines for levels 0 and 1 in the `leveldb.stats` property: level, tables and size in MiB. */
-const TOP_LEVELS_PATTERN = /^ +[01] +\d+ +(?<mebibytes>\d+) /gm;
-
 /** Turns a row name into one that sorts just after it and is unused, because it is not UTF-8. */
 const UNUSED_NAME_SUFFIX = Buffer.of(0x00, 0xff);
 
@@ -79,15 +76,6 @@ export async function compact(level: ClassicLevel, options: CompactionOptions): 
     await flush(level);
   }
   return true;
-}
-
-/** Returns the size of the tables that the first step of a compaction rewrites all at once. */
-export function topLevelsBytes(level: ClassicLevel): number {
-  let bytes = 0;
-  for (const { groups } of level.getProperty("leveldb.stats").matchAll(TOP_LEVELS_PATTERN)) {
-    bytes += Number(groups?.mebibytes) * 1024 * 1024;
-  }
-  return bytes;
 }
 
 /** Makes LevelDB write its log to a table, and delete the files that it no longer needs. */

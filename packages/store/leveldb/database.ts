@@ -10,7 +10,7 @@ import { DatabaseRecovery } from "../recovery/database_recovery.ts";
 import { verifyTables } from "../recovery/file_check.ts";
 import { Witness, type WitnessStorage } from "../recovery/witness.ts";
 import { closedError } from "../store_error.ts";
-import { compact, type CompactionOptions, topLevelsBytes } from "./compactor.ts";
+import { compact, type CompactionOptions } from "./compactor.ts";
 import { DiskSpace } from "./disk_space.ts";
 import {
   isCorruptionError,
@@ -48,7 +48,7 @@ const retainedRows = new FinalizationRegistry(() => {});
 
 /** Where the data lives. Free space is managed only for a `directory`. */
 export type DatabaseLocation =
-  | { type: "directory"; directory: StoreDirectory; writeBufferBytes: number }
+  | { type: "directory"; directory: StoreDirectory }
   | { type: "temporary"; directory: TemporaryDirectory }
   | { type: "caller-supplied"; witness?: WitnessStorage | undefined };
 
@@ -83,7 +83,7 @@ export class Database {
 
     if (location.type === "directory" && level instanceof ClassicLevel) {
       this.#directory = location.directory;
-      this.#diskSpace = new DiskSpace(location.directory.path, location.writeBufferBytes);
+      this.#diskSpace = new DiskSpace(location.directory.path);
       this.#logTracker = new LogTracker(location.directory);
     }
 
@@ -156,9 +156,9 @@ export class Database {
 
     try {
       // A stalled disk should block here and not inside LevelDB, which holds its mutex while it
-      // creates a log. Synchronous reads would wait for that mutex and freeze the event loop.
+      // creates a file. Synchronous reads would wait for that mutex and freeze the event loop.
       const isDiskUntested = performance.now() > this.#lastWriteAt + RECENT_WRITE_MS;
-      if (isDiskUntested && this.#mayStartNewLog()) {
+      if (this.#directory !== undefined && isDiskUntested) {
         await this.witness.touch();
       }
 
@@ -229,15 +229,11 @@ export class Database {
     }
 
     try {
-      const isComplete = await compact(level as ClassicLevel, {
+      return await compact(level as ClassicLevel, {
         rewriteAll,
         mayContinue: () => this.#canCompact(),
         waitForOpenScans: () => Promise.all(this.#openScans),
       });
-      if (isComplete) {
-        await this.#diskSpace?.shrinkReserve();
-      }
-      return isComplete;
     } catch (error) {
       // Closing or reopening the database interrupts a step, which is not a new failure.
       if (this.#isClosed || this.recovery.isNeeded) {
@@ -245,16 +241,6 @@ export class Database {
       }
       this.recovery.recordWriteFailure();
       this.#fail(error);
-    }
-  }
-
-  /** Keeps enough space in reserve for a compaction. None may be running. */
-  async growReserve(): Promise<void> {
-    const level = this.#level;
-    if (level instanceof ClassicLevel && level.status === "open") {
-      await this.#diskSpace
-        ?.growReserve(topLevelsBytes(level as ClassicLevel))
-        .catch((error: unknown) => this.#fail(error));
     }
   }
 
@@ -306,16 +292,6 @@ export class Database {
       const { position } = this.witness;
       await saveCheckpoint(this.#directory.path, position, checkpoint);
     }
-  }
-
-  /** LevelDB starts a new log once its write buffer, which is part of its memory, is full. */
-  #mayStartNewLog(): boolean {
-    const level = this.#level;
-    if (this.#location.type !== "directory" || !(level instanceof ClassicLevel)) {
-      return false;
-    }
-    const memoryBytes = Number(level.getProperty("leveldb.approximate-memory-usage"));
-    return memoryBytes >= this.#location.writeBufferBytes;
   }
 
   async #canCompact(): Promise<boolean> {

@@ -18,7 +18,7 @@ describe("The system calls of a new store", () => {
 
       const map = await VersionedMap.open(${JSON.stringify(directory)});
       for (let commit = 0; commit < ${COMMIT_COUNT}; commit++) {
-        await map.set("key" + commit, new Uint8Array(2_000_000));
+        await map.set("key" + commit, new Uint8Array(250_000));
         writeSync(1, "acknowledged");
       }
       await map.close();`;

@@ -9,7 +9,6 @@ import {
 import type { WitnessStorage } from "../recovery/witness.ts";
 import { inUseError, openFailedError } from "../store_error.ts";
 import { Database, type DatabaseOptions } from "./database.ts";
-import { chooseWriteBufferBytes } from "./disk_space.ts";
 import { type Level, rootCause, ROW_ENCODING } from "./level.ts";
 
 export interface OpenDatabaseOptions {
@@ -29,8 +28,7 @@ export async function openDatabase(
   if (location === undefined) {
     await removeAbandonedDirectories(tmpdir());
     const directory = await TemporaryDirectory.create(tmpdir());
-    const writeBufferSize = await chooseWriteBufferBytes(directory.path);
-    const level = new ClassicLevel(directory.path, { ...ROW_ENCODING, writeBufferSize });
+    const level = new ClassicLevel(directory.path, ROW_ENCODING);
     // Temporary data does not outlive the process, so fsync would gain nothing.
     return openOrCleanUp(level, { location: { type: "temporary", directory }, sync: false });
   }
@@ -40,17 +38,10 @@ export async function openDatabase(
   }
 
   const directory = await StoreDirectory.open(location);
-  const writeBufferBytes = await chooseWriteBufferBytes(directory.path);
-  const level = new ClassicLevel(directory.path, {
-    ...ROW_ENCODING,
-    writeBufferSize: writeBufferBytes,
-  });
+  const level = new ClassicLevel(directory.path, ROW_ENCODING);
   // A new ClassicLevel opens itself unless it is closed at once. Its files must be checked first.
   await level.close();
-  return openOrCleanUp(level, {
-    location: { type: "directory", directory, writeBufferBytes },
-    sync,
-  });
+  return openOrCleanUp(level, { location: { type: "directory", directory }, sync });
 }
 
 /** Unlike later errors, those of the first open go to the operator, so they include the path. */
