@@ -216,6 +216,12 @@ export class Database {
     return directorySize(location.directory.path).catch((error: unknown) => this.#fail(error));
   }
 
+  /** Like {@linkcode Database.diskUsage}, but without the reserve file. */
+  async dataBytes(): Promise<number> {
+    const reserveBytes = (await this.#diskSpace?.reserveFileBytes()) ?? 0;
+    return (await this.diskUsage()) - reserveBytes;
+  }
+
   /**
    * Frees the space of deleted and overwritten rows. Stops early if the database is closed, fails
    * or has too little free space. A caller-supplied database is left to its owner.

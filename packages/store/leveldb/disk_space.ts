@@ -12,6 +12,11 @@ import { DndError } from "@dnd/api";
 
 const MIB = 1024 * 1024;
 const RESERVE_FILE = "reserve";
+
+/**
+ * Four times LevelDB's write buffer, because its log and up to three tables of level 0, each of
+ * that size, are rewritten at once. A larger buffer would need a larger reserve in every store.
+ */
 export const RESERVE_BYTES: number = 16 * MIB;
 
 /** How much data LevelDB rewrites at once under a heavy write load. */
@@ -48,8 +53,7 @@ export class DiskSpace {
     const { freeBytes, reserveBytes, headroomBytes } = await this.#statFileSystem();
 
     if (!this.#hasReserve && freeBytes > 2 * reserveBytes) {
-      const previous = await stat(this.#reserveFile).catch(() => undefined);
-      if (previous?.size !== reserveBytes) {
+      if ((await this.reserveFileBytes()) !== reserveBytes) {
         // Some file systems allocate no space for zeros.
         await writeFile(this.#reserveFile, randomBytes(reserveBytes));
       }
@@ -61,6 +65,12 @@ export class DiskSpace {
     this.#lastAmple =
       availableBytes > AMPLE_BYTES ? { availableBytes, measuredAt: performance.now() } : undefined;
     return availableBytes;
+  }
+
+  /** Returns the size of the reserve file, or 0 if there is none. */
+  async reserveFileBytes(): Promise<number> {
+    const stats = await stat(this.#reserveFile).catch(() => undefined);
+    return stats?.size ?? 0;
   }
 
   /** Returns whether a compaction may take another step. Deletes the reserve file if necessary. */

@@ -166,24 +166,21 @@ describe("A map on a full disk @slow", () => {
     await waitUntil(async () => (await map.disk.diskUsage()) < 30e6);
   });
 
-  it("frees a large disk whose log and newest tables exceed the initial reserve", async () => {
+  it("opens after a large disk has filled up right after a burst of writes", async () => {
     resize(16_000);
-    await using map = await VersionedMap.open(mapDirectory);
-    const keys = numberedKeys(900);
+    const map = await VersionedMap.open(mapDirectory);
+    const keys = numberedKeys(250);
     for (const key of keys) {
       await map.set(key, randomBytes(LARGE_VALUE_BYTES));
     }
-    const reserveFile = join(mapDirectory, "reserve");
-    await waitUntil(() => Promise.resolve(statSync(reserveFile).size > 60e6));
+    await map.close();
 
     // Filling the disk at its full size would take too much memory.
-    resize(600);
+    resize(100);
     exhaustDisk(foreignFile);
-    const [deletedKeys, keptKeys] = [keys.slice(0, 200), keys.slice(200)];
-    await Promise.all(deletedKeys.map((key) => map.delete(key)));
 
-    await waitUntil(async () => (await map.disk.diskUsage()) < 75e6);
-    expect(await collectKeys(map.entries())).to.have.members(keptKeys);
+    await using reopened = await VersionedMap.open(mapDirectory);
+    expect(reopened.size).to.equal(keys.length);
   });
 
   it("does not report a batch that may be on disk as rejected", async () => {

@@ -1,14 +1,13 @@
-// Decides when to compact (`leveldb/compactor.ts`). The rows that a commit replaces are *garbage*.
-//
-// LevelDB compacts by itself in proportion to the bytes that are written, so it keeps up with a
-// load that writes as much as it replaces. It does not notice a database that shrinks, because a
-// delete is a very small write. Only the *excess* of garbage over later writes therefore counts,
-// until the store is idle or its disk is full, when no writes will come to remove the rest. Every
-// commit stores the excess with its rows, so that it survives a crash.
+// Decides when to compact (`leveldb/compactor.ts`). Every commit adds the size of the rows that it
+// replaces to a count of *garbage*, and stores the count with them, so that it survives a crash.
 //
 // A compaction rewrites the whole database, so it is due only when the garbage is a fixed fraction
 // of it. Its cost per deleted byte is then constant, however large the database is. On a full disk
 // any garbage is worth freeing, and a cheaper compaction rewrites only the tables that it affects.
+//
+// LevelDB also compacts by itself, in proportion to the bytes that are written. Unless the disk is
+// full, the garbage is therefore left to it while it is less than an hour of writes at the recent
+// rate. A steady load causes at most one compaction per hour, and one more when it subsides.
 import type { Database } from "../leveldb/database.ts";
 import type { RowWrite } from "../leveldb/level.ts";
 import {
@@ -19,12 +18,15 @@ import {
   storedBytesOf,
 } from "./row_layout.ts";
 
-/** Less garbage is not worth a compaction, however small the database is. */
+/** LevelDB's write-ahead log alone may be this large. */
 const MIN_GARBAGE_BYTES = 4 * 1024 * 1024;
 const MIN_GARBAGE_FRACTION = 0.1;
 
-/** A store is idle once no key has changed for this long. */
-const IDLE_MS = 60_000;
+/** Garbage is left to LevelDB if as many bytes will be written within this time. */
+const HORIZON_MS = 3_600_000;
+
+/** The write rate is that of the current or the previous window, whichever is higher. */
+const RATE_WINDOW_MS = 10_000;
 
 /** The pause after a compaction, as a multiple of its duration. It protects a busy store. */
 const PAUSE_FACTOR = 4;
@@ -40,14 +42,14 @@ export class CompactionScheduler {
   readonly #database: Database;
   /** An overestimate, because LevelDB's own compactions and its compression are ignored. */
   #garbageBytes = 0;
-  /** The part of the garbage that later writes have not matched. */
-  #excessBytes = 0;
-  #savedExcessBytes = 0;
-  #lastChangeAt = performance.now();
+  #savedGarbageBytes = 0;
   /** Whether garbage may have been added since the last compaction began. */
   #hasNewGarbage = true;
   /** The size of the database when it was last measured. Measuring visits every file. */
   #databaseBytes = 0;
+  /** The rate before the store was opened is unknown, so it is assumed to be high. */
+  #writtenBytes = { previous: Infinity, current: 0 };
+  #windowStartedAt = performance.now();
   #pausedUntil = 0;
   #isRunning = false;
 
@@ -57,62 +59,50 @@ export class CompactionScheduler {
 
   /** Whether the next commit should write, even if it changes no key. */
   get hasUnsavedCount(): boolean {
-    return this.#excessBytes !== this.#savedExcessBytes;
+    return this.#garbageBytes !== this.#savedGarbageBytes;
   }
 
   /** Reads the stored count. */
   async load(): Promise<void> {
     // The database has recorded any corruption, and a lost count only delays a compaction.
     const [content] = await this.#database.getMany([GARBAGE_ROW]).catch(() => []);
-    this.#excessBytes = decodeCounter(content) ?? 0;
-    this.#savedExcessBytes = this.#excessBytes;
-    this.#garbageBytes = this.#excessBytes;
+    this.#garbageBytes = decodeCounter(content) ?? 0;
+    this.#savedGarbageBytes = this.#garbageBytes;
   }
 
   /** Counts the changes of a commit that is about to be written. */
   recordChanges(changes: readonly KeyChange[]): void {
-    if (changes.length === 0) {
-      return;
-    }
-
-    let replacedBytes = 0;
-    let writtenBytes = 0;
     for (const { before, after } of changes) {
-      replacedBytes += before === undefined ? 0 : storedBytesOf(before);
-      writtenBytes += after === undefined ? 0 : storedBytesOf(after);
+      if (before !== undefined) {
+        this.#garbageBytes += storedBytesOf(before);
+        this.#hasNewGarbage = true;
+      }
+      if (after !== undefined) {
+        this.#writtenBytes.current += storedBytesOf(after);
+      }
     }
-
-    this.#garbageBytes += replacedBytes;
-    this.#excessBytes = Math.max(0, this.#excessBytes + replacedBytes - writtenBytes);
-    this.#hasNewGarbage ||= replacedBytes > 0;
-    this.#lastChangeAt = performance.now();
   }
 
   /** Returns the writes that save the count, which the caller must add to its batch. */
   takeRowWrites(): RowWrite[] {
-    const writes = this.hasUnsavedCount ? [counterRowWrite(GARBAGE_ROW, this.#excessBytes)] : [];
-    this.#savedExcessBytes = this.#excessBytes;
+    const writes = this.hasUnsavedCount ? [counterRowWrite(GARBAGE_ROW, this.#garbageBytes)] : [];
+    this.#savedGarbageBytes = this.#garbageBytes;
     return writes;
   }
 
-  /** Compacts the database if that is worthwhile, and keeps the space for it in reserve. */
+  /** Compacts the database, unless that is already happening or is not worthwhile. */
   async runIfDue(): Promise<void> {
-    if (this.#isRunning || this.#database.recovery.isNeeded) {
+    const expectedWriteBytes = this.#forecastWriteBytes();
+    const isPaused = performance.now() < this.#pausedUntil || this.#database.recovery.isNeeded;
+    if (this.#isRunning || isPaused) {
       return;
     }
 
     this.#isRunning = true;
     try {
-      await this.#database.growReserve();
-      if (performance.now() < this.#pausedUntil) {
-        return;
-      }
-
       const isDiskFull = (await this.#database.availableBytes()) === 0;
-      const isIdle = performance.now() - this.#lastChangeAt >= IDLE_MS;
-      const bytes = isDiskFull || isIdle ? this.#garbageBytes : this.#excessBytes;
-
-      if (await this.#isWorthRewrite(bytes, isDiskFull ? 1 : MIN_GARBAGE_BYTES)) {
+      const minBytes = isDiskFull ? 1 : Math.max(MIN_GARBAGE_BYTES, expectedWriteBytes);
+      if (await this.#hasMuchGarbage(minBytes)) {
         await this.#compact({ rewriteAll: true, pauseFactor: isDiskFull ? 0 : PAUSE_FACTOR });
       } else if (isDiskFull && this.#hasNewGarbage) {
         await this.#compact({ rewriteAll: false, pauseFactor: 0 });
@@ -125,12 +115,24 @@ export class CompactionScheduler {
     }
   }
 
-  async #isWorthRewrite(garbageBytes: number, minBytes: number): Promise<boolean> {
+  /** Extrapolates the recent writes to the horizon, and starts a new window if that is due. */
+  #forecastWriteBytes(): number {
+    const now = performance.now();
+    if (now - this.#windowStartedAt >= RATE_WINDOW_MS) {
+      this.#writtenBytes = { previous: this.#writtenBytes.current, current: 0 };
+      this.#windowStartedAt = now;
+    }
+
+    const { previous, current } = this.#writtenBytes;
+    return Math.max(previous, current) * (HORIZON_MS / RATE_WINDOW_MS);
+  }
+
+  async #hasMuchGarbage(minBytes: number): Promise<boolean> {
     const exceedsThreshold = () =>
-      garbageBytes >= Math.max(minBytes, MIN_GARBAGE_FRACTION * this.#databaseBytes);
+      this.#garbageBytes >= Math.max(minBytes, MIN_GARBAGE_FRACTION * this.#databaseBytes);
 
     if (exceedsThreshold()) {
-      this.#databaseBytes = await this.#database.diskUsage();
+      this.#databaseBytes = await this.#database.dataBytes();
     }
     return exceedsThreshold();
   }
@@ -139,7 +141,6 @@ export class CompactionScheduler {
     const { rewriteAll, pauseFactor } = options;
     const startedAt = performance.now();
     const garbageBytes = this.#garbageBytes;
-    const excessBytes = this.#excessBytes;
 
     this.#hasNewGarbage = false;
     let isComplete = false;
@@ -151,7 +152,6 @@ export class CompactionScheduler {
 
     if (isComplete && rewriteAll) {
       this.#garbageBytes -= garbageBytes;
-      this.#excessBytes = Math.max(0, this.#excessBytes - excessBytes);
       this.#databaseBytes = 0;
     }
 

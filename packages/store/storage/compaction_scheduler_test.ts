@@ -30,17 +30,27 @@ async function deleteAll(map: VersionedMap): Promise<void> {
 }
 
 /** Waits until less than a fifth of the values' space is in use, besides the reserve file. */
-async function waitUntilReclaimed(map: VersionedMap, reserveBytes = RESERVE_BYTES): Promise<void> {
-  const limit = reserveBytes + (KEYS.length * VALUE_BYTES) / 5;
-  const deadline = performance.now() + DEADLINE_MS;
+function waitUntilReclaimed(map: VersionedMap, reserveBytes = RESERVE_BYTES): Promise<void> {
+  return waitUntilBelow(map, reserveBytes + (KEYS.length * VALUE_BYTES) / 5);
+}
 
-  while ((await map.disk.diskUsage()) >= limit && performance.now() < deadline) {
+async function waitUntilBelow(map: VersionedMap, limit: number): Promise<void> {
+  const deadline = Date.now() + DEADLINE_MS;
+
+  while ((await map.disk.diskUsage()) >= limit && Date.now() < deadline) {
     await setTimeout(50);
   }
   expect(await map.disk.diskUsage()).to.be.below(limit);
 }
 
 describe("Background compaction", () => {
+  // A compaction waits until the writes have subsided, so the clock runs faster.
+  beforeEach(() => {
+    const realNow = performance.now.bind(performance);
+    mock.method(performance, "now", () => 20 * realNow());
+  });
+  afterEach(() => mock.restoreAll());
+
   it("reclaims the space of deleted values, and keeps the other keys", async () => {
     await using map = await VersionedMap.open(createDirectory());
     const keptKeys = ["a", "key1\0", "key1' @ 1 : 1 .. '\\xff", "ключ"];
@@ -69,6 +79,16 @@ describe("Background compaction", () => {
     await purged.purge(await fill(purged));
 
     await Promise.all([expired, overwritten, purged].map((map) => waitUntilReclaimed(map, 0)));
+  });
+
+  it("does not count the reserve file as part of the database", async () => {
+    await using map = await VersionedMap.open(createDirectory());
+    const keys = numberedKeys(450);
+    await Promise.all(keys.map((key) => map.set(key, randomBytes(VALUE_BYTES))));
+
+    await Promise.all(keys.slice(400).map((key) => map.delete(key)));
+
+    await waitUntilBelow(map, RESERVE_BYTES + 410 * VALUE_BYTES);
   });
 
   it("reclaims values that were deleted before a restart", async () => {
@@ -129,21 +149,24 @@ describe("Background compaction", () => {
 });
 
 describe("CompactionScheduler", () => {
-  const MEGABYTE = new Uint8Array(1e6);
-  const entry = { key: "k", version: "1", value: MEGABYTE };
+  const DATABASE_MEGABYTES = 1000;
+  const entry = { key: "k", version: "1", value: new Uint8Array(1e6) };
   const INSERT = { key: "k", before: undefined, after: entry };
   const OVERWRITE = { key: "k", before: headerOf(entry), after: entry };
   const DELETE = { key: "k", before: headerOf(entry), after: tombstoneOf(entry) };
+  const HEARTBEAT = { ...INSERT, after: { ...entry, value: new Uint8Array(100) } };
 
   let database: Database;
   let scheduler: CompactionScheduler;
   let compactionCount: number;
+  let now: number;
 
   beforeEach(async () => {
-    mock.method(performance, "now", () => 0);
+    now = 0;
+    mock.method(performance, "now", () => now);
     compactionCount = 0;
     database = await openDatabase(undefined, { sync: false });
-    database.diskUsage = () => Promise.resolve(1e9);
+    database.diskUsage = () => Promise.resolve(DATABASE_MEGABYTES * 1e6);
     database.compact = () => Promise.resolve(++compactionCount > 0);
     scheduler = new CompactionScheduler(database);
   });
@@ -153,49 +176,70 @@ describe("CompactionScheduler", () => {
     await database.close();
   });
 
-  /** Commits each change by itself, and repeats them all. */
-  async function repeat(times: number, ...changes: KeyChange[]): Promise<void> {
-    for (let round = 0; round < times; round++) {
-      for (const change of changes) {
-        scheduler.recordChanges([change]);
-        await scheduler.runIfDue();
-      }
+  /** Commits the changes once in every second. */
+  async function runFor(seconds: number, ...changes: KeyChange[]): Promise<void> {
+    for (let second = 0; second < seconds; second++) {
+      scheduler.recordChanges(changes);
+      now += 1000;
+      await scheduler.runIfDue();
     }
   }
 
-  it("compacts once when a tenth of the database has been deleted, even under load", async () => {
-    await repeat(1000, INSERT);
-
-    await repeat(99, DELETE, OVERWRITE);
+  it("compacts once when a tenth of the database has been deleted", async () => {
+    await runFor(99, DELETE);
+    await runFor(60);
     expect(compactionCount).to.equal(0);
 
-    await repeat(100, DELETE, OVERWRITE);
+    await runFor(50, DELETE);
+    await runFor(60);
     expect(compactionCount).to.equal(1);
   });
 
-  it("leaves a steady load to LevelDB, also after a restart", async () => {
-    await repeat(1000, INSERT, OVERWRITE, DELETE);
+  it("compacts once when a load that replaced the keys has become a trickle", async () => {
+    await runFor(200, DELETE, INSERT);
+    expect(compactionCount).to.equal(0);
 
+    await runFor(20, HEARTBEAT);
+    expect(compactionCount).to.equal(1);
+    await runFor(600, HEARTBEAT);
+    expect(compactionCount).to.equal(1);
+  });
+
+  it("remembers the garbage after a restart, but first observes the load", async () => {
+    await runFor(200, OVERWRITE);
     await database.write(scheduler.takeRowWrites());
-    const restarted = new CompactionScheduler(database);
-    await restarted.load();
-    await restarted.runIfDue();
+    scheduler = new CompactionScheduler(database);
+    await scheduler.load();
 
+    await runFor(5);
+    await runFor(60, OVERWRITE);
     expect(compactionCount).to.equal(0);
-  });
 
-  it("compacts once when a steady load has ended", async () => {
-    await repeat(200, OVERWRITE);
-
-    mock.method(performance, "now", () => 60_000);
-    await scheduler.runIfDue();
-    await scheduler.runIfDue();
-
+    await runFor(20);
     expect(compactionCount).to.equal(1);
   });
 
-  it("compacts when a steady load has filled the disk", async () => {
-    await repeat(200, OVERWRITE);
+  it("leaves a steady load to LevelDB for an hour at a time", async () => {
+    await runFor(60);
+    await runFor(3500, OVERWRITE);
+    expect(compactionCount).to.equal(0);
+
+    await runFor(3500, OVERWRITE);
+    expect(compactionCount).to.equal(1);
+  });
+
+  it("rewrites at most ten bytes for each byte of a slow load", async () => {
+    const megabytes = 250;
+    for (let count = 0; count < megabytes; count++) {
+      await runFor(1, OVERWRITE);
+      await runFor(30);
+    }
+
+    expect(compactionCount * DATABASE_MEGABYTES).to.be.within(1, 10 * megabytes);
+  });
+
+  it("compacts at once when a steady load has filled the disk", async () => {
+    await runFor(200, OVERWRITE);
 
     database.availableBytes = () => Promise.resolve(0);
     await scheduler.runIfDue();

@@ -7,7 +7,7 @@
 //     index    i/<bucket><key>  the EntryHeader            writes and anti-entropy, in bucket order
 //     GC       d/<time><key>    empty                      expiry and tombstone purging, by time
 //     size     c/size           number of keys with value  `size` without a scan
-//     garbage  c/garbage        bytes of excess garbage    scheduling compactions
+//     garbage  c/garbage        bytes of obsolete rows     scheduling compactions
 //
 // `recovery/witness.ts` adds the rows c/id and c/commit/<number>.
 //
