@@ -34,7 +34,8 @@ export interface ClientOptions extends TlsOptions {
   autoBatch?: boolean;
   /**
    * Sends the requests, for example through a proxy. Default: `node:http` on Node.js, and the
-   * global `fetch` elsewhere.
+   * global `fetch` elsewhere. It is called once per batch, in the asynchronous context of the first
+   * caller. Set `autoBatch` to false if it needs the context of each call.
    */
   fetch?: Fetch;
 }

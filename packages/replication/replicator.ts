@@ -225,11 +225,14 @@ export class Replicator {
     }
 
     this.#writeRate.record();
-    const { w, ttlMs } = options;
-    return this.#coordinate((signal) => write(this.#context, entry, { w, ttlMs, signal }), {
-      signal: options.signal,
-      writesTo: partitionOf(entry.key),
-    });
+    const { w, ttlMs, pipeline } = options;
+    return this.#coordinate(
+      (signal) => write(this.#context, entry, { w, ttlMs, pipeline, signal }),
+      {
+        signal: options.signal,
+        writesTo: partitionOf(entry.key),
+      },
+    );
   }
 
   /**

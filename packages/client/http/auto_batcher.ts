@@ -7,9 +7,15 @@
 // the call's own request would, such as returning a large value, falls back to that request.
 //
 // Each key has a queue, in which a call keeps its place until it settles, even between attempts.
-// Adjacent writes may share a batch, because the node runs them in order and stops at one that has
+// Adjacent calls may share a batch, because the node runs them in order and stops at one that has
 // to be retried. Adjacent reads never wait for each other.
-import { DndError, isJsonType, type StreamedResult, type WireResult } from "@dnd/api";
+import {
+  type ConsistencyLevel,
+  DndError,
+  isJsonType,
+  type StreamedResult,
+  type WireResult,
+} from "@dnd/api";
 import { Deadline } from "@dnd/async";
 import { consistencyQuery } from "./consistency.ts";
 import { decodeJson } from "./decode.ts";
@@ -27,16 +33,23 @@ const MAX_BATCH_BYTES = 128 * 1024;
 /** A larger call would delay the others while it is uploaded, and gains little from a batch. */
 const MAX_CALL_BYTES = 16 * 1024;
 
+/** A proxy answers with these statuses instead of forwarding a request. */
+const PROXY_REFUSALS = new Set([403, 404, 405, 413]);
+
 /** Browsers have no `setImmediate`, and their timers are too slow. */
 const atEndOfTurn: (callback: () => void) => void =
   (globalThis as { process?: Partial<NodeJS.Process> }).process?.getBuiltinModule?.("node:timers")
     ?.setImmediate ?? ((callback) => queueMicrotask(callback));
 
-/** A call that has not settled. */
+/** A call that later calls on its key have to wait for. */
 interface QueuedCall {
   call: KeyCall<unknown>;
-  /** Calls of the same group may share a batch. A call without a group is sent alone. */
-  group: string | undefined;
+  timeoutMs: number;
+  /** Whether the call needs a request of its own. */
+  isAlone: boolean;
+  isSettled: boolean;
+  /** Whether the call is a write that a batch may still run, even if its caller has given up. */
+  mayStillRun: boolean;
   /** The current attempt, if it has not been sent yet. */
   unsent?: PendingAttempt | undefined;
   /** Tells the batch that carries the call, if any, that its result is no longer awaited. */
@@ -50,9 +63,12 @@ interface PendingAttempt {
   reject: (error: unknown) => void;
 }
 
+/** Attempts that share a request, which has one timeout and one level each for reads and writes. */
 interface Batch {
   members: PendingAttempt[];
   bytes: number;
+  r?: ConsistencyLevel;
+  w?: ConsistencyLevel;
 }
 
 /** Sends the calls on single keys, in as few requests as their order and their options allow. */
@@ -68,8 +84,14 @@ export class AutoBatcher {
 
   /** Sends a call after the earlier calls on its key, and retries it like any other request. */
   async send<T>(call: KeyCall<T>): Promise<T> {
-    const { key } = call;
-    const queued: QueuedCall = { call, group: this.#groupOf(call) };
+    const { key, request, toOperation, sizeBytes } = call;
+    const queued: QueuedCall = {
+      call,
+      timeoutMs: request.timeoutMs ?? this.#transport.defaultTimeoutMs,
+      isAlone: toOperation === undefined || sizeBytes > MAX_CALL_BYTES,
+      isSettled: false,
+      mayStillRun: false,
+    };
     const queue = this.#queues.get(key) ?? new Set();
     this.#queues.set(key, queue.add(queued));
 
@@ -82,21 +104,28 @@ export class AutoBatcher {
       return result as T;
     } finally {
       queued.leaveBatch?.();
-      queue.delete(queued);
-      if (queue.size === 0) {
-        this.#queues.delete(key);
-      } else {
-        this.#schedule(key);
-      }
+      queued.isSettled = true;
+      this.#dequeueIfDone(queued);
     }
   }
 
-  /** A batch has one consistency level and one timeout. */
-  #groupOf({ toOperation, sizeBytes, level, request }: KeyCall<unknown>): string | undefined {
-    if (toOperation === undefined || sizeBytes > MAX_CALL_BYTES) {
-      return undefined;
+  #dequeueIfDone(queued: QueuedCall): void {
+    const { key } = queued.call;
+    const queue = this.#queues.get(key);
+    if (!queued.isSettled || queued.mayStillRun || queue?.delete(queued) !== true) {
+      return;
     }
-    return `${level ?? "one"} ${request.timeoutMs ?? this.#transport.defaultTimeoutMs}`;
+    if (queue.size === 0) {
+      this.#queues.delete(key);
+    } else {
+      this.#schedule(key);
+    }
+  }
+
+  /** Records that a batch has answered an attempt, or never will. */
+  #release({ queued }: PendingAttempt): void {
+    queued.mayStillRun = false;
+    this.#dequeueIfDone(queued);
   }
 
   #enqueue(pending: PendingAttempt): void {
@@ -120,23 +149,24 @@ export class AutoBatcher {
     const batches: Batch[] = [];
 
     for (const key of keys) {
-      for (const { members, bytes } of takeSendable(this.#queues.get(key) ?? [])) {
-        const group = members[0]?.queued.group;
-        let batch = group === undefined ? undefined : openBatches.get(group);
-        if (batch === undefined || !hasRoom(batch, members.length, bytes)) {
-          batch = { members: [], bytes: 0 };
-          batches.push(batch);
+      for (const part of takeSendable(this.#queues.get(key) ?? [])) {
+        const group = groupOf(part);
+        const batch = group === undefined ? undefined : openBatches.get(group);
+        if (batch !== undefined && hasRoom(batch, part.members.length, part.bytes)) {
+          batch.members.push(...part.members);
+          batch.bytes += part.bytes;
+          continue;
         }
+        batches.push(part);
         if (group !== undefined) {
-          openBatches.set(group, batch);
+          openBatches.set(group, part);
         }
-        batch.members.push(...members);
-        batch.bytes += bytes;
       }
     }
 
     // The calls of a closed client are about to fail, and must not be sent after all.
-    for (const { members } of this.#transport.isClosed ? [] : batches) {
+    for (const batch of this.#transport.isClosed ? [] : batches) {
+      const { members } = batch;
       const [first] = members;
       if (first !== undefined && members.length === 1) {
         sendAlone(this.#transport, first.queued.call, first.attempt).then(
@@ -144,17 +174,16 @@ export class AutoBatcher {
           first.reject,
         );
       } else {
-        void this.#sendBatch(members);
+        void this.#sendBatch(batch);
       }
     }
   }
 
   /** Sends one attempt of each member. It never rejects, since the members get the errors. */
-  async #sendBatch(members: PendingAttempt[]): Promise<void> {
+  async #sendBatch({ members, r, w }: Batch): Promise<void> {
     const transport = this.#transport;
     const calls = members.map(({ queued }) => queued.call);
-    const level = calls[0]?.level;
-    const timeoutMs = calls[0]?.request.timeoutMs ?? transport.defaultTimeoutMs;
+    const timeoutMs = members[0]?.queued.timeoutMs ?? transport.defaultTimeoutMs;
     const unanswered = new Map(members.entries());
     const deadline = new Deadline({ timeoutMs, signal: transport.closing });
 
@@ -162,6 +191,7 @@ export class AutoBatcher {
     let awaitedCount = members.length;
     for (const [index, { queued, attempt }] of members.entries()) {
       attempt.url = transport.currentUrl;
+      queued.mayStillRun = queued.call.request.isWrite === true;
       queued.leaveBatch = () => {
         queued.leaveBatch = undefined;
         if (unanswered.has(index) && --awaitedCount === 0) {
@@ -171,7 +201,7 @@ export class AutoBatcher {
     }
 
     try {
-      const query = consistencyQuery({ r: level, w: level }, timeoutMs);
+      const query = consistencyQuery({ r: r ?? w, w: w ?? r }, timeoutMs);
       const request = {
         action: `send a batch of ${calls.length}`,
         method: "POST",
@@ -187,6 +217,7 @@ export class AutoBatcher {
         if (member !== undefined) {
           unanswered.delete(result.index);
           awaitedCount--;
+          this.#release(member);
           this.#deliver(member, result, response);
         }
       });
@@ -201,6 +232,7 @@ export class AutoBatcher {
       }
     } finally {
       deadline.release();
+      unanswered.forEach((member) => this.#release(member));
     }
   }
 
@@ -208,10 +240,9 @@ export class AutoBatcher {
     const { call } = member.queued;
     try {
       if ("declined" in result) {
-        // A write behind another one has to wait anyway, and a hot key needs batches the most.
-        const [first] = this.#queues.get(call.key) ?? [];
-        const isWaiting = call.request.isWrite === true && first !== member.queued;
-        this.#resend(member, { alone: !isWaiting });
+        // A call behind another one has to wait anyway, and a hot key needs batches the most.
+        const queue = this.#queues.get(call.key) ?? [];
+        this.#resend(member, { alone: !hasToWait(member.queued, queue) });
       } else if (result.code === undefined) {
         member.resolve(call.decodeResult(result));
       } else {
@@ -233,7 +264,8 @@ export class AutoBatcher {
     const error = errorFor(request, cause);
     const isRefused = error.status < 500 && error.status !== 429;
     const hadNoEffect = request.isWrite !== true || error.outcome === "not-applied";
-    if (isRefused && hadNoEffect) {
+    const isRefusedByProxy = error.code === "invalid-response" && PROXY_REFUSALS.has(error.status);
+    if (isRefusedByProxy || (isRefused && hadNoEffect)) {
       this.#resend(member, { alone: true });
     } else {
       member.reject(error);
@@ -245,9 +277,7 @@ export class AutoBatcher {
     if (member.attempt.deadline.hasExpired) {
       return;
     }
-    if (alone) {
-      member.queued.group = undefined;
-    }
+    member.queued.isAlone ||= alone;
     this.#enqueue(member);
   }
 }
@@ -257,34 +287,85 @@ export class AutoBatcher {
  * result have to share a batch.
  */
 function takeSendable(queue: Iterable<QueuedCall>): Batch[] {
-  const reads: Batch[] = [];
-  const writes: Batch = { members: [], bytes: 0 };
-  let first: QueuedCall | undefined;
+  const run = leadingRun(queue);
+  const parts = run.w === undefined ? leadingReads(queue) : [run];
+  for (const { members } of parts) {
+    members.forEach(({ queued }) => (queued.unsent = undefined));
+  }
+  return parts;
+}
 
+/** The longest start of a queue that is ready to be sent and fits into one request. */
+function leadingRun(queue: Iterable<QueuedCall>): Batch {
+  const run: Batch = { members: [], bytes: 0 };
   for (const queued of queue) {
-    const { call, group } = queued;
-    const { isWrite, signal } = call.request;
-    const hasEnded = signal?.aborted === true || queued.unsent?.attempt.deadline.hasExpired;
-    const unsent = hasEnded === true ? undefined : queued.unsent;
-    first ??= queued;
-    if (isWrite !== first.call.request.isWrite) {
+    const attempt = sendableAttempt(queued);
+    if (attempt === undefined || !mayJoin(run, queued)) {
       break;
     }
-
-    if (isWrite === true) {
-      const mayFollow =
-        group !== undefined && group === first.group && hasRoom(writes, 1, call.sizeBytes);
-      if (unsent === undefined || (queued !== first && !mayFollow)) {
-        break;
-      }
-      writes.members.push(unsent);
-      writes.bytes += call.sizeBytes;
-    } else if (unsent !== undefined) {
-      reads.push({ members: [unsent], bytes: call.sizeBytes });
-    }
-    queued.unsent = undefined;
+    add(run, attempt);
   }
-  return writes.members.length > 0 ? [writes] : reads;
+  return run;
+}
+
+function leadingReads(queue: Iterable<QueuedCall>): Batch[] {
+  const reads: Batch[] = [];
+  for (const queued of queue) {
+    if (queued.call.request.isWrite === true) {
+      break;
+    }
+    const attempt = sendableAttempt(queued);
+    if (attempt !== undefined) {
+      reads.push(add({ members: [], bytes: 0 }, attempt));
+    }
+  }
+  return reads;
+}
+
+function sendableAttempt({ call, unsent }: QueuedCall): PendingAttempt | undefined {
+  const hasEnded = call.request.signal?.aborted === true || unsent?.attempt.deadline.hasExpired;
+  return hasEnded === true ? undefined : unsent;
+}
+
+function mayJoin(batch: Batch, { call, isAlone, timeoutMs }: QueuedCall): boolean {
+  const first = batch.members[0]?.queued;
+  if (first === undefined) {
+    return true;
+  }
+
+  const level = call.request.isWrite === true ? batch.w : batch.r;
+  const hasSameLevel = level === undefined || level === (call.level ?? "one");
+  const hasSameOptions = hasSameLevel && timeoutMs === first.timeoutMs;
+  return !isAlone && !first.isAlone && hasSameOptions && hasRoom(batch, 1, call.sizeBytes);
+}
+
+function add(batch: Batch, attempt: PendingAttempt): Batch {
+  const { request, level = "one", sizeBytes } = attempt.queued.call;
+  batch[request.isWrite === true ? "w" : "r"] = level;
+  batch.members.push(attempt);
+  batch.bytes += sizeBytes;
+  return batch;
+}
+
+/** The calls of different keys share a batch if they are in the same group. */
+function groupOf({ members: [first], r, w }: Batch): string | undefined {
+  if (first === undefined || first.queued.isAlone) {
+    return undefined;
+  }
+  return `${r ?? w} ${w ?? r} ${first.queued.timeoutMs}`;
+}
+
+/** Whether an earlier call in the queue has to end before this one can be sent alone. */
+function hasToWait(queued: QueuedCall, queue: Iterable<QueuedCall>): boolean {
+  for (const earlier of queue) {
+    if (earlier === queued) {
+      break;
+    }
+    if (earlier.call.request.isWrite === true || queued.call.request.isWrite === true) {
+      return true;
+    }
+  }
+  return false;
 }
 
 function hasRoom(batch: Batch, calls: number, bytes: number): boolean {

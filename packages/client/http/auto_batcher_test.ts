@@ -199,6 +199,52 @@ describe("AutoBatcher", () => {
     expect(node.requests).to.deep.equal(["POST /batch", "PUT /kv/a", "DELETE /kv/a"]);
   });
 
+  for (const status of [403, 404, 405, 413]) {
+    it(`sends each call alone if a proxy refuses the batch with ${status}`, async () => {
+      const { node, client } = fixture;
+      const calls = Promise.all([client.put("a", 1), client.delete("a")]);
+
+      (await nextBatch(node)).response.writeHead(status).end("Refused");
+      await calls;
+
+      expect(node.requests).to.deep.equal(["POST /batch", "PUT /kv/a", "DELETE /kv/a"]);
+    });
+  }
+
+  it("sends the reads and writes of a key in one request, each at its level", async () => {
+    const { node, client } = fixture;
+    const calls = [1, 2].flatMap((value) => [
+      client.get("a"),
+      client.put("a", value, { w: "all" }),
+    ]);
+
+    const batch = await nextBatch(node);
+    [0, 2].forEach((index) => batch.answer(index, { status: 404, code: "not-found" }));
+    [1, 3].forEach((index) => batch.answer(index, WRITTEN));
+    await Promise.all(calls);
+
+    expect(node.requests).to.have.length(1);
+    expect(node.requests[0]).to.include("r=one").and.to.include("w=all");
+  });
+
+  it("holds a call back while a batch may still run an aborted write of its key", async () => {
+    const { node, client } = fixture;
+    const controller = new AbortController();
+    const aborted = rejectionOf(client.put("a", 1, { signal: controller.signal }));
+    const other = client.put("b", 1);
+    const batch = await nextBatch(node);
+
+    controller.abort();
+    await aborted;
+    const later = client.put("a", 2);
+    await setImmediate();
+    await client.get("unrelated");
+    batch.answerAll(WRITTEN);
+    await Promise.all([other, later]);
+
+    expect(node.requests).to.deep.equal(["POST /batch", "GET /kv/unrelated", "PUT /kv/a"]);
+  });
+
   it("accepts the results in one document", async () => {
     const { node, client } = fixture;
     const calls = Promise.all([client.put("a", 1), client.put("b", 1)]);

@@ -1,13 +1,24 @@
 // On Node.js, `node:http` takes a fraction of the CPU time of `fetch`, accepts a client certificate
 // and does not block port 6000. Its modules are looked up instead of imported, so that bundlers
 // for browsers never see them.
-import type { Agent, IncomingMessage } from "node:http";
+import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import type { AgentOptions } from "node:https";
-import type { Duplex } from "node:stream";
+import type { Duplex, Readable } from "node:stream";
+import { DndError } from "@dnd/api";
 import type { HttpClient, HttpResponse } from "./http_client.ts";
 
 /** Shorter than the keep-alive timeout of common proxies, which close without a response. */
 const IDLE_TIMEOUT_MS = 4_000;
+
+/** Includes the TLS handshake. It leaves a call with the default timeout time to fail over. */
+const CONNECT_TIMEOUT_MS = 5_000;
+
+const DECOMPRESSORS = new Map<string, "createUnzip" | "createBrotliDecompress">([
+  ["gzip", "createUnzip"],
+  ["x-gzip", "createUnzip"],
+  ["deflate", "createUnzip"],
+  ["br", "createBrotliDecompress"],
+]);
 
 /** PEM-encoded TLS material for HTTPS connections. Not available in browsers, or with `fetch`. */
 export interface TlsOptions {
@@ -33,7 +44,10 @@ export function isNodeJs(): boolean {
 }
 
 /** Sends requests with `node:http` and `node:https`, over keep-alive connections. */
-export function createNodeHttpClient({ ca, cert, key }: TlsOptions): HttpClient {
+export function createNodeHttpClient(
+  { ca, cert, key }: TlsOptions,
+  connectTimeoutMs: number = CONNECT_TIMEOUT_MS,
+): HttpClient {
   const agents = new Map<string, Agent>();
   const agentOptions = { ca, cert, key, keepAlive: true, timeout: IDLE_TIMEOUT_MS } as AgentOptions;
 
@@ -48,6 +62,9 @@ export function createNodeHttpClient({ ca, cert, key }: TlsOptions): HttpClient 
         const request = http.request(url, { method, headers, agent });
         // The option `signal` does the same, at the cost of several more listeners.
         signal.addEventListener("abort", () => request.destroy());
+        if (!request.reusedSocket) {
+          limitConnectTime(request, connectTimeoutMs);
+        }
         request.on("response", (response) => resolve(toHttpResponse(response)));
         request.on("error", reject).end(body);
       });
@@ -56,6 +73,23 @@ export function createNodeHttpClient({ ca, cert, key }: TlsOptions): HttpClient 
       agents.forEach((agent) => agent.destroy());
     },
   };
+}
+
+function limitConnectTime(request: ClientRequest, timeoutMs: number): void {
+  const timer = setTimeout(() => {
+    // Like the system's own error, this one shows that nothing has been sent.
+    const details = { code: "ETIMEDOUT", syscall: "connect" };
+    request.destroy(Object.assign(new Error(`no connection after ${timeoutMs} ms`), details));
+  }, timeoutMs);
+  const stop = () => clearTimeout(timer);
+
+  request.once("close", stop).once("socket", (socket) => {
+    if (socket.connecting) {
+      socket.once(request.protocol === "https:" ? "secureConnect" : "connect", stop);
+    } else {
+      stop();
+    }
+  });
 }
 
 /**
@@ -83,10 +117,30 @@ function toHttpResponse(response: IncomingMessage): HttpResponse {
     bytes: () =>
       new Promise((resolve, reject) => {
         const chunks: Buffer[] = [];
-        response.on("data", (chunk: Buffer) => chunks.push(chunk)).on("error", reject);
+        const body = decodedBody(response);
+        body.on("data", (chunk: Buffer) => chunks.push(chunk)).on("error", reject);
         // The copy has its own memory, whereas a `Buffer` may be part of a shared pool.
-        response.on("end", () => resolve(new Uint8Array(Buffer.concat(chunks))));
+        body.on("end", () => resolve(new Uint8Array(Buffer.concat(chunks))));
       }),
-    chunks: () => response[Symbol.asyncIterator](),
+    chunks: () => decodedBody(response)[Symbol.asyncIterator](),
   };
+}
+
+/** The client asks for no compression, but a proxy may apply it anyway. */
+function decodedBody(response: IncomingMessage): Readable {
+  const encoding = response.headers["content-encoding"]?.toLowerCase() ?? "identity";
+  if (encoding === "identity") {
+    return response;
+  }
+
+  const factory = DECOMPRESSORS.get(encoding);
+  if (factory === undefined) {
+    response.destroy();
+    const message = `Invalid response: the content encoding ${encoding} is not supported`;
+    throw new DndError("invalid-response", message, { outcome: "unknown" });
+  }
+
+  const decompressor = process.getBuiltinModule("node:zlib")[factory]();
+  // The reader of the decompressor gets the errors of both streams.
+  return process.getBuiltinModule("node:stream").pipeline(response, decompressor, () => {});
 }

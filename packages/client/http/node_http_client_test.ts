@@ -1,7 +1,10 @@
 import { once } from "node:events";
-import type { Socket } from "node:net";
+import { type AddressInfo, createServer, type Socket } from "node:net";
+import { brotliCompressSync, deflateSync, gzipSync } from "node:zlib";
 import { expect } from "chai";
-import { useScriptedNode } from "../_test_utils.ts";
+import { rejectionOf, useScriptedNode } from "../_test_utils.ts";
+import { createNodeHttpClient } from "./node_http_client.ts";
+import { Transport } from "./transport.ts";
 
 describe("The HTTP client on Node.js", () => {
   const fixture = useScriptedNode();
@@ -14,6 +17,44 @@ describe("The HTTP client on Node.js", () => {
     });
     return sockets;
   }
+
+  function respondWith(encoding: string, body: Buffer): void {
+    fixture.node.respond((_request, response) => {
+      const headers = { etag: '"1"', "content-type": "text/plain", "content-encoding": encoding };
+      response.writeHead(200, { ...headers, "last-modified": new Date().toUTCString() }).end(body);
+    });
+  }
+
+  const compressors = { gzip: gzipSync, deflate: deflateSync, br: brotliCompressSync };
+  for (const [encoding, compress] of Object.entries(compressors)) {
+    it(`decodes a response with the content encoding ${encoding}`, async () => {
+      respondWith(encoding, compress("hello"));
+
+      expect(await fixture.client.get("k")).to.equal("hello");
+    });
+  }
+
+  it("rejects a content encoding that it cannot decode", async () => {
+    respondWith("compress", Buffer.from("hello"));
+
+    expect(await rejectionOf(fixture.client.get("k"))).to.include({ code: "invalid-response" });
+  });
+
+  it("reports a write as not applied if no connection is established in time", async () => {
+    const silent = createServer((socket) => socket.resume()).listen(0, "127.0.0.1");
+    await once(silent, "listening");
+    const urls = [`https://127.0.0.1:${(silent.address() as AddressInfo).port}`];
+    const transport = new Transport({
+      urls,
+      timeoutMs: 60_000,
+      http: createNodeHttpClient({}, 20),
+    });
+
+    const write = transport.send({ action: "write", method: "PUT", path: "/kv/k", isWrite: true });
+    const error = await rejectionOf(write).finally(() => silent.close());
+
+    expect(error).to.include({ code: "unreachable", outcome: "not-applied" });
+  });
 
   it("reuses its connection", async () => {
     const sockets = recordSockets();

@@ -27,6 +27,19 @@ export interface CoordinatorWriteOptions {
   ifNoneMatch?: string;
   /** Ends the wait for replicas, but does not undo the write. Default: a timeout of 10 s. */
   signal?: AbortSignal;
+  /** Orders an unconditional write after others of its key that are still in progress. */
+  pipeline?: WritePipeline;
+}
+
+/**
+ * Lets writes of one key overlap in a fixed order. All of them must have been requested before the
+ * first one starts, because only that one looks up the stored version.
+ */
+export interface WritePipeline {
+  /** The entry of the previous write, which this one supersedes. Absent for the first write. */
+  previous: Entry | undefined;
+  /** Receives the entry once it has its version. The next write may start then. */
+  onVersioned(entry: Entry): void;
 }
 
 /** An acknowledged write. */
@@ -50,18 +63,20 @@ export type NewEntry = Pick<Entry, "key" | "value" | "contentType">;
 export async function write(
   context: NodeContext,
   newEntry: NewEntry,
-  options: Pick<CoordinatorWriteOptions, "w" | "ttlMs"> & { signal: AbortSignal },
+  options: Pick<CoordinatorWriteOptions, "w" | "ttlMs" | "pipeline"> & { signal: AbortSignal },
 ): Promise<WriteResult> {
   const { key } = newEntry;
   const { map, placement } = context;
-  const { w = "one", ttlMs, signal } = options;
+  const { w = "one", ttlMs, signal, pipeline } = options;
   const requestedAt = map.clock.now();
   const partition = partitionOf(key);
   const required = await requiredResponses(placement, w, partition, signal);
 
-  const replaces = needsQuorum(w)
-    ? (await queryQuorum(context, key, "header", required, signal)).newest
-    : (await queryOne(context, key, "header", { signal, isBestEffort: true })).record;
+  const replaces =
+    pipeline?.previous ??
+    (needsQuorum(w)
+      ? (await queryQuorum(context, key, "header", required, signal)).newest
+      : (await queryOne(context, key, "header", { signal, isBestEffort: true })).record);
   const isFirstQuorumWrite = needsQuorum(w) && replaces === undefined;
   if (isFirstQuorumWrite) {
     await awaitSecondClock(context, signal);
@@ -75,6 +90,7 @@ export async function write(
   if (isFirstQuorumWrite) {
     entry.version = firstVersion(map.clock, requestedAt);
   }
+  pipeline?.onVersioned(entry);
 
   let acked = 1;
   if (needsQuorum(w)) {

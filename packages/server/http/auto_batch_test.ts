@@ -104,6 +104,44 @@ describe("Automatic batching @slow", function () {
     assert.deepEqual(item, await plain.entry("metadata"));
   });
 
+  it("keeps the order of the writes and reads of a hot key", async () => {
+    for (const level of ["one", "quorum"] as const) {
+      for (const key of ["a", "b", "c", "d"].map((name) => `pairs/${level}/${name}`)) {
+        const values = Array.from({ length: 200 }, (_, index) => index);
+
+        const pairs = await Promise.all(
+          values.map((value) =>
+            Promise.all([
+              batching.put(key, value, { w: level }),
+              batching.entry(key, { r: level }),
+            ]),
+          ),
+        );
+
+        assert.deepEqual(
+          pairs.map(([, item]) => [item?.value, item?.version]),
+          pairs.map(([{ version }], value) => [value, version]),
+        );
+        assert.deepEqual(await plain.entry(key), pairs.at(-1)?.[1]);
+      }
+    }
+  });
+
+  it("applies increments by different amounts in the order of the calls", async () => {
+    for (const w of ["one", "quorum"] as const) {
+      for (const key of ["a", "b", "c", "d"].map((name) => `sums/${w}/${name}`)) {
+        const amounts = Array.from({ length: 300 }, (_, index) => index + 1);
+
+        const results = await Promise.all(amounts.map((by) => batching.increment(key, { by, w })));
+
+        assert.deepEqual(
+          results.map(({ value }) => value),
+          amounts.map((by) => (by * (by + 1)) / 2),
+        );
+      }
+    }
+  });
+
   it("counts a hot key up in the order of the calls, across batches", async () => {
     for (const w of ["one", "quorum"] as const) {
       const expected = Array.from({ length: 600 }, (_, index) => index + 1);

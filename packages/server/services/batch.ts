@@ -78,7 +78,17 @@ export interface BatchOptions extends CoordinatorReadOptions, Pick<CoordinatorWr
   readAhead?: ReadAhead;
   /** Returns whether the results may keep a value of this size. Default: always. */
   tryReserve?: (bytes: number) => boolean;
+  /** Returns whether the caller has left. No further operation starts then. Default: never. */
+  isAbandoned?: () => boolean;
 }
+
+/** What an operation takes over from the previous write of its key. */
+interface Predecessor extends Pick<CoordinatorWriteOptions, "pipeline"> {
+  /** The acknowledged entry, which a get returns without reading it again. */
+  written?: Entry | undefined;
+}
+
+type StartOperation = (operation: Operation, predecessor?: Predecessor) => Promise<StreamResult>;
 
 type StreamResult = OperationResult | "declined";
 
@@ -127,10 +137,9 @@ export async function runBatch(
  *
  * - It declines what would hold others up or be held up: the read of a large value, and operations
  *   that wait for their turn to read while the batch is stalled.
- * - An operation that is declined, or that may be retried, passes its result on to the later ones
- *   on its key. They do not run, so the caller can send them all again in order.
- * - Adjacent gets, or equal increments, of one key run together, so that a hot key takes few
- *   rounds. They are interchangeable, so handing out their results in order hides the overlap.
+ * - After an operation that is declined, or that may be retried, the later ones on its key do not
+ *   start, so the caller can send them all again in order.
+ * - Operations on one key overlap where their order allows it, so that a hot key takes few rounds.
  */
 export async function streamBatch(
   core: Core,
@@ -144,35 +153,45 @@ export async function streamBatch(
     limiter.lift();
   }, STALL_MS);
 
-  const runOrDecline = async (operation: Operation) => {
-    if (isStalled && readsValue(operation)) {
+  const runOrDecline: StartOperation = async (operation, predecessor) => {
+    if (isStalled && readsValue(operation) && predecessor?.written === undefined) {
       return "declined";
     }
-    const result = await run(operation);
+    const result = await run(operation, predecessor);
     stallTimer.refresh();
     return result.error?.code === "body-too-large" ? "declined" : result;
   };
 
   let startedCount = 0;
-  const runKey = async (steps: Step[]) => {
-    let blocker: StreamResult | undefined;
+  const start: StartOperation = (operation, predecessor) => {
+    startedCount++;
+    if (predecessor?.written !== undefined) {
+      return runOrDecline(operation, predecessor);
+    }
+    return schedule(operation, () => runOrDecline(operation, predecessor));
+  };
 
-    for (const { operation, indexes } of steps) {
-      const start = async () => blocker ?? schedule(operation, () => runOrDecline(operation));
-      startedCount += indexes.length;
-      const results = await Promise.all(indexes.map(start));
-      if (operation.op === "increment") {
-        results.sort((a, b) => compareIncrements(a, b, operation));
+  const runKey = async ({ waiting, indexes }: KeyOperations) => {
+    const report = (result: StreamResult) => onResult(indexes.shift() as number, result);
+
+    while (waiting.length > 0) {
+      const results = await runRound(waiting, start, options);
+      waiting.splice(0, results.length);
+      results.forEach(report);
+
+      const blocker = results.find(mustBeResent);
+      if (blocker !== undefined) {
+        // Only a write can share the failure of another one.
+        const isFailedWrite = blocker !== "declined" && blocker.error?.outcome !== undefined;
+        waiting.forEach(({ op }) => report(isFailedWrite && op !== "get" ? blocker : "declined"));
+        return;
       }
-
-      results.forEach((result, position) => onResult(indexes[position] as number, result));
-      blocker = results.find(mustBeResent);
     }
   };
 
   const keys: Promise<void>[] = [];
-  for (const steps of stepsByKey(operations)) {
-    keys.push(runKey(steps));
+  for (const keyOperations of groupByKey(operations)) {
+    keys.push(runKey(keyOperations));
     if (startedCount >= OPERATIONS_PER_TICK) {
       await setImmediate();
       startedCount = 0;
@@ -181,33 +200,115 @@ export async function streamBatch(
   await Promise.all(keys).finally(() => clearTimeout(stallTimer));
 }
 
-/** An operation, and the indexes of its adjacent repetitions on its key, which run together. */
-interface Step {
-  operation: Operation;
+/** The operations on one key that have no result yet, and their indexes in the batch. */
+interface KeyOperations {
+  waiting: Operation[];
   indexes: number[];
 }
 
-function stepsByKey(operations: readonly Operation[]): Iterable<Step[]> {
-  const stepsOfKeys = new Map<string, Step[]>();
+function groupByKey(operations: readonly Operation[]): Iterable<KeyOperations> {
+  const groups = new Map<string, KeyOperations>();
   for (const [index, operation] of operations.entries()) {
-    const steps = stepsOfKeys.get(operation.key) ?? [];
-    stepsOfKeys.set(operation.key, steps);
-
-    const lastStep = steps.at(-1);
-    if (lastStep !== undefined && areInterchangeable(lastStep.operation, operation)) {
-      lastStep.indexes.push(index);
-    } else {
-      steps.push({ operation, indexes: [index] });
-    }
+    const group = groups.get(operation.key) ?? { waiting: [], indexes: [] };
+    groups.set(operation.key, group);
+    group.waiting.push(operation);
+    group.indexes.push(index);
   }
-  return stepsOfKeys.values();
+  return groups.values();
 }
 
-function areInterchangeable(a: Operation, b: Operation): boolean {
-  if (a.op === "increment" && b.op === "increment") {
-    return a.by === b.by && a.ttlMs === b.ttlMs;
+/**
+ * Runs the first operation on a key together with those after it that may overlap it: gets with
+ * gets, increments with increments, and unconditional writes with each other. A get between such
+ * writes returns what the previous one wrote. It was requested before that write took effect, so
+ * no caller can tell.
+ *
+ * @returns the results of as many operations as it has run
+ */
+async function runRound(
+  operations: readonly Operation[],
+  start: StartOperation,
+  { r = "one", w = "one" }: BatchOptions,
+): Promise<StreamResult[]> {
+  const first = operations[0] as Operation;
+  if (operations.length === 1 || (first.op !== "get" && !isPipelined(first))) {
+    return [await start(first)];
   }
-  return a.op === "get" && b.op === "get";
+
+  const mayReadBack = r === "one" || r === w;
+  const started: Promise<StreamResult>[] = [];
+  let lastWrite: Promise<StreamResult> | undefined;
+  let previous: Entry | undefined;
+
+  for (const operation of operations) {
+    if (operation.op === "get" && first.op === "get") {
+      started.push(start(operation));
+    } else if (operation.op === "get" && mayReadBack && lastWrite !== undefined) {
+      const entry = previous;
+      started.push(lastWrite.then((result) => readBack(operation, { result, entry }, start)));
+    } else if (operation.op === "increment" && first.op === "increment") {
+      lastWrite = start(operation);
+      started.push(lastWrite);
+    } else if (!readsValue(operation) && !readsValue(first)) {
+      previous = await new Promise<Entry | undefined>((onVersioned, reject) => {
+        lastWrite = start(operation, { pipeline: { previous, onVersioned } });
+        started.push(lastWrite);
+        lastWrite.then(() => onVersioned(undefined), reject);
+      });
+      if (previous === undefined) {
+        break;
+      }
+    } else {
+      break;
+    }
+  }
+
+  const results = await Promise.all(started);
+  if (first.op !== "increment") {
+    return preventLateRetries(operations, results);
+  }
+
+  // Equal increments are interchangeable, which hides any reordering on the way to the replicas.
+  const isEqual = (other?: Operation) =>
+    other?.op === "increment" && other.by === first.by && other.ttlMs === first.ttlMs;
+  const areEqual = results.every((_, position) => isEqual(operations[position]));
+  return areEqual ? results.sort((a, b) => compareIncrements(a, b, first)) : results;
+}
+
+function isPipelined(operation: Operation): boolean {
+  return operation.op === "increment" || !readsValue(operation);
+}
+
+/** Answers a get from the write before it. The result of an unconditional write lacks `entry`. */
+async function readBack(
+  get: Operation,
+  { result, entry }: { result: StreamResult; entry: Entry | undefined },
+  start: StartOperation,
+): Promise<StreamResult> {
+  if (result === "declined" || mustBeResent(result)) {
+    return "declined";
+  }
+  return start(get, { written: result.write && (entry ?? result.write.entry) });
+}
+
+/** Reports a write as `unknown` if retrying it could undo a later one, so that it is not retried. */
+function preventLateRetries(
+  operations: readonly Operation[],
+  results: StreamResult[],
+): StreamResult[] {
+  const isWrite = (position: number) => operations[position]?.op !== "get";
+  const lastKept = results.findLastIndex((result, at) => isWrite(at) && !mustBeResent(result));
+
+  return results.map((result, position) => {
+    if (position > lastKept || !isWrite(position) || result === "declined") {
+      return result;
+    }
+    if (result.error === undefined || !mustBeResent(result)) {
+      return result;
+    }
+    const { code, message, status } = result.error;
+    return { status, error: new DndError(code, message, { status, outcome: "unknown" }) };
+  });
 }
 
 /** Orders the results of equal increments as if they had run in turn, with the failures last. */
@@ -236,7 +337,8 @@ function mustBeResent(result: StreamResult): boolean {
     return true;
   }
   const { status, error } = result;
-  return (status === 429 || status >= 500) && error?.outcome === "not-applied";
+  // The error of a read has no outcome.
+  return (status === 429 || status >= 500) && (error?.outcome ?? "not-applied") === "not-applied";
 }
 
 /**
@@ -260,12 +362,12 @@ function createRunner(core: Core, options: BatchOptions, maxReadBytes: number) {
     }
   };
 
-  const run = async (operation: Operation): Promise<OperationResult> => {
+  const run = async (operation: Operation, predecessor?: Predecessor): Promise<OperationResult> => {
     try {
       if (operation.op === "get") {
         // Once the response is full, the remaining keys are not even read.
         addToResponse(0);
-        const result = await runOperation(core, operation, options);
+        const result = await runOperation(core, operation, options, predecessor);
         const bytes = result.entry?.value?.length ?? 0;
         if (bytes > maxReadBytes) {
           throw new DndError("body-too-large", "The value is large: read this key separately");
@@ -277,7 +379,7 @@ function createRunner(core: Core, options: BatchOptions, maxReadBytes: number) {
         return result;
       }
 
-      const result = await runOperation(core, operation, options);
+      const result = await runOperation(core, operation, options, predecessor);
       const bytes = result.write?.entry.value?.length ?? 0;
       // A patch has been applied by now, so a full response drops the document instead of failing.
       if (operation.op === "patch" && bytes <= remainingBytes && tryReserve(bytes)) {
@@ -288,7 +390,7 @@ function createRunner(core: Core, options: BatchOptions, maxReadBytes: number) {
     } catch (thrown) {
       const error = toDndError(thrown);
       // If the caller has cancelled the batch, the remaining operations are not failures.
-      if (error.status >= 500 && !isCancelled(options.signal)) {
+      if (error.status >= 500 && !isCancelled(options)) {
         core.failures.report("batch operation", error, { op: operation.op });
       }
       return toFailedResult(operation, error);
@@ -304,8 +406,10 @@ function createRunner(core: Core, options: BatchOptions, maxReadBytes: number) {
   };
 }
 
-function isCancelled(signal: AbortSignal | undefined): boolean {
-  return signal?.aborted === true && !hasCode(signal.reason, "timeout");
+function isCancelled({ signal, isAbandoned }: BatchOptions): boolean {
+  return (
+    isAbandoned?.() === true || (signal?.aborted === true && !hasCode(signal.reason, "timeout"))
+  );
 }
 
 /** Estimates the memory that a batch needs apart from the values that it reads, in bytes. */
@@ -326,23 +430,24 @@ function withoutValue({ status, write }: OperationResult): OperationResult {
 async function runOperation(
   { replicator, settings: { maxValueBytes } }: Core,
   operation: Operation,
-  { r, w, signal }: BatchOptions,
+  { r, w, signal, isAbandoned }: BatchOptions,
+  { pipeline, written }: Predecessor = {},
 ): Promise<OperationResult> {
-  if (signal?.aborted === true) {
+  if (signal?.aborted === true || isAbandoned?.() === true) {
     throw new DndError("timeout", "The batch timed out before this operation started", {
       outcome: "not-applied",
     });
   }
 
   const { key, ttlMs, ifMatch, ifNoneMatch } = operation;
-  const options = { r, w, signal, ttlMs, ifMatch, ifNoneMatch };
+  const options = { r, w, signal, ttlMs, ifMatch, ifNoneMatch, pipeline };
   // Embedded callers are not validated by a request schema.
   checkKey(key);
 
   switch (operation.op) {
     case "get": {
-      const entry = await replicator.read(key, options);
-      if (entry === undefined) {
+      const entry = written ?? (await replicator.read(key, options));
+      if (entry?.value === undefined) {
         throw keyNotFoundError(key);
       }
       return { status: 200, entry };

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
 import { type BatchOperation, DndError } from "@dnd/api";
+import type { Entry } from "@dnd/protocol";
+import type { CoordinatorWriteOptions } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
 import { createNode } from "../node/create_node.ts";
 import { type Operation, runBatch, streamBatch } from "./batch.ts";
@@ -86,6 +88,62 @@ describe("streamBatch", () => {
     });
 
     assert.deepEqual(values, ["1", "2", undefined]);
+  });
+
+  it("overlaps increments by different amounts", async () => {
+    const waiting: (() => void)[] = [];
+    const increment = async () => {
+      await new Promise<void>((resolve) => {
+        if (waiting.push(resolve) === 3) {
+          waiting.forEach((finish) => finish());
+        }
+      });
+      return { entry: {} };
+    };
+    const core = { replicator: { increment }, settings: { maxValueBytes: 1 } } as unknown as Core;
+    const operations = [1, 2, 3].map((by): Operation => ({ op: "increment", key: "a", by }));
+
+    await streamBatch(core, operations, { onResult() {} });
+
+    assert.equal(waiting.length, 3);
+  });
+
+  it("overlaps writes, and does not invite the retry of one that a later one has passed", async () => {
+    const events: string[] = [];
+    const write = async (entry: Entry, { pipeline }: CoordinatorWriteOptions) => {
+      events.push("start");
+      pipeline?.onVersioned(entry);
+      await setImmediate();
+      events.push("end");
+      if (pipeline?.previous === undefined) {
+        throw new DndError("too-many-requests", "Busy");
+      }
+      return { entry };
+    };
+    const core = { replicator: { write }, settings: { maxValueBytes: 1 } } as unknown as Core;
+    const operation: Operation = { op: "delete", key: "a" };
+    const outcomes: unknown[] = [];
+
+    await streamBatch(core, [operation, operation, { op: "get", key: "a" }], {
+      onResult(index, result) {
+        outcomes[index] = result === "declined" ? result : (result.error?.outcome ?? result.status);
+      },
+    });
+
+    assert.deepEqual(events, ["start", "start", "end", "end"]);
+    assert.deepEqual(outcomes, ["unknown", 204, 404]);
+  });
+
+  it("starts no operation once the caller has left", async () => {
+    let touchCount = 0;
+    const touch = async () => ({ entry: { version: ++touchCount } });
+    const core = { replicator: { touch }, settings: { maxValueBytes: 1 } } as unknown as Core;
+    const operation: Operation = { op: "touch", key: "a" };
+
+    const isAbandoned = () => touchCount > 0;
+    await streamBatch(core, [operation, operation], { isAbandoned, onResult() {} });
+
+    assert.equal(touchCount, 1);
   });
 
   it("does not let a write overtake one that will be retried", async () => {

@@ -158,8 +158,10 @@ export function batchRoute({ core, access }: ApiContext): Route {
       "With `Accept: application/x-ndjson`, each result is sent as soon as it is ready, as a " +
       "line with the `index` of its operation. An operation that would delay others or be " +
       "delayed by them, such as a `get` of more than 64 KiB, then gets `declined: true` and " +
-      "should be sent separately. If an operation is declined, or a write is `not-applied` with " +
-      "status 429 or 5xx, later operations on its key get the same result without running.",
+      "should be sent separately. After an operation that is declined or may be retried (status " +
+      "429 or 5xx, unless a write may have been applied), later operations on its key do not " +
+      "start: they are declined, or share the error of a write. Operations that have not started " +
+      "when the client disconnects are skipped.",
     role: "read",
     cost: { bytes: ({ body }) => batchWorkingBytes(body.ops) },
     maxBodyBytes: MAX_BODY_BYTES,
@@ -185,8 +187,10 @@ export function batchRoute({ core, access }: ApiContext): Route {
       const isStreamed = ctx.get("accept") === NDJSON;
 
       const readAhead = isStreamed ? streamedReadAhead : bufferedReadAhead;
+      const isAbandoned = () => !ctx.response.writable;
+      const limits = { readAhead, tryReserve, isAbandoned };
       const withinLimits = <T>(run: (options: BatchOptions) => Promise<T>): Promise<T> =>
-        withDeadline((signal) => run({ w: query.w, r: query.r, readAhead, tryReserve, signal }), {
+        withDeadline((signal) => run({ w: query.w, r: query.r, ...limits, signal }), {
           timeoutMs: query.timeout,
           signal: ctx.state.revocation.signal,
         });
