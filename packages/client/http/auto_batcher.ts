@@ -201,7 +201,8 @@ export class AutoBatcher {
     }
 
     try {
-      const query = consistencyQuery({ r: r ?? w, w: w ?? r }, timeoutMs);
+      const levels = { r: unlessDefault(r ?? w), w: unlessDefault(w ?? r) };
+      const query = consistencyQuery(levels, timeoutMs);
       const request = {
         action: `send a batch of ${calls.length}`,
         method: "POST",
@@ -348,8 +349,10 @@ function add(batch: Batch, attempt: PendingAttempt): Batch {
 }
 
 /** The calls of different keys share a batch if they are in the same group. */
-function groupOf({ members: [first], r, w }: Batch): string | undefined {
-  if (first === undefined || first.queued.isAlone) {
+function groupOf({ members, r, w }: Batch): string | undefined {
+  const [first] = members;
+  const isApart = members.some(({ queued }) => queued.isAlone || queued.call.returnsDocument);
+  if (first === undefined || isApart) {
     return undefined;
   }
   return `${r ?? w} ${w ?? r} ${first.queued.timeoutMs}`;
@@ -366,6 +369,10 @@ function hasToWait(queued: QueuedCall, queue: Iterable<QueuedCall>): boolean {
     }
   }
   return false;
+}
+
+function unlessDefault(level: ConsistencyLevel | undefined): ConsistencyLevel | undefined {
+  return level === "one" ? undefined : level;
 }
 
 function hasRoom(batch: Batch, calls: number, bytes: number): boolean {

@@ -223,8 +223,7 @@ describe("AutoBatcher", () => {
     [1, 3].forEach((index) => batch.answer(index, WRITTEN));
     await Promise.all(calls);
 
-    expect(node.requests).to.have.length(1);
-    expect(node.requests[0]).to.include("r=one").and.to.include("w=all");
+    expect(node.requests).to.deep.equal(["POST /batch?w=all&timeout=9s"]);
   });
 
   it("holds a call back while a batch may still run an aborted write of its key", async () => {
@@ -243,6 +242,17 @@ describe("AutoBatcher", () => {
     await Promise.all([other, later]);
 
     expect(node.requests).to.deep.equal(["POST /batch", "GET /kv/unrelated", "PUT /kv/a"]);
+  });
+
+  it("batches a patch only with other calls on its key", async () => {
+    const { node, client } = fixture;
+    const calls = Promise.all([client.patch("a", {}), client.patch("a", {}), client.put("b", 1)]);
+
+    const batch = await nextBatch(node);
+    batch.answerAll({ ...WRITTEN, value: {} });
+    await calls;
+
+    expect(batch.keys).to.deep.equal(["a", "a"]);
   });
 
   it("accepts the results in one document", async () => {

@@ -53,6 +53,8 @@ export interface KeyCall<T> {
   decodeResponse(response: ApiResponse): T;
   /** Encodes the call for a batch. Undefined if it must not share one. */
   toOperation: (() => WireOperation) | undefined;
+  /** Whether the result may be large, in which case only calls on its key share its batch. */
+  returnsDocument?: boolean;
   decodeResult(result: WireResult): T;
 }
 
@@ -166,7 +168,6 @@ export function incrementCall(
   };
 }
 
-/** A patch never shares a batch, which may have to omit the new document from its response. */
 export function patchCall<T>(
   key: string,
   patch: unknown,
@@ -176,19 +177,28 @@ export function patchCall<T>(
   const decodeResult = (result: WireResult) => decodeUpdateResult<T>(result, { raw });
   if (hasDotSegment(key)) {
     const operation = encodeOperation({ op: "patch", key, value: patch, ttlMs });
-    return { ...operationCall(operation, options, decodeResult), toOperation: undefined };
+    return { ...operationCall(operation, options, decodeResult), returnsDocument: true };
   }
 
   const request = keyRequest("PATCH", key, options);
   request.headers["content-type"] = "application/merge-patch+json";
-  request.body = encodePatch(patch);
+  const bytes = encodePatch(patch);
+  request.body = bytes;
+
+  const { ifMatch, ifNoneMatch } = options;
+  const ttl = formatTtl(options);
+  const toOperation = (): WireOperation => {
+    return { op: "patch", key, ttl, ifMatch, ifNoneMatch, ...bytesToText(bytes) };
+  };
   return {
     key,
     level: options.w,
-    sizeBytes: key.length + request.body.length,
+    sizeBytes: key.length + bytes.length,
     request,
     decodeResponse: (response) => decodeUpdateResponse<T>(response, { raw }),
-    toOperation: undefined,
+    // The result of a batch does not have the exact bytes of the document.
+    toOperation: isPlainWrite(options) && raw !== true ? toOperation : undefined,
+    returnsDocument: true,
     decodeResult,
   };
 }

@@ -34,9 +34,11 @@ export async function forwardToPrimary(
   context: NodeContext,
   request: Request,
   signal: AbortSignal,
+  awaitTurn?: () => Promise<void>,
 ): Promise<OperationResult> {
   const partition = partitionOf(request.key);
   const newestKnown = await findNewestKnown(context, request.key, signal);
+  await awaitTurn?.();
   let lastRefusal: OperationResult = { status: ModifyStatus.notReplica };
 
   for (const member of context.placement.rankLiveMembers(partition)) {

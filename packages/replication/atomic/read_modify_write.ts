@@ -24,7 +24,7 @@ export async function readModifyWrite(
   options: CoordinatorWriteOptions & { signal: AbortSignal },
 ): Promise<WriteResult> {
   const { map, placement } = context;
-  const { w = "one", ttlMs, ifMatch, ifNoneMatch, signal } = options;
+  const { w = "one", ttlMs, ifMatch, ifNoneMatch, signal, awaitTurn } = options;
   const { key } = operation;
   const receivedAt = map.clock.now();
   const partition = partitionOf(key);
@@ -34,6 +34,7 @@ export async function readModifyWrite(
   const required = await requiredResponses(placement, w, partition, signal);
   if (needsQuorum(w)) {
     await awaitReplicasAndClocks(context, key, required, signal);
+    await awaitTurn?.();
   }
 
   // Of two clocks that disagree, a lock must expire by neither before its TTL has passed.
@@ -47,7 +48,7 @@ export async function readModifyWrite(
   };
   const result = needsQuorum(w)
     ? await decideByConsensus(context, request, required, signal)
-    : { ...(await forwardToPrimary(context, request, signal)), acked: 1 };
+    : { ...(await forwardToPrimary(context, request, signal, awaitTurn)), acked: 1 };
 
   const { status, entry, existed = false, acked } = result;
   if (status !== ModifyStatus.applied || entry === undefined) {

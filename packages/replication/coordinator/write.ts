@@ -29,6 +29,8 @@ export interface CoordinatorWriteOptions {
   signal?: AbortSignal;
   /** Orders an unconditional write after others of its key that are still in progress. */
   pipeline?: WritePipeline;
+  /** Awaited just before a read-modify-write is submitted, so that a caller can order several. */
+  awaitTurn?: () => Promise<void>;
 }
 
 /**

@@ -76,14 +76,14 @@ export interface OperationResult {
 export interface BatchOptions extends CoordinatorReadOptions, Pick<CoordinatorWriteOptions, "w"> {
   /** Limits the values that are loaded at a time. Default: as many as fit into the response. */
   readAhead?: ReadAhead;
-  /** Returns whether the results may keep a value of this size. Default: always. */
+  /** Reserves memory for results, or returns it if `bytes` is negative. Default: always succeeds. */
   tryReserve?: (bytes: number) => boolean;
   /** Returns whether the caller has left. No further operation starts then. Default: never. */
   isAbandoned?: () => boolean;
 }
 
 /** What an operation takes over from the previous write of its key. */
-interface Predecessor extends Pick<CoordinatorWriteOptions, "pipeline"> {
+interface Predecessor extends Pick<CoordinatorWriteOptions, "pipeline" | "awaitTurn"> {
   /** The acknowledged entry, which a get returns without reading it again. */
   written?: Entry | undefined;
 }
@@ -114,7 +114,7 @@ export async function runBatch(
     );
   }
 
-  const { run, schedule } = createRunner(core, options, Infinity);
+  const { run, schedule } = createRunner(core, options, { isStreamed: false });
   const lastResultByKey = new Map<string, Promise<OperationResult>>();
   const results: Promise<OperationResult>[] = [];
   for (const operation of operations) {
@@ -146,7 +146,7 @@ export async function streamBatch(
   operations: readonly Operation[],
   { onResult, ...options }: BatchOptions & { onResult: ResultListener },
 ): Promise<void> {
-  const { run, schedule, limiter } = createRunner(core, options, MAX_STREAMED_VALUE_BYTES);
+  const { run, schedule, limiter } = createRunner(core, options, { isStreamed: true });
   let isStalled = false;
   const stallTimer = setTimeout(() => {
     isStalled = true;
@@ -236,6 +236,7 @@ async function runRound(
   }
 
   const mayReadBack = r === "one" || r === w;
+  const inTurn = createTurns();
   const started: Promise<StreamResult>[] = [];
   let lastWrite: Promise<StreamResult> | undefined;
   let previous: Entry | undefined;
@@ -247,7 +248,7 @@ async function runRound(
       const entry = previous;
       started.push(lastWrite.then((result) => readBack(operation, { result, entry }, start)));
     } else if (operation.op === "increment" && first.op === "increment") {
-      lastWrite = start(operation);
+      lastWrite = inTurn((awaitTurn) => start(operation, { awaitTurn }));
       started.push(lastWrite);
     } else if (!readsValue(operation) && !readsValue(first)) {
       previous = await new Promise<Entry | undefined>((onVersioned, reject) => {
@@ -273,6 +274,25 @@ async function runRound(
     other?.op === "increment" && other.by === first.by && other.ttlMs === first.ttlMs;
   const areEqual = results.every((_, position) => isEqual(operations[position]));
   return areEqual ? results.sort((a, b) => compareIncrements(a, b, first)) : results;
+}
+
+/** Returns a function that runs tasks at once, but lets them pass `awaitTurn` only in order. */
+function createTurns() {
+  let lastTurn = Promise.resolve();
+
+  return <T>(task: (awaitTurn: () => Promise<void>) => Promise<T>): Promise<T> => {
+    let arrive = () => {};
+    const arrival = new Promise<void>((resolve) => (arrive = resolve));
+    const turn = lastTurn.then(() => arrival);
+    lastTurn = turn;
+
+    const awaitTurn = () => {
+      arrive();
+      return turn;
+    };
+    // A task that fails before its turn must not hold up the others.
+    return task(awaitTurn).finally(arrive);
+  };
 }
 
 function isPipelined(operation: Operation): boolean {
@@ -341,12 +361,9 @@ function mustBeResent(result: StreamResult): boolean {
   return (status === 429 || status >= 500) && (error?.outcome ?? "not-applied") === "not-applied";
 }
 
-/**
- * Creates the functions that keep one batch within its memory limits.
- *
- * @param maxReadBytes the size of the largest value that a get may return
- */
-function createRunner(core: Core, options: BatchOptions, maxReadBytes: number) {
+/** Creates the functions that keep one batch within its memory limits. */
+function createRunner(core: Core, options: BatchOptions, { isStreamed }: { isStreamed: boolean }) {
+  const maxReadBytes = isStreamed ? MAX_STREAMED_VALUE_BYTES : Infinity;
   // The size of a value is unknown until it has been read, so only as many are read at a time as
   // would fit into the rest of the response.
   const { readAhead = { spareReads: Infinity }, tryReserve = () => true } = options;
@@ -359,6 +376,25 @@ function createRunner(core: Core, options: BatchOptions, maxReadBytes: number) {
     if (remainingBytes < 0) {
       const message = `The batch response would exceed ${MAX_RESPONSE_BYTES} bytes: read this key separately`;
       throw new DndError("body-too-large", message);
+    }
+  };
+
+  // A streamed patch always returns its document, so it starts only if the largest one would fit.
+  const runStreamedPatch = async (operation: Operation): Promise<OperationResult> => {
+    const { maxValueBytes } = core.settings;
+    if (maxValueBytes > remainingBytes || !tryReserve(maxValueBytes)) {
+      throw new DndError("body-too-large", "The document may not fit: patch this key separately");
+    }
+    remainingBytes -= maxValueBytes;
+    let unusedBytes = maxValueBytes;
+
+    try {
+      const result = await runOperation(core, operation, options);
+      unusedBytes -= result.write?.entry.value?.length ?? 0;
+      return result;
+    } finally {
+      remainingBytes += unusedBytes;
+      tryReserve(-unusedBytes);
     }
   };
 
@@ -377,6 +413,9 @@ function createRunner(core: Core, options: BatchOptions, maxReadBytes: number) {
           throw new DndError("too-many-requests", "The node has no memory to spare; retry later");
         }
         return result;
+      }
+      if (operation.op === "patch" && isStreamed) {
+        return await runStreamedPatch(operation);
       }
 
       const result = await runOperation(core, operation, options, predecessor);
@@ -422,6 +461,11 @@ function readsValue({ op, ifMatch, ifNoneMatch }: OperationKind): boolean {
   return (op !== "put" && op !== "delete") || ifMatch !== undefined || ifNoneMatch !== undefined;
 }
 
+/** Whether an operation is a write that depends on the stored value. */
+export function isReadModifyWrite(operation: OperationKind): boolean {
+  return operation.op !== "get" && readsValue(operation);
+}
+
 /** A touch returns the whole entry, which the batch must not keep until it ends. */
 function withoutValue({ status, write }: OperationResult): OperationResult {
   return { status, write: write && { ...write, entry: { ...write.entry, value: undefined } } };
@@ -431,7 +475,7 @@ async function runOperation(
   { replicator, settings: { maxValueBytes } }: Core,
   operation: Operation,
   { r, w, signal, isAbandoned }: BatchOptions,
-  { pipeline, written }: Predecessor = {},
+  { pipeline, awaitTurn, written }: Predecessor = {},
 ): Promise<OperationResult> {
   if (signal?.aborted === true || isAbandoned?.() === true) {
     throw new DndError("timeout", "The batch timed out before this operation started", {
@@ -464,7 +508,7 @@ async function runOperation(
     case "increment": {
       const { by = 1 } = operation;
       checkAmount(by);
-      return { status: 200, write: await replicator.increment({ key, by }, { ttlMs, w, signal }) };
+      return { status: 200, write: await replicator.increment({ key, by }, { ttlMs, w, signal, awaitTurn }) };
     }
     case "patch": {
       const patch = operation.patch();

@@ -134,6 +134,15 @@ describe("streamBatch", () => {
     assert.deepEqual(outcomes, ["unknown", 204, 404]);
   });
 
+  it("declines a patch whose document might not fit into the response", async () => {
+    const patch = async () => ({ entry: { value: new Uint8Array(1024 * 1024) } });
+    const operation: Operation = { op: "patch", key: "a", patch: () => new Uint8Array(1) };
+
+    const results = await stream({ patch }, Array<Operation>(17).fill(operation));
+
+    assert.deepEqual(results.slice(15), ["15: 200", "16: declined"]);
+  });
+
   it("starts no operation once the caller has left", async () => {
     let touchCount = 0;
     const touch = async () => ({ entry: { version: ++touchCount } });

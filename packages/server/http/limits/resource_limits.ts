@@ -148,8 +148,9 @@ export class ResourceLimits {
           await handle();
           return;
         }
+        const awaitsPrimary = awaited === "one" && route.cost?.awaitsPrimary?.(input) === true;
         await this.admission.run(handle, {
-          lane: laneOf(awaited, bytes.length),
+          lane: laneOf(awaitsPrimary ? "primary" : awaited, bytes.length),
           lease,
           costBytes: route.cost?.bytes(input) ?? 0,
           timeoutMs: query.timeout,

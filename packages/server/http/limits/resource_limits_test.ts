@@ -86,6 +86,25 @@ describe("ResourceLimits", () => {
     expect((await send("?w=quorum")).status).to.equal(200);
   });
 
+  it("serves plain requests while those whose bodies need a primary are stuck", async () => {
+    const gate = new EventEmitter().setMaxListeners(0);
+    const send = await serve({
+      method: "post",
+      query: z.object({ stuck: z.string().optional() }),
+      cost: { bytes: () => 30 * MIB, awaitsPrimary: ({ query }) => "stuck" in (query as object) },
+      async handle(ctx) {
+        if ("stuck" in ctx.query) {
+          await once(gate, "open");
+        }
+        ctx.body = "OK";
+      },
+    });
+    void Promise.allSettled([send("?stuck=1"), send("?stuck=1")]);
+    await eventually(() => expect(limits.admission.queuedCount).to.equal(1));
+
+    expect((await send()).status).to.equal(200);
+  });
+
   it("drops the response to a read if it does not fit", async () => {
     const send = await serve({ method: "get", handle: respondBeyondBudget });
 

@@ -15,6 +15,7 @@ import type { Core } from "../../node/core.ts";
 import {
   type BatchOptions,
   batchWorkingBytes,
+  isReadModifyWrite,
   MAX_OPERATIONS,
   type Operation,
   type OperationResult,
@@ -163,7 +164,10 @@ export function batchRoute({ core, access }: ApiContext): Route {
       "start: they are declined, or share the error of a write. Operations that have not started " +
       "when the client disconnects are skipped.",
     role: "read",
-    cost: { bytes: ({ body }) => batchWorkingBytes(body.ops) },
+    cost: {
+      bytes: ({ body }) => batchWorkingBytes(body.ops),
+      awaitsPrimary: ({ body }) => body.ops.some(isReadModifyWrite),
+    },
     maxBodyBytes: MAX_BODY_BYTES,
     query: z.strictObject({
       w: writeConsistencyParam,
