@@ -355,7 +355,10 @@ function groupOf({ members, r, w }: Batch): string | undefined {
   if (first === undefined || isApart) {
     return undefined;
   }
-  return `${r ?? w} ${w ?? r} ${first.queued.timeoutMs}`;
+
+  // A node queues these batches apart, because one stalled replica can hold them up.
+  const awaitsPrimary = w === "one" && members.some(({ queued }) => queued.call.isReadModifyWrite);
+  return `${r ?? w} ${w ?? r} ${first.queued.timeoutMs} ${awaitsPrimary}`;
 }
 
 /** Whether an earlier call in the queue has to end before this one can be sent alone. */

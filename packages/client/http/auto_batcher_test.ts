@@ -255,6 +255,26 @@ describe("AutoBatcher", () => {
     expect(batch.keys).to.deep.equal(["a", "a"]);
   });
 
+  it("keeps writes that need a primary apart from plain calls", async () => {
+    const { node, client } = fixture;
+
+    await Promise.all([client.put("a", 1), client.put("b", 1, { ifNoneMatch: "*" })]);
+
+    expect(node.requests).to.have.members(["PUT /kv/a", "PUT /kv/b"]);
+  });
+
+  it("fails a read over once the hanging write before it has timed out", async () => {
+    const { node } = fixture;
+    const second = await ScriptedNode.start();
+    await using client = createClient({ urls: [node.url, second.url] });
+    node.respond(() => {});
+
+    const write = rejectionOf(client.put("a", 1, { timeoutMs: 200 }));
+    await client.get("a", { timeoutMs: 60_000 }).finally(() => second.stop());
+
+    expect(await write).to.include({ code: "timeout" });
+  });
+
   it("accepts the results in one document", async () => {
     const { node, client } = fixture;
     const calls = Promise.all([client.put("a", 1), client.put("b", 1)]);

@@ -53,6 +53,8 @@ export interface KeyCall<T> {
   decodeResponse(response: ApiResponse): T;
   /** Encodes the call for a batch. Undefined if it must not share one. */
   toOperation: (() => WireOperation) | undefined;
+  /** Whether the call is a write that depends on the stored value. */
+  isReadModifyWrite?: boolean;
   /** Whether the result may be large, in which case only calls on its key share its batch. */
   returnsDocument?: boolean;
   decodeResult(result: WireResult): T;
@@ -115,6 +117,7 @@ export function putCall(key: string, value: unknown, options: Options): KeyCall<
     sizeBytes: key.length + bytes.length,
     request,
     decodeResponse: parseWriteHeaders,
+    isReadModifyWrite: isConditional(options),
     toOperation: isPlainWrite(options) ? toOperation : undefined,
     decodeResult: (result) => result,
   };
@@ -133,6 +136,7 @@ export function deleteCall(key: string, options: Options): KeyCall<WireWriteResu
     sizeBytes: key.length,
     request: keyRequest("DELETE", key, options),
     decodeResponse: parseWriteHeaders,
+    isReadModifyWrite: isConditional(options),
     toOperation: isPlainWrite(options) && ttlMs === undefined ? toOperation : undefined,
     decodeResult: (result) => result,
   };
@@ -163,6 +167,7 @@ export function incrementCall(
       timeoutMs,
     },
     decodeResponse: (response) => decodeUpdateResponse(response),
+    isReadModifyWrite: true,
     toOperation: () => operation,
     decodeResult,
   };
@@ -217,6 +222,7 @@ export function operationCall<T>(
     key: operation.key,
     level: operation.op === "get" ? r : w,
     sizeBytes: request.body.length,
+    isReadModifyWrite: isConditional(options) || !["get", "put", "delete"].includes(operation.op),
     request,
     decodeResponse(response) {
       const [result] = decodeJson<{ results: WireResult[] }>(response).results;
@@ -267,6 +273,10 @@ function preconditionHeaders({ ifMatch, ifNoneMatch }: WriteOptions): Record<str
   }
 
   return headers;
+}
+
+function isConditional({ ifMatch, ifNoneMatch }: WriteOptions): boolean {
+  return ifMatch !== undefined || ifNoneMatch !== undefined;
 }
 
 /** Whether a batch interprets the options of a write as `/kv/{key}` does. */

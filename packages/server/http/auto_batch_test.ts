@@ -142,6 +142,23 @@ describe("Automatic batching @slow", function () {
     }
   });
 
+  it("skips the operations that have not started when their callers abort", async () => {
+    const fields = Array.from({ length: 200 }, (_, index) => `field${index}`);
+    const patchAll = (key: string, signal?: AbortSignal) =>
+      fields.map((field) => batching.patch(key, { [field]: 1 }, { w: "quorum", signal }));
+    const controller = new AbortController();
+
+    const aborted = patchAll("aborted", controller.signal);
+    await aborted[0];
+    controller.abort();
+    await Promise.allSettled(aborted);
+    // The aborted patches would be done by the time that as many later ones are.
+    await Promise.all(patchAll("later"));
+
+    const document = await plain.get<object>("aborted");
+    assert.ok(Object.keys(document ?? {}).length < fields.length / 2);
+  });
+
   it("counts a hot key up in the order of the calls, across batches", async () => {
     for (const w of ["one", "quorum"] as const) {
       const expected = Array.from({ length: 600 }, (_, index) => index + 1);

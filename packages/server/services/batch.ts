@@ -508,7 +508,10 @@ async function runOperation(
     case "increment": {
       const { by = 1 } = operation;
       checkAmount(by);
-      return { status: 200, write: await replicator.increment({ key, by }, { ttlMs, w, signal, awaitTurn }) };
+      return {
+        status: 200,
+        write: await replicator.increment({ key, by }, { ttlMs, w, signal, awaitTurn }),
+      };
     }
     case "patch": {
       const patch = operation.patch();
