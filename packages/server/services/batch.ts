@@ -76,7 +76,7 @@ export interface OperationResult {
 export interface BatchOptions extends CoordinatorReadOptions, Pick<CoordinatorWriteOptions, "w"> {
   /** Limits the values that are loaded at a time. Default: as many as fit into the response. */
   readAhead?: ReadAhead;
-  /** Reserves memory for results, or returns it if `bytes` is negative. Default: always succeeds. */
+  /** Reserves memory for results, or returns it if `bytes` is negative. Default: no limit. */
   tryReserve?: (bytes: number) => boolean;
   /** Returns whether the caller has left. No further operation starts then. Default: never. */
   isAbandoned?: () => boolean;
@@ -311,7 +311,7 @@ async function readBack(
   return start(get, { written: result.write && (entry ?? result.write.entry) });
 }
 
-/** Reports a write as `unknown` if retrying it could undo a later one, so that it is not retried. */
+/** Reports a write as `unknown`, which is never retried, if a retry could undo a later one. */
 function preventLateRetries(
   operations: readonly Operation[],
   results: StreamResult[],
