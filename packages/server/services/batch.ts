@@ -9,7 +9,6 @@ import type {
 import { checkKey } from "@dnd/store/replica";
 import type { Core } from "../node/core.ts";
 import { keyNotFoundError, toDndError } from "./errors.ts";
-import { asBuffer } from "./item.ts";
 import { type ReadAhead, ReadLimiter } from "./read_limiter.ts";
 import { checkValueSize } from "./validation.ts";
 
@@ -22,13 +21,10 @@ const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 const OPERATION_WORKING_BYTES = 8 * 1024;
 
 /** A batch yields to the event loop after starting this many operations. */
-const OPERATIONS_PER_TICK = 50;
+export const OPERATIONS_PER_TICK = 50;
 
 /** In a streamed batch, a larger value would delay the results behind it. */
 const MAX_STREAMED_VALUE_BYTES = 64 * 1024;
-
-/** A streamed batch that has finished no operation for this long declines those that still wait. */
-const STALL_MS = 250;
 
 interface OperationBase extends Pick<CoordinatorWriteOptions, "ifMatch" | "ifNoneMatch" | "ttlMs"> {
   key: string;
@@ -47,7 +43,7 @@ interface PatchOperation extends OperationBase {
   patch: () => Uint8Array;
 }
 
-interface IncrementOperation extends OperationBase {
+export interface IncrementOperation extends OperationBase {
   op: "increment";
   by?: number;
 }
@@ -83,17 +79,10 @@ export interface BatchOptions extends CoordinatorReadOptions, Pick<CoordinatorWr
 }
 
 /** What an operation takes over from the previous write of its key. */
-interface Predecessor extends Pick<CoordinatorWriteOptions, "pipeline" | "awaitTurn"> {
+export interface Predecessor extends Pick<CoordinatorWriteOptions, "pipeline" | "awaitTurn"> {
   /** The acknowledged entry, which a get returns without reading it again. */
   written?: Entry | undefined;
 }
-
-type StartOperation = (operation: Operation, predecessor?: Predecessor) => Promise<StreamResult>;
-
-type StreamResult = OperationResult | "declined";
-
-/** Receives the result of the operation at `index`, or learns that it was declined. */
-export type ResultListener = (index: number, result: StreamResult) => void;
 
 /**
  * Runs operations concurrently, so that their writes share disk flushes. Operations on the same key
@@ -131,238 +120,12 @@ export async function runBatch(
   return Promise.all(results);
 }
 
-/**
- * Runs a batch whose operations belong to independent callers, and reports each result as soon as
- * it is ready. Unlike {@linkcode runBatch}:
- *
- * - It declines what would hold others up or be held up: the read of a large value, and operations
- *   that wait for their turn to read while the batch is stalled.
- * - After an operation that is declined, or that may be retried, the later ones on its key do not
- *   start, so the caller can send them all again in order.
- * - Operations on one key overlap where their order allows it, so that a hot key takes few rounds.
- */
-export async function streamBatch(
-  core: Core,
-  operations: readonly Operation[],
-  { onResult, ...options }: BatchOptions & { onResult: ResultListener },
-): Promise<void> {
-  const { run, schedule, limiter } = createRunner(core, options, { isStreamed: true });
-  let isStalled = false;
-  const stallTimer = setTimeout(() => {
-    isStalled = true;
-    limiter.lift();
-  }, STALL_MS);
-
-  const runOrDecline: StartOperation = async (operation, predecessor) => {
-    if (isStalled && readsValue(operation) && predecessor?.written === undefined) {
-      return "declined";
-    }
-    const result = await run(operation, predecessor);
-    stallTimer.refresh();
-    return result.error?.code === "body-too-large" ? "declined" : result;
-  };
-
-  let startedCount = 0;
-  const start: StartOperation = (operation, predecessor) => {
-    startedCount++;
-    if (predecessor?.written !== undefined) {
-      return runOrDecline(operation, predecessor);
-    }
-    return schedule(operation, () => runOrDecline(operation, predecessor));
-  };
-
-  const runKey = async ({ waiting, indexes }: KeyOperations) => {
-    const report = (result: StreamResult) => onResult(indexes.shift() as number, result);
-
-    while (waiting.length > 0) {
-      const results = await runRound(waiting, start, options);
-      waiting.splice(0, results.length);
-      results.forEach(report);
-
-      const blocker = results.find(mustBeResent);
-      if (blocker !== undefined) {
-        // Only a write can share the failure of another one.
-        const isFailedWrite = blocker !== "declined" && blocker.error?.outcome !== undefined;
-        waiting.forEach(({ op }) => report(isFailedWrite && op !== "get" ? blocker : "declined"));
-        return;
-      }
-    }
-  };
-
-  const keys: Promise<void>[] = [];
-  for (const keyOperations of groupByKey(operations)) {
-    keys.push(runKey(keyOperations));
-    if (startedCount >= OPERATIONS_PER_TICK) {
-      await setImmediate();
-      startedCount = 0;
-    }
-  }
-  await Promise.all(keys).finally(() => clearTimeout(stallTimer));
-}
-
-/** The operations on one key that have no result yet, and their indexes in the batch. */
-interface KeyOperations {
-  waiting: Operation[];
-  indexes: number[];
-}
-
-function groupByKey(operations: readonly Operation[]): Iterable<KeyOperations> {
-  const groups = new Map<string, KeyOperations>();
-  for (const [index, operation] of operations.entries()) {
-    const group = groups.get(operation.key) ?? { waiting: [], indexes: [] };
-    groups.set(operation.key, group);
-    group.waiting.push(operation);
-    group.indexes.push(index);
-  }
-  return groups.values();
-}
-
-/**
- * Runs the first operation on a key together with those after it that may overlap it: gets with
- * gets, increments with increments, and unconditional writes with each other. A get between such
- * writes returns what the previous one wrote. It was requested before that write took effect, so
- * no caller can tell.
- *
- * @returns the results of as many operations as it has run
- */
-async function runRound(
-  operations: readonly Operation[],
-  start: StartOperation,
-  { r = "one", w = "one" }: BatchOptions,
-): Promise<StreamResult[]> {
-  const first = operations[0] as Operation;
-  if (operations.length === 1 || (first.op !== "get" && !isPipelined(first))) {
-    return [await start(first)];
-  }
-
-  const mayReadBack = r === "one" || r === w;
-  const inTurn = createTurns();
-  const started: Promise<StreamResult>[] = [];
-  let lastWrite: Promise<StreamResult> | undefined;
-  let previous: Entry | undefined;
-
-  for (const operation of operations) {
-    if (operation.op === "get" && first.op === "get") {
-      started.push(start(operation));
-    } else if (operation.op === "get" && mayReadBack && lastWrite !== undefined) {
-      const entry = previous;
-      started.push(lastWrite.then((result) => readBack(operation, { result, entry }, start)));
-    } else if (operation.op === "increment" && first.op === "increment") {
-      lastWrite = inTurn((awaitTurn) => start(operation, { awaitTurn }));
-      started.push(lastWrite);
-    } else if (!readsValue(operation) && !readsValue(first)) {
-      previous = await new Promise<Entry | undefined>((onVersioned, reject) => {
-        lastWrite = start(operation, { pipeline: { previous, onVersioned } });
-        started.push(lastWrite);
-        lastWrite.then(() => onVersioned(undefined), reject);
-      });
-      if (previous === undefined) {
-        break;
-      }
-    } else {
-      break;
-    }
-  }
-
-  const results = await Promise.all(started);
-  if (first.op !== "increment") {
-    return preventLateRetries(operations, results);
-  }
-
-  // Equal increments are interchangeable, which hides any reordering on the way to the replicas.
-  const isEqual = (other?: Operation) =>
-    other?.op === "increment" && other.by === first.by && other.ttlMs === first.ttlMs;
-  const areEqual = results.every((_, position) => isEqual(operations[position]));
-  return areEqual ? results.sort((a, b) => compareIncrements(a, b, first)) : results;
-}
-
-/** Returns a function that runs tasks at once, but lets them pass `awaitTurn` only in order. */
-function createTurns() {
-  let lastTurn = Promise.resolve();
-
-  return <T>(task: (awaitTurn: () => Promise<void>) => Promise<T>): Promise<T> => {
-    let arrive = () => {};
-    const arrival = new Promise<void>((resolve) => (arrive = resolve));
-    const turn = lastTurn.then(() => arrival);
-    lastTurn = turn;
-
-    const awaitTurn = () => {
-      arrive();
-      return turn;
-    };
-    // A task that fails before its turn must not hold up the others.
-    return task(awaitTurn).finally(arrive);
-  };
-}
-
-function isPipelined(operation: Operation): boolean {
-  return operation.op === "increment" || !readsValue(operation);
-}
-
-/** Answers a get from the write before it. The result of an unconditional write lacks `entry`. */
-async function readBack(
-  get: Operation,
-  { result, entry }: { result: StreamResult; entry: Entry | undefined },
-  start: StartOperation,
-): Promise<StreamResult> {
-  if (result === "declined" || mustBeResent(result)) {
-    return "declined";
-  }
-  return start(get, { written: result.write && (entry ?? result.write.entry) });
-}
-
-/** Reports a write as `unknown`, which is never retried, if a retry could undo a later one. */
-function preventLateRetries(
-  operations: readonly Operation[],
-  results: StreamResult[],
-): StreamResult[] {
-  const isWrite = (position: number) => operations[position]?.op !== "get";
-  const lastKept = results.findLastIndex((result, at) => isWrite(at) && !mustBeResent(result));
-
-  return results.map((result, position) => {
-    if (position > lastKept || !isWrite(position) || result === "declined") {
-      return result;
-    }
-    if (result.error === undefined || !mustBeResent(result)) {
-      return result;
-    }
-    const { code, message, status } = result.error;
-    return { status, error: new DndError(code, message, { status, outcome: "unknown" }) };
-  });
-}
-
-/** Orders the results of equal increments as if they had run in turn, with the failures last. */
-function compareIncrements(
-  a: StreamResult,
-  b: StreamResult,
-  { by = 1 }: IncrementOperation,
-): number {
-  const [first, second] = [countOf(a), countOf(b)];
-  if (first !== undefined && second !== undefined) {
-    return (first - second) * Math.sign(by);
-  }
-
-  const rank = (result: StreamResult, count?: number) =>
-    Number(count === undefined) + Number(mustBeResent(result));
-  return rank(a, first) - rank(b, second);
-}
-
-function countOf(result: StreamResult): number | undefined {
-  const value = result === "declined" ? undefined : result.write?.entry.value;
-  return value && Number(asBuffer(value).toString());
-}
-
-function mustBeResent(result: StreamResult): boolean {
-  if (result === "declined") {
-    return true;
-  }
-  const { status, error } = result;
-  // The error of a read has no outcome.
-  return (status === 429 || status >= 500) && (error?.outcome ?? "not-applied") === "not-applied";
-}
-
 /** Creates the functions that keep one batch within its memory limits. */
-function createRunner(core: Core, options: BatchOptions, { isStreamed }: { isStreamed: boolean }) {
+export function createRunner(
+  core: Core,
+  options: BatchOptions,
+  { isStreamed }: { isStreamed: boolean },
+) {
   const maxReadBytes = isStreamed ? MAX_STREAMED_VALUE_BYTES : Infinity;
   // The size of a value is unknown until it has been read, so only as many are read at a time as
   // would fit into the rest of the response.
@@ -457,7 +220,7 @@ export function batchWorkingBytes(operations: readonly OperationKind[]): number 
 }
 
 /** Whether an operation loads the stored value. A plain put or delete needs only its version. */
-function readsValue({ op, ifMatch, ifNoneMatch }: OperationKind): boolean {
+export function readsValue({ op, ifMatch, ifNoneMatch }: OperationKind): boolean {
   return (op !== "put" && op !== "delete") || ifMatch !== undefined || ifNoneMatch !== undefined;
 }
 

@@ -5,7 +5,8 @@ import type { Entry } from "@dnd/protocol";
 import type { CoordinatorWriteOptions } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
 import { createNode } from "../node/create_node.ts";
-import { type Operation, runBatch, streamBatch } from "./batch.ts";
+import { type Operation, runBatch } from "./batch.ts";
+import { streamBatch } from "./stream_batch.ts";
 
 describe("runBatch", () => {
   it("keeps only the values for which there is room", async () => {

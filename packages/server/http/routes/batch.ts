@@ -19,11 +19,10 @@ import {
   MAX_OPERATIONS,
   type Operation,
   type OperationResult,
-  type ResultListener,
   runBatch,
-  streamBatch,
   toFailedResult,
 } from "../../services/batch.ts";
+import { type ResultListener, streamBatch } from "../../services/stream_batch.ts";
 import { withDeadline } from "../../services/deadline.ts";
 import { toDndError } from "../../services/errors.ts";
 import { asBuffer, decodeBytes, toItem, toWireItem, toWireValue } from "../../services/item.ts";
