@@ -132,12 +132,12 @@ describe("nextCache()", () => {
   it("sends its requests outside the async context of the render", async () => {
     const render = new AsyncLocalStorage<string>();
     const contexts: unknown[] = [];
-    globalThis.fetch = (url, init) => {
+    const fetch: typeof nativeFetch = (url, init) => {
       contexts.push(render.getStore());
       return nativeFetch(url, init);
     };
     writer = nextCache({
-      client: createClient({ urls: [fixture.url] }),
+      client: createClient({ urls: [fixture.url], fetch }),
       timeoutMs: TIMEOUT_MS,
     });
 

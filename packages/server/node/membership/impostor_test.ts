@@ -32,7 +32,8 @@ describe("a server with a trusted certificate, but without the cluster key", () 
         import { PeerClient } from "${import.meta.resolve("@dnd/replication")}";
         const { psks } = Keyring.parse("${randomBytes(32).toString("base64")}");
         const client = new PeerClient({ cluster: "dnd", id: "a", psks });
-        console.log(await client.probe({ id: "b", address: "127.0.0.1:${port}" }));`;
+        const { signal } = new AbortController();
+        console.log(await client.probe({ id: "b", address: "127.0.0.1:${port}" }, signal));`;
       const args = ["--input-type=module", "--eval", script];
       const { stdout } = await promisify(execFile)(process.execPath, args, { env });
       impostor.close();
