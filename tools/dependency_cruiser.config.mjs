@@ -90,7 +90,9 @@ const rules = [
     name: "no-unresolvable",
     comment: "The import does not resolve. If it names a workspace package, build that first.",
     // These import tools that are installed on demand.
-    from: { pathNot: ["^tools/on_demand/", "^packages/protocol/scripts/"] },
+    from: {
+      pathNot: ["^tools/on_demand/", "^packages/protocol/scripts/", "^tools/bench/soak/load.ts$"],
+    },
     to: { couldNotResolve: true },
   },
 ];
