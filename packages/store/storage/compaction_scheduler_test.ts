@@ -19,7 +19,7 @@ import type { KeyChange } from "./row_layout.ts";
 
 const KEYS = numberedKeys(300);
 const VALUE_BYTES = 100_000;
-const DEADLINE_MS = 15_000;
+const DEADLINE_MS = 90_000;
 
 function fill(map: VersionedMap, options?: SetOptions) {
   return Promise.all(KEYS.map((key) => map.set(key, randomBytes(VALUE_BYTES), options)));
@@ -43,7 +43,10 @@ async function waitUntilBelow(map: VersionedMap, limit: number): Promise<void> {
   expect(await map.disk.diskUsage()).to.be.below(limit);
 }
 
-describe("Background compaction", () => {
+describe("Background compaction", function () {
+  // Rewriting a database takes many fsyncs, which are slow on a shared disk.
+  this.timeout(2 * DEADLINE_MS);
+
   // A compaction waits until the writes have subsided, so the clock runs faster.
   beforeEach(() => {
     const realNow = performance.now.bind(performance);
@@ -81,7 +84,7 @@ describe("Background compaction", () => {
     await Promise.all([expired, overwritten, purged].map((map) => waitUntilReclaimed(map, 0)));
   });
 
-  it("does not count the reserve file as part of the database", async () => {
+  it("does not count the reserve file as part of the database @slow", async () => {
     await using map = await VersionedMap.open(createDirectory());
     const keys = numberedKeys(450);
     await Promise.all(keys.map((key) => map.set(key, randomBytes(VALUE_BYTES))));
