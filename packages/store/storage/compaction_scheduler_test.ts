@@ -19,7 +19,7 @@ import type { KeyChange } from "./row_layout.ts";
 
 const KEYS = numberedKeys(300);
 const VALUE_BYTES = 100_000;
-const DEADLINE_MS = 90_000;
+const DEADLINE_MS = 60_000;
 
 function fill(map: VersionedMap, options?: SetOptions) {
   return Promise.all(KEYS.map((key) => map.set(key, randomBytes(VALUE_BYTES), options)));
@@ -37,16 +37,16 @@ function waitUntilReclaimed(map: VersionedMap, reserveBytes = RESERVE_BYTES): Pr
 async function waitUntilBelow(map: VersionedMap, limit: number): Promise<void> {
   const deadline = Date.now() + DEADLINE_MS;
 
-  while ((await map.disk.diskUsage()) >= limit && Date.now() < deadline) {
+  // A second measurement could include the new tables of a compaction that is still running.
+  let usedBytes = await map.disk.diskUsage();
+  while (usedBytes >= limit && Date.now() < deadline) {
     await setTimeout(50);
+    usedBytes = await map.disk.diskUsage();
   }
-  expect(await map.disk.diskUsage()).to.be.below(limit);
+  expect(usedBytes).to.be.below(limit);
 }
 
-describe("Background compaction", function () {
-  // Rewriting a database takes many fsyncs, which are slow on a shared disk.
-  this.timeout(2 * DEADLINE_MS);
-
+describe("Background compaction", () => {
   // A compaction waits until the writes have subsided, so the clock runs faster.
   beforeEach(() => {
     const realNow = performance.now.bind(performance);
@@ -84,7 +84,7 @@ describe("Background compaction", function () {
     await Promise.all([expired, overwritten, purged].map((map) => waitUntilReclaimed(map, 0)));
   });
 
-  it("does not count the reserve file as part of the database @slow", async () => {
+  it("does not count the reserve file as part of the database", async () => {
     await using map = await VersionedMap.open(createDirectory());
     const keys = numberedKeys(450);
     await Promise.all(keys.map((key) => map.set(key, randomBytes(VALUE_BYTES))));
