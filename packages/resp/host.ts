@@ -1,0 +1,93 @@
+// What the commands need from the server that runs them. Keys here are those of the store, which
+// include the prefix of their database (see keys.ts).
+
+/** A live value. */
+export interface StoredValue {
+  value: Uint8Array;
+  /** The media type, which commands preserve or choose, but never interpret. */
+  contentType?: string | undefined;
+  /** When the value expires, in Unix milliseconds. Default: never. */
+  expiresAt?: number | undefined;
+}
+
+/** What a {@linkcode Change} makes of a key. */
+export interface Changed<T> {
+  /** The new state: a value, or `null` to delete the key. Default: the key stays as it is. */
+  next?: StoredValue | null | undefined;
+  result: T;
+}
+
+/**
+ * Computes the next state of a key from its live value and the time in Unix milliseconds. It may be
+ * called several times, and only the last result that is stored counts.
+ */
+export type Change<T> = (current: StoredValue | undefined, now: number) => Changed<T>;
+
+export interface ScanRequest {
+  prefix: string;
+  /** 0 for the first page, and otherwise the `next` of the previous one. */
+  position: number;
+  /** About how many keys the page should have. */
+  count: number;
+}
+
+export interface ScanPage {
+  keys: string[];
+  /** A positive safe integer, valid on any node at any time. Absent on the last page. */
+  next?: number | undefined;
+}
+
+/** The store behind a connection. Methods reject with a `DndError`, whose `outcome` is reported. */
+export interface Keyspace {
+  /** The longest key, in UTF-8 bytes. */
+  readonly maxKeyBytes: number;
+  /** The largest value, in bytes. */
+  readonly maxValueBytes: number;
+  /** The time by which values expire, in Unix milliseconds. */
+  now(): number;
+  get(key: string): Promise<StoredValue | undefined>;
+  /** Stores a value without reading the key. Without `ttlMs`, the value never expires. */
+  put(key: string, content: Omit<StoredValue, "expiresAt">, ttlMs?: number): Promise<void>;
+  /** Applies a change atomically and at most once, and resolves to its result. */
+  modify<T>(key: string, change: Change<T>): Promise<T>;
+  /** Lists a page of keys. A key that exists throughout a scan is on one of its pages. */
+  scan(request: ScanRequest): Promise<ScanPage>;
+}
+
+/** What a password permits. */
+export interface Permissions {
+  mayWrite: boolean;
+}
+
+/** How a command ended: `unsupported` if it is not implemented, `error` for any other error. */
+export type CommandStatus = "ok" | "error" | "unsupported";
+
+export interface CommandReport {
+  /** The lowercase name of the command. If it is unsupported, the name is the client's input. */
+  name: string;
+  status: CommandStatus;
+  durationMs: number;
+  /** An exception that is not a `DndError`, which means a defect. */
+  defect?: unknown;
+}
+
+/** The server's side of one connection. */
+export interface Host {
+  readonly keyspace: Keyspace;
+  /** The version of the server, for `INFO`. */
+  readonly version: string;
+  /**
+   * Returns what a password permits, or undefined if it is not valid. It is called for every
+   * command, with undefined before `AUTH`. A server that permits that requires no password.
+   */
+  authenticate(password: string | undefined): Permissions | undefined;
+  /** Called once for each command, for metrics and logs. */
+  onCommand(report: CommandReport): void;
+}
+
+/**
+ * Asks for memory that a command holds until its reply has been sent.
+ *
+ * @returns false if there is none, in which case the command fails without effect
+ */
+export type Reserve = (bytes: number) => boolean;
