@@ -13,10 +13,17 @@ export const DND_BIN: string = fileURLToPath(
 );
 
 const READY_LINE =
-  /^dnd ready node=(?<id>\S+) gossip=(?<gossip>\S+) http=(?<http>\S+) web=(?<web>\S+)$/;
+  /^dnd ready node=(?<id>\S+) gossip=(?<gossip>\S+) http=(?<http>\S+) web=(?<web>\S+)(?: redis=(?<redis>\S+))?$/;
 
 /** A node's id, and its addresses as `host:port` or `off`. */
-export type ReadyLine = Record<"id" | "gossip" | "http" | "web", string>;
+export interface ReadyLine {
+  id: string;
+  gossip: string;
+  http: string;
+  web: string;
+  /** Absent unless the node serves the Redis protocol. */
+  redis?: string | undefined;
+}
 
 export interface CommandResult {
   exitCode: number | null;
@@ -40,7 +47,7 @@ export async function readReadyLine(stdout: Readable): Promise<ReadyLine | undef
   for await (const line of createInterface({ input: stdout, signal })) {
     const fields = READY_LINE.exec(line)?.groups;
     if (fields !== undefined) {
-      return fields as ReadyLine;
+      return fields as unknown as ReadyLine;
     }
   }
   return undefined;

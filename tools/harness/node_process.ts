@@ -22,6 +22,8 @@ export interface NodeProcessOptions {
   bin?: string;
   /** Flags for `dnd`. A later flag overrides an earlier one. */
   flags?: readonly string[];
+  /** Whether the node serves the Redis protocol. Default: false. */
+  redis?: boolean;
   /** Flags for Node.js. */
   execArgv?: readonly string[];
   /** The API token of {@linkcode NodeProcess.client}. */
@@ -46,6 +48,7 @@ export class NodeProcess {
   id = "";
   peerPort = 0;
   httpPort = 0;
+  redisPort = 0;
 
   /** How far the node's clock is ahead of real time. Takes effect at the next start. */
   clockOffsetMs = 0;
@@ -74,6 +77,11 @@ export class NodeProcess {
   /** The base URL of the HTTP API and the dashboard. */
   get url(): string {
     return `http://${this.host.address}:${this.httpPort}`;
+  }
+
+  /** The URL for Redis clients, if the node was defined with `redis`. */
+  get redisUrl(): string {
+    return `redis://${this.host.address}:${this.redisPort}`;
   }
 
   /** A client that sends all its requests to this node. */
@@ -123,6 +131,9 @@ export class NodeProcess {
     this.id = ready.id;
     this.peerPort = parseHostPort(ready.gossip).port;
     this.httpPort = parseHostPort(ready.http).port;
+    if (ready.redis !== undefined) {
+      this.redisPort = parseHostPort(ready.redis).port;
+    }
     this.#client = createClient({ urls: [this.url], token, timeoutMs: DEADLINE_MS });
   }
 
@@ -174,7 +185,7 @@ export class NodeProcess {
   }
 
   #commandLine(seeds: readonly NodeProcess[]): string[] {
-    const { bin = DND_BIN, dataDir, flags = [], execArgv = [] } = this.#options;
+    const { bin = DND_BIN, dataDir, redis = false, flags = [], execArgv = [] } = this.#options;
 
     return [
       ...execArgv,
@@ -188,6 +199,7 @@ export class NodeProcess {
       // Browsers accept the ports that the operating system picks, so one HTTP port is enough.
       `--server-port=${this.httpPort}`,
       "--web-port=off",
+      ...(redis ? [`--redis-port=${this.redisPort}`] : []),
       ...flags,
     ];
   }
