@@ -17,7 +17,9 @@ jobs:
         run: |
           sudo apt-get update -qq
           sudo apt-get install -y -qq --no-install-recommends \
-            prometheus protobuf-compiler python3-protobuf
+            prometheus protobuf-compiler python3-protobuf \
+            redis-server redis-tools python3-redis python3-django
+          sudo systemctl stop prometheus redis-server
       - run: npm ci
       - run: npm run ok
       - run: npx nx run simulation:run -- 2 20
