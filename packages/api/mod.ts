@@ -86,7 +86,14 @@ export {
   isWellFormed,
 } from "./value/codec.ts";
 export { checkJsonDepth, hasInexactNumber, MAX_JSON_DEPTH, scanJson } from "./value/json.ts";
-export { contentTypeOf, isFormType, isJsonType, isTextType } from "./value/media_type.ts";
+export {
+  BINARY_TYPE,
+  contentTypeOf,
+  isFormType,
+  isJsonType,
+  isTextType,
+  TEXT_TYPE,
+} from "./value/media_type.ts";
 export { applyMergePatch } from "./value/merge_patch.ts";
 
 // The formats of the HTTP API.

@@ -48,6 +48,8 @@ export interface Keyspace {
   get(key: string): Promise<StoredValue | undefined>;
   /** Stores a value without reading the key. Without `ttlMs`, the value never expires. */
   put(key: string, content: Omit<StoredValue, "expiresAt">, ttlMs?: number): Promise<void>;
+  /** Deletes a key without reading it. */
+  delete(key: string): Promise<void>;
   /** Applies a change atomically and at most once, and resolves to its result. */
   modify<T>(key: string, change: Change<T>): Promise<T>;
   /** Lists a page of keys. A key that exists throughout a scan is on one of its pages. */

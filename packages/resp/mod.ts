@@ -11,3 +11,6 @@ export type {
   ScanRequest,
   StoredValue,
 } from "./host.ts";
+export type { CommandSpec } from "./commands/command.ts";
+export { SUPPORTED_COMMANDS } from "./commands/table.ts";
+export { Session } from "./session.ts";

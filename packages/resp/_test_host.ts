@@ -1,0 +1,103 @@
+import { setImmediate } from "node:timers/promises";
+import type {
+  Change,
+  CommandReport,
+  Host,
+  Keyspace,
+  Permissions,
+  Reserve,
+  ScanPage,
+  ScanRequest,
+  StoredValue,
+} from "./host.ts";
+import { Session } from "./session.ts";
+
+/** A store in memory, with a clock that stands still. */
+export class MemoryKeyspace implements Keyspace {
+  readonly maxKeyBytes = 2048;
+  readonly maxValueBytes = 10_000;
+  readonly values: Map<string, StoredValue> = new Map();
+  /** Each operation so far, as in `put redis/0/a`. */
+  readonly operations: string[] = [];
+  time = 1_000_000;
+  /** Runs before each operation. It may delay it, or throw to fail it. */
+  intercept: (operation: string) => unknown = () => setImmediate();
+
+  now(): number {
+    return this.time;
+  }
+
+  async get(key: string): Promise<StoredValue | undefined> {
+    await this.#begin(`get ${key}`);
+    return this.#live(key);
+  }
+
+  async put(key: string, content: StoredValue, ttlMs?: number): Promise<void> {
+    await this.#begin(`put ${key}`);
+    this.values.set(key, { ...content, expiresAt: ttlMs && this.time + ttlMs });
+  }
+
+  async delete(key: string): Promise<void> {
+    await this.#begin(`delete ${key}`);
+    this.values.delete(key);
+  }
+
+  async modify<T>(key: string, change: Change<T>): Promise<T> {
+    await this.#begin(`modify ${key}`);
+    // A consensus round that has lost a race evaluates the change again.
+    change(undefined, this.time);
+    const { next, result } = change(this.#live(key), this.time);
+
+    if (next === null) {
+      this.values.delete(key);
+    } else if (next !== undefined) {
+      this.values.set(key, next);
+    }
+    return result;
+  }
+
+  async scan({ prefix }: ScanRequest): Promise<ScanPage> {
+    await this.#begin(`scan ${prefix}`);
+    const keys = [...this.values.keys()].filter((key) => key.startsWith(prefix) && this.#live(key));
+    return { keys: keys.sort() };
+  }
+
+  async #begin(operation: string): Promise<void> {
+    this.operations.push(operation);
+    await this.intercept(operation);
+  }
+
+  #live(key: string): StoredValue | undefined {
+    const stored = this.values.get(key);
+    return (stored?.expiresAt ?? Infinity) > this.time ? stored : undefined;
+  }
+}
+
+export class MemoryHost implements Host {
+  readonly keyspace: MemoryKeyspace = new MemoryKeyspace();
+  readonly version = "1.2.3";
+  readonly reports: CommandReport[] = [];
+  /** Without passwords, the host permits everything. */
+  passwords: Map<string | undefined, Permissions> | undefined;
+
+  authenticate(password: string | undefined): Permissions | undefined {
+    return this.passwords === undefined ? { mayWrite: true } : this.passwords.get(password);
+  }
+
+  onCommand(report: CommandReport): void {
+    this.reports.push(report);
+  }
+}
+
+/** Sends commands as one pipeline, and resolves to their replies with spaces for line ends. */
+export type Send = (...commands: string[]) => Promise<string[]>;
+
+export function connect(host: Host, reserve: Reserve = () => true): Send {
+  const session = new Session(host);
+  const send = async (command: string) => {
+    const request = command.split(" ").map((word) => Buffer.from(word, "latin1"));
+    const chunks = await session.execute(request, reserve);
+    return Buffer.concat(chunks).toString("latin1").replaceAll("\r\n", " ").trimEnd();
+  };
+  return (...commands) => Promise.all(commands.map(send));
+}

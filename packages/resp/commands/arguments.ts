@@ -1,0 +1,73 @@
+// Reading the arguments of a command, with the error texts of Redis 7.
+import { isUtf8 } from "node:buffer";
+import { BINARY_TYPE, TEXT_TYPE } from "@dnd/api";
+import type { StoredValue } from "../host.ts";
+import { databasePrefix, escapeKey } from "../keys.ts";
+import { ReplyError, toText } from "../reply.ts";
+import type { Client } from "./command.ts";
+
+const INTEGER = /^(0|-?[1-9]\d*)$/;
+const MAX_INTEGER_LENGTH = "-9223372036854775808".length;
+export const MAX_QUOTED_BYTES = 128;
+
+export function syntaxError(): ReplyError {
+  return new ReplyError("ERR syntax error");
+}
+
+export function arityError(commandName: string): ReplyError {
+  return new ReplyError(`ERR wrong number of arguments for '${commandName}' command`);
+}
+
+/** Returns the start of an argument for an error message. As in C, a NUL byte ends it. */
+export function quote(argument: Buffer, maxBytes: number = MAX_QUOTED_BYTES): string {
+  return argument.toString("latin1", 0, maxBytes).split("\0")[0] ?? "";
+}
+
+/** Returns the name of a command or an option in lowercase. */
+export function toKeyword(argument: Buffer): string {
+  return argument.toString("latin1", 0, MAX_QUOTED_BYTES).toLowerCase();
+}
+
+export function isInt64(integer: bigint): boolean {
+  return BigInt.asIntN(64, integer) === integer;
+}
+
+/** Parses a signed 64-bit integer in its shortest decimal form. */
+export function toInteger(bytes: Uint8Array): bigint {
+  const text = bytes.length <= MAX_INTEGER_LENGTH ? toText(bytes) : "";
+  const integer = INTEGER.test(text) ? BigInt(text) : undefined;
+  if (integer === undefined || !isInt64(integer)) {
+    throw new ReplyError("ERR value is not an integer or out of range");
+  }
+  return integer;
+}
+
+/** Returns the store's key for a key in the client's database. */
+export function toKey(key: Buffer, { database, host }: Client): string {
+  const { maxKeyBytes } = host.keyspace;
+  const storeKey = databasePrefix(database) + escapeKey(key.subarray(0, maxKeyBytes));
+  if (Buffer.byteLength(storeKey) > maxKeyBytes) {
+    const limit = maxKeyBytes - databasePrefix(database).length;
+    throw new ReplyError(
+      `ERR key of ${key.length} bytes is too long: the limit is ${limit} bytes, and a byte that ` +
+        "is not UTF-8 counts as 5",
+    );
+  }
+  return storeKey;
+}
+
+export function checkValueSize(bytes: number, { host }: Client): void {
+  const { maxValueBytes } = host.keyspace;
+  if (bytes > maxValueBytes) {
+    throw new ReplyError(
+      `ERR string exceeds maximum allowed size: it has ${bytes} bytes, and the limit is ` +
+        `${maxValueBytes} (--max-value-bytes)`,
+    );
+  }
+}
+
+/** Gives a value the media type under which HTTP clients and the dashboard can show it. */
+export function toStoredValue(value: Uint8Array, expiresAt: number | undefined): StoredValue {
+  const contentType = isUtf8(value) ? TEXT_TYPE : BINARY_TYPE;
+  return { value, contentType, expiresAt };
+}

@@ -1,0 +1,267 @@
+// The commands that set up a connection, and those with which a client learns about the server.
+import { compileGlob } from "../glob.ts";
+import { DATABASE_COUNT } from "../keys.ts";
+import { OK, type ProtocolVersion, type Reply, ReplyError, toText } from "../reply.ts";
+import { arityError, quote, syntaxError, toInteger, toKeyword } from "./arguments.ts";
+import { type Client, type Command, replyWith } from "./command.ts";
+
+/** Clients choose their commands by this version, whose replies and error texts are followed. */
+const REDIS_VERSION = "7.2.0";
+
+/** A connection holds its name for as long as it lasts, outside of any memory budget. */
+const MAX_NAME_BYTES = 1024;
+const MAX_PARAMETER_BYTES = 64;
+const MAX_CONFIG_PATTERNS = 64;
+
+/** There are no users, so the name is ignored if the server requires a password. */
+function authenticate(client: Client, user: string, argument: Buffer): void {
+  const password = toText(argument);
+  const isOpen = client.host.authenticate(undefined) !== undefined;
+  if (isOpen ? user !== "default" : client.host.authenticate(password) === undefined) {
+    throw new ReplyError("WRONGPASS invalid username-password pair or user is disabled.");
+  }
+  client.password = isOpen ? undefined : password;
+}
+
+function toName(argument: Buffer, subject: string): string | undefined {
+  if (argument.length > MAX_NAME_BYTES) {
+    throw new ReplyError(`ERR ${subject} cannot be longer than ${MAX_NAME_BYTES} bytes.`);
+  }
+
+  const name = toText(argument);
+  if (/[^!-~]/.test(name)) {
+    throw new ReplyError(`ERR ${subject} cannot contain spaces, newlines or special characters.`);
+  }
+  return name === "" ? undefined : name;
+}
+
+function toProtocol(argument: Buffer): ProtocolVersion {
+  let version: number;
+  try {
+    version = Number(toInteger(argument));
+  } catch {
+    throw new ReplyError("ERR Protocol version is not an integer or out of range");
+  }
+
+  if (version !== 2 && version !== 3) {
+    throw new ReplyError("NOPROTO unsupported protocol version");
+  }
+  return version;
+}
+
+function hello([version, ...options]: readonly Buffer[], client: Client): Reply {
+  const protocol = version === undefined ? client.protocol : toProtocol(version);
+  let credentials: { user: string; password: Buffer } | undefined;
+  let { name } = client;
+
+  for (let index = 0; index < options.length;) {
+    const [option, first, second] = options.slice(index, index + 3) as [Buffer, ...Buffer[]];
+    if (toKeyword(option) === "auth" && first !== undefined && second !== undefined) {
+      credentials = { user: toText(first), password: second };
+      index += 3;
+    } else if (toKeyword(option) === "setname" && first !== undefined) {
+      name = toName(first, "Client names");
+      index += 2;
+    } else {
+      throw new ReplyError(`ERR Syntax error in HELLO option '${quote(option)}'`);
+    }
+  }
+
+  if (credentials !== undefined) {
+    authenticate(client, credentials.user, credentials.password);
+  }
+  if (client.host.authenticate(client.password) === undefined) {
+    throw new ReplyError(
+      "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO " +
+        "<proto> AUTH <user> <pass> option can be used to authenticate the client and select the " +
+        "RESP protocol version at the same time",
+    );
+  }
+
+  client.name = name;
+  client.protocol = protocol;
+  return new Map<string, Reply>([
+    ["server", "redis"],
+    ["version", REDIS_VERSION],
+    ["proto", protocol],
+    ["id", client.id],
+    ["mode", "standalone"],
+    ["role", "master"],
+    ["modules", []],
+  ]);
+}
+
+/** To a client, every node looks like a primary without replicas. */
+function info(requested: string[], { host }: Client): Reply {
+  const sections = {
+    Server: {
+      redis_version: REDIS_VERSION,
+      redis_mode: "standalone",
+      server_name: "dnd",
+      dnd_version: host.version,
+      uptime_in_seconds: Math.floor(process.uptime()),
+    },
+    Memory: { maxmemory: 0, maxmemory_policy: "noeviction" },
+    Persistence: { loading: 0 },
+    Replication: { role: "master", connected_slaves: 0 },
+    Cluster: { cluster_enabled: 0 },
+  };
+
+  const isRequested = (title: string) =>
+    requested.length === 0 ||
+    [title.toLowerCase(), "default", "all", "everything"].some((name) => requested.includes(name));
+  const texts = Object.entries(sections)
+    .filter(([title]) => isRequested(title))
+    .map(([title, fields]) => {
+      const lines = Object.entries(fields).map(([name, value]) => `${name}:${value}\r\n`);
+      return `# ${title}\r\n${lines.join("")}`;
+    });
+  return { verbatim: texts.join("\r\n") };
+}
+
+function getConfig(patterns: readonly Buffer[], { host }: Client): Reply {
+  if (patterns.length > MAX_CONFIG_PATTERNS) {
+    throw arityError("config|get");
+  }
+
+  const parameters = {
+    appendonly: "yes",
+    "cluster-enabled": "no",
+    databases: String(DATABASE_COUNT),
+    maxmemory: "0",
+    "maxmemory-policy": "noeviction",
+    "notify-keyspace-events": "",
+    "proto-max-bulk-len": String(host.keyspace.maxValueBytes),
+    save: "",
+    timeout: "0",
+  };
+  const globs = patterns.map((pattern) => compileGlob(toKeyword(pattern), MAX_PARAMETER_BYTES));
+  const isRequested = (name: string) => globs.some((glob) => glob.matches(Buffer.from(name)));
+  return new Map(Object.entries(parameters).filter(([name]) => isRequested(name)));
+}
+
+export const CLIENT_COMMANDS: Command[] = [
+  {
+    name: "hello",
+    group: "connection",
+    summary: "Chooses RESP2 or RESP3. Options: AUTH, SETNAME.",
+    arity: -1,
+    access: "public",
+    plan: (args, client) => replyWith(hello(args, client)),
+  },
+  {
+    name: "auth",
+    group: "connection",
+    summary: "Authenticates with a token as the password. The user name is ignored.",
+    arity: -2,
+    access: "public",
+    plan(args, client) {
+      const [first, second] = args;
+      if (args.length > 2) {
+        throw syntaxError();
+      }
+      if (args.length < 2 && client.host.authenticate(undefined) !== undefined) {
+        throw new ReplyError(
+          "ERR AUTH <password> called without any password configured for the default user. Are " +
+            "you sure your configuration is correct?",
+        );
+      }
+
+      authenticate(client, args.length < 2 ? "default" : toText(first), second ?? first);
+      return replyWith(OK);
+    },
+  },
+  {
+    name: "select",
+    group: "connection",
+    summary: `Chooses a database, from 0 to ${DATABASE_COUNT - 1}.`,
+    arity: 2,
+    access: "read",
+    plan([index], client) {
+      const database = Number(toInteger(index));
+      if (database < 0 || database >= DATABASE_COUNT) {
+        throw new ReplyError("ERR DB index is out of range");
+      }
+      client.database = database;
+      return replyWith(OK);
+    },
+  },
+  {
+    name: "ping",
+    group: "connection",
+    summary: "Returns PONG, or its argument.",
+    arity: -1,
+    access: "read",
+    plan(args) {
+      if (args.length > 1) {
+        throw arityError("ping");
+      }
+      return replyWith(args.at(0) ?? { simple: "PONG" });
+    },
+  },
+  {
+    name: "echo",
+    group: "connection",
+    summary: "Returns its argument.",
+    arity: 2,
+    access: "read",
+    plan: ([message]) => replyWith(message),
+  },
+  {
+    name: "client|id",
+    group: "connection",
+    summary: "Returns the id of the connection, which is unique on its node.",
+    arity: 2,
+    access: "read",
+    plan: (_args, { id }) => replyWith(id),
+  },
+  {
+    name: "client|setname",
+    group: "connection",
+    summary: "Names the connection.",
+    arity: 3,
+    access: "read",
+    plan([name], client) {
+      client.name = toName(name, "Client names");
+      return replyWith(OK);
+    },
+  },
+  {
+    name: "client|getname",
+    group: "connection",
+    summary: "Returns the name of the connection.",
+    arity: 2,
+    access: "read",
+    plan: (_args, { name }) => replyWith(name ?? null),
+  },
+  {
+    name: "client|setinfo",
+    group: "connection",
+    summary: "Accepts the name or the version of the client's library.",
+    arity: 4,
+    access: "read",
+    plan([attribute, value]) {
+      if (!["lib-name", "lib-ver"].includes(toKeyword(attribute))) {
+        throw new ReplyError(`ERR Unrecognized option '${quote(attribute)}'`);
+      }
+      toName(value, quote(attribute));
+      return replyWith(OK);
+    },
+  },
+  {
+    name: "info",
+    group: "server",
+    summary: "Returns the fields that clients check when they connect.",
+    arity: -1,
+    access: "read",
+    plan: (sections, client) => replyWith(info(sections.map(toKeyword), client)),
+  },
+  {
+    name: "config|get",
+    group: "server",
+    summary: "Returns the parameters that clients check when they connect.",
+    arity: -3,
+    access: "read",
+    plan: (patterns, client) => replyWith(getConfig(patterns, client)),
+  },
+];

@@ -1,0 +1,89 @@
+// Counters are ordinary values that hold a number as decimal text.
+import type { StoredValue } from "../host.ts";
+import { FLOAT_BUFFER_BYTES, formatSum, type LongDouble, parseLongDouble } from "../long_double.ts";
+import { ReplyError, toText } from "../reply.ts";
+import { isInt64, toInteger, toKey, toStoredValue } from "./arguments.ts";
+import { type Command, FIRST_KEY, modify, onKey, type Plan } from "./command.ts";
+
+function increment(key: string, by: bigint): Plan {
+  return onKey(
+    modify(key, (current) => {
+      const sum = (current === undefined ? 0n : toInteger(current.value)) + by;
+      if (!isInt64(sum)) {
+        throw new ReplyError("ERR increment or decrement would overflow");
+      }
+      return { next: withNumber(current, String(sum)), result: sum };
+    }),
+  );
+}
+
+/** Keeps the media type, so that a JSON counter of an HTTP client remains one. */
+function withNumber(current: StoredValue | undefined, text: string): StoredValue {
+  const value = Buffer.from(text);
+  return current === undefined
+    ? toStoredValue(value, undefined)
+    : { value, contentType: current.contentType, expiresAt: current.expiresAt };
+}
+
+function toFloat(bytes: Uint8Array): LongDouble {
+  const number = bytes.length < FLOAT_BUFFER_BYTES ? parseLongDouble(toText(bytes)) : undefined;
+  if (number === undefined) {
+    throw new ReplyError("ERR value is not a valid float");
+  }
+  return number;
+}
+
+const COUNTER = { group: "string", access: "write", keys: FIRST_KEY } as const;
+
+export const COUNTER_COMMANDS: Command[] = [
+  {
+    ...COUNTER,
+    name: "incr",
+    summary: "Adds 1 to a signed 64-bit integer.",
+    arity: 2,
+    plan: ([key], client) => increment(toKey(key, client), 1n),
+  },
+  {
+    ...COUNTER,
+    name: "decr",
+    summary: "Subtracts 1 from a signed 64-bit integer.",
+    arity: 2,
+    plan: ([key], client) => increment(toKey(key, client), -1n),
+  },
+  {
+    ...COUNTER,
+    name: "incrby",
+    summary: "Adds a number to a signed 64-bit integer.",
+    arity: 3,
+    plan: ([key, by], client) => increment(toKey(key, client), toInteger(by)),
+  },
+  {
+    ...COUNTER,
+    name: "decrby",
+    summary: "Subtracts a number from a signed 64-bit integer.",
+    arity: 3,
+    plan([key, argument], client) {
+      const by = -toInteger(argument);
+      if (!isInt64(by)) {
+        throw new ReplyError("ERR decrement would overflow");
+      }
+      return increment(toKey(key, client), by);
+    },
+  },
+  {
+    ...COUNTER,
+    name: "incrbyfloat",
+    summary: "Adds a number to a floating-point number.",
+    arity: 3,
+    plan: ([key, by], client) =>
+      onKey(
+        modify(toKey(key, client), (current) => {
+          const sum = formatSum(current === undefined ? 0n : toFloat(current.value), toFloat(by));
+          if (sum === undefined) {
+            throw new ReplyError("ERR increment would produce NaN or Infinity");
+          }
+          return { next: withNumber(current, sum), result: sum };
+        }),
+      ),
+  },
+];

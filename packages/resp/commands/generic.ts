@@ -1,0 +1,252 @@
+// Finding, counting and deleting keys.
+import { setImmediate } from "node:timers/promises";
+import { compileGlob, type Glob } from "../glob.ts";
+import { DATABASE_COUNT, databasePrefix, escapePrefix, unescapeKey } from "../keys.ts";
+import { OK, type Reply, ReplyError, toText } from "../reply.ts";
+import { syntaxError, toInteger, toKey, toKeyword } from "./arguments.ts";
+import {
+  ALL_KEYS,
+  type Client,
+  type Command,
+  type Databases,
+  FIRST_KEY,
+  modify,
+  onKey,
+  type Plan,
+  read,
+} from "./command.ts";
+
+const DEFAULT_SCAN_COUNT = 10;
+const MAX_PAGE_KEYS = 1000;
+
+/** Matching a page of long keys against a hostile pattern yields to other work this often. */
+const TIME_SLICE_MS = 5;
+
+/** The memory that a key in a reply takes, besides its bytes. */
+const LISTED_KEY_BYTES = 64;
+
+/** Lists one page of the keys that match. Without `next`, it is the last one. */
+type ListPage = (position: number, count: number) => Promise<{ keys: string[]; next?: number }>;
+
+/** The plan of a command that lists the matching keys of the client's database. */
+function listing(
+  client: Client,
+  pattern: string,
+  run: (listPage: ListPage, databases: Databases) => Promise<Reply>,
+): Plan {
+  const database = databasePrefix(client.database);
+  const glob = compileGlob(pattern, client.host.keyspace.maxKeyBytes);
+  const prefix = database + escapePrefix(glob.prefix);
+
+  return {
+    type: "databases",
+    prefixes: [prefix],
+    deletesKeys: false,
+    run: (databases) =>
+      run(async (position, count) => {
+        const { keys, next } = await databases.scan(prefix, position, count);
+        const escapedKeys = keys.map((key) => key.slice(database.length));
+        return { keys: await filterKeys(escapedKeys, glob), next };
+      }, databases),
+  };
+}
+
+async function filterKeys(escapedKeys: string[], glob: Glob): Promise<string[]> {
+  const matching: string[] = [];
+  let sliceStartedAt = performance.now();
+
+  for (const escaped of escapedKeys) {
+    const key = unescapeKey(escaped);
+    if (key !== undefined && glob.matches(key)) {
+      matching.push(toText(key));
+    }
+    if (performance.now() - sliceStartedAt > TIME_SLICE_MS) {
+      await setImmediate();
+      sliceStartedAt = performance.now();
+    }
+  }
+  return matching;
+}
+
+async function* allPages(listPage: ListPage): AsyncGenerator<string[], void> {
+  let position: number | undefined = 0;
+  while (position !== undefined) {
+    const { keys, next }: Awaited<ReturnType<ListPage>> = await listPage(position, MAX_PAGE_KEYS);
+    yield keys;
+    position = next;
+  }
+}
+
+function reserveKeys({ reserve }: Databases, keys: string[]): void {
+  // A key is held as text, and then encoded.
+  if (!reserve(keys.reduce((bytes, key) => bytes + 2 * key.length + LISTED_KEY_BYTES, 0))) {
+    throw new ReplyError("OOM not enough memory for this many keys: use SCAN with a small COUNT");
+  }
+}
+
+function toPosition(cursor: Buffer): number {
+  const text = toText(cursor);
+  if (!/^\d{1,20}$/.test(text) || BigInt(text) >= 2n ** 64n) {
+    throw new ReplyError("ERR invalid cursor");
+  }
+  return Math.min(Number(text), Number.MAX_SAFE_INTEGER);
+}
+
+function parseScanOptions(args: Buffer[]): { pattern: string; count: number; type: string } {
+  const options = { pattern: "*", count: DEFAULT_SCAN_COUNT, type: "string" };
+
+  for (let index = 0; index < args.length; index += 2) {
+    const keyword = toKeyword(args[index] as Buffer);
+    const value = args[index + 1];
+    if (keyword === "match" && value !== undefined) {
+      options.pattern = toText(value);
+    } else if (keyword === "count" && value !== undefined && toInteger(value) > 0n) {
+      options.count = Math.min(Number(toInteger(value)), MAX_PAGE_KEYS);
+    } else if (keyword === "type" && value !== undefined) {
+      options.type = toKeyword(value);
+    } else {
+      throw syntaxError();
+    }
+  }
+  return options;
+}
+
+function flush(args: readonly Buffer[], prefixes: string[]): Plan {
+  // ASYNC also waits. In Redis it postpones only freeing the memory, and the keys are gone at once.
+  if (args.length > 1 || !args.every((mode) => ["sync", "async"].includes(toKeyword(mode)))) {
+    throw syntaxError();
+  }
+
+  return {
+    type: "databases",
+    prefixes,
+    deletesKeys: true,
+    async run(databases) {
+      for (const prefix of prefixes) {
+        const pages = allPages((position, count) => databases.scan(prefix, position, count));
+        for await (const keys of pages) {
+          await databases.delete(keys);
+        }
+      }
+      return OK;
+    },
+  };
+}
+
+function countOnes(replies: Reply[]): Reply {
+  return replies.filter((reply) => reply === 1).length;
+}
+
+const DELETE: Command = {
+  name: "del",
+  group: "generic",
+  summary: "Deletes keys, each on its own, and returns how many existed.",
+  arity: -2,
+  access: "write",
+  keys: ALL_KEYS,
+  plan: (keys, client) => ({
+    type: "keys",
+    steps: keys.map((key) =>
+      modify(toKey(key, client), (current) =>
+        current === undefined ? { result: 0 } : { next: null, result: 1 },
+      ),
+    ),
+    combine: countOnes,
+  }),
+};
+
+export const GENERIC_COMMANDS: Command[] = [
+  DELETE,
+  { ...DELETE, name: "unlink", summary: "The same as DEL." },
+  {
+    name: "exists",
+    group: "generic",
+    summary: "Returns how many of the keys exist.",
+    arity: -2,
+    access: "read",
+    keys: ALL_KEYS,
+    plan: (keys, client) => ({
+      type: "keys",
+      steps: keys.map((key) => read(toKey(key, client), (current) => (current ? 1 : 0))),
+      combine: countOnes,
+    }),
+  },
+  {
+    name: "type",
+    group: "generic",
+    summary: "Returns `string`, or `none` if the key does not exist.",
+    arity: 2,
+    access: "read",
+    keys: FIRST_KEY,
+    plan: ([key], client) =>
+      onKey(read(toKey(key, client), (current) => ({ simple: current ? "string" : "none" }))),
+  },
+  {
+    name: "scan",
+    group: "generic",
+    summary: "Lists keys page by page. Options: MATCH, COUNT, TYPE.",
+    arity: -2,
+    access: "read",
+    plan([cursor, ...options], client) {
+      const position = toPosition(cursor);
+      const { pattern, count, type } = parseScanOptions(options);
+
+      return listing(client, pattern, async (listPage, databases) => {
+        const { keys, next } = type === "string" ? await listPage(position, count) : { keys: [] };
+        reserveKeys(databases, keys);
+        return [String(next ?? 0), keys];
+      });
+    },
+  },
+  {
+    name: "keys",
+    group: "generic",
+    summary: "Lists all keys that match a pattern.",
+    arity: 2,
+    access: "read",
+    plan: ([pattern], client) =>
+      listing(client, toText(pattern), async (listPage, databases) => {
+        const pages: string[][] = [];
+        for await (const keys of allPages(listPage)) {
+          reserveKeys(databases, keys);
+          pages.push(keys);
+        }
+        return pages.flat();
+      }),
+  },
+  {
+    name: "dbsize",
+    group: "server",
+    summary: "Counts the keys of the database, by listing them.",
+    arity: 1,
+    access: "read",
+    plan: (_args, client) =>
+      listing(client, "*", async (listPage) => {
+        let count = 0;
+        for await (const keys of allPages(listPage)) {
+          count += keys.length;
+        }
+        return count;
+      }),
+  },
+  {
+    name: "flushdb",
+    group: "server",
+    summary: "Deletes the keys of the database, each on its own.",
+    arity: -1,
+    access: "write",
+    plan: (args, { database }) => flush(args, [databasePrefix(database)]),
+  },
+  {
+    name: "flushall",
+    group: "server",
+    summary: "Deletes the keys of all databases, each on its own. Other keys of the store remain.",
+    arity: -1,
+    access: "write",
+    plan: (args) =>
+      flush(
+        args,
+        Array.from({ length: DATABASE_COUNT }, (_, database) => databasePrefix(database)),
+      ),
+  },
+];

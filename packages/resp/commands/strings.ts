@@ -1,0 +1,243 @@
+// Reading and writing values.
+import type { StoredValue } from "../host.ts";
+import { OK } from "../reply.ts";
+import {
+  arityError,
+  checkValueSize,
+  syntaxError,
+  toKey,
+  toKeyword,
+  toStoredValue,
+} from "./arguments.ts";
+import {
+  ALL_KEYS,
+  type Client,
+  type Command,
+  FIRST_KEY,
+  modify,
+  onKey,
+  read,
+  type Step,
+} from "./command.ts";
+import { type Expiry, TIME_FORMATS, toExpiry, withExpiry } from "./expiry.ts";
+
+/** The options of SET and GETEX. Two different ones for the same field are a syntax error. */
+interface Options {
+  condition?: "nx" | "xx";
+  reply?: "get";
+  expiry?: keyof typeof TIME_FORMATS | "keepttl" | "persist";
+  time?: Buffer;
+}
+
+type OptionFields = Record<string, "condition" | "reply" | "expiry">;
+
+const TIME_OPTIONS: OptionFields = { ex: "expiry", px: "expiry", exat: "expiry", pxat: "expiry" };
+const GETEX_OPTIONS: OptionFields = { ...TIME_OPTIONS, persist: "expiry" };
+const SET_OPTIONS: OptionFields = {
+  ...TIME_OPTIONS,
+  keepttl: "expiry",
+  nx: "condition",
+  xx: "condition",
+  get: "reply",
+};
+
+function parseOptions(args: Buffer[], fields: OptionFields): Options {
+  const keywords: Partial<Record<OptionFields[string], string>> = {};
+  let time: Buffer | undefined;
+
+  for (let index = 0; index < args.length; index++) {
+    const keyword = toKeyword(args[index] as Buffer);
+    const field = Object.hasOwn(fields, keyword) ? fields[keyword] : undefined;
+    if (field === undefined || (keywords[field] ?? keyword) !== keyword) {
+      throw syntaxError();
+    }
+    keywords[field] = keyword;
+
+    if (keyword in TIME_FORMATS) {
+      time = args[++index];
+      if (time === undefined) {
+        throw syntaxError();
+      }
+    }
+  }
+  return { time, ...keywords } as Options;
+}
+
+function expiryOf({ expiry, time }: Options, commandName: string, now: number): Expiry | undefined {
+  const format = TIME_FORMATS[expiry as keyof typeof TIME_FORMATS];
+  return time && toExpiry(time, format, { commandName, now, mustBePositive: true });
+}
+
+/** The step of SET and its older variants. */
+function set(
+  commandName: string,
+  [key, value]: readonly [Buffer, Buffer],
+  options: Options,
+  client: Client,
+): Step {
+  const expiry = expiryOf(options, commandName, client.host.keyspace.now());
+  checkValueSize(value.length, client);
+
+  const { condition, reply } = options;
+  const isBlind = !condition && !reply && [undefined, "ex", "px"].includes(options.expiry);
+  return {
+    key: toKey(key, client),
+    kind: isBlind ? "write" : "modify",
+    change(current, now) {
+      const isRefused = condition === (current === undefined ? "xx" : "nx");
+      if (isRefused) {
+        return { result: reply === "get" ? valueOf(current) : null };
+      }
+
+      const expiresAt = options.expiry === "keepttl" ? current?.expiresAt : expiry?.(now);
+      const next = withExpiry(toStoredValue(value, undefined), expiresAt, now);
+      return { next, result: reply === "get" ? valueOf(current) : OK };
+    },
+  };
+}
+
+function valueOf(current: StoredValue | undefined): Uint8Array | null {
+  return current?.value ?? null;
+}
+
+const READS_KEY = { group: "string", access: "read", keys: FIRST_KEY } as const;
+const WRITES_KEY = { group: "string", access: "write", keys: FIRST_KEY } as const;
+
+export const STRING_COMMANDS: Command[] = [
+  {
+    ...READS_KEY,
+    name: "get",
+    summary: "Returns the value of a key.",
+    arity: 2,
+    plan: ([key], client) => onKey(read(toKey(key, client), valueOf)),
+  },
+  {
+    ...READS_KEY,
+    name: "strlen",
+    summary: "Returns the length of a value.",
+    arity: 2,
+    plan: ([key], client) =>
+      onKey(read(toKey(key, client), (current) => current?.value.length ?? 0)),
+  },
+  {
+    ...READS_KEY,
+    name: "mget",
+    summary: "Returns the values of several keys, each read on its own.",
+    arity: -2,
+    keys: ALL_KEYS,
+    plan: (keys, client) => ({
+      type: "keys",
+      steps: keys.map((key) => read(toKey(key, client), valueOf)),
+      combine: (values) => values,
+    }),
+  },
+  {
+    ...WRITES_KEY,
+    name: "set",
+    summary: "Sets the value of a key. Options: NX, XX, GET, EX, PX, EXAT, PXAT, KEEPTTL.",
+    arity: -3,
+    plan: ([key, value, ...options], client) =>
+      onKey(set("set", [key, value], parseOptions(options, SET_OPTIONS), client)),
+  },
+  {
+    ...WRITES_KEY,
+    name: "setex",
+    summary: "Sets the value of a key, and its time to live in seconds.",
+    arity: 4,
+    plan: ([key, time, value], client) =>
+      onKey(set("setex", [key, value], { expiry: "ex", time }, client)),
+  },
+  {
+    ...WRITES_KEY,
+    name: "psetex",
+    summary: "Sets the value of a key, and its time to live in milliseconds.",
+    arity: 4,
+    plan: ([key, time, value], client) =>
+      onKey(set("psetex", [key, value], { expiry: "px", time }, client)),
+  },
+  {
+    ...WRITES_KEY,
+    name: "setnx",
+    summary: "Sets the value of a key if it does not exist.",
+    arity: 3,
+    plan: ([key, value], client) => ({
+      type: "keys",
+      steps: [set("setnx", [key, value], { condition: "nx" }, client)],
+      combine: ([reply]) => (reply === null ? 0 : 1),
+    }),
+  },
+  {
+    ...WRITES_KEY,
+    name: "getset",
+    summary: "Sets the value of a key, and returns the previous one.",
+    arity: 3,
+    plan: ([key, value], client) => onKey(set("getset", [key, value], { reply: "get" }, client)),
+  },
+  {
+    ...WRITES_KEY,
+    name: "mset",
+    summary: "Sets the values of several keys, each on its own.",
+    arity: -3,
+    keys: [1, -1, 2],
+    plan(args, client) {
+      if (args.length % 2 === 1) {
+        throw arityError("mset");
+      }
+
+      const steps: Step[] = [];
+      for (let index = 0; index < args.length; index += 2) {
+        steps.push(set("mset", args.slice(index, index + 2) as [Buffer, Buffer], {}, client));
+      }
+      return { type: "keys", steps, combine: () => OK };
+    },
+  },
+  {
+    ...WRITES_KEY,
+    name: "getdel",
+    summary: "Deletes a key, and returns its value.",
+    arity: 2,
+    plan: ([key], client) =>
+      onKey(
+        modify(toKey(key, client), (current) =>
+          current === undefined ? { result: null } : { next: null, result: current.value },
+        ),
+      ),
+  },
+  {
+    ...WRITES_KEY,
+    name: "getex",
+    summary: "Returns a value, and changes its expiry time. Options: EX, PX, EXAT, PXAT, PERSIST.",
+    arity: -2,
+    plan([key, ...rest], client) {
+      const options = parseOptions(rest, GETEX_OPTIONS);
+      if (options.expiry === undefined) {
+        return onKey(read(toKey(key, client), valueOf));
+      }
+
+      return onKey(
+        modify(toKey(key, client), (current, now) => {
+          if (current === undefined) {
+            return { result: null };
+          }
+          // Redis checks the time only if the key exists.
+          const expiresAt = expiryOf(options, "getex", now)?.(now);
+          return { next: withExpiry(current, expiresAt, now), result: current.value };
+        }),
+      );
+    },
+  },
+  {
+    ...WRITES_KEY,
+    name: "append",
+    summary: "Appends bytes to a value.",
+    arity: 3,
+    plan: ([key, suffix], client) =>
+      onKey(
+        modify(toKey(key, client), (current) => {
+          checkValueSize((current?.value.length ?? 0) + suffix.length, client);
+          const value = current === undefined ? suffix : Buffer.concat([current.value, suffix]);
+          return { next: toStoredValue(value, current?.expiresAt), result: value.length };
+        }),
+      ),
+  },
+];

@@ -1,0 +1,201 @@
+// The table of all commands, and COMMAND, which describes it.
+import { type Reply, ReplyError } from "../reply.ts";
+import { arityError, MAX_QUOTED_BYTES, quote, syntaxError, toKeyword } from "./arguments.ts";
+import { CLIENT_COMMANDS } from "./client.ts";
+import { type Command, type CommandSpec, replyWith } from "./command.ts";
+import { COUNTER_COMMANDS } from "./counters.ts";
+import { EXPIRY_COMMANDS } from "./expiry.ts";
+import { GENERIC_COMMANDS } from "./generic.ts";
+import { STRING_COMMANDS } from "./strings.ts";
+
+/** A description is many times larger than the name that asks for it. */
+const MAX_DESCRIBED_COMMANDS = 1000;
+
+/** The commands that the session carries out itself, and that a transaction does not queue. */
+const SESSION_COMMANDS: CommandSpec[] = [
+  {
+    name: "multi",
+    group: "transactions",
+    summary: "Starts a transaction.",
+    arity: 1,
+    access: "read",
+  },
+  {
+    name: "exec",
+    group: "transactions",
+    summary: "Runs a transaction, atomically for each of its keys.",
+    arity: 1,
+    access: "read",
+  },
+  {
+    name: "discard",
+    group: "transactions",
+    summary: "Abandons a transaction.",
+    arity: 1,
+    access: "read",
+  },
+  {
+    name: "reset",
+    group: "connection",
+    summary: "Returns the connection to its initial state.",
+    arity: 1,
+    access: "public",
+  },
+  {
+    name: "quit",
+    group: "connection",
+    summary: "Closes the connection, after the replies to earlier commands.",
+    arity: -1,
+    access: "public",
+  },
+];
+
+const INTROSPECTION = { group: "server", access: "read" } as const;
+
+const INTROSPECTION_COMMANDS: Command[] = [
+  {
+    ...INTROSPECTION,
+    name: "command",
+    summary: "Describes all commands.",
+    arity: -1,
+    plan: () => replyWith(topLevelCommands().map(describe)),
+  },
+  {
+    ...INTROSPECTION,
+    name: "command|count",
+    summary: "Returns the number of commands.",
+    arity: 2,
+    plan: () => replyWith(topLevelCommands().length),
+  },
+  {
+    ...INTROSPECTION,
+    name: "command|list",
+    summary: "Returns the names of all commands.",
+    arity: -2,
+    plan(args) {
+      if (args.length > 0) {
+        throw syntaxError();
+      }
+      return replyWith([...COMMANDS.keys()]);
+    },
+  },
+  {
+    ...INTROSPECTION,
+    name: "command|info",
+    summary: "Describes the named commands.",
+    arity: -2,
+    plan: (names) => replyWith(named(names, "command|info").map((spec) => spec && describe(spec))),
+  },
+  {
+    ...INTROSPECTION,
+    name: "command|docs",
+    summary: "Returns the summaries of the named commands.",
+    arity: -2,
+    plan(names) {
+      const docs = named(names, "command|docs")
+        .filter((spec) => spec !== null)
+        .map(({ name, summary, group }) => [name, new Map(Object.entries({ summary, group }))]);
+      return replyWith(new Map(docs as [string, Reply][]));
+    },
+  },
+];
+
+/** The commands that only select a subcommand. */
+const CONTAINERS: CommandSpec[] = [
+  {
+    name: "client",
+    group: "connection",
+    summary: "Connection settings.",
+    arity: -2,
+    access: "read",
+  },
+  { name: "config", group: "server", summary: "Server parameters.", arity: -2, access: "read" },
+];
+
+/**
+ * The commands and subcommands that a {@linkcode Session} implements. Any other gets an error.
+ *
+ * @example
+ * ```ts
+ * import { SUPPORTED_COMMANDS } from "@dnd/resp";
+ *
+ * console.log(SUPPORTED_COMMANDS.some(({ name }) => name === "eval")); // false
+ * ```
+ */
+export const SUPPORTED_COMMANDS: readonly CommandSpec[] = [
+  ...STRING_COMMANDS,
+  ...COUNTER_COMMANDS,
+  ...GENERIC_COMMANDS,
+  ...EXPIRY_COMMANDS,
+  ...SESSION_COMMANDS,
+  ...CLIENT_COMMANDS,
+  ...INTROSPECTION_COMMANDS,
+];
+
+const COMMANDS = new Map([...SUPPORTED_COMMANDS, ...CONTAINERS].map((spec) => [spec.name, spec]));
+const WITH_SUBCOMMANDS = ["client", "config", "command"];
+
+export interface Lookup {
+  name: string;
+  /** Absent if the command is not supported. */
+  spec: CommandSpec | Command | undefined;
+  /** The arguments after the name, and after that of a subcommand. */
+  args: Buffer[];
+}
+
+export function lookUp(request: readonly Buffer[]): Lookup {
+  const [first = Buffer.alloc(0), second] = request;
+  const name = toKeyword(first);
+
+  if (second !== undefined && WITH_SUBCOMMANDS.includes(name)) {
+    const fullName = `${name}|${toKeyword(second)}`;
+    return { name: fullName, spec: COMMANDS.get(fullName), args: request.slice(2) };
+  }
+  return {
+    name,
+    spec: name.includes("|") ? undefined : COMMANDS.get(name),
+    args: request.slice(1),
+  };
+}
+
+export function unsupportedError([name = Buffer.alloc(0), ...args]: readonly Buffer[]): ReplyError {
+  if (args[0] !== undefined && WITH_SUBCOMMANDS.includes(toKeyword(name))) {
+    const container = quote(name).toUpperCase();
+    return new ReplyError(`ERR unknown subcommand '${quote(args[0])}'. Try ${container} HELP.`);
+  }
+
+  let quoted = "";
+  for (const argument of args) {
+    if (quoted.length < MAX_QUOTED_BYTES) {
+      quoted += `'${quote(argument, MAX_QUOTED_BYTES - quoted.length)}' `;
+    }
+  }
+  return new ReplyError(
+    `ERR unknown command '${quote(name)}', with args beginning with: ${quoted}`,
+  );
+}
+
+function topLevelCommands(): CommandSpec[] {
+  return [...COMMANDS.values()].filter(({ name }) => !name.includes("|"));
+}
+
+/** Returns the commands with the given names, or all of them if there are no names. */
+function named(names: readonly Buffer[], commandName: string): (CommandSpec | null)[] {
+  if (names.length > MAX_DESCRIBED_COMMANDS) {
+    throw arityError(commandName);
+  }
+  return names.length === 0
+    ? topLevelCommands()
+    : names.map((name) => COMMANDS.get(toKeyword(name)) ?? null);
+}
+
+/** The ten fields of https://redis.io/docs/latest/commands/command/. */
+function describe({ name, arity, access, keys }: CommandSpec): Reply {
+  const flag = { public: "no_auth", read: keys && "readonly", write: "write" }[access];
+  const flags = new Set(flag === undefined ? [] : [{ simple: flag }]);
+  const [categories, tips, keySpecs] = [new Set<Reply>(), new Set<Reply>(), new Set<Reply>()];
+  const subcommands = SUPPORTED_COMMANDS.filter((other) => other.name.startsWith(`${name}|`));
+
+  const positions = keys ?? [0, 0, 0];
+  return [name, arity, flags, ...positions, categories, tips, keySpecs, subcommands.map(describe)];
+}

@@ -1,0 +1,121 @@
+// The patterns of KEYS and SCAN: `*`, `?`, `[a-z]`, `[^a-z]` and `\` to escape. They match bytes,
+// and `/` and `.` are not special, which rules out the libraries for file names. A regular
+// expression would take exponential time for `*a*a*a*b`. Here only the last `*` is ever revisited,
+// so a match takes at most the product of the two lengths (Cox, "Glob Matching Can Be Simple And
+// Fast Too", 2017).
+
+/** `*`, one particular byte, or a table that has a 1 for each byte of a set. */
+type Token = "*" | number | Uint8Array;
+
+const ANY_BYTE = new Uint8Array(256).fill(1);
+
+export interface Glob {
+  /** The bytes that every match starts with. */
+  prefix: Buffer;
+  matches(subject: Uint8Array): boolean;
+}
+
+/**
+ * Compiles a pattern, given with one character per byte. As in Redis, every pattern is valid.
+ *
+ * @param maxSubjectBytes bounds the memory that a long pattern takes
+ */
+export function compileGlob(pattern: string, maxSubjectBytes: number): Glob {
+  const tokens: Token[] = [];
+  let minSubjectBytes = 0;
+
+  for (let at = 0; at < pattern.length && minSubjectBytes <= maxSubjectBytes;) {
+    const { token, end } = readToken(pattern, at);
+    if (token !== "*") {
+      minSubjectBytes++;
+    }
+    if (token !== "*" || tokens.at(-1) !== "*") {
+      tokens.push(token);
+    }
+    at = end;
+  }
+
+  const firstWildcard = tokens.findIndex((token) => typeof token !== "number");
+  const literals = tokens.slice(0, firstWildcard === -1 ? tokens.length : firstWildcard);
+  return {
+    prefix: Buffer.from(literals as number[]),
+    // Redis does not match the empty key with `**`.
+    matches: (subject) =>
+      subject.length === 0 ? pattern === "" || pattern === "*" : matches(tokens, subject),
+  };
+}
+
+function readToken(pattern: string, at: number): { token: Token; end: number } {
+  switch (pattern[at]) {
+    case "*":
+      return { token: "*", end: at + 1 };
+    case "?":
+      return { token: ANY_BYTE, end: at + 1 };
+    case "[":
+      return readSet(pattern, at + 1);
+    default: {
+      const literalAt = isEscape(pattern, at) ? at + 1 : at;
+      return { token: pattern.charCodeAt(literalAt), end: literalAt + 1 };
+    }
+  }
+}
+
+/** Reads a set, from after its `[` to its `]` or the end of the pattern. */
+function readSet(pattern: string, start: number): { token: Token; end: number } {
+  const isNegated = pattern[start] === "^";
+  const set = new Uint8Array(256);
+  let at = isNegated ? start + 1 : start;
+
+  while (at < pattern.length && pattern[at] !== "]") {
+    if (isEscape(pattern, at)) {
+      set[pattern.charCodeAt(at + 1)] = 1;
+      at += 2;
+    } else if (pattern[at + 1] === "-" && at + 2 < pattern.length) {
+      addRange(set, pattern.charCodeAt(at), pattern.charCodeAt(at + 2));
+      at += 3;
+    } else {
+      set[pattern.charCodeAt(at)] = 1;
+      at++;
+    }
+  }
+  return { token: isNegated ? set.map((isMember) => 1 - isMember) : set, end: at + 1 };
+}
+
+/** Redis on x86 compares signed bytes, so a range from ASCII to a higher byte wraps around. */
+function addRange(set: Uint8Array, from: number, to: number): void {
+  const [low, high] = [Math.min(from, to), Math.max(from, to)];
+  if (low < 0x80 && high >= 0x80) {
+    set.fill(1, 0, low + 1).fill(1, high);
+  } else {
+    set.fill(1, low, high + 1);
+  }
+}
+
+function isEscape(pattern: string, at: number): boolean {
+  return pattern[at] === "\\" && at + 1 < pattern.length;
+}
+
+function matches(tokens: readonly Token[], subject: Uint8Array): boolean {
+  let next = 0;
+  let at = 0;
+  /** The token after the last `*`, and the position up to which that `*` has matched. */
+  let star: { next: number; at: number } | undefined;
+
+  while (at < subject.length) {
+    const token = tokens[next];
+    const byte = subject[at] as number;
+
+    if (token === "*") {
+      star = { next: ++next, at };
+    } else if (token === byte || (typeof token === "object" && token[byte] === 1)) {
+      next++;
+      at++;
+    } else if (star !== undefined) {
+      next = star.next;
+      at = ++star.at;
+    } else {
+      return false;
+    }
+  }
+  return tokens.slice(next).every((token) => token === "*");
+}

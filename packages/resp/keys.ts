@@ -1,0 +1,54 @@
+// Redis keys are bytes in one of several databases, and the store's keys are Unicode text. Database
+// `n` is the prefix `redis/n/`, and a key that is UTF-8 follows it unchanged, so that it reads the
+// same over HTTP. Any other byte becomes U+FFFD and two hex digits, and U+FFFD itself is doubled.
+// That can be reversed, so two keys never collide.
+import { isUtf8 } from "node:buffer";
+
+export const DATABASE_COUNT = 16;
+
+/** The replacement character, which real keys rarely contain, unlike `%` or `\`. */
+const ESCAPE = "\ufffd";
+const ESCAPE_SEQUENCE = /\ufffd(\ufffd|[89a-f][0-9a-f])/;
+const CHARACTER_LENGTHS = [1, 2, 3, 4];
+
+export function databasePrefix(database: number): string {
+  return `redis/${database}/`;
+}
+
+/** Returns the part of the store's key that follows the prefix of the database. */
+export function escapeKey(key: Buffer): string {
+  const escapeText = (text: Buffer) => text.toString().replaceAll(ESCAPE, ESCAPE + ESCAPE);
+  if (isUtf8(key)) {
+    return escapeText(key);
+  }
+
+  let escaped = "";
+  for (let start = 0; start < key.length;) {
+    const length = CHARACTER_LENGTHS.find((bytes) => isUtf8(key.subarray(start, start + bytes)));
+    const character = key.subarray(start, start + (length ?? 1));
+    escaped += length === undefined ? ESCAPE + character.toString("hex") : escapeText(character);
+    start += character.length;
+  }
+  return escaped;
+}
+
+/** Reverses `escapeKey`. Returns undefined for text that no Redis key is escaped to. */
+export function unescapeKey(escaped: string): Buffer | undefined {
+  if (!escaped.includes(ESCAPE)) {
+    return Buffer.from(escaped);
+  }
+
+  // The parts alternate between plain text and the payload of an escape sequence.
+  const parts = escaped.split(ESCAPE_SEQUENCE).map((part, index) => {
+    const isHex = index % 2 === 1 && part !== ESCAPE;
+    return Buffer.from(part, isHex ? "hex" : "utf8");
+  });
+  const key = Buffer.concat(parts);
+  return escapeKey(key) === escaped ? key : undefined;
+}
+
+/** Returns text that the escaped form of every key with the given prefix starts with. */
+export function escapePrefix(prefix: Buffer): string {
+  // A byte that is not UTF-8 here may be the start of a character in a longer key.
+  return escapeKey(prefix).split(ESCAPE)[0] ?? "";
+}

@@ -1,0 +1,78 @@
+// Replies, and their encoding in both versions of the protocol
+// (https://redis.io/docs/latest/develop/reference/protocol-spec/).
+//
+// Redis has no notion of text. Strings in this package therefore hold one byte per character
+// (latin1), so that a client's bytes are echoed unchanged.
+
+/** A larger value is sent from its own buffer. A smaller one is cheaper to copy. */
+const MAX_COPIED_BYTES = 4096;
+
+export type ProtocolVersion = 2 | 3;
+
+/** An error reply. Its message starts with an uppercase prefix, such as `ERR`. */
+export class ReplyError extends Error {}
+
+/** Strings and bytes are bulk strings, and numbers are integers. */
+export type Reply =
+  | null
+  | number
+  | bigint
+  | string
+  | Uint8Array
+  | ReplyError
+  | Reply[]
+  | Set<Reply>
+  | Map<string, Reply>
+  | { simple: string }
+  | { verbatim: string };
+
+export const OK: Reply = { simple: "OK" };
+
+/** Encodes a reply as chunks to be written in order. */
+export function encodeReply(reply: Reply, protocol: ProtocolVersion): Uint8Array[] {
+  const isResp3 = protocol === 3;
+  const chunks: Uint8Array[] = [];
+  let text = "";
+
+  const append = (item: Reply): void => {
+    if (item === null) {
+      text += isResp3 ? "_\r\n" : "$-1\r\n";
+    } else if (typeof item === "number" || typeof item === "bigint") {
+      text += `:${item}\r\n`;
+    } else if (typeof item === "string") {
+      text += `$${item.length}\r\n${item}\r\n`;
+    } else if (item instanceof Uint8Array && item.length <= MAX_COPIED_BYTES) {
+      append(toText(item));
+    } else if (item instanceof Uint8Array) {
+      chunks.push(Buffer.from(`${text}$${item.length}\r\n`, "latin1"), item);
+      text = "\r\n";
+    } else if (item instanceof ReplyError) {
+      // An error may quote the client's input, which must not be able to end the line.
+      text += `-${item.message.replace(/[\r\n]/g, " ")}\r\n`;
+    } else if (Array.isArray(item)) {
+      text += `*${item.length}\r\n`;
+      item.forEach(append);
+    } else if (item instanceof Set) {
+      text += `${isResp3 ? "~" : "*"}${item.size}\r\n`;
+      item.forEach(append);
+    } else if (item instanceof Map) {
+      text += isResp3 ? `%${item.size}\r\n` : `*${2 * item.size}\r\n`;
+      [...item].forEach((pair) => pair.forEach(append));
+    } else if ("simple" in item) {
+      text += `+${item.simple}\r\n`;
+    } else if (isResp3) {
+      text += `=${"txt:".length + item.verbatim.length}\r\ntxt:${item.verbatim}\r\n`;
+    } else {
+      append(item.verbatim);
+    }
+  };
+
+  append(reply);
+  chunks.push(Buffer.from(text, "latin1"));
+  return chunks;
+}
+
+/** Returns bytes as a string with one character per byte. */
+export function toText(bytes: Uint8Array): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
+}

@@ -1,0 +1,256 @@
+import { DndError } from "@dnd/api";
+import { arityError } from "./commands/arguments.ts";
+import {
+  type Args,
+  type Client,
+  type Command,
+  type CommandSpec,
+  type Plan,
+  replyWith,
+} from "./commands/command.ts";
+import { type Lookup, lookUp, unsupportedError } from "./commands/table.ts";
+import type { CommandStatus, Host, Reserve } from "./host.ts";
+import { encodeReply, OK, type Reply, ReplyError, toText } from "./reply.ts";
+import { Scheduler } from "./scheduler.ts";
+import { runTransaction, StoreFailure } from "./transaction.ts";
+
+/** The memory that a queued argument takes, besides its bytes. */
+const ARGUMENT_BYTES = 128;
+
+/** The statuses of failures that pass, after which a client may retry by itself. */
+const TRANSIENT_STATUSES = [429, 503, 504];
+
+/** The commands since MULTI. */
+interface Queue {
+  commands: { command: Command; args: Buffer[] }[];
+  bytes: number;
+  /** Whether a command was refused, in which case EXEC runs none. */
+  hasErrors: boolean;
+}
+
+/** What a request has to run. EXEC has a plan for each queued command. */
+type Work = Plan | Plan[];
+
+let lastClientId = 0;
+
+/**
+ * The commands of one Redis connection, without its socket: the protocol version, the database, the
+ * password and the transaction.
+ *
+ * @example
+ * ```ts
+ * import { type Host, Session } from "@dnd/resp";
+ *
+ * async function ping(host: Host): Promise<string> {
+ *   const chunks = await new Session(host).execute([Buffer.from("PING")], () => true);
+ *   return Buffer.concat(chunks).toString(); // "+PONG\r\n"
+ * }
+ * ```
+ */
+export class Session {
+  readonly #host: Host;
+  readonly #scheduler: Scheduler;
+  #client: Client;
+  #queue: Queue | undefined;
+  #isClosing = false;
+  #startedCount = 0;
+  #runningCount = 0;
+
+  constructor(host: Host) {
+    this.#host = host;
+    this.#scheduler = new Scheduler(host.keyspace);
+    this.#client = createClient(++lastClientId, host);
+  }
+
+  /** Whether the client has given a password that is still valid, or needs none. */
+  get isAuthenticated(): boolean {
+    return this.#host.authenticate(this.#client.password) !== undefined;
+  }
+
+  /** Whether the client has sent QUIT. Later requests must not be executed. */
+  get isClosing(): boolean {
+    return this.#isClosing;
+  }
+
+  /** The memory that the commands since MULTI take, in bytes. */
+  get queuedBytes(): number {
+    return this.#queue?.bytes ?? 0;
+  }
+
+  /**
+   * Runs a request, and resolves to its encoded reply. It never rejects. Call it for the requests
+   * of a pipeline in their order, without waiting: those on one key take effect in that order.
+   */
+  async execute(request: readonly Buffer[], reserve: Reserve): Promise<Uint8Array[]> {
+    const startedAt = performance.now();
+    const lookup = lookUp(request);
+    const isUnsupported = lookup.spec === undefined && this.isAuthenticated;
+    const wasIdle = this.#runningCount++ === 0;
+    const number = ++this.#startedCount;
+    let { protocol } = this.#client;
+    let reply: Reply;
+    let defect: unknown;
+
+    try {
+      const work = this.#accept(request, lookup);
+      protocol = this.#client.protocol;
+
+      const context = { keyspace: this.#host.keyspace, scheduler: this.#scheduler, reserve };
+      const replies = await runTransaction(Array.isArray(work) ? work : [work], context);
+      reply = Array.isArray(work) ? replies : (replies[0] ?? null);
+    } catch (error) {
+      if (error instanceof ReplyError) {
+        reply = error;
+      } else {
+        const failure =
+          error instanceof StoreFailure ? error : new StoreFailure(error, { mayHaveApplied: true });
+        reply = toErrorReply(failure, { isPipelined: !wasIdle || number < this.#startedCount });
+        defect = failure.cause instanceof DndError ? undefined : failure.cause;
+      }
+    }
+    this.#runningCount--;
+
+    const status: CommandStatus = reply instanceof ReplyError ? "error" : "ok";
+    this.#host.onCommand({
+      // Clients without a password do not get to write to the log.
+      name: lookup.spec !== undefined || isUnsupported ? lookup.name : "unknown",
+      status: isUnsupported ? "unsupported" : status,
+      durationMs: performance.now() - startedAt,
+      defect,
+    });
+    return encodeReply(reply, protocol);
+  }
+
+  /** Does everything about a request that later ones depend on, and returns what is left to run. */
+  #accept(request: readonly Buffer[], { name, spec, args }: Lookup): Work {
+    const refusal = this.#refusalOf(request, spec);
+    if (refusal !== undefined) {
+      throw this.#refuse(name, refusal);
+    }
+    if (spec === undefined || !("plan" in spec)) {
+      return this.#runOwnCommand(name);
+    }
+    if (this.#queue === undefined) {
+      return this.#plan(spec, args);
+    }
+
+    this.#queue.commands.push({ command: spec, args });
+    this.#queue.bytes += request.reduce((bytes, { length }) => bytes + length + ARGUMENT_BYTES, 0);
+    return replyWith({ simple: "QUEUED" });
+  }
+
+  /** The checks that Redis makes before it runs or queues a command. */
+  #refusalOf(request: readonly Buffer[], spec: Lookup["spec"]): ReplyError | undefined {
+    if (spec !== undefined && !hasArity(request, spec)) {
+      return arityError(spec.name);
+    }
+
+    const permissions = this.#host.authenticate(this.#client.password);
+    if (permissions === undefined && spec?.access !== "public") {
+      return new ReplyError("NOAUTH Authentication required.");
+    }
+    if (spec === undefined) {
+      return unsupportedError(request);
+    }
+    if (spec.access === "write" && permissions?.mayWrite !== true) {
+      const reason = `has no permissions to run the '${spec.name}' command`;
+      return new ReplyError(`NOPERM User default ${reason}`);
+    }
+
+    // A transaction runs with one password and is answered in one version of the protocol.
+    if (this.#queue !== undefined && spec.access === "public" && "plan" in spec) {
+      return new ReplyError("ERR Command not allowed inside a transaction");
+    }
+    return undefined;
+  }
+
+  /** A refused command spoils the transaction that it is part of. */
+  #refuse(name: string, refusal: ReplyError): ReplyError {
+    if (name === "exec") {
+      this.#queue = undefined;
+      const reason = refusal.message.replace(/^ERR /, "");
+      return new ReplyError(`EXECABORT Transaction discarded because of: ${reason}`);
+    }
+
+    if (this.#queue !== undefined) {
+      this.#queue.hasErrors = true;
+    }
+    return refusal;
+  }
+
+  #runOwnCommand(name: string): Work {
+    const queue = this.#queue;
+
+    if (name === "quit") {
+      this.#isClosing = true;
+      return replyWith(OK);
+    }
+    if (name === "reset") {
+      this.#queue = undefined;
+      this.#client = createClient(this.#client.id, this.#host);
+      return replyWith({ simple: "RESET" });
+    }
+    if (name === "multi") {
+      this.#queue ??= { commands: [], bytes: 0, hasErrors: false };
+      return replyWith(queue ? new ReplyError("ERR MULTI calls can not be nested") : OK);
+    }
+
+    this.#queue = undefined;
+    if (queue === undefined) {
+      throw new ReplyError(`ERR ${name.toUpperCase()} without MULTI`);
+    }
+    if (name === "discard") {
+      return replyWith(OK);
+    }
+    if (queue.hasErrors) {
+      throw new ReplyError("EXECABORT Transaction discarded because of previous errors.");
+    }
+    if (queue.commands.some(({ command }) => command.access === "write") && !this.#mayWrite()) {
+      throw this.#refuse(name, new ReplyError("NOPERM the permissions changed after MULTI"));
+    }
+    return queue.commands.map(({ command, args }) => this.#plan(command, args));
+  }
+
+  #mayWrite(): boolean {
+    return this.#host.authenticate(this.#client.password)?.mayWrite === true;
+  }
+
+  /** An invalid argument fails only its own command, also in a transaction. */
+  #plan(command: Command, args: readonly Buffer[]): Plan {
+    try {
+      return command.plan(args as Args, this.#client);
+    } catch (error) {
+      if (error instanceof ReplyError) {
+        return replyWith(error);
+      }
+      throw error;
+    }
+  }
+}
+
+function createClient(id: number, host: Host): Client {
+  return { id, host, protocol: 2, database: 0, name: undefined, password: undefined };
+}
+
+function hasArity({ length }: readonly Buffer[], { arity }: CommandSpec): boolean {
+  return arity < 0 ? length >= -arity : length === arity;
+}
+
+/**
+ * Some clients resend a command after TRYAGAIN, and some its whole pipeline. That prefix is
+ * therefore used only if nothing was applied, and no other command was in progress.
+ */
+function toErrorReply(
+  { message, cause, mayHaveApplied }: StoreFailure,
+  { isPipelined }: { isPipelined: boolean },
+): ReplyError {
+  const reason = toText(Buffer.from(message));
+  if (mayHaveApplied) {
+    return new ReplyError(`ERR outcome unknown, the command may have been applied: ${reason}`);
+  }
+
+  const isTransient = cause instanceof DndError && TRANSIENT_STATUSES.includes(cause.status);
+  return new ReplyError(
+    `${isTransient && !isPipelined ? "TRYAGAIN" : "ERR"} not applied: ${reason}`,
+  );
+}
