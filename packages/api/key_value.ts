@@ -32,7 +32,7 @@ export type Updater<T> = (current: T | undefined) => T | Promise<T>;
 /**
  * The key-value API, implemented by both the HTTP client and an embedded node.
  *
- * A key is 1 to 1,024 bytes of UTF-8, and keys sort in byte order. There are no transactions. A
+ * A key is 1 to 2,048 bytes of UTF-8, and keys sort in byte order. There are no transactions. A
  * method that fails rejects with a {@linkcode DndError}.
  */
 export interface KeyValue {

@@ -74,6 +74,7 @@ export {
 } from "./errors.ts";
 export { BulkWrite } from "./bulk_write.ts";
 export { addImportFailure } from "./import_failures.ts";
+export { MAX_KEY_BYTES } from "./limits.ts";
 export { checkAmount, checkIncrementOptions } from "./increment.ts";
 
 // The value codec.

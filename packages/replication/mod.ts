@@ -43,7 +43,7 @@
  *
  * @module
  */
-export { DndError } from "@dnd/api";
+export { DndError, MAX_KEY_BYTES } from "@dnd/api";
 export type { ListedEntry } from "@dnd/protocol";
 export type { ChangeFeed } from "./change_feed.ts";
 export type { ListRequest, ListResult } from "./coordinator/list.ts";

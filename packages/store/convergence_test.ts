@@ -9,7 +9,7 @@ const STEP_COUNT = 200;
 const CONCURRENT_OPERATIONS = 3;
 
 // The last two keys sort differently in UTF-8, which the store uses, and in JavaScript's UTF-16.
-const KEYS = ["a", "a/", "a/1", "constructor", "é", "é".repeat(512), "\u{ffee}", "\u{1f600}"];
+const KEYS = ["a", "a/", "a/1", "constructor", "é", "é".repeat(1024), "\u{ffee}", "\u{1f600}"];
 
 /** A restartable map, and its model: the greatest entry that it has received for each key. */
 class ModelledReplica {

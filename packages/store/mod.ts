@@ -19,7 +19,7 @@
  *
  * @module
  */
-export { DndError } from "@dnd/api";
+export { DndError, MAX_KEY_BYTES } from "@dnd/api";
 export type { Entry } from "@dnd/protocol";
 export type { Level } from "./leveldb/level.ts";
 export type {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { KeyValue } from "../key_value.ts";
+import { MAX_KEY_BYTES } from "../limits.ts";
 import { assertRejectsWith } from "./assertions.ts";
 
 /** Keys that a URL parser, a router or a plain JavaScript object might alter or confuse. */
@@ -12,8 +13,8 @@ const SPECIAL_KEYS: readonly string[] = Object.values({
   unicode: ["Key", "key", "é", "e\u0301", "鍵", "🔑", "\ufeff", "\ufffd", "\uffff"],
 }).flat();
 
-/** Both are exactly 1,024 bytes long. */
-const LONGEST_KEYS = ["x".repeat(1024), "🔑".repeat(256)];
+/** Both are exactly as long as the limit. */
+const LONGEST_KEYS = ["x".repeat(MAX_KEY_BYTES), "🔑".repeat(MAX_KEY_BYTES / 4)];
 
 /** Registers the tests of key handling. */
 export function describeKeys(subject: () => KeyValue): void {
@@ -38,7 +39,7 @@ export function describeKeys(subject: () => KeyValue): void {
 
     for (const { description, key, code } of [
       { description: "an empty key", key: "", code: "invalid-key" },
-      { description: "a key over 1,024 bytes", key: "é".repeat(513), code: "key-too-large" },
+      { description: "a key over 2,048 bytes", key: "é".repeat(1025), code: "key-too-large" },
     ] as const) {
       it(`rejects ${description}`, async () => {
         const dnd = subject();

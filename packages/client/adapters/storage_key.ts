@@ -1,9 +1,9 @@
 // Libraries accept any string as a key, such as a long URL or a token, but a dnd key is at most
-// 1,024 bytes of valid UTF-8. The adapters store other names under their hash.
+// 2,048 bytes of valid UTF-8. The adapters store other names under their hash.
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
+import { MAX_KEY_BYTES } from "@dnd/api";
 
-const MAX_KEY_BYTES = 1024;
 const HASHED_KEY_PATTERN = /#[0-9a-f]{64}$/;
 const LONE_SURROGATE_PATTERN = /\p{Surrogate}/u;
 

@@ -38,7 +38,7 @@ const CALLS: Record<string, Call> = {
   patch: (client, key, w) => client.patch(key, { b: 1 }, { w }),
 };
 
-const KEY_SUFFIXES = ["a", "a", "b", "/../c", "?%2F é//", "\uD800", "k".repeat(1024)];
+const KEY_SUFFIXES = ["a", "a", "b", "/../c", "?%2F é//", "\uD800", "k".repeat(2048)];
 
 /** Reduces a result or an error to what two runs on different keys have in common. */
 async function observe(call: Promise<unknown>): Promise<unknown> {

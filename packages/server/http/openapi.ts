@@ -1,5 +1,6 @@
 // Generates the OpenAPI 3.1 document from the route definitions. The objects that the functions
 // below build are specified at https://spec.openapis.org/oas/v3.1.0.
+import { MAX_KEY_BYTES } from "@dnd/api";
 import { z } from "zod";
 import { VERSION } from "../version.ts";
 import { PROBLEM_CONTENT_TYPE, problemSchema } from "./problem.ts";
@@ -18,13 +19,13 @@ const COMMON_RESPONSE_HEADERS = {
 };
 
 const KEY_DESCRIPTION =
-  "The key: up to 1,024 bytes of percent-encoded UTF-8. It may contain slashes, but no `.` or " +
+  "The key: up to 2,048 bytes of percent-encoded UTF-8. It may contain slashes, but no `.` or " +
   "`..` segment";
 
 const KEY_SCHEMA = {
   type: "string",
   minLength: 1,
-  maxLength: 1024,
+  maxLength: MAX_KEY_BYTES,
   pattern: String.raw`^(?!(.*/)?\.\.?(/|$))`,
 };
 

@@ -63,9 +63,9 @@ describe("request validation", () => {
       }
     });
 
-    it("rejects a key of more than 1,024 bytes", async () => {
-      const put = await api.request(`PUT /kv/${"%C3%A9".repeat(513)}`, { body: "1" });
-      const get = await api.request(`GET /kv/${"x".repeat(1025)}`);
+    it("rejects a key of more than 2,048 bytes", async () => {
+      const put = await api.request(`PUT /kv/${"%C3%A9".repeat(1025)}`, { body: "1" });
+      const get = await api.request(`GET /kv/${"x".repeat(2049)}`);
 
       expect(put).to.include({ status: 400, code: "key-too-large" });
       expect(get).to.include({ status: 400, code: "key-too-large" });

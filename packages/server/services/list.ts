@@ -3,7 +3,7 @@
 //
 // Replicas know nothing about delimiters. The coordinator therefore reads keys in order, and when a
 // fetch ends inside a common prefix, the next fetch starts after all keys that share that prefix.
-import { BulkWrite, type CallOptions, type DeletePrefixOptions, DndError } from "@dnd/api";
+import { BulkWrite, type CallOptions, type DeletePrefixOptions, DndError, MAX_KEY_BYTES } from "@dnd/api";
 import type { ListedEntry } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
 import type { Operation } from "./batch.ts";
@@ -28,8 +28,8 @@ const VALUE_COPIES = 3;
 /** Fetches with a delimiter start small, since only one key per common prefix is needed. */
 const MIN_FETCH_SIZE = 32;
 
-/** Sorts after the rest of any key: it has 1,028 bytes, and a key has at most 1,024. */
-const MAX_KEY_SUFFIX = "\u{10ffff}".repeat(257);
+/** Sorts after the rest of any key: the greatest code point, repeated beyond the size limit. */
+const MAX_KEY_SUFFIX = "\u{10ffff}".repeat(MAX_KEY_BYTES / 4 + 1);
 
 export interface ListQuery {
   prefix?: string;

@@ -1,11 +1,10 @@
 // The limits on keys, values and entries. Everything is checked before it is written, because a
 // stored entry is replicated to every replica and must remain readable there.
 import { isUint8Array } from "node:util/types";
-import { DndError, encodeValue, isWellFormed } from "@dnd/api";
+import { DndError, encodeValue, isWellFormed, MAX_KEY_BYTES } from "@dnd/api";
 import { type Entry, isInternalKey, ownerOf } from "@dnd/protocol";
 import { isVersion } from "./version.ts";
 
-export const MAX_KEY_BYTES = 1024;
 const MAX_CONTENT_TYPE_BYTES = 256;
 const MAX_VALUE_BYTES = 16 * 1024 * 1024;
 
@@ -24,7 +23,7 @@ const MAX_QUOTED_KEY_LENGTH = 100;
 export type EntryContent = Pick<Entry, "key" | "value" | "contentType">;
 
 /**
- * Checks that a key is well-formed text of 1 to 1,024 bytes in UTF-8, and is not an internal key.
+ * Checks that a key is well-formed text of 1 to 2,048 bytes in UTF-8, and is not an internal key.
  *
  * @throws {DndError} `invalid-key` or `key-too-large`
  */
@@ -41,7 +40,7 @@ export function checkKey(key: string): void {
   const quotedKey = String(key).slice(0, MAX_QUOTED_KEY_LENGTH);
   throw new DndError(
     isText ? "key-too-large" : "invalid-key",
-    `Invalid key "${quotedKey}": expected well-formed text of 1 to 1,024 bytes`,
+    `Invalid key "${quotedKey}": expected well-formed text of 1 to 2,048 bytes`,
   );
 }
 

@@ -24,7 +24,7 @@ describe("Validation", () => {
     const cases = [
       { name: "an empty key", key: "", code: "invalid-key" },
       { name: "a key with a lone surrogate", key: LONE_SURROGATE, code: "invalid-key" },
-      { name: "a key of more than 1,024 bytes", key: "é".repeat(513), code: "key-too-large" },
+      { name: "a key of more than 2,048 bytes", key: "é".repeat(1025), code: "key-too-large" },
     ];
 
     for (const { name, key, code } of cases) {

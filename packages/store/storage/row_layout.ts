@@ -18,6 +18,7 @@
 // entry includes its key, so a corrupted row name is detected as well.
 //
 // Any change to this layout requires a new version in `directory/format_version.ts`.
+import { MAX_KEY_BYTES } from "@dnd/api";
 import {
   bucketOf,
   BUCKETS_PER_PARTITION,
@@ -31,7 +32,6 @@ import { prependChecksum, verifyChecksum } from "../checksum.ts";
 import { type RowRange, type RowWrite, sortsBefore, successorOf } from "../leveldb/level.ts";
 import { hasValue } from "../model/header.ts";
 import { nextGcAt } from "../model/tombstone.ts";
-import { MAX_KEY_BYTES } from "../model/validation.ts";
 import { toSortableDigits } from "../model/version.ts";
 
 const VALUE_PREFIX = "e/";

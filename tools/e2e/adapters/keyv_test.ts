@@ -70,7 +70,7 @@ describe("KeyvDnd", () => {
 
   for (const [name, options] of Object.entries(OPTIONS)) {
     describe(`with ${name}`, () => {
-      const keys = ["a", "", "a:b/../c", "k".repeat(2000), "\ud800", `#${"0".repeat(64)}`];
+      const keys = ["a", "", "a:b/../c", "k".repeat(3000), "\ud800", `#${"0".repeat(64)}`];
       const values = keys.map((_, index) => `value ${index}`);
 
       beforeEach(async () => {

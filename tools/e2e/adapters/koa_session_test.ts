@@ -125,7 +125,7 @@ describe("koaStore()", () => {
   });
 
   it("accepts an external key that exceeds the size limit of keys", async () => {
-    const token = "t".repeat(2000);
+    const token = "t".repeat(3000);
     const externalKey = { get: () => token, set: () => undefined };
     using app = await startApp({ externalKey, genid: () => token });
 

@@ -83,7 +83,7 @@ describe("express-rate-limit on two servers", function () {
   });
 
   it("limits a client whose key exceeds the size limit of keys", async () => {
-    expect(await countAllowed(`/${"k".repeat(2000)}`, LIMIT + 1)).to.equal(LIMIT);
+    expect(await countAllowed(`/${"k".repeat(3000)}`, LIMIT + 1)).to.equal(LIMIT);
   });
 
   it("resets one client or all", async () => {

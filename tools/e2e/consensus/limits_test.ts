@@ -4,7 +4,7 @@ import { startCluster } from "@dnd/harness";
 import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
 
-const MAX_KEY_BYTES = 1024;
+const MAX_KEY_BYTES = 2048;
 const MAX_VALUE_BYTES = 16 * 2 ** 20;
 
 // A proposal wraps the key and the value, so it is larger than any entry that a client can write.
