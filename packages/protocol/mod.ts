@@ -85,7 +85,14 @@ export type {
   Vote,
 } from "./messages.ts";
 export { ENCRYPTION_OVERHEAD, PacketCipher } from "./packet_cipher.ts";
-export { BUCKETS_PER_PARTITION, bucketOf, PARTITION_COUNT, partitionOf } from "./partition.ts";
+export {
+  BUCKETS_PER_PARTITION,
+  bucketOf,
+  PARTITION_COUNT,
+  partitionOf,
+  POSITIONS_PER_BUCKET,
+  positionOf,
+} from "./partition.ts";
 export { PROTOCOL_VERSION } from "./protocol_version.ts";
 export {
   RPC_CONTENT_TYPE,

@@ -1,6 +1,7 @@
 // Consistent hashing with fixed, equal-sized partitions ("strategy 3" in section 6.2 of the Dynamo
 // paper). Every node and every data directory depends on this mapping, so it cannot change within a
 // protocol version.
+import { hash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { ownerOf } from "./internal_key.ts";
 
@@ -11,6 +12,9 @@ export const PARTITION_COUNT = 1024;
  * The number of buckets in a partition. Anti-entropy compares buckets to narrow down a difference.
  */
 export const BUCKETS_PER_PARTITION = 64;
+
+/** The number of scan positions in a bucket. */
+export const POSITIONS_PER_BUCKET: number = 2 ** 32;
 
 /**
  * Returns the bucket of a key, from 0 to 65,535: the upper 16 bits of the CRC-32 of its UTF-8
@@ -33,4 +37,21 @@ export function bucketOf(key: string): number {
  */
 export function partitionOf(key: string): number {
   return Math.floor(bucketOf(key) / BUCKETS_PER_PARTITION);
+}
+
+/**
+ * Returns the place of a key in a scan, from 0 to 2^48 - 1: its bucket, followed by the first 32
+ * bits of the SHA-256 of its UTF-8 bytes. The rest of the CRC-32 would not do, because any number
+ * of keys with the same CRC-32 can be constructed, and a page cannot end between them.
+ *
+ * @example
+ * ```ts
+ * import { positionOf } from "@dnd/protocol";
+ *
+ * console.log(positionOf("123456789").toString(16)); // cbf415e2b0d3
+ * ```
+ */
+export function positionOf(key: string): number {
+  const offset = Number.parseInt(hash("sha256", key).slice(0, 8), 16);
+  return bucketOf(key) * POSITIONS_PER_BUCKET + offset;
 }

@@ -10,6 +10,7 @@ export const RPC_NAMES = [
   "Read",
   "FetchPartitions",
   "List",
+  "Scan",
   "PollChanges",
   "Modify",
   "Paxos",

@@ -256,6 +256,16 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
     hex: "0a020102120c0a02018010ffffffffffff3f",
   },
   {
+    name: "ScanRequest",
+    message: { prefix: "p", position: 2 ** 48 - 1, count: 10, requireCaughtUp: true },
+    hex: "0a017010ffffffffffff3f180a2001",
+  },
+  {
+    name: "ScanResponse",
+    message: { keys: ["k"], end: 2 ** 48 },
+    hex: "0a016b1080808080808040",
+  },
+  {
     name: "ListVersionsRequest",
     message: { buckets: [64, 128], after: "k" },
     hex: "0a0340800112016b",

@@ -11,6 +11,7 @@ import { VersionedMap } from "@dnd/store";
 import { install } from "@sinonjs/fake-timers";
 import { MemoryLevel } from "memory-level";
 import { ProposalQueue } from "./atomic/proposal_queue.ts";
+import { Reservations } from "./atomic/reservations.ts";
 import { ChangeFeed } from "./change_feed.ts";
 import type { NodeContext } from "./context.ts";
 import type { ReplicationEmitter } from "./events.ts";
@@ -188,6 +189,7 @@ export class StaticCluster {
       hints,
       events,
       quarantine,
+      reservations: new Reservations(),
       changeFeed: new ChangeFeed({ map, placement, rpc }),
     };
     const hintDelivery = new HintDelivery(context);

@@ -3,6 +3,7 @@ import { type Entry, isInternalKey, partitionOf } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import type { ChangeFeed } from "./change_feed.ts";
 import { withoutObsoleteRegisters } from "./atomic/registers.ts";
+import type { Reservations } from "./atomic/reservations.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import type { HintStore } from "./hints/hint_store.ts";
 import type { Placement } from "./placement/placement.ts";
@@ -17,6 +18,7 @@ export interface NodeContext {
   readonly rpc: RpcClient;
   readonly hints: HintStore;
   readonly quarantine: Quarantine;
+  readonly reservations: Reservations;
   readonly changeFeed: ChangeFeed;
   readonly events: ReplicationEmitter;
 }

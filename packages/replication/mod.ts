@@ -45,10 +45,13 @@
  */
 export { DndError, MAX_KEY_BYTES } from "@dnd/api";
 export type { ListedEntry } from "@dnd/protocol";
+export type { Change, Changed, LiveValue } from "./atomic/change.ts";
 export type { ChangeFeed } from "./change_feed.ts";
 export type { ListRequest, ListResult } from "./coordinator/list.ts";
 export { needsQuorum } from "./coordinator/quorum.ts";
 export type { CoordinatorReadOptions } from "./coordinator/read.ts";
+export type { ScanResult } from "./coordinator/scan.ts";
+export type { ScanRequest } from "./coordinator/scan_page.ts";
 export type { NewEntry, CoordinatorWriteOptions, WriteResult } from "./coordinator/write.ts";
 export type { ClusterStatus, MemberStatus, ReplicaReport } from "./diagnostics.ts";
 export { REJECTION_REASONS, type RejectionReason, type ReplicationEvents } from "./events.ts";

@@ -3,14 +3,18 @@ import { DndError, type Issue } from "@dnd/api";
 import { MAX_QUEUED_ITEMS, SharedDeadlines } from "@dnd/async";
 import { type Entry, partitionOf, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
+import type { Change } from "./atomic/change.ts";
 import type { Operation } from "./atomic/operations.ts";
 import { ProposalQueue } from "./atomic/proposal_queue.ts";
-import { readModifyWrite } from "./atomic/read_modify_write.ts";
+import { modify, readModifyWrite } from "./atomic/read_modify_write.ts";
+import { Reservations } from "./atomic/reservations.ts";
 import { ChangeFeed } from "./change_feed.ts";
 import { ClockSync } from "./clock_sync.ts";
 import type { NodeContext } from "./context.ts";
 import { list, type ListRequest, type ListResult } from "./coordinator/list.ts";
 import { type CoordinatorReadOptions, read } from "./coordinator/read.ts";
+import { scan, type ScanResult } from "./coordinator/scan.ts";
+import type { ScanRequest } from "./coordinator/scan_page.ts";
 import { StartupGate } from "./coordinator/startup_gate.ts";
 import {
   type CoordinatorWriteOptions,
@@ -110,7 +114,16 @@ export class Replicator {
     const rpc = new RpcClient({ placement, transport, events, quarantine, hints });
 
     this.changeFeed = new ChangeFeed({ map, placement, rpc });
-    const context = { map, placement, rpc, hints, events, quarantine, changeFeed: this.changeFeed };
+    const context = {
+      map,
+      placement,
+      rpc,
+      hints,
+      events,
+      quarantine,
+      reservations: new Reservations(),
+      changeFeed: this.changeFeed,
+    };
     this.#context = { ...context, proposals: new ProposalQueue(context) };
     this.quarantine = quarantine;
     this.#hintDelivery = new HintDelivery(context);
@@ -221,7 +234,7 @@ export class Replicator {
     if (options.ifMatch !== undefined || options.ifNoneMatch !== undefined) {
       const { key, value, contentType } = entry;
       const replace = { value, contentType, keepTtl: options.keepTtl };
-      return this.#modify({ key, replace }, options);
+      return this.#applyOperation({ key, replace }, options);
     }
 
     this.#writeRate.record();
@@ -242,7 +255,7 @@ export class Replicator {
    * @throws {DndError} `not-found` if the key is absent; otherwise as {@linkcode write}
    */
   touch(key: string, options: CoordinatorWriteOptions = {}): Promise<WriteResult> {
-    return this.#modify({ key, touch: {} }, options);
+    return this.#applyOperation({ key, touch: {} }, options);
   }
 
   /**
@@ -254,7 +267,7 @@ export class Replicator {
     { key, by }: { key: string; by: number },
     options: CoordinatorWriteOptions = {},
   ): Promise<WriteResult> {
-    return this.#modify({ key, increment: { by } }, options);
+    return this.#applyOperation({ key, increment: { by } }, options);
   }
 
   /**
@@ -268,7 +281,46 @@ export class Replicator {
     { key, ...mergePatch }: { key: string; patch: Uint8Array; maxValueBytes: number },
     options: CoordinatorWriteOptions = {},
   ): Promise<WriteResult> {
-    return this.#modify({ key, mergePatch }, options);
+    return this.#applyOperation({ key, mergePatch }, options);
+  }
+
+  /**
+   * Replaces the state of a key with a function of its current state, atomically and at most once.
+   * At `quorum` and above that is linearizable, even if the function changes nothing. At `one` it
+   * is as safe as a conditional write at that level.
+   *
+   * @returns the `result` of the call of `change` that took effect
+   * @throws whatever `change` throws, or `invalid-value` if it returns an invalid value or a TTL of
+   * more than 317 years. The key is then unchanged. Otherwise as {@linkcode write}
+   */
+  async modify<T>(
+    key: string,
+    change: Change<T>,
+    options: Pick<CoordinatorWriteOptions, "w" | "signal"> = {},
+  ): Promise<T> {
+    this.#writeRate.record();
+    const outcome = await this.#coordinate(
+      (signal) => modify(this.#context, { key, change }, { w: options.w, signal }),
+      { signal: options.signal, writesTo: partitionOf(key) },
+    );
+    if (outcome.status === "rejected") {
+      throw outcome.reason;
+    }
+    return outcome.value as T;
+  }
+
+  /**
+   * Lists one page of keys in hash order. A scan keeps no state, and can be resumed on any node. It
+   * returns every key that exists throughout, and no key twice. At `quorum` it reflects every write
+   * and delete that was acknowledged at `quorum` before it began.
+   *
+   * @throws {DndError} `not-ready`, `quorum-unavailable`, `invalid-argument`
+   */
+  scan(request: ScanRequest, options: CoordinatorReadOptions = {}): Promise<ScanResult> {
+    this.#readRate.record();
+    return this.#coordinate((signal) => scan(this.#context, request, { r: options.r, signal }), {
+      signal: options.signal,
+    });
   }
 
   /**
@@ -406,7 +458,7 @@ export class Replicator {
     await this.#context.placement.save().catch(() => undefined);
   }
 
-  #modify(operation: Operation, options: CoordinatorWriteOptions): Promise<WriteResult> {
+  #applyOperation(operation: Operation, options: CoordinatorWriteOptions): Promise<WriteResult> {
     this.#writeRate.record();
     return this.#coordinate(
       (signal) => readModifyWrite(this.#context, operation, { ...options, signal }),

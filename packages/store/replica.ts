@@ -33,7 +33,7 @@ export {
   stateForUpdate,
   TOMBSTONE_GRACE_MS,
 } from "./model/tombstone.ts";
-export { checkEntry, checkKey } from "./model/validation.ts";
+export { checkContent, checkEntry, checkKey, checkTtl } from "./model/validation.ts";
 export {
   ballotOf,
   baseVersionTime,

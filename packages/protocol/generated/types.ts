@@ -27,7 +27,7 @@ export declare namespace dnd {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** The key: 1 to 1,024 bytes of UTF-8. */
+            /** The key: 1 to 2,048 bytes of UTF-8. */
             key: string;
 
             /**
@@ -70,7 +70,7 @@ export declare namespace dnd {
             /** Properties of an Entry. */
             interface $Properties {
 
-                /** The key: 1 to 1,024 bytes of UTF-8. */
+                /** The key: 1 to 2,048 bytes of UTF-8. */
                 key?: string;
 
                 /**
@@ -1758,6 +1758,114 @@ export declare namespace dnd {
         }
 
         /**
+         * Properties of a ScanRequest.
+         * @deprecated Use dnd.v1.ScanRequest.$Properties instead.
+         */
+        interface IScanRequest extends dnd.v1.ScanRequest.$Properties {
+        }
+
+        /** The request of PeerService.Scan. */
+        class ScanRequest {
+
+            /**
+             * Constructs a new ScanRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.ScanRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Selects keys that start with this prefix. */
+            prefix: string;
+
+            /** Selects keys at this position or a greater one. It must be less than 2^48. */
+            position: number;
+
+            /** The maximum number of keys, from 1 to 1,000. Only keys that share a position can exceed it. */
+            count: number;
+
+            /** See ReadRequest.require_caught_up. */
+            requireCaughtUp: boolean;
+        }
+
+        namespace ScanRequest {
+
+            /** Properties of a ScanRequest. */
+            interface $Properties {
+
+                /** Selects keys that start with this prefix. */
+                prefix?: string;
+
+                /** Selects keys at this position or a greater one. It must be less than 2^48. */
+                position?: number;
+
+                /** The maximum number of keys, from 1 to 1,000. Only keys that share a position can exceed it. */
+                count?: number;
+
+                /** See ReadRequest.require_caught_up. */
+                requireCaughtUp?: boolean;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ScanRequest. */
+            type $Shape = dnd.v1.ScanRequest.$Properties;
+        }
+
+        /**
+         * Properties of a ScanResponse.
+         * @deprecated Use dnd.v1.ScanResponse.$Properties instead.
+         */
+        interface IScanResponse extends dnd.v1.ScanResponse.$Properties {
+        }
+
+        /** The response of PeerService.Scan. */
+        class ScanResponse {
+
+            /**
+             * Constructs a new ScanResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.ScanResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The selected keys that have a live value and a position less than `end`. */
+            keys: string[];
+
+            /** Greater than the requested position. It is 2^48 if no more keys follow. */
+            end: number;
+
+            /** The page is complete only for `in_sync_partitions`, which were in sync for the whole scan. */
+            status: (dnd.v1.ReplicaStatus|null);
+        }
+
+        namespace ScanResponse {
+
+            /** Properties of a ScanResponse. */
+            interface $Properties {
+
+                /** The selected keys that have a live value and a position less than `end`. */
+                keys?: string[];
+
+                /** Greater than the requested position. It is 2^48 if no more keys follow. */
+                end?: number;
+
+                /** The page is complete only for `in_sync_partitions`, which were in sync for the whole scan. */
+                status?: (dnd.v1.ReplicaStatus.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a ScanResponse. */
+            type $Shape = dnd.v1.ScanResponse.$Properties;
+        }
+
+        /**
          * Properties of a PollChangesRequest.
          * @deprecated Use dnd.v1.PollChangesRequest.$Properties instead.
          */
@@ -2133,6 +2241,12 @@ export declare namespace dnd {
             /** The newest entry of the key that the coordinator knows. The primary replica merges it first. */
             newestKnown: (dnd.v1.Entry|null);
 
+            /**
+             * Set by a coordinator that reads the key and tries again if the precondition fails: how long it
+             * has been trying. The receiver may fail the precondition to let one that has waited longer win.
+             */
+            waitedMs: (number|null);
+
             /** The modification. */
             operation?: ("replace"|"touch"|"increment"|"mergePatch");
         }
@@ -2190,6 +2304,12 @@ export declare namespace dnd {
                 /** The newest entry of the key that the coordinator knows. The primary replica merges it first. */
                 newestKnown?: (dnd.v1.Entry.$Properties|null);
 
+                /**
+                 * Set by a coordinator that reads the key and tries again if the precondition fails: how long it
+                 * has been trying. The receiver may fail the precondition to let one that has waited longer win.
+                 */
+                waitedMs?: (number|null);
+
                 /** The modification. */
                 operation?: ("replace"|"touch"|"increment"|"mergePatch");
 
@@ -2210,6 +2330,7 @@ export declare namespace dnd {
               requestedAt?: number;
               supersededAfter?: number;
               newestKnown?: dnd.v1.Entry.$Shape|null;
+              waitedMs?: number|null;
               $unknowns?: Uint8Array[];
             } & (
               ({ operation?: undefined; replace?: null; touch?: null; increment?: null; mergePatch?: null }|{ operation?: "replace"; replace: dnd.v1.Replace.$Shape; touch?: null; increment?: null; mergePatch?: null }|{ operation?: "touch"; replace?: null; touch: dnd.v1.Touch.$Shape; increment?: null; mergePatch?: null }|{ operation?: "increment"; replace?: null; touch?: null; increment: dnd.v1.Increment.$Shape; mergePatch?: null }|{ operation?: "mergePatch"; replace?: null; touch?: null; increment?: null; mergePatch: dnd.v1.MergePatch.$Shape })

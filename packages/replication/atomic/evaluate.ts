@@ -11,14 +11,15 @@ import {
 } from "@dnd/store/replica";
 import { absentVersion } from "../coordinator/absent_key.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
-import { decide, type OperationResult, type Request } from "./operations.ts";
+import { type ChangeRequest, liveValueOf, runChange, toModification } from "./change.ts";
+import { decide, type Decision, type OperationResult, type Request } from "./operations.ts";
 
-/** A request on its way through consensus. */
-export interface Command {
-  readonly request: Request;
+/** A request in a batch for one key. */
+export interface Command<R = Request | ChangeRequest> {
+  readonly request: R;
   /** Aborts when the client stops waiting. */
   readonly signal: AbortSignal;
-  /** Whether an Accept has carried its effect, so that it may be applied even after a failure. */
+  /** Whether its effect has been sent, so that it may be applied even after a failure. */
   wasProposed: boolean;
 }
 
@@ -47,8 +48,11 @@ export function evaluateAll(
       return { status: ModifyStatus.deferred };
     }
 
+    // A change may see writes from after it was requested, so it gets the time of its evaluation.
+    const requestedAt = "change" in request ? Math.floor(clock.latest()) : request.requestedAt;
     const state = stateForUpdate(entry, clock);
-    const { result, modification, processedBytes } = decide(request, state);
+    const { result, modification, processedBytes } =
+      "change" in request ? decideChange(request, state, requestedAt) : decide(request, state);
     bytes += processedBytes;
     if (modification === undefined) {
       return result;
@@ -57,16 +61,35 @@ export function evaluateAll(
     const { value, contentType, ttlMs, keepTtl } = modification;
     const options = { ttlMs, keepTtl, replaces: state };
     entry = {
-      ...createEntry({ key, value, contentType }, request.requestedAt, options),
+      ...createEntry({ key, value, contentType }, requestedAt, options),
       version: derivedVersion(clock.median(), entry.version),
     };
-    return { status: result.status, existed: result.existed, entry };
+    return { status: result.status, existed: result.existed, outcome: result.outcome, entry };
   });
   return { entry, results };
 }
 
 export function isApplied(result: OperationResult | undefined): boolean {
   return result?.status === ModifyStatus.applied;
+}
+
+export function markProposed(commands: readonly Command[], results: Evaluated["results"]): void {
+  for (const [position, command] of commands.entries()) {
+    command.wasProposed ||= isApplied(results[position]);
+  }
+}
+
+function decideChange(request: ChangeRequest, state: Entry | undefined, now: number): Decision {
+  const current = liveValueOf(state);
+  const { outcome, next } = runChange(request, current, now);
+  if (next === undefined) {
+    return { result: { outcome }, processedBytes: 0 };
+  }
+  return {
+    result: { status: ModifyStatus.applied, outcome },
+    modification: toModification(next, current, now),
+    processedBytes: next?.value.length ?? 0,
+  };
 }
 
 /**

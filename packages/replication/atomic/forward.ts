@@ -16,7 +16,6 @@ import { replicateAsync } from "../coordinator/replicate.ts";
 import { displayName } from "../peer.ts";
 import type { PlacementMember } from "../placement/consistent_hashing.ts";
 import { isNotDelivered, isOverload } from "../rpc/transport.ts";
-import { findNewestKnown } from "./newest_known.ts";
 import type { Operation, OperationResult, Request } from "./operations.ts";
 import { applyOnPrimary } from "./primary.ts";
 
@@ -25,6 +24,12 @@ const CONCURRENCY_WINDOW_MS = 50;
 
 type ForwardedRequest = Omit<ReadModifyWrite, "supersededAfter">;
 
+interface ForwardOptions {
+  signal: AbortSignal;
+  /** Checked before each transmission. If it returns true, the precondition counts as failed. */
+  isObsolete?: () => boolean;
+}
+
 /**
  * Has the key's primary replica apply a request at most once, and replicates the result.
  *
@@ -32,17 +37,14 @@ type ForwardedRequest = Omit<ReadModifyWrite, "supersededAfter">;
  */
 export async function forwardToPrimary(
   context: NodeContext,
-  request: Request,
-  signal: AbortSignal,
-  awaitTurn?: () => Promise<void>,
+  request: ForwardedRequest,
+  options: ForwardOptions,
 ): Promise<OperationResult> {
   const partition = partitionOf(request.key);
-  const newestKnown = await findNewestKnown(context, request.key, signal);
-  await awaitTurn?.();
   let lastRefusal: OperationResult = { status: ModifyStatus.notReplica };
 
   for (const member of context.placement.rankLiveMembers(partition)) {
-    const result = await sendToMember(context, { ...request, newestKnown }, member, signal);
+    const result = await sendToMember(context, request, member, options);
     if (result === "unreachable" || result.status === ModifyStatus.notReplica) {
       continue;
     }
@@ -64,12 +66,16 @@ async function sendToMember(
   context: NodeContext,
   request: ForwardedRequest,
   member: PlacementMember,
-  signal: AbortSignal,
+  { signal, isObsolete }: ForwardOptions,
 ): Promise<OperationResult | "unreachable"> {
   let windowMs = CONCURRENCY_WINDOW_MS;
   let modifiedAt = 0;
 
   while (!signal.aborted) {
+    if (isObsolete?.() === true) {
+      return { status: ModifyStatus.preconditionFailed };
+    }
+
     const supersededAfter = Math.ceil(Math.max(context.map.clock.now(), modifiedAt) + windowMs);
     const result = await deliver(context, { ...request, supersededAfter }, member, signal);
     if (result === "unreachable") {
@@ -118,4 +124,41 @@ async function deliver(
 
 export function describeFailure({ key }: Operation, reason: string): string {
   return `Cannot update ${JSON.stringify(key)}: ${reason}`;
+}
+
+/** Returns the error for a request that was not applied, at any level. */
+export function toError(request: Request, { status }: OperationResult): DndError {
+  const describe = (reason: string) => describeFailure(request, reason);
+
+  switch (status) {
+    case ModifyStatus.preconditionFailed:
+      return new DndError("precondition-failed", describe("the precondition failed"));
+    case ModifyStatus.notFound:
+      return new DndError("not-found", describe("the key does not exist"));
+    case ModifyStatus.wrongType: {
+      const expected = request.increment === undefined ? "JSON" : "a JSON integer";
+      return new DndError("wrong-type", describe(`its value is not ${expected}`));
+    }
+    case ModifyStatus.overflow: {
+      const limit = Number.MAX_SAFE_INTEGER;
+      const reason = `its value and the sum must be between -${limit} and ${limit}`;
+      return new DndError("overflow", describe(reason));
+    }
+    case ModifyStatus.tooLarge: {
+      const reason = `the result exceeds the limit of ${request.mergePatch?.maxValueBytes} bytes`;
+      return new DndError("value-too-large", describe(reason));
+    }
+    case ModifyStatus.notReplica: {
+      const reason = `no in-sync replica of partition ${partitionOf(request.key)} is reachable`;
+      return new DndError("not-ready", describe(reason));
+    }
+    case ModifyStatus.storageFull:
+      return new DndError("storage-full", describe("the disk is full"));
+    case ModifyStatus.overloaded:
+      return new DndError("too-many-requests", describe("its primary is overloaded"));
+    default: {
+      const message = describe("storage failed on its primary replica");
+      return new DndError("storage-failed", message, { outcome: "unknown" });
+    }
+  }
 }

@@ -3,6 +3,7 @@ import { applyMergePatch, contentTypeOf, decodeUtf8, hasInexactNumber, isJsonTyp
 import { type Entry, type ModifyResult, ModifyStatus, type ReadModifyWrite } from "@dnd/protocol";
 import type { Modification } from "@dnd/store";
 import { withoutBallot } from "@dnd/store/replica";
+import type { ChangeOutcome } from "./change.ts";
 
 /** A JSON number (RFC 8259, section 6), with optional whitespace around it. */
 const JSON_NUMBER = /^[ \t\r\n]*(-?)((?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)[ \t\r\n]*$/;
@@ -17,10 +18,13 @@ export type Operation = Pick<
 >;
 
 /** An operation with its preconditions and its time to live. */
-export type Request = Omit<ReadModifyWrite, "supersededAfter" | "newestKnown">;
+export type Request = Omit<ReadModifyWrite, "supersededAfter" | "newestKnown" | "waitedMs">;
 
 /** A `ModifyResult` in which the fields that do not apply to its status are omitted. */
-export type OperationResult = Partial<ModifyResult>;
+export interface OperationResult extends Partial<ModifyResult> {
+  /** Set for a change function. If that has left the key as it was, there is no status. */
+  outcome?: ChangeOutcome;
+}
 
 export interface Decision {
   result: OperationResult;

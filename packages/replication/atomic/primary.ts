@@ -49,7 +49,7 @@ async function apply(
 
 /** Queues the coordinator's newest entry and the operation together, so they share an fsync. */
 async function commit(
-  { map, changeFeed }: NodeContext,
+  { map, changeFeed, reservations }: NodeContext,
   operation: ReadModifyWrite,
   response: ResponseSize,
 ): Promise<OperationResult> {
@@ -59,7 +59,7 @@ async function commit(
   let decision: Decision = { result: { status: ModifyStatus.deferred }, processedBytes: 0 };
   const modify = (current: Entry | undefined) => {
     if (response.bytes < MAX_MESSAGE_BYTES && !isOlder(current, newestKnown)) {
-      decision = decideUnlessSuperseded(operation, current);
+      decision = reservations.arbitrate(operation, decideUnlessSuperseded(operation, current));
       response.bytes += decision.processedBytes;
     }
     return decision.modification;

@@ -46,7 +46,7 @@ import { countAcks } from "../coordinator/write.ts";
 import type { VoteResponse } from "../rpc/peer_channel.ts";
 import { voteOnAll } from "./acceptor.ts";
 import { Ballots } from "./ballots.ts";
-import { type Command, type Evaluated, evaluateAll, isApplied } from "./evaluate.ts";
+import { type Command, type Evaluated, evaluateAll, isApplied, markProposed } from "./evaluate.ts";
 import { BALLOT_LIFETIME_MS, hasExpired, isCovered, registerKey } from "./registers.ts";
 
 /** The outcome of some commands, all of which have taken effect or are known not to. */
@@ -217,10 +217,4 @@ function summarize(map: VersionedMap, votes: readonly Vote[]): Promises {
 /** Whether the proposals up to `ballot` may have stopped listing an attempt. */
 function isForgotten(attempt: string, ballot: string): boolean {
   return versionTime(ballot) - versionTime(attempt) > BALLOT_LIFETIME_MS;
-}
-
-function markProposed(commands: readonly Command[], results: Evaluated["results"]): void {
-  for (const [position, command] of commands.entries()) {
-    command.wasProposed ||= isApplied(results[position]);
-  }
 }

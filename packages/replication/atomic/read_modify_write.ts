@@ -1,11 +1,10 @@
-// The coordinator's side of a conditional write, `touch`, `increment` or `patch`. The consistency
-// level chooses between two protocols:
+// The coordinator's side of a conditional write, `touch`, `increment`, `patch` or `modify`. The
+// consistency level chooses between two protocols:
 //
 //     quorum and above   consensus among a majority of the replicas   proposer.ts
 //     one                one primary replica decides alone            forward.ts
-import { DndError } from "@dnd/api";
 import { ModifyStatus, partitionOf } from "@dnd/protocol";
-import { createEntry } from "@dnd/store/replica";
+import { checkKey, createEntry } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { awaitSecondClock } from "../coordinator/absent_key.ts";
 import { needsQuorum, requiredResponses } from "../coordinator/quorum.ts";
@@ -13,8 +12,10 @@ import { queryQuorum } from "../coordinator/read.ts";
 import { replicateToQuorum } from "../coordinator/replicate.ts";
 import { type CoordinatorWriteOptions, countAcks, type WriteResult } from "../coordinator/write.ts";
 import { toClientEntry } from "../coordinator/client_entry.ts";
-import { describeFailure, forwardToPrimary } from "./forward.ts";
-import type { Operation, OperationResult, Request } from "./operations.ts";
+import type { ChangeOutcome, ChangeRequest } from "./change.ts";
+import { forwardToPrimary, toError } from "./forward.ts";
+import { findNewestKnown } from "./newest_known.ts";
+import type { Operation, Request } from "./operations.ts";
 import type { CommittedResult, ProposalQueue } from "./proposal_queue.ts";
 
 /** Applies an operation at most once. */
@@ -34,8 +35,9 @@ export async function readModifyWrite(
   const required = await requiredResponses(placement, w, partition, signal);
   if (needsQuorum(w)) {
     await awaitReplicasAndClocks(context, key, required, signal);
-    await awaitTurn?.();
   }
+  const newestKnown = needsQuorum(w) ? undefined : await findNewestKnown(context, key, signal);
+  await awaitTurn?.();
 
   // Of two clocks that disagree, a lock must expire by neither before its TTL has passed.
   const requestedAt = Math.floor(needsQuorum(w) ? map.clock.latest() : receivedAt);
@@ -48,7 +50,7 @@ export async function readModifyWrite(
   };
   const result = needsQuorum(w)
     ? await decideByConsensus(context, request, required, signal)
-    : { ...(await forwardToPrimary(context, request, signal, awaitTurn)), acked: 1 };
+    : { ...(await forwardToPrimary(context, { ...request, newestKnown }, { signal })), acked: 1 };
 
   const { status, entry, existed = false, acked } = result;
   if (status !== ModifyStatus.applied || entry === undefined) {
@@ -56,6 +58,23 @@ export async function readModifyWrite(
   }
   const replicas = placement.preferenceList(partition).length;
   return { entry: toClientEntry(entry), existed, acked, required, replicas };
+}
+
+/** Applies a change function at most once, and returns what the call that counts has yielded. */
+export async function modify(
+  context: NodeContext & { proposals: ProposalQueue },
+  request: ChangeRequest,
+  { w = "one", signal }: Pick<CoordinatorWriteOptions, "w"> & { signal: AbortSignal },
+): Promise<ChangeOutcome> {
+  const { key } = request;
+  checkKey(key);
+  if (!needsQuorum(w)) {
+    return (await context.proposals.submitToPrimary(request, signal)).outcome as ChangeOutcome;
+  }
+
+  const required = await requiredResponses(context.placement, w, partitionOf(key), signal);
+  await awaitReplicasAndClocks(context, key, required, signal);
+  return (await decideByConsensus(context, request, required, signal)).outcome as ChangeOutcome;
 }
 
 /** Fails before the request has any effect if it needs more replicas than are up. */
@@ -77,7 +96,7 @@ async function awaitReplicasAndClocks(
 /** Requests of all levels share rounds, which wait for a majority. Each awaits the rest alone. */
 async function decideByConsensus(
   context: NodeContext & { proposals: ProposalQueue },
-  request: Request,
+  request: Request | ChangeRequest,
   required: number,
   signal: AbortSignal,
 ): Promise<CommittedResult> {
@@ -88,40 +107,4 @@ async function decideByConsensus(
   }
   const acks = await replicateToQuorum(context, result.committed, required, signal);
   return { ...result, acked: countAcks(key, acks, required) };
-}
-
-function toError(request: Request, { status }: OperationResult): DndError {
-  const describe = (reason: string) => describeFailure(request, reason);
-
-  switch (status) {
-    case ModifyStatus.preconditionFailed:
-      return new DndError("precondition-failed", describe("the precondition failed"));
-    case ModifyStatus.notFound:
-      return new DndError("not-found", describe("the key does not exist"));
-    case ModifyStatus.wrongType: {
-      const expected = request.increment === undefined ? "JSON" : "a JSON integer";
-      return new DndError("wrong-type", describe(`its value is not ${expected}`));
-    }
-    case ModifyStatus.overflow: {
-      const limit = Number.MAX_SAFE_INTEGER;
-      const reason = `its value and the sum must be between -${limit} and ${limit}`;
-      return new DndError("overflow", describe(reason));
-    }
-    case ModifyStatus.tooLarge: {
-      const reason = `the result exceeds the limit of ${request.mergePatch?.maxValueBytes} bytes`;
-      return new DndError("value-too-large", describe(reason));
-    }
-    case ModifyStatus.notReplica: {
-      const reason = `no in-sync replica of partition ${partitionOf(request.key)} is reachable`;
-      return new DndError("not-ready", describe(reason));
-    }
-    case ModifyStatus.storageFull:
-      return new DndError("storage-full", describe("the disk is full"));
-    case ModifyStatus.overloaded:
-      return new DndError("too-many-requests", describe("its primary is overloaded"));
-    default: {
-      const message = describe("storage failed on its primary replica");
-      return new DndError("storage-failed", message, { outcome: "unknown" });
-    }
-  }
 }

@@ -10,13 +10,13 @@ import { inSyncPartitionsOf } from "../rpc/peer_channel.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { toClientEntry } from "./client_entry.ts";
 
-const MAX_PAGE_ENTRIES = 1000;
+export const MAX_PAGE_ENTRIES = 1000;
 
 /** Values are read from disk even if they are not returned, so that work is bounded too. */
-const MAX_SCANNED_BYTES = 64 * 1024 * 1024;
+export const MAX_SCANNED_BYTES: number = 64 * 1024 * 1024;
 
 /** Keys of other partitions are skipped, so a page may otherwise scan the whole store. */
-const MAX_SCANNED_ENTRIES = 50_000;
+export const MAX_SCANNED_ENTRIES = 50_000;
 
 /** How long the coordinator waits for one peer before it also queries the next. */
 const LIST_HEDGE_DELAY_MS = 1_000;

@@ -257,7 +257,7 @@ async function sendTo<T>(
  * has not responded may be, so it stays in the denominator. A response from a member that has
  * released the partition since is ignored.
  */
-function isQuorum(
+export function isQuorum(
   responses: ReadonlyMap<string, ReplicaResponse>,
   replicaIds: readonly string[],
   required: number,

@@ -17,6 +17,7 @@ import { applyOnPrimary } from "../atomic/primary.ts";
 import { mergeReplicated, type NodeContext } from "../context.ts";
 import { listLocal } from "../coordinator/list.ts";
 import { replicateAsync } from "../coordinator/replicate.ts";
+import { scanLocal } from "../coordinator/scan_page.ts";
 import type { HintDelivery } from "../hints/delivery.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
@@ -96,6 +97,11 @@ const handlers: Handlers = {
     const partitions = PartitionSet.fromBytes(request.partitions);
     const { entries, nextCursor, covered } = await listLocal(context, request, partitions);
     return { entries, nextCursor, status: replicaStatus(context.placement, covered) };
+  },
+
+  async Scan(context, request) {
+    const { keys, end, covered } = await scanLocal(context, request);
+    return { keys, end, status: replicaStatus(context.placement, covered) };
   },
 
   PollChanges({ changeFeed }, request) {

@@ -30,7 +30,13 @@ import { maxRequestBytes } from "./request_limits.ts";
 import { isRpcError, type RpcHandler } from "./transport.ts";
 
 /** A small request for one of these can take megabytes to answer, so only a few of each run. */
-const EXPENSIVE_RPCS: readonly RpcName[] = ["Read", "FetchPartitions", "List", "ListVersions"];
+const EXPENSIVE_RPCS: readonly RpcName[] = [
+  "Read",
+  "FetchPartitions",
+  "List",
+  "Scan",
+  "ListVersions",
+];
 const MAX_CONCURRENT_PER_RPC = 8;
 
 const RPC_BY_PATH = new Map(RPC_NAMES.map((name) => [rpcPath(name), name]));

@@ -11,6 +11,7 @@ import {
   type RpcName,
 } from "@dnd/protocol";
 import { MAX_BUCKETS_PER_PAGE } from "../anti_entropy/version_pages.ts";
+import { END_POSITION } from "../coordinator/scan_page.ts";
 import { isRpcError, MAX_MESSAGE_ENTRIES } from "./transport.ts";
 
 const KIB = 1024;
@@ -47,6 +48,7 @@ const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
   Read: { maxBytes: MIB, check: ({ keys }) => checkCount(keys, "keys") },
   FetchPartitions: PARTITIONS_LIMITS,
   List: { maxBytes: 64 * KIB },
+  Scan: { maxBytes: 64 * KIB, check: ({ position }) => checkRange([position], END_POSITION) },
   PollChanges: { maxBytes: 64 * KIB },
   Modify: {
     // One operation can carry two values of the maximum size.

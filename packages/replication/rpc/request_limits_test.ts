@@ -15,6 +15,7 @@ describe("decodeRequest", () => {
     ["Modify", { operations: times(501, {}) }, /501 operations/],
     ["GetDigests", { partitions: times(1_025, 0) }, /1025 partitions/],
     ["FetchPartitions", { partitions: [1_024] }, /0 to 1023/],
+    ["Scan", { position: 2 ** 48 }, /0 to 281474976710655/],
     ["ListVersions", { buckets: [65_536] }, /0 to 65535/],
   ];
   for (const [name, request, message] of refusals) {

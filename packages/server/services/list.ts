@@ -3,7 +3,13 @@
 //
 // Replicas know nothing about delimiters. The coordinator therefore reads keys in order, and when a
 // fetch ends inside a common prefix, the next fetch starts after all keys that share that prefix.
-import { BulkWrite, type CallOptions, type DeletePrefixOptions, DndError, MAX_KEY_BYTES } from "@dnd/api";
+import {
+  BulkWrite,
+  type CallOptions,
+  type DeletePrefixOptions,
+  DndError,
+  MAX_KEY_BYTES,
+} from "@dnd/api";
 import type { ListedEntry } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
 import type { Operation } from "./batch.ts";

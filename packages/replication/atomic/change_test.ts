@@ -1,0 +1,186 @@
+import assert from "node:assert/strict";
+import { type ConsistencyLevel, MAX_KEY_BYTES } from "@dnd/api";
+import { sleep } from "@dnd/async";
+import { partitionOf } from "@dnd/protocol";
+import { expect } from "chai";
+import {
+  blackhole,
+  briefly,
+  failureOf,
+  LiveCluster,
+  type LiveNode,
+  textEntry,
+  textOf,
+} from "../_test_utils.ts";
+import type { Change, LiveValue } from "./change.ts";
+
+const KEY = "counter";
+
+const increment: Change<number> = (current) => {
+  const count = Number(Buffer.from(current?.value ?? "0")) + 1;
+  return { next: { ...current, value: Buffer.from(String(count)) }, result: count };
+};
+const inspect: Change<LiveValue | undefined> = (current) => ({ result: current });
+
+function store(next: LiveValue | null): Change<undefined> {
+  return () => ({ next, result: undefined });
+}
+
+function oneTo(count: number): number[] {
+  return Array.from({ length: count }, (_, index) => index + 1);
+}
+
+for (const w of ["one", "quorum"] satisfies ConsistencyLevel[]) {
+  describe(`Replicator.modify at ${w}`, () => {
+    const value = Buffer.from("1");
+    let cluster: LiveCluster;
+    let primary: LiveNode, second: LiveNode, third: LiveNode;
+
+    const modify = <T>({ replicator }: LiveNode, change: Change<T>, signal?: AbortSignal) =>
+      replicator.modify(KEY, change, { w, signal });
+    const stored = () => primary.replicator.read(KEY, { r: "all" });
+
+    beforeEach(async () => {
+      cluster = new LiveCluster();
+      const nodes = await cluster.addBalanced(3);
+      const ids = nodes[0]?.replicator.preferenceList(partitionOf(KEY)) ?? [];
+      const ranked = ids.map((id) => nodes.find((node) => node.id === id));
+      [primary, second, third] = ranked as [LiveNode, LiveNode, LiveNode];
+    });
+    afterEach(() => cluster[Symbol.asyncDispose]());
+
+    it("stores the value, the content type and the exact expiry time", async () => {
+      const next = { value, contentType: "text/plain", expiresAt: Date.now() + 60_001 };
+      await modify(second, store(next));
+      await sleep(1_234);
+      await modify(third, increment);
+
+      const entry = await stored();
+      expect(entry).to.include({ contentType: "text/plain", expiresAt: next.expiresAt });
+      expect(textOf(entry)).to.equal("2");
+    });
+
+    it("removes an expiry time that the change leaves out", async () => {
+      await modify(second, store({ value, expiresAt: Date.now() + 60_000 }));
+      await modify(second, store({ value }));
+      expect((await stored())?.expiresAt).to.equal(undefined);
+    });
+
+    it("deletes the key for null, and for an expiry time that has passed", async () => {
+      for (const next of [null, { value, expiresAt: -1 }]) {
+        await modify(second, increment);
+        await modify(third, store(next));
+        expect(await modify(primary, inspect)).to.equal(undefined);
+        expect(await stored()).to.equal(undefined);
+      }
+    });
+
+    it("sees an expired value as absent, and can replace it", async () => {
+      await modify(second, store({ value, expiresAt: Date.now() + 100 }));
+      await sleep(100);
+      expect(await modify(third, increment)).to.equal(1);
+    });
+
+    it("writes nothing if the change does not, or deletes an absent key", async () => {
+      await Promise.all([modify(second, inspect), modify(second, store(null))]);
+      expect(await primary.map.reader.read(KEY, "header")).to.equal(undefined);
+    });
+
+    it("never gives a time before that of a write which the change sees", async () => {
+      const ttlMs = 5_000;
+      cluster.network.intercept = ({ from }) => sleep(from === second.id ? 30 : 1);
+      const remaining = modify(second, (current, now) => ({
+        result: (current?.expiresAt ?? Infinity) - now,
+      }));
+      await sleep(5);
+      await third.replicator.write(textEntry(KEY, "a"), { w: "all", ttlMs });
+      expect(await remaining).to.be.within(1, ttlMs);
+    });
+
+    it("fails only the change that throws or returns something invalid", async () => {
+      const error = new Error("A defect");
+      const invalid = [
+        { value: "text" },
+        {},
+        { value, contentType: "x".repeat(257) },
+        { value, expiresAt: Date.now() + 1_000.5 },
+        { value, expiresAt: NaN },
+        { value, expiresAt: Number.MAX_SAFE_INTEGER },
+      ] as LiveValue[];
+
+      const first = modify(second, increment);
+      const thrown = assert.rejects(
+        modify(second, () => assert.fail(error)),
+        error,
+      );
+      const failures = invalid.map((next) => failureOf(modify(second, store(next))));
+      const last = modify(second, increment);
+
+      expect(await Promise.all([first, last, thrown])).to.deep.equal([1, 2, undefined]);
+      for (const failure of await Promise.all(failures)) {
+        expect(failure).to.include({ code: "invalid-value", outcome: "not-applied" });
+      }
+    });
+
+    it("accepts the longest key, and no longer one", async () => {
+      const key = "k".repeat(MAX_KEY_BYTES);
+      expect(await second.replicator.modify(key, increment, { w })).to.equal(1);
+      const failure = await failureOf(second.replicator.modify(`${key}k`, inspect, { w }));
+      expect(failure).to.include({ code: "key-too-large" });
+    });
+
+    it("counts every increment once, and starves no node that is far away @slow", async () => {
+      const delaysMs = { [primary.id]: 2, [second.id]: 2, [third.id]: 10 };
+      cluster.network.intercept = ({ from }) => sleep(delaysMs[from] ?? 0);
+      const counts: number[] = [];
+      const runClients = (node: LiveNode, isDone: (round: number) => boolean) =>
+        Promise.all(
+          oneTo(64).map(async () => {
+            for (let round = 0; !isDone(round); round++) {
+              counts.push(await modify(node, increment));
+            }
+          }),
+        );
+
+      let hasFinished = false;
+      await Promise.all([
+        runClients(primary, () => hasFinished),
+        runClients(second, () => hasFinished),
+        runClients(third, (round) => round === 10).finally(() => (hasFinished = true)),
+      ]);
+      assert.deepEqual(
+        counts.sort((a, b) => a - b),
+        oneTo(counts.length),
+      );
+      expect(textOf(await stored())).to.equal(String(counts.length));
+    });
+
+    it("reports an unknown outcome only for a change that has been sent", async () => {
+      let paxosCount = 0;
+      cluster.network.intercept = ({ name }) => {
+        const isAccept = name === "Paxos" && ++paxosCount > 2;
+        return isAccept || name === "Modify" ? blackhole() : undefined;
+      };
+
+      const changes: Change<unknown>[] = [increment, inspect];
+      const failures = changes.map((change) => failureOf(modify(second, change, briefly().signal)));
+
+      const outcomes = (await Promise.all(failures)).map(({ outcome }) => outcome);
+      expect(outcomes).to.deep.equal(["unknown", "not-applied"]);
+    });
+
+    it(`${w === "one" ? "works" : "fails without effect"} with one node of three`, async () => {
+      await modify(third, increment);
+      await stored();
+      await cluster.stop(primary);
+      await cluster.stop(second);
+
+      if (w === "one") {
+        expect(await modify(third, increment)).to.equal(2);
+      } else {
+        const failure = await failureOf(modify(third, inspect));
+        expect(failure).to.include({ code: "quorum-unavailable", outcome: "not-applied" });
+      }
+    });
+  });
+}

@@ -1,0 +1,216 @@
+// Listing keys in hash order. Every key has a fixed *position*, which starts with its partition,
+// and a page has the keys in a range of positions. A number is therefore enough to resume a scan,
+// on any node and whatever has been written or moved since, and no key is on two pages.
+//
+// The coordinator asks every node for its page, and needs a quorum for each partition in the range.
+// A write or a delete that a quorum has acknowledged is on at least one of those replicas. If all
+// of them list a key, or none does, then so does the one with the newest version. Only the keys on
+// which they disagree are read again, so pages need neither versions nor tombstones.
+import { type ConsistencyLevel, DndError, isWellFormed, MAX_KEY_BYTES } from "@dnd/api";
+import { BUCKETS_PER_PARTITION, partitionOf, POSITIONS_PER_BUCKET } from "@dnd/protocol";
+import { isLive } from "@dnd/store/replica";
+import type { NodeContext } from "../context.ts";
+import { gatherResponses } from "../gather_responses.ts";
+import type { Peer } from "../peer.ts";
+import { inSyncPartitionsOf } from "../rpc/peer_channel.ts";
+import { awaitQuorum, isQuorum, needsQuorum, requiredResponses } from "./quorum.ts";
+import { type CoordinatorReadOptions, queryQuorum } from "./read.ts";
+import {
+  END_POSITION,
+  PageBuilder,
+  pageLimit,
+  type ReplicaPage,
+  scanLocal,
+  type ScanRequest,
+} from "./scan_page.ts";
+
+const POSITIONS_PER_PARTITION = BUCKETS_PER_PARTITION * POSITIONS_PER_BUCKET;
+
+/** One page of `Replicator.scan`. It may be short or empty even if more keys follow. */
+export interface ScanResult {
+  keys: string[];
+  /** The `position` of the next page: a positive safe integer. Absent on the last page. */
+  next?: number | undefined;
+}
+
+interface Query {
+  request: ScanRequest & { requireCaughtUp: boolean };
+  r: ConsistencyLevel;
+  required: number;
+  signal: AbortSignal;
+}
+
+/** The pages that decide a range of positions. */
+interface Coverage {
+  /** For each partition in the range, the pages of its replicas. */
+  pagesByPartition: Map<number, ReplicaPage[]>;
+  end: number;
+  /** Whether the range ends at a partition for which too few replicas have responded. */
+  isCutShort: boolean;
+}
+
+/** Coordinates one page of a scan. */
+export async function scan(
+  context: NodeContext,
+  { prefix, position, count }: ScanRequest,
+  { r = "one", signal }: CoordinatorReadOptions & { signal: AbortSignal },
+): Promise<ScanResult> {
+  if (!isWellFormed(prefix) || !Number.isSafeInteger(position) || Number.isNaN(count)) {
+    const expected = "a well-formed prefix, a safe integer as the position, and a count";
+    throw new DndError("invalid-argument", `Cannot scan: expected ${expected}`);
+  }
+  if (position >= END_POSITION || Buffer.byteLength(prefix) > MAX_KEY_BYTES) {
+    return { keys: [] };
+  }
+
+  const start = Math.max(0, position);
+  const limit = pageLimit(count);
+  const request = { prefix, position: start, count: limit, requireCaughtUp: !needsQuorum(r) };
+  const required = await requiredResponses(context.placement, r, partitionAt(start), signal);
+  const query = { request, r, required, signal };
+
+  let coverage = await queryAllNodes(context, query);
+  if (coverage.end <= start) {
+    coverage = await awaitFirstPartition(context, query);
+  }
+
+  const { keys, end } = await merge(context, query, coverage);
+  return end < END_POSITION ? { keys, next: end } : { keys };
+}
+
+/** Waits until the responses cover a page, or until no more of them can be expected. */
+async function queryAllNodes(context: NodeContext, query: Query): Promise<Coverage> {
+  const { placement, rpc } = context;
+  const { request, r, signal } = query;
+  const pages = new Map<string, ReplicaPage>();
+  const coverage = () => coverageOf(context, query, pages);
+  const isSufficient = () => !coverage().isCutShort;
+
+  const local = scanLocal(context, request).then((page) => pages.set(placement.self.id, page));
+  if (!needsQuorum(r) && placement.states.isCaughtUp(partitionAt(request.position))) {
+    await gatherResponses([local], { isSufficient, signal });
+    if (isSufficient()) {
+      return coverage();
+    }
+  }
+
+  const pending = new Set(placement.livePeers);
+  const remote = [...pending].map(async (peer) => {
+    try {
+      return pages.set(peer.id, await scanRemote(context, peer, query));
+    } finally {
+      pending.delete(peer);
+    }
+  });
+  // A short page is better than waiting for a peer that has gone silent.
+  const shouldGiveUp = () =>
+    rpc.areAllUnresponsive([...pending]) && coverage().end > request.position;
+  await gatherResponses([local, ...remote], { isSufficient, shouldGiveUp, signal });
+  return coverage();
+}
+
+function coverageOf(
+  { placement }: NodeContext,
+  { request, r, required }: Query,
+  pages: ReadonlyMap<string, ReplicaPage>,
+): Coverage {
+  const pagesByPartition = new Map<number, ReplicaPage[]>();
+  let end = END_POSITION;
+
+  for (let partition = partitionAt(request.position); startOf(partition) < end; partition++) {
+    const covering = [...pages.values()].filter(({ covered }) => covered.has(partition));
+    let isDecided = covering.length > 0;
+    if (needsQuorum(r)) {
+      const responses = new Map(
+        [...pages].map(([id, { covered }]) => [id, { isInSync: covered.has(partition) }]),
+      );
+      isDecided = isQuorum(responses, placement.routingTable.replicasOf(partition), required);
+    }
+    if (!isDecided) {
+      return { pagesByPartition, end: startOf(partition), isCutShort: true };
+    }
+
+    const deciding = needsQuorum(r) ? covering : covering.slice(0, 1);
+    pagesByPartition.set(partition, deciding);
+    end = Math.min(end, ...deciding.map((page) => page.end));
+  }
+  return { pagesByPartition, end, isCutShort: false };
+}
+
+/** Waits for a quorum of one partition as a read does, for example while it is being moved. */
+async function awaitFirstPartition(context: NodeContext, query: Query): Promise<Coverage> {
+  const { request, r, required, signal } = query;
+  const partition = partitionAt(request.position);
+  if (!needsQuorum(r)) {
+    const reason = `no in-sync replica of partition ${partition} is reachable`;
+    throw new DndError("not-ready", `Cannot scan: ${reason}`);
+  }
+
+  const toResponse = (page: ReplicaPage) => ({ ...page, isInSync: page.covered.has(partition) });
+  const { responses, reachedQuorum, shortfall } = await awaitQuorum(context, {
+    partition,
+    required,
+    signal,
+    local: () => scanLocal(context, request).then(toResponse),
+    remote: (peer) => scanRemote(context, peer, query).then(toResponse),
+  });
+  if (!reachedQuorum) {
+    const message = `Cannot scan: no quorum for partition ${partition} (${shortfall})`;
+    throw new DndError("quorum-unavailable", message);
+  }
+
+  const pages = responses.filter(({ isInSync }) => isInSync);
+  const end = Math.min(startOf(partition + 1), ...pages.map((page) => page.end));
+  return { pagesByPartition: new Map([[partition, pages]]), end, isCutShort: true };
+}
+
+/** Combines the pages of the replicas, and reads the keys that only some of them list. */
+async function merge(
+  context: NodeContext,
+  { request, required, signal }: Query,
+  { pagesByPartition, end }: Coverage,
+): Promise<{ keys: string[]; end: number }> {
+  const pagesOf = (key: string) => pagesByPartition.get(partitionOf(key)) ?? [];
+  const listings = new Map<string, number>();
+  for (const page of new Set([...pagesByPartition.values()].flat())) {
+    for (const key of page.keys.filter((listed) => pagesOf(listed).includes(page))) {
+      listings.set(key, (listings.get(key) ?? 0) + 1);
+    }
+  }
+
+  const builder = new PageBuilder(request, end);
+  listings.forEach((_, key) => builder.add(key));
+  const candidates = builder.finish();
+
+  const absent = new Set<string>();
+  const disputed = candidates.keys.filter((key) => listings.get(key) !== pagesOf(key).length);
+  const reads = disputed.map(async (key) => {
+    const { newest } = await queryQuorum(context, key, "header", required, signal);
+    if (!isLive(newest, context.map.clock.now())) {
+      absent.add(key);
+    }
+  });
+  await Promise.all(reads);
+  return { keys: candidates.keys.filter((key) => !absent.has(key)), end: candidates.end };
+}
+
+async function scanRemote(
+  { rpc }: NodeContext,
+  peer: Peer,
+  { request, signal }: Query,
+): Promise<ReplicaPage> {
+  // One replica decides alone, so it must have this coordinator's earlier writes.
+  if (request.requireCaughtUp) {
+    await rpc.to(peer).awaitPendingWrites(undefined, signal);
+  }
+  const response = await rpc.to(peer).call("Scan", request);
+  return { keys: response.keys, end: response.end, covered: inSyncPartitionsOf(response) };
+}
+
+function partitionAt(position: number): number {
+  return Math.floor(position / POSITIONS_PER_PARTITION);
+}
+
+function startOf(partition: number): number {
+  return partition * POSITIONS_PER_PARTITION;
+}

@@ -1,0 +1,171 @@
+// One replica's page of a scan (see scan.ts). The store has no rows that are ordered by both prefix
+// and position, so there are two ways to find the keys, which give the same result:
+//
+// - Walk the index, which is in bucket order, and skip the keys with other prefixes. This reads no
+//   values, and suits a prefix that has a large share of the keys.
+// - Read the whole prefix in key order, and keep the keys with the lowest positions. This suits a
+//   small prefix, however many other keys there are.
+//
+// A page starts with the walk, whose first rows tell how large the prefix is.
+import {
+  BUCKETS_PER_PARTITION,
+  bucketOf,
+  isInternalKey,
+  PARTITION_COUNT,
+  POSITIONS_PER_BUCKET,
+  positionOf,
+} from "@dnd/protocol";
+import type { VersionedMap } from "@dnd/store";
+import { isLive } from "@dnd/store/replica";
+import type { NodeContext } from "../context.ts";
+import type { PartitionSet } from "../placement/partition_set.ts";
+import { MAX_PAGE_ENTRIES, MAX_SCANNED_BYTES, MAX_SCANNED_ENTRIES } from "./list.ts";
+
+const BUCKET_COUNT = PARTITION_COUNT * BUCKETS_PER_PARTITION;
+
+/** The position after that of every key. */
+export const END_POSITION: number = BUCKET_COUNT * POSITIONS_PER_BUCKET;
+
+/** How many index rows the size of a prefix is estimated from. */
+const SAMPLE_ROWS = 500;
+
+/** The start and size of one page of `Replicator.scan`. */
+export interface ScanRequest {
+  /** Only keys with this prefix. */
+  prefix: string;
+  /** 0 for the first page, and otherwise the `next` of the previous one. */
+  position: number;
+  /** About how many keys the page should have. At most 1,000 are returned. */
+  count: number;
+}
+
+/** The live keys from the requested position (inclusive) to `end` (exclusive). */
+export interface KeyRange {
+  keys: string[];
+  end: number;
+}
+
+/** One node's page, and the partitions for which it is complete. */
+export interface ReplicaPage extends KeyRange {
+  covered: PartitionSet;
+}
+
+/** The number of keys on a full page. */
+export function pageLimit(count: number): number {
+  return Math.min(Math.max(1, Math.ceil(count)), MAX_PAGE_ENTRIES);
+}
+
+/** Collects the keys with the lowest positions from keys that arrive in any order. */
+export class PageBuilder {
+  readonly #start: number;
+  readonly #limit: number;
+  #end: number;
+  #found: { key: string; position: number }[] = [];
+
+  constructor({ position, count }: ScanRequest, end: number = END_POSITION) {
+    this.#start = position;
+    this.#limit = pageLimit(count);
+    this.#end = end;
+  }
+
+  get isFull(): boolean {
+    return this.#found.length >= this.#limit;
+  }
+
+  add(key: string): void {
+    // The bucket is much cheaper to compute than the position, and rules out most keys.
+    const bucketStart = bucketOf(key) * POSITIONS_PER_BUCKET;
+    if (bucketStart >= this.#end || bucketStart + POSITIONS_PER_BUCKET <= this.#start) {
+      return;
+    }
+
+    const position = positionOf(key);
+    if (position >= this.#start && position < this.#end) {
+      this.#found.push({ key, position });
+    }
+    if (this.#found.length > 2 * this.#limit) {
+      this.#trim();
+    }
+  }
+
+  /** @param end the position up to which all keys have been added */
+  finish(end: number = END_POSITION): KeyRange {
+    this.#end = Math.min(this.#end, end);
+    this.#trim();
+    return { keys: this.#found.map(({ key }) => key), end: this.#end };
+  }
+
+  /** Keys with the same position stay together, because no page can start between them. */
+  #trim(): void {
+    const sorted = this.#found.sort((a, b) => a.position - b.position);
+    const last = sorted[this.#limit - 1]?.position ?? Infinity;
+    const firstDropped = sorted.find(({ position }) => position > last);
+    this.#end = Math.min(this.#end, firstDropped?.position ?? Infinity);
+    this.#found = sorted.filter(({ position }) => position < this.#end);
+  }
+}
+
+/** Returns this node's page. It is also the handler of the `Scan` RPC. */
+export async function scanLocal(
+  { map, placement }: NodeContext,
+  request: ScanRequest & { requireCaughtUp: boolean },
+): Promise<ReplicaPage> {
+  const { states } = placement;
+  const eligiblePartitions = () => (request.requireCaughtUp ? states.caughtUp : states.inSync);
+
+  // A partition counts only if it was eligible both before and after the scan.
+  const before = eligiblePartitions();
+  const range = await walkIndex(map, request);
+  return { ...range, covered: before.intersection(eligiblePartitions()) };
+}
+
+async function walkIndex(map: VersionedMap, request: ScanRequest): Promise<KeyRange> {
+  const page = new PageBuilder(request);
+  const now = map.clock.now();
+  let bucket = Math.floor(request.position / POSITIONS_PER_BUCKET);
+  let rows = 0;
+  let matches = 0;
+
+  for await (const header of map.reader.scanHeaders(bucket, BUCKET_COUNT)) {
+    // The rows of a bucket are in key order, so the walk can stop only between buckets.
+    const { key } = header;
+    const previousBucket = bucket;
+    bucket = bucketOf(key);
+    if (bucket > previousBucket && (page.isFull || rows >= MAX_SCANNED_ENTRIES)) {
+      return page.finish(bucket * POSITIONS_PER_BUCKET);
+    }
+
+    if (key.startsWith(request.prefix) && !isInternalKey(key) && isLive(header, now)) {
+      matches++;
+      page.add(key);
+    }
+
+    if (++rows === SAMPLE_ROWS) {
+      const share = matches / rows;
+      const rowsToWalk = Math.min(pageLimit(request.count) / share, MAX_SCANNED_ENTRIES);
+      const isPrefixCheaper = share * map.size < rowsToWalk;
+      const range = isPrefixCheaper ? await readPrefix(map, request) : undefined;
+      if (range !== undefined) {
+        return range;
+      }
+    }
+  }
+  return page.finish();
+}
+
+/** Returns undefined if the prefix turns out to be too large to read for one page. */
+async function readPrefix(map: VersionedMap, request: ScanRequest): Promise<KeyRange | undefined> {
+  const page = new PageBuilder(request);
+  let entries = 0;
+  let bytes = 0;
+
+  for await (const { key, value } of map.entries({ prefix: request.prefix })) {
+    entries++;
+    bytes += value.length;
+    if (entries > MAX_SCANNED_ENTRIES || bytes > MAX_SCANNED_BYTES) {
+      return undefined;
+    }
+    page.add(key);
+  }
+  return page.finish();
+}
