@@ -13,4 +13,5 @@ export type {
 } from "./host.ts";
 export type { CommandSpec } from "./commands/command.ts";
 export { SUPPORTED_COMMANDS } from "./commands/table.ts";
+export { Connection, type ConnectionOptions, type MemoryLease } from "./connection.ts";
 export { Session } from "./session.ts";

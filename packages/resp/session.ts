@@ -121,6 +121,13 @@ export class Session {
     return encodeReply(reply, protocol);
   }
 
+  /** Call this for a request that was refused before it could be executed. EXEC then runs none. */
+  failTransaction(): void {
+    if (this.#queue !== undefined) {
+      this.#queue.hasErrors = true;
+    }
+  }
+
   /** Does everything about a request that later ones depend on, and returns what is left to run. */
   #accept(request: readonly Buffer[], { name, spec, args }: Lookup): Work {
     const refusal = this.#refusalOf(request, spec);
@@ -172,9 +179,7 @@ export class Session {
       return new ReplyError(`EXECABORT Transaction discarded because of: ${reason}`);
     }
 
-    if (this.#queue !== undefined) {
-      this.#queue.hasErrors = true;
-    }
+    this.failTransaction();
     return refusal;
   }
 

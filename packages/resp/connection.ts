@@ -1,0 +1,412 @@
+// Serves one socket: parses its requests, runs them through a session, and writes the replies in
+// order.
+//
+// Pipelined commands run concurrently within a window. The size of a reply is unknown until its
+// command has run, so the window is limited both by the number of commands and by the bytes that
+// they are expected to hold, judging by recent replies. While the window is full, the socket is not
+// read, and TCP slows the client down.
+//
+// That alone would deadlock with the many clients that write a whole pipeline before they read any
+// reply. So if a client stops reading, its input is buffered, for as long as there is memory.
+//
+// Clients resend the commands that a closed connection has left unanswered. Whenever possible, a
+// connection therefore ends by answering every command that it has started, and starting no other.
+import type { Duplex } from "node:stream";
+import type { Reserve } from "./host.ts";
+import { type Parsed, RequestParser } from "./parser.ts";
+import type { Session } from "./session.ts";
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+
+/** No command starts while the unsent and the expected replies exceed this. */
+const WINDOW_BYTES = 2 * MIB;
+
+/** The window has no more commands than could each return the largest value within this total. */
+const WORST_CASE_WINDOW_BYTES = 64 * MIB;
+const MAX_WINDOW_COMMANDS = 256;
+
+/** Keys and patterns are arguments too, so a low limit for values does not apply to all. */
+const MIN_ARGUMENT_LIMIT_BYTES = 64 * KIB;
+const MAX_REQUEST_BYTES = 32 * MIB;
+
+/** The approximate memory use of a running command, apart from its arguments and its reply. */
+const COMMAND_OVERHEAD_BYTES = KIB;
+
+/** Smaller parts of replies are copied into one write. */
+const MAX_COALESCED_BYTES = 16 * KIB;
+
+/** A client has made progress once it has transferred this much, or all that is held for it. */
+const PROGRESS_BYTES = MIB;
+
+/** A client that has not read for this long is assumed to be writing the rest of its pipeline. */
+const READ_AHEAD_DELAY_MS = 250;
+
+/** Closing a socket with unread data resets it, so the client first gets time for its replies. */
+const LINGER_MS = 1_000;
+
+const OUT_OF_MEMORY = "OOM the server has no memory to spare for this request";
+const INTERRUPTED = "ERR the server is shutting down; the outcome of the command is unknown";
+
+/** A share of the server's memory. */
+export interface MemoryLease {
+  readonly bytes: number;
+  /** Changes the size if there is room. Shrinking always succeeds. */
+  tryResize(bytes: number): boolean;
+  /** Changes the size, for memory that is in use already. */
+  forceResize(bytes: number): void;
+  /** Starts or restarts a wait for the client, during which the lease may be reclaimed. */
+  startWaiting(): void;
+  stopWaiting(): void;
+  release(): void;
+}
+
+export interface ConnectionOptions {
+  session: Session;
+  /** The largest value, in bytes. A request with a larger one gets an error. */
+  maxValueBytes: number;
+  /** Accounts for memory. It calls `onReclaim` if it takes back a lease that is waiting. */
+  budget: { lease(onReclaim: () => void): MemoryLease };
+  /** Called when the connection is closed because of its client. */
+  onDrop: (reason: "http" | "memory") => void;
+}
+
+/** A command whose reply has not been written yet. */
+interface Pending {
+  heldBytes: number;
+  reply: Uint8Array[] | undefined;
+}
+
+/** Serves a socket until it closes. The socket must allow half-open connections. */
+export class Connection {
+  readonly #socket: Duplex;
+  readonly #session: Session;
+  readonly #parser: RequestParser;
+  readonly #onDrop: ConnectionOptions["onDrop"];
+  readonly #maxPending: number;
+  readonly #pending: Pending[] = [];
+  /** Covers the pending commands. */
+  readonly #work: MemoryLease;
+  /** Covers what waits for the client: input, an open transaction, and unread replies. */
+  readonly #buffers: MemoryLease;
+  #expectedReplyBytes: number;
+  /** The bytes received and written since the wait for the client began, if there is one. */
+  #progressBytes: number | undefined;
+  /** Once `stopped`, no command starts, and input is discarded. */
+  #input: "open" | "ended" | "stopped" = "open";
+  #readAheadTimer: NodeJS.Timeout | undefined;
+  #isScheduled = false;
+
+  constructor(socket: Duplex, { session, maxValueBytes, budget, onDrop }: ConnectionOptions) {
+    this.#socket = socket;
+    this.#session = session;
+    this.#onDrop = onDrop;
+    this.#parser = new RequestParser({
+      maxArgumentBytes: Math.max(maxValueBytes, MIN_ARGUMENT_LIMIT_BYTES),
+      maxRequestBytes: MAX_REQUEST_BYTES,
+    });
+    this.#maxPending = Math.min(WORST_CASE_WINDOW_BYTES / maxValueBytes, MAX_WINDOW_COMMANDS);
+    this.#expectedReplyBytes = maxValueBytes;
+    this.#work = budget.lease(() => this.#reclaim());
+    this.#buffers = budget.lease(() => this.#reclaim());
+
+    socket.on("data", (chunk: Buffer) => this.#receive(chunk));
+    socket.on("end", () => {
+      if (this.#input === "open") {
+        this.#input = "ended";
+        this.#schedule();
+      }
+    });
+    // A reset by the client is routine, and the socket closes after any error.
+    socket.on("error", () => undefined);
+    socket.on("close", () => this.#stop());
+  }
+
+  /** Whether a command has started, and has not been answered yet. */
+  get isWorking(): boolean {
+    return this.#pending.length > 0;
+  }
+
+  /** Starts no more commands, and closes once those in progress have been answered. */
+  close(): void {
+    this.#stop();
+  }
+
+  /** Like {@linkcode close}, but answers the commands in progress now, with an unknown outcome. */
+  interrupt(): void {
+    for (const pending of this.#pending) {
+      pending.reply ??= encodeError(INTERRUPTED);
+    }
+    this.#stop();
+  }
+
+  #receive(chunk: Buffer): void {
+    if (this.#input === "stopped") {
+      return;
+    }
+
+    this.#parser.push(chunk);
+    this.#recordProgress(chunk.length);
+    if (this.#buffers.tryResize(this.#bufferedBytes())) {
+      this.#advance();
+      return;
+    }
+
+    // Giving up the request that is arriving keeps the connection, if that frees enough.
+    const bytesBefore = this.#parser.heldBytes - chunk.length;
+    if (this.#parser.skipRequest(OUT_OF_MEMORY)) {
+      this.#startCommands();
+    }
+    if (this.#parser.heldBytes < bytesBefore) {
+      this.#advance();
+    } else {
+      this.#stopForMemory();
+    }
+  }
+
+  /** Waits for the end of the event-loop iteration, so that its replies share a write. */
+  #schedule(): void {
+    if (!this.#isScheduled) {
+      this.#isScheduled = true;
+      setImmediate(this.#runScheduled);
+    }
+  }
+
+  readonly #runScheduled = (): void => {
+    this.#isScheduled = false;
+    this.#writeReplies();
+    this.#advance();
+  };
+
+  #advance(): void {
+    const needsInput = this.#startCommands();
+    if (needsInput && this.#input === "ended") {
+      this.#stop();
+    }
+
+    this.#regulateReading(needsInput || this.#input === "stopped");
+    this.#chargeBuffers();
+    if (this.#input === "stopped" && this.#pending.length === 0) {
+      this.#end();
+    }
+  }
+
+  /** Fills the window. Returns whether it has run out of input. */
+  #startCommands(): boolean {
+    while (this.#input !== "stopped" && this.#socket.writable && this.#hasRoom()) {
+      const parsed = this.#parser.next(this.#session.isAuthenticated);
+      if (parsed === undefined) {
+        return true;
+      }
+      this.#start(parsed);
+    }
+    return this.#parser.heldBytes === 0;
+  }
+
+  #hasRoom(): boolean {
+    const { length } = this.#pending;
+    const heldBytes = this.#socket.writableLength + this.#work.bytes;
+    if (
+      length >= this.#maxPending ||
+      heldBytes + length * this.#expectedReplyBytes > WINDOW_BYTES
+    ) {
+      return false;
+    }
+
+    // Without memory to spare, commands run one at a time.
+    const { bytes } = this.#work;
+    return (
+      length === 0 ||
+      (this.#work.tryResize(bytes + COMMAND_OVERHEAD_BYTES) && this.#work.tryResize(bytes))
+    );
+  }
+
+  #start(parsed: Parsed): void {
+    switch (parsed.type) {
+      case "request":
+        this.#execute(parsed.request, parsed.bytes);
+        break;
+      case "refused":
+        this.#session.failTransaction();
+        this.#replyWithError(parsed.error);
+        break;
+      case "malformed":
+        this.#replyWithError(parsed.error);
+        this.#stop();
+        break;
+      case "http":
+        // A web page can send a request to a loopback port, with commands in its body.
+        this.#onDrop("http");
+        this.#stop();
+        break;
+    }
+  }
+
+  #execute(request: Buffer[], requestBytes: number): void {
+    const pending: Pending = { heldBytes: 0, reply: undefined };
+    const reserve: Reserve = (bytes) => {
+      const isGranted = this.#work.tryResize(this.#work.bytes + bytes);
+      pending.heldBytes += isGranted ? bytes : 0;
+      return isGranted;
+    };
+
+    const queuedBefore = this.#session.queuedBytes;
+    this.#pending.push(pending);
+    void this.#session.execute(request, reserve).then((reply) => {
+      pending.reply ??= reply;
+      if (pending === this.#pending[0]) {
+        this.#schedule();
+      }
+    });
+
+    // EXEC takes over the commands of its transaction.
+    const dequeuedBytes = Math.max(0, queuedBefore - this.#session.queuedBytes);
+    const bytes = COMMAND_OVERHEAD_BYTES + requestBytes + dequeuedBytes;
+    pending.heldBytes += bytes;
+    this.#buffers.forceResize(this.#bufferedBytes());
+    this.#work.forceResize(this.#work.bytes + bytes);
+
+    if (this.#session.isClosing) {
+      this.#stop();
+    }
+  }
+
+  #replyWithError(error: string): void {
+    this.#pending.push({ heldBytes: 0, reply: encodeError(error) });
+    this.#schedule();
+  }
+
+  /** Writes the replies that no unfinished command precedes. */
+  #writeReplies(): void {
+    const chunks: Uint8Array[] = [];
+    while (this.#pending[0]?.reply !== undefined) {
+      const { reply, heldBytes } = this.#pending[0];
+      this.#pending.shift();
+      this.#work.tryResize(this.#work.bytes - heldBytes);
+
+      let replyBytes = 0;
+      for (const chunk of reply) {
+        chunks.push(chunk);
+        replyBytes += chunk.length;
+      }
+      this.#expectedReplyBytes = Math.max(replyBytes, this.#expectedReplyBytes / 2);
+      this.#recordProgress(replyBytes);
+    }
+
+    if (chunks.length > 0 && this.#socket.writable) {
+      this.#socket.cork();
+      for (const chunk of coalesce(chunks)) {
+        this.#socket.write(chunk, this.#onWritten);
+      }
+      this.#socket.uncork();
+    }
+  }
+
+  readonly #onWritten = (): void => {
+    // The client is reading. Most writes complete at once, and were never charged.
+    this.#cancelReadAhead();
+    if (this.#buffers.bytes > 0) {
+      this.#schedule();
+    }
+  };
+
+  #regulateReading(needsInput: boolean): void {
+    const socket = this.#socket;
+    const isWaitingForClient = !needsInput && socket.writableLength > 0;
+    if (!isWaitingForClient) {
+      this.#cancelReadAhead();
+    }
+
+    if (needsInput) {
+      socket.resume();
+    } else if (this.#readAheadTimer === undefined) {
+      socket.pause();
+      if (isWaitingForClient && this.#session.isAuthenticated) {
+        this.#readAheadTimer = setTimeout(() => socket.resume(), READ_AHEAD_DELAY_MS);
+      }
+    }
+  }
+
+  #cancelReadAhead(): void {
+    clearTimeout(this.#readAheadTimer);
+    this.#readAheadTimer = undefined;
+  }
+
+  #bufferedBytes(): number {
+    return this.#parser.heldBytes + this.#session.queuedBytes + this.#socket.writableLength;
+  }
+
+  #chargeBuffers(): void {
+    const bytes = this.#socket.destroyed ? 0 : this.#bufferedBytes();
+    this.#buffers.forceResize(bytes);
+
+    if (bytes === 0) {
+      this.#progressBytes = undefined;
+      this.#buffers.stopWaiting();
+    } else if ((this.#progressBytes ?? Infinity) >= Math.min(bytes, PROGRESS_BYTES)) {
+      this.#progressBytes = 0;
+      this.#buffers.startWaiting();
+    }
+  }
+
+  #recordProgress(bytes: number): void {
+    if (this.#progressBytes !== undefined) {
+      this.#progressBytes += bytes;
+    }
+  }
+
+  #reclaim(): void {
+    this.#stopForMemory();
+    this.#buffers.release();
+    if (this.#socket.writableLength > 0) {
+      this.#socket.destroy();
+    }
+  }
+
+  #stopForMemory(): void {
+    if (this.#input !== "stopped") {
+      this.#onDrop("memory");
+      this.#replyWithError(OUT_OF_MEMORY);
+      this.#stop();
+    }
+  }
+
+  #stop(): void {
+    this.#input = "stopped";
+    this.#parser.clear();
+    this.#schedule();
+  }
+
+  #end(): void {
+    const socket = this.#socket;
+    this.#work.release();
+
+    if (socket.destroyed) {
+      this.#buffers.release();
+    } else if (!socket.writableEnded) {
+      socket.end(() => setTimeout(() => socket.destroy(), LINGER_MS).unref());
+    }
+  }
+}
+
+function encodeError(error: string): Uint8Array[] {
+  return [Buffer.from(`-${error}\r\n`)];
+}
+
+/** Joins each run of small chunks. */
+function coalesce(chunks: Uint8Array[]): Uint8Array[] {
+  if (chunks.length === 1) {
+    return chunks;
+  }
+
+  const result: Uint8Array[] = [];
+  let runStart = 0;
+  for (const [index, chunk] of chunks.entries()) {
+    if (chunk.length > MAX_COALESCED_BYTES) {
+      result.push(Buffer.concat(chunks.slice(runStart, index)), chunk);
+      runStart = index + 1;
+    }
+  }
+  result.push(Buffer.concat(chunks.slice(runStart)));
+  return result;
+}
