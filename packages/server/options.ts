@@ -136,13 +136,14 @@ function resolveDataDir(
   return `.dnd/${port}`;
 }
 
-function checkDistinctPorts({ port, serverPort, webPort }: NodeSettings): void {
-  const fixedPorts = [port, serverPort, webPort].filter((value) => value !== "off" && value !== 0);
+function checkDistinctPorts({ port, serverPort, webPort, redisPort }: NodeSettings): void {
+  const ports = [port, serverPort, webPort, redisPort];
+  const fixedPorts = ports.filter((value) => value !== "off" && value !== 0);
 
   if (new Set(fixedPorts).size < fixedPorts.length) {
     throw invalidArgument(
-      `The peer port (${port}), server port (${serverPort}) and web port (${webPort}) ` +
-        "must be different",
+      `The peer port (${port}), server port (${serverPort}), web port (${webPort}) and ` +
+        `Redis port (${redisPort}) must be different`,
     );
   }
 }
@@ -187,9 +188,10 @@ function checkNetworkExposure(settings: NodeSettings, displayName: DisplayName):
     });
   }
 
-  const servesHttp = settings.serverPort !== "off" || settings.webPort !== "off";
+  const clientPorts = [settings.serverPort, settings.webPort, settings.redisPort];
+  const servesClients = clientPorts.some((port) => port !== "off");
   const authenticatesClients = tokenFile !== undefined || tlsClientCa !== undefined;
-  if (servesHttp && !isLoopback(serverAddress) && !authenticatesClients) {
+  if (servesClients && !isLoopback(serverAddress) && !authenticatesClients) {
     throw invalidOption(displayName("serverAddress"), {
       value: serverAddress,
       reason:

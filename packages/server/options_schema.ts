@@ -80,13 +80,21 @@ export const optionsSchema = z.strictObject({
     placeholder: "port",
     defaultDescription: "server port + 80",
   }),
+  redisPort: portOrOff.default("off").meta({
+    description: "Port for Redis clients, or off; 0 picks a free port",
+    placeholder: "port",
+  }),
+  redisConsistency: oneOf("quorum", "one").default("quorum").meta({
+    description: "Consistency level of the commands of Redis clients",
+    placeholder: "level",
+  }),
   address: bindAddress.prefault("127.0.0.1").meta({
     description: "IP address to bind",
     shortFlag: "a",
     placeholder: "address",
   }),
   serverAddress: bindAddress.optional().meta({
-    description: "IP address to bind for the HTTP API",
+    description: "IP address to bind for the HTTP API and the Redis port",
     placeholder: "address",
     defaultDescription: "the bind address",
   }),
@@ -124,12 +132,12 @@ export const optionsSchema = z.strictObject({
   }),
   tokenFile: path.optional().meta({
     description:
-      "File of bearer tokens for the HTTP API, one `<role> <token>` per line; " +
-      "the roles are read, write and admin",
+      "File of bearer tokens, which are also the passwords of Redis clients, one " +
+      "`<role> <token>` per line; the roles are read, write and admin",
     placeholder: "file",
   }),
   tlsCert: path.optional().meta({
-    description: "TLS certificate (PEM); serves the API over HTTPS",
+    description: "TLS certificate (PEM); serves the HTTP API and the Redis port over TLS",
     placeholder: "file",
   }),
   tlsKey: path.optional().meta({

@@ -14,7 +14,7 @@ const DUPLICATE_SIGNAL_WINDOW_MS = 1000;
 
 /**
  * The process exits after this long even if the node has not finished shutting down. It must exceed
- * the sum of the steps' own limits: 10.5 s to finish HTTP requests, 4 s to withdraw from
+ * the sum of the steps' own limits: 10.5 s to finish client requests, 4 s to withdraw from
  * partitions, 2 s to deliver hints, and up to 2.5 s to announce the shutdown.
  */
 const SHUTDOWN_TIMEOUT_MS = 19_500;
@@ -33,12 +33,13 @@ export async function runNode(settings: NodeSettings): Promise<void> {
   reloadOnSignal(startup, logger);
 
   const node = await startup.catch(exitWithError);
-  const { id, gossipAddress, httpAddress, webAddress } = node;
+  const { id, gossipAddress, httpAddress, webAddress, redisAddress } = node;
+  const redisField = redisAddress === undefined ? "" : ` redis=${redisAddress}`;
 
   // Scripts and process managers parse this line.
   process.stdout.write(
     `dnd ready node=${id} gossip=${gossipAddress} ` +
-      `http=${httpAddress ?? "off"} web=${webAddress ?? "off"}\n`,
+      `http=${httpAddress ?? "off"} web=${webAddress ?? "off"}${redisField}\n`,
   );
   if (webAddress !== undefined) {
     const scheme = settings.tlsCert === undefined ? "http" : "https";
@@ -128,7 +129,7 @@ function exitWithError(error: Error & { code?: string }): never {
 
   const remedy =
     error.code === "EADDRINUSE"
-      ? ". Choose another port with --port, --server-port or --web-port"
+      ? ". Choose another port with --port, --server-port, --web-port or --redis-port"
       : "";
   process.stderr.write(`dnd: ${error.message}${remedy}\n`);
   process.exit(ExitCode.usage);

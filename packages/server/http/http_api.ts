@@ -1,14 +1,13 @@
 import type { RequestListener } from "node:http";
-import type { SecureContextOptions } from "node:tls";
-import { DndError, invalidArgument } from "@dnd/api";
+import { DndError } from "@dnd/api";
 import type Koa from "koa";
+import type { Credentials } from "../access/credentials.ts";
 import type { NodeSettings } from "../options.ts";
 import type { ApiContext } from "./api_context.ts";
 import { createApp, createMountableApi } from "./app.ts";
 import { AccessControl } from "./middleware/auth.ts";
 import { rawProblemResponse } from "./problem.ts";
-import { HttpServer, loadTlsFiles, rejectConnection } from "./server.ts";
-import { loadTokens } from "./tokens.ts";
+import { HttpServer, rejectConnection } from "./server.ts";
 
 /** Middleware for Koa's `app.use()`, declared here so that users do not need `@types/koa`. */
 export type KoaMiddleware = (ctx: object, next: () => Promise<unknown>) => Promise<unknown>;
@@ -16,8 +15,8 @@ export type KoaMiddleware = (ctx: object, next: () => Promise<unknown>) => Promi
 /**
  * The HTTP API of a node, served on the node's own ports or mounted in another server.
  *
- * It starts in two steps. `open()` runs before the node starts, so that a port conflict or a bad
- * certificate fails before any data is touched. Requests get a 503 until `serve()` is called.
+ * It starts in two steps. `open()` runs before the node starts, so that a port conflict fails
+ * before any data is touched. Requests get a 503 until `serve()` is called.
  */
 export class HttpApi {
   /** The bound `host:port` of the API, or `undefined` if the port is off. */
@@ -27,13 +26,13 @@ export class HttpApi {
 
   readonly #settings: NodeSettings;
   readonly #servers: HttpServer[] = [];
-  readonly #access = new AccessControl();
-  #tls: SecureContextOptions | undefined;
+  readonly #credentials: Credentials;
   #context: ApiContext | undefined;
   #callback: ReturnType<Koa["callback"]> | undefined;
 
-  constructor(settings: NodeSettings) {
+  constructor(settings: NodeSettings, credentials: Credentials) {
     this.#settings = settings;
+    this.#credentials = credentials;
   }
 
   /** A request listener for any `node:http` server. */
@@ -54,22 +53,14 @@ export class HttpApi {
   };
 
   /**
-   * Loads the token and TLS files and binds the ports.
+   * Binds the ports. Call `close()` even if this fails.
    *
-   * @throws {DndError} `invalid-argument` for an unusable file; a system error code, such as
-   * `EADDRINUSE`, if a port cannot be bound
+   * @throws {DndError} a system error code, such as `EADDRINUSE`, if a port cannot be bound
    */
   async open(): Promise<void> {
     const { serverPort, webPort } = this.#settings;
-    await this.reload();
-
-    try {
-      this.address = await this.#listen(serverPort);
-      this.webAddress = await this.#listen(webPort);
-    } catch (error) {
-      await this.close();
-      throw error;
-    }
+    this.address = await this.#listen(serverPort);
+    this.webAddress = await this.#listen(webPort);
   }
 
   /**
@@ -78,7 +69,7 @@ export class HttpApi {
    * @internal The context refers to Koa's types, which the published declarations must not need.
    */
   serve(components: Omit<ApiContext, "access">): void {
-    this.#context = { ...components, access: this.#access };
+    this.#context = { ...components, access: new AccessControl(this.#credentials) };
     this.#callback = createApp(this.#context).callback();
   }
 
@@ -90,44 +81,9 @@ export class HttpApi {
     return createMountableApi(this.#context) as KoaMiddleware;
   }
 
-  /**
-   * Reloads the token and TLS files, and ends the requests and connections whose credentials are
-   * no longer valid. The credentials of an unusable file stay as they are.
-   *
-   * @throws {DndError} `invalid-argument` for an unusable file
-   */
-  async reload(): Promise<void> {
-    const reloads = [this.#reloadTokens(), this.#reloadTls()];
-    await Promise.allSettled(reloads);
-    await Promise.all(reloads);
-  }
-
   /** Closes the ports, after a grace period for in-flight requests. */
   async close(): Promise<void> {
     await Promise.all(this.#servers.map((server) => server.close()));
-  }
-
-  async #reloadTokens(): Promise<void> {
-    const { tokenFile } = this.#settings;
-    const tokens = await loadTokens(tokenFile);
-
-    // On a running node, an empty file revokes the last token.
-    if (tokens?.isEmpty === true && this.#context === undefined) {
-      throw invalidArgument(`The token file ${tokenFile} has no tokens: add "<role> <token>"`);
-    }
-    this.#access.updatePolicy({ tokens });
-  }
-
-  async #reloadTls(): Promise<void> {
-    const { tls, clientCa } = await loadTlsFiles(this.#settings);
-
-    this.#access.updatePolicy({ clientCa });
-    this.#tls = tls;
-    if (tls !== undefined) {
-      for (const server of this.#servers) {
-        server.setTls(tls);
-      }
-    }
   }
 
   async #listen(port: number | "off"): Promise<string | undefined> {
@@ -136,13 +92,14 @@ export class HttpApi {
     }
 
     const server = new HttpServer(this.handler, {
-      tls: this.#tls,
+      tls: this.#credentials.tls,
       getNodeId: () => this.#context?.core.id,
       onConnection: () => this.#context?.limits.admission.connectionAccepted(),
       onError: (error) => this.#context?.core.failures.report("accepting a connection", error),
     });
     const address = await server.listen(port, this.#settings.serverAddress);
     this.#servers.push(server);
+    this.#credentials.onChange(() => server.setTls(this.#credentials.tls));
     return address;
   }
 }

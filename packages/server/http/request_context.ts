@@ -1,5 +1,5 @@
 import type { RouterContext, RouterMiddleware } from "@koa/router";
-import type { Role } from "./tokens.ts";
+import type { Role } from "../access/tokens.ts";
 
 /** Per-request data that the middleware stores in Koa's `ctx.state`. */
 export interface RequestState {

@@ -4,7 +4,7 @@ import { DndError, isFormType } from "@dnd/api";
 import { z } from "zod";
 import { validate } from "../services/validation.ts";
 import type { RequestContext } from "./request_context.ts";
-import type { Role } from "./tokens.ts";
+import type { Role } from "../access/tokens.ts";
 
 /** One operation of the HTTP API. */
 export interface Route<Query = unknown, Headers = unknown, Body = unknown> {

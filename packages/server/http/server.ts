@@ -1,49 +1,28 @@
-import { constants } from "node:crypto";
-import { readFile } from "node:fs/promises";
 import http, { type RequestListener } from "node:http";
 import https from "node:https";
-import net, { type AddressInfo } from "node:net";
+import net from "node:net";
 import process from "node:process";
 import type { Duplex } from "node:stream";
 import { setImmediate as nextIteration } from "node:timers/promises";
-import { createSecureContext, type SecureContextOptions } from "node:tls";
-import { DndError, type DndErrorCode, invalidArgument } from "@dnd/api";
-import { formatHostPort } from "@dnd/gossip";
-import type { NodeSettings } from "../options.ts";
-import { DEFAULT_TIMEOUT_MS } from "../services/deadline.ts";
-import { ClientCa } from "./client_ca.ts";
+import type { SecureContextOptions } from "node:tls";
+import { DndError } from "@dnd/api";
+import {
+  CLIENT_DRAIN_TIMEOUT_MS,
+  DRAIN_TIMEOUT_MS,
+  listen,
+  TOO_MANY_CONNECTIONS,
+} from "../limits/client_port.ts";
 import { STALL_TIMEOUT_MS } from "./limits/connections.ts";
 import { rawProblemResponse } from "./problem.ts";
 
 const KEEP_ALIVE_TIMEOUT_MS = 75_000;
 const HEADERS_TIMEOUT_MS = 10_000;
 const MAX_HEADER_BYTES = 16 * 1024;
-const MAX_CONNECTIONS = 16_384;
-
-const TOO_MANY_CONNECTIONS = new DndError(
-  "too-many-requests",
-  `The port has reached its limit of ${MAX_CONNECTIONS} connections`,
-);
-
-/** How many connections the kernel queues. Node's default of 511 overflows in ordinary bursts. */
-const ACCEPT_BACKLOG = 4_096;
 
 /** Closing a socket with unread data resets it, so the client first gets time to read its error. */
 const LINGER_MS = 1_000;
 
-/** How long `close()` waits for a client to send its request or to read its response. */
-const CLIENT_DRAIN_TIMEOUT_MS = 3_000;
-
-/** How long it waits for the node. A request ends by its own timeout, with a precise outcome. */
-const DRAIN_TIMEOUT_MS = DEFAULT_TIMEOUT_MS + 500;
-
 const SHUTTING_DOWN = new DndError("not-ready", "The node is shutting down. Use another node");
-
-/**
- * A resumed session lacks the client's intermediate certificates, which `ClientCa` needs, and a
- * renegotiation could replace the certificate that it has checked.
- */
-const ONE_FULL_HANDSHAKE = constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION;
 
 const SERVER_OPTIONS: http.ServerOptions = {
   keepAliveTimeout: KEEP_ALIVE_TIMEOUT_MS,
@@ -86,7 +65,6 @@ export class HttpServer {
     this.#getNodeId = getNodeId;
 
     this.#server.timeout = STALL_TIMEOUT_MS;
-    this.#server.maxConnections = MAX_CONNECTIONS;
     this.#server.on("connection", (socket: Duplex) => {
       this.#acceptedCount++;
       this.#sockets.add(socket);
@@ -145,28 +123,14 @@ export class HttpServer {
     });
   }
 
-  /**
-   * Binds the port and returns the bound `host:port`.
-   *
-   * @throws {DndError} with the system's error code, such as `EADDRINUSE`
-   */
-  async listen(port: number, host: string): Promise<string> {
-    await new Promise<void>((resolve, reject) => {
-      this.#server.once("error", (error: NodeJS.ErrnoException) => {
-        const reason = error.code === "EADDRINUSE" ? "it is already in use" : error.message;
-        const message = `Cannot bind port ${port} on ${host}: ${reason}`;
-        reject(new DndError(error.code as DndErrorCode, message, { cause: error }));
-      });
-      this.#server.listen({ port, host, exclusive: true, backlog: ACCEPT_BACKLOG }, resolve);
-    });
-
-    const bound = this.#server.address() as AddressInfo;
-    return formatHostPort(bound.address, bound.port);
+  /** Binds the port and returns the bound `host:port`. */
+  listen(port: number, host: string): Promise<string> {
+    return listen(this.#server, { port, host });
   }
 
   /** Replaces the certificates for new connections. */
-  setTls(tls: SecureContextOptions): void {
-    if (this.#server instanceof https.Server) {
+  setTls(tls: SecureContextOptions | undefined): void {
+    if (tls !== undefined && this.#server instanceof https.Server) {
       this.#server.setSecureContext(tls);
     }
   }
@@ -277,40 +241,6 @@ export class HttpServer {
 export function rejectConnection(socket: Duplex, response: string): void {
   socket.end(response);
   setTimeout(() => socket.destroy(), LINGER_MS).unref();
-}
-
-/**
- * Loads and validates the TLS files, if any are configured.
- *
- * @throws {DndError} `invalid-argument` if a file is unreadable or invalid
- */
-export async function loadTlsFiles(
-  settings: NodeSettings,
-): Promise<{ tls?: SecureContextOptions; clientCa?: ClientCa }> {
-  const { tlsCert, tlsKey, tlsClientCa } = settings;
-  if (tlsCert === undefined) {
-    return {};
-  }
-
-  try {
-    const ca = tlsClientCa === undefined ? undefined : await readFile(tlsClientCa, "utf8");
-    const tls = {
-      cert: await readFile(tlsCert),
-      key: tlsKey && (await readFile(tlsKey)),
-      ca,
-      secureOptions: ca === undefined ? undefined : ONE_FULL_HANDSHAKE,
-    };
-    // Throws if the files are malformed or do not belong together.
-    createSecureContext(tls);
-    return { tls, clientCa: ca === undefined ? undefined : new ClientCa(ca) };
-  } catch (error) {
-    const paths = [tlsCert, tlsKey, tlsClientCa].filter((path) => path !== undefined).join(", ");
-    throw invalidArgument(
-      `Cannot load the TLS files ${paths}: ${(error as Error).message}. ` +
-        "All files must be in PEM format, and the key must match the certificate",
-      error,
-    );
-  }
 }
 
 function createServer(tls: SecureContextOptions | undefined): http.Server | https.Server {

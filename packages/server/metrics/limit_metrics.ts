@@ -28,12 +28,12 @@ export class LimitMetrics {
 
     registerGauge(registry, {
       name: "dnd_http_buffered_bytes",
-      help: "Bytes of the memory budget that HTTP requests and responses are using",
+      help: "Bytes of the memory budget that requests and responses are using, including Redis's",
       read: () => this.#usage?.bufferedBytes(),
     });
     registerGauge(registry, {
       name: "dnd_http_queued_requests",
-      help: "Number of HTTP requests that are waiting for admission",
+      help: "Number of HTTP requests and Redis operations that are waiting for admission",
       read: () => this.#usage?.queuedRequests(),
     });
   }

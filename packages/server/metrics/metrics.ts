@@ -4,6 +4,7 @@ import { registerClusterMetrics } from "./cluster_metrics.ts";
 import { LATENCY_BUCKETS_SECONDS } from "./instruments.ts";
 import { LimitMetrics } from "./limit_metrics.ts";
 import { registerNodeMetrics } from "./node_metrics.ts";
+import { RedisMetrics } from "./redis_metrics.ts";
 import { registerReplicationMetrics } from "./replication_metrics.ts";
 
 /** Gauges whose suffix promtool rejects. Each is the sum of a labelled gauge that remains. */
@@ -20,6 +21,7 @@ export class Metrics {
   /** HTTP request latency in seconds. Its counts also give the request rate and the error rate. */
   readonly requestDuration: Histogram<"method" | "status" | "route">;
   readonly limits: LimitMetrics;
+  readonly redis: RedisMetrics;
   readonly #registry = new Registry();
 
   constructor(core: Core) {
@@ -31,6 +33,7 @@ export class Metrics {
       registers: [this.#registry],
     });
     this.limits = new LimitMetrics(this.#registry);
+    this.redis = new RedisMetrics(this.#registry);
     registerNodeMetrics(this.#registry, core);
     registerClusterMetrics(this.#registry, core);
     registerReplicationMetrics(this.#registry, core);

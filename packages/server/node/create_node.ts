@@ -1,6 +1,8 @@
+import { Credentials } from "../access/credentials.ts";
 import { HttpApi } from "../http/http_api.ts";
 import { ResourceLimits } from "../http/limits/resource_limits.ts";
 import { type Logger, type NodeOptions, resolveNodeOptions } from "../options.ts";
+import { RedisServer } from "../redis/server.ts";
 import { ChangeLog } from "../services/watch/change_log.ts";
 import { Metrics } from "../metrics/metrics.ts";
 import { reachableAddress } from "./addresses.ts";
@@ -47,33 +49,41 @@ export async function createNode(options: NodeOptions = {}): Promise<DndNode> {
   const settings = resolveNodeOptions(options);
   await checkSeeds(settings.seeds, settings.address);
 
-  // HTTP is opened first, so that a port conflict fails before the node has joined a cluster.
-  const http = new HttpApi(settings);
-  await http.open();
+  const credentials = await Credentials.load(settings);
+  const http = new HttpApi(settings, credentials);
+  const redis = new RedisServer(settings, credentials);
 
   let core: Core | undefined;
   try {
+    // The ports are opened first, so that a conflict fails before the node has joined a cluster.
+    await http.open();
+    await redis.open();
     core = await startCore(settings, options.logger ?? SILENT_LOGGER);
-    return await serve(core, http);
+    return await serve(core, { credentials, http, redis });
   } catch (error) {
-    await http.close();
+    await Promise.all([http.close(), redis.close()]);
     await core?.close();
     throw error;
   }
 }
 
-/** Connects the embedded API and the HTTP API to a running core. */
-async function serve(core: Core, http: HttpApi): Promise<DndNode> {
+/** Connects the embedded API, the HTTP API and the Redis port to a running core. */
+async function serve(
+  core: Core,
+  { credentials, http, redis }: { credentials: Credentials; http: HttpApi; redis: RedisServer },
+): Promise<DndNode> {
   const changes = new ChangeLog(core.replicator.changeFeed);
   const metrics = new Metrics(core);
-  const node = new DndNode({ core, changes, metrics, http });
+  const limits = new ResourceLimits(metrics.limits);
+  const node = new DndNode({ core, changes, metrics, credentials, http, redis });
 
   const leave = async () => {
     await core.decommission();
     // Awaiting this would deadlock: closing waits for open requests, including the leave request.
     void node.close();
   };
-  http.serve({ core, changes, metrics, limits: new ResourceLimits(metrics.limits), leave });
+  http.serve({ core, changes, metrics, limits, leave });
+  redis.serve({ core, metrics: metrics.redis, admission: limits.admission, budget: limits.budget });
 
   const httpAddress = http.address ?? http.webAddress;
   await core.advertiseHttpAddress(

@@ -11,7 +11,9 @@ import {
 import { acquireLock, runUpdate } from "@dnd/async";
 import type { WriteResult } from "@dnd/replication";
 import pLimit from "p-limit";
+import type { Credentials } from "../access/credentials.ts";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
+import type { RedisServer } from "../redis/server.ts";
 import { exportLines, importLines } from "../services/backup.ts";
 import { runBatch } from "../services/batch.ts";
 import type { ChangeLog } from "../services/watch/change_log.ts";
@@ -40,7 +42,9 @@ interface NodeComponents {
   core: Core;
   changes: ChangeLog;
   metrics: Metrics;
+  credentials: Credentials;
   http: HttpApi;
+  redis: RedisServer;
 }
 
 /**
@@ -56,6 +60,8 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   readonly httpAddress: string | undefined;
   /** The `host:port` of the HTTP API for browsers, or undefined if the web port is off. */
   readonly webAddress: string | undefined;
+  /** The `host:port` for Redis clients, or undefined if the Redis port is off. */
+  readonly redisAddress: string | undefined;
   /** The HTTP API as a request listener for your own server: `createServer(node.handler)`. */
   readonly handler: RequestListener;
   /**
@@ -67,7 +73,9 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   readonly #core: Core;
   readonly #changes: ChangeLog;
   readonly #metrics: Metrics;
+  readonly #credentials: Credentials;
   readonly #http: HttpApi;
+  readonly #redis: RedisServer;
   /** A slow reload must not restore the credentials that a later one has revoked. */
   readonly #reloadQueue = pLimit(1);
   /** Aborts when the node starts to close, which ends its locks. */
@@ -75,16 +83,19 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   #closing: Promise<void> | undefined;
   #resolveClosed: ((reason?: DndError) => void) | undefined;
 
-  constructor({ core, changes, metrics, http }: NodeComponents) {
+  constructor({ core, changes, metrics, credentials, http, redis }: NodeComponents) {
     this.#core = core;
     this.#changes = changes;
     this.#metrics = metrics;
+    this.#credentials = credentials;
     this.#http = http;
+    this.#redis = redis;
 
     this.id = core.id;
     this.gossipAddress = core.gossip.address;
     this.httpAddress = http.address;
     this.webAddress = http.webAddress;
+    this.redisAddress = redis.address;
     this.handler = http.handler;
     this.closed = new Promise((resolve) => {
       this.#resolveClosed = resolve;
@@ -318,7 +329,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   reload(): Promise<void> {
     return this.#reloadQueue(async () => {
       // One unusable file must not keep the credentials in another from being revoked.
-      const reloads = [this.#http.reload(), this.#core.reloadKeys()];
+      const reloads = [this.#credentials.reload(), this.#core.reloadKeys()];
       await Promise.allSettled(reloads);
       await Promise.all(reloads);
     });
@@ -355,7 +366,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   async #close(reason?: DndError): Promise<void> {
     this.#shutdown.abort();
     this.#changes.close();
-    await this.#http.close();
+    await Promise.all([this.#http.close(), this.#redis.close()]);
     await this.#core.close();
     this.#resolveClosed?.(reason);
   }

@@ -5,8 +5,8 @@ import { DndError, isJsonType } from "@dnd/api";
 import { parseJson, validate } from "../../services/validation.ts";
 import type { RequestContext } from "../request_context.ts";
 import { bodyContentType, type Route } from "../route.ts";
-import { REJECTIONS } from "./admission.ts";
-import type { Lease } from "./byte_budget.ts";
+import { REJECTIONS } from "../../limits/admission.ts";
+import type { Lease } from "../../limits/byte_budget.ts";
 
 const DEFAULT_MAX_BODY_BYTES = 64 * 1024;
 const NO_BYTES = Buffer.alloc(0);

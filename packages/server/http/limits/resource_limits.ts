@@ -25,16 +25,17 @@ import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
 import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";
 import type { Middleware, RequestContext } from "../request_context.ts";
 import { parseHead, type Route } from "../route.ts";
-import { Admission, type Lane, REJECTIONS } from "./admission.ts";
-import { ByteBudget, type Lease } from "./byte_budget.ts";
+import {
+  Admission,
+  type Lane,
+  MAX_RUNNING_REQUESTS,
+  MAX_RUNNING_UPLOADS,
+  REJECTIONS,
+  UPLOAD_THRESHOLD_BYTES,
+} from "../../limits/admission.ts";
+import { ByteBudget, type Lease } from "../../limits/byte_budget.ts";
 import { Connections } from "./connections.ts";
 import { readBody, readLines } from "./request_body.ts";
-
-const MAX_RUNNING_REQUESTS = 128;
-
-/** A larger body is copied for the log and for each replica, so few of them are handled at once. */
-const UPLOAD_THRESHOLD_BYTES = 256 * 1024;
-const MAX_RUNNING_UPLOADS = 8;
 
 /** A client has made progress each time it has read this much of a response. */
 const PROGRESS_BYTES = 1024 * 1024;
@@ -55,18 +56,18 @@ interface WaitParameters {
 /** The replicas whose failure would hold a request up. */
 type AwaitedReplicas = "one" | "primary" | "quorum" | "all";
 
-/** The limits that all HTTP requests of one node share, on whichever port they arrive. */
+/** The limits of all HTTP requests of one node. Redis clients share `admission` and `budget`. */
 export class ResourceLimits {
   readonly connections: Connections;
   readonly admission = new Admission();
-  readonly #budget = new ByteBudget();
+  readonly budget = new ByteBudget();
   readonly #metrics: LimitMetrics;
 
   constructor(metrics: LimitMetrics) {
     this.connections = new Connections(metrics);
     this.#metrics = metrics;
     metrics.track({
-      bufferedBytes: () => this.#budget.usedBytes + this.connections.pipelinedBytes,
+      bufferedBytes: () => this.budget.usedBytes + this.connections.pipelinedBytes,
       queuedRequests: () => this.admission.queuedCount,
     });
   }
@@ -121,7 +122,7 @@ export class ResourceLimits {
       const head = parseHead(route, ctx);
       const query = head.query as WaitParameters;
       const awaited = awaitedReplicas(ctx, query);
-      const lease = this.#budget.lease(() => this.connections.close(ctx.socket, "memory"));
+      const lease = this.budget.lease(() => this.connections.close(ctx.socket, "memory"));
 
       try {
         if (this.admission.shouldShed(laneOf(awaited, ctx.request.length ?? 0))) {

@@ -5,33 +5,22 @@
 // changed: after a reload, and as certificates expire.
 import type { Socket } from "node:net";
 import { DndError } from "@dnd/api";
-import type { ClientCa } from "../client_ca.ts";
+import { type Credentials, EXPIRY_CHECK_INTERVAL_MS } from "../../access/credentials.ts";
 import type { Middleware, RequestContext } from "../request_context.ts";
-import { hasRole, type Role, type Tokens } from "../tokens.ts";
-
-const EXPIRY_CHECK_INTERVAL_MS = 1_000;
-
-/** The credentials that a node accepts. */
-export interface AccessPolicy {
-  /** Requires a client certificate. */
-  clientCa?: ClientCa;
-  /** Requires a bearer token (RFC 6750). Without tokens, every client is an admin. */
-  tokens?: Tokens;
-}
+import { hasRole, type Role, type Tokens } from "../../access/tokens.ts";
 
 /** Decides which requests may run, and ends those whose credentials are revoked. */
 export class AccessControl {
-  #policy: AccessPolicy = {};
+  readonly #credentials: Credentials;
   /** The requests whose handler is running, or whose response has not been flushed. */
   readonly #requests = new Set<RequestContext>();
   /** The connections that a certificate has authorized. A token authorizes only its request. */
   readonly #connections = new Set<Socket>();
   #expiryTimer: NodeJS.Timeout | undefined;
 
-  /** Replaces parts of the policy, and ends whatever the new one does not allow. */
-  updatePolicy(changes: AccessPolicy): void {
-    this.#policy = { ...this.#policy, ...changes };
-    this.#enforcePolicy();
+  constructor(credentials: Credentials) {
+    this.#credentials = credentials;
+    credentials.onChange(() => this.#enforcePolicy());
   }
 
   /** Returns middleware that requires a role for the whole duration of a request. */
@@ -41,7 +30,7 @@ export class AccessControl {
       ctx.state.revocation = new AbortController();
 
       // A reload can replace credentials, but cannot make an open node require them.
-      const { tokens, clientCa } = this.#policy;
+      const { tokens, clientCa } = this.#credentials;
       return tokens === undefined && clientCa === undefined ? next() : this.#track(ctx, next);
     };
   }
@@ -92,7 +81,7 @@ export class AccessControl {
       return new DndError("unauthorized", message);
     }
 
-    const { tokens } = this.#policy;
+    const { tokens } = this.#credentials;
     const granted = tokens === undefined ? "admin" : roleFromBearerToken(ctx, tokens);
     if (granted === undefined) {
       const message = 'Missing or invalid token: send "Authorization: Bearer <token>"';
@@ -108,7 +97,7 @@ export class AccessControl {
   }
 
   #acceptsConnection(socket: Socket): boolean {
-    return this.#policy.clientCa?.trusts(socket) ?? true;
+    return this.#credentials.clientCa?.trusts(socket) ?? true;
   }
 
   #enforcePolicy(): void {
@@ -129,7 +118,7 @@ export class AccessControl {
   }
 
   #trackConnection(socket: Socket): void {
-    if (this.#policy.clientCa === undefined) {
+    if (this.#credentials.clientCa === undefined) {
       return;
     }
 

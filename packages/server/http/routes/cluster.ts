@@ -7,7 +7,7 @@ import { withDeadline } from "../../services/deadline.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import { issueSchema, memberIdSchema, okSchema } from "../schemas.ts";
-import { ROLES } from "../tokens.ts";
+import { ROLES } from "../../access/tokens.ts";
 
 const memberSchema = z.strictObject({
   id: memberIdSchema,

@@ -55,6 +55,13 @@ export const REJECTIONS = {
   ),
 };
 
+/** The slots of an ordinary lane. Each of its requests may load one value without a lease. */
+export const MAX_RUNNING_REQUESTS = 128;
+
+/** A larger value is copied for the log and for each replica, so few are handled at once. */
+export const UPLOAD_THRESHOLD_BYTES = 256 * 1024;
+export const MAX_RUNNING_UPLOADS = 8;
+
 /** A group of requests that share a queue. */
 export interface Lane {
   name: string;
@@ -147,14 +154,14 @@ export class Admission {
    *
    * @throws {DndError} `too-many-requests`, without having called `work`
    */
-  run(work: () => Promise<void>, request: AdmissionRequest): Promise<void> {
+  run<T>(work: () => Promise<T>, request: AdmissionRequest): Promise<T> {
     const state = this.#stateOf(request.lane);
     const runInLane = async () => {
       state.running++;
       state.runningBytes += request.costBytes;
       this.#openTimeSlice();
       try {
-        await work();
+        return await work();
       } finally {
         state.running--;
         state.runningBytes -= request.costBytes;

@@ -1,4 +1,4 @@
-// One memory budget for everything that a node holds on behalf of its HTTP clients.
+// One memory budget for everything that a node holds on behalf of its clients.
 //
 // A shared budget is easy to monopolize, so two rules protect well-behaved clients:
 //

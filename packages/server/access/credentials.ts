@@ -1,0 +1,113 @@
+import { constants } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { createSecureContext, type SecureContextOptions } from "node:tls";
+import { invalidArgument } from "@dnd/api";
+import type { NodeSettings } from "../options.ts";
+import { ClientCa } from "./client_ca.ts";
+import { loadTokens, type Tokens } from "./tokens.ts";
+
+/** How often open connections are checked for client certificates that have expired. */
+export const EXPIRY_CHECK_INTERVAL_MS = 1_000;
+
+/**
+ * A resumed session lacks the client's intermediate certificates, which `ClientCa` needs, and a
+ * renegotiation could replace the certificate that it has checked.
+ */
+const ONE_FULL_HANDSHAKE = constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION;
+
+/** The credentials that a node presents to its clients, and those that it accepts from them. */
+export class Credentials {
+  /** Requires a token. Without tokens, every client is an admin. */
+  tokens: Tokens | undefined;
+  /** Requires a client certificate. */
+  clientCa: ClientCa | undefined;
+  /** Without it, the client ports are not encrypted. */
+  tls: SecureContextOptions | undefined;
+
+  readonly #settings: NodeSettings;
+  readonly #listeners: (() => void)[] = [];
+
+  private constructor(settings: NodeSettings) {
+    this.#settings = settings;
+  }
+
+  /**
+   * Loads the token and TLS files.
+   *
+   * @throws {DndError} `invalid-argument` for an unusable file
+   */
+  static async load(settings: NodeSettings): Promise<Credentials> {
+    const credentials = new Credentials(settings);
+    await credentials.reload();
+
+    // On a running node, by contrast, an empty file revokes the last token.
+    if (credentials.tokens?.isEmpty === true) {
+      throw invalidArgument(
+        `The token file ${settings.tokenFile} has no tokens: add "<role> <token>"`,
+      );
+    }
+    return credentials;
+  }
+
+  /** Calls `listener` whenever a file has been reloaded. It must end what is no longer allowed. */
+  onChange(listener: () => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /**
+   * Reloads the token and TLS files. The credentials of an unusable file stay as they are.
+   *
+   * @throws {DndError} `invalid-argument` for an unusable file
+   */
+  async reload(): Promise<void> {
+    const reloads = [this.#reloadTokens(), this.#reloadTls()];
+    await Promise.allSettled(reloads);
+    await Promise.all(reloads);
+  }
+
+  async #reloadTokens(): Promise<void> {
+    this.tokens = await loadTokens(this.#settings.tokenFile);
+    this.#listeners.forEach((listener) => listener());
+  }
+
+  async #reloadTls(): Promise<void> {
+    const { tls, clientCa } = await loadTlsFiles(this.#settings);
+    this.tls = tls;
+    this.clientCa = clientCa;
+    this.#listeners.forEach((listener) => listener());
+  }
+}
+
+/**
+ * Loads and validates the TLS files, if any are configured.
+ *
+ * @throws {DndError} `invalid-argument` if a file is unreadable or invalid
+ */
+async function loadTlsFiles(
+  settings: NodeSettings,
+): Promise<{ tls?: SecureContextOptions; clientCa?: ClientCa }> {
+  const { tlsCert, tlsKey, tlsClientCa } = settings;
+  if (tlsCert === undefined) {
+    return {};
+  }
+
+  try {
+    const ca = tlsClientCa === undefined ? undefined : await readFile(tlsClientCa, "utf8");
+    const tls = {
+      cert: await readFile(tlsCert),
+      key: tlsKey && (await readFile(tlsKey)),
+      ca,
+      secureOptions: ca === undefined ? undefined : ONE_FULL_HANDSHAKE,
+    };
+    // Throws if the files are malformed or do not belong together.
+    createSecureContext(tls);
+    return { tls, clientCa: ca === undefined ? undefined : new ClientCa(ca) };
+  } catch (error) {
+    const paths = [tlsCert, tlsKey, tlsClientCa].filter((path) => path !== undefined).join(", ");
+    throw invalidArgument(
+      `Cannot load the TLS files ${paths}: ${(error as Error).message}. ` +
+        "All files must be in PEM format, and the key must match the certificate",
+      error,
+    );
+  }
+}

@@ -1,0 +1,44 @@
+// What all ports for clients have in common, whichever protocol they serve.
+import type { AddressInfo, Server } from "node:net";
+import { DndError, type DndErrorCode } from "@dnd/api";
+import { formatHostPort } from "@dnd/gossip";
+import { DEFAULT_TIMEOUT_MS } from "../services/deadline.ts";
+
+const MAX_CONNECTIONS = 16_384;
+
+export const TOO_MANY_CONNECTIONS = new DndError(
+  "too-many-requests",
+  `The port has reached its limit of ${MAX_CONNECTIONS} connections`,
+);
+
+/** How long a closing port waits for a client to send its request or to read its response. */
+export const CLIENT_DRAIN_TIMEOUT_MS = 3_000;
+
+/** How long it waits for the node. A request ends by its own timeout, with a precise outcome. */
+export const DRAIN_TIMEOUT_MS = DEFAULT_TIMEOUT_MS + 500;
+
+/** How many connections the kernel queues. Node's default of 511 overflows in ordinary bursts. */
+const ACCEPT_BACKLOG = 4_096;
+
+/**
+ * Binds a port and returns the bound `host:port`.
+ *
+ * @throws {DndError} with the system's error code, such as `EADDRINUSE`
+ */
+export async function listen(
+  server: Server,
+  { port, host }: { port: number; host: string },
+): Promise<string> {
+  server.maxConnections = MAX_CONNECTIONS;
+  await new Promise<void>((resolve, reject) => {
+    server.once("error", (error: NodeJS.ErrnoException) => {
+      const reason = error.code === "EADDRINUSE" ? "it is already in use" : error.message;
+      const message = `Cannot bind port ${port} on ${host}: ${reason}`;
+      reject(new DndError(error.code as DndErrorCode, message, { cause: error }));
+    });
+    server.listen({ port, host, exclusive: true, backlog: ACCEPT_BACKLOG }, resolve);
+  });
+
+  const bound = server.address() as AddressInfo;
+  return formatHostPort(bound.address, bound.port);
+}

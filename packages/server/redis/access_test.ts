@@ -1,0 +1,125 @@
+import { readFileSync } from "node:fs";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import tls from "node:tls";
+import { expect } from "chai";
+import { TEST_TIMEOUT_MS } from "../_test_utils.ts";
+import { testdataPath } from "../http/_test_utils.ts";
+import { type RawClient, type RedisFixture, useRedisNodes } from "./_test_utils.ts";
+
+const readPem = (name: string) => readFileSync(testdataPath(name), "utf8");
+
+const CA = readPem("ca.pem");
+const SERVER_FILES = { tlsCert: testdataPath("cert.pem"), tlsKey: testdataPath("key.pem") };
+const CLIENT = { cert: readPem("cert.pem"), key: readPem("key.pem") };
+/** Signed by an intermediate of the other CA, which expires on 2 January 2048. */
+const OTHER_CLIENT = { ...CLIENT, cert: readPem("other_chain.pem") };
+
+function connectTls({ address, connect }: RedisFixture, options = {}): RawClient {
+  const { hostname: host, port } = new URL(`redis://${address}`);
+  return connect(tls.connect({ host, port: Number(port), ca: CA, ...options }));
+}
+
+describe("Access to the Redis port", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+  const start = useRedisNodes();
+  const { now } = Date;
+  let directory: string;
+  let file: string;
+
+  beforeEach(async () => {
+    directory = await mkdtemp(join(tmpdir(), "dnd-test-"));
+    file = join(directory, "credentials");
+  });
+
+  afterEach(async () => {
+    Date.now = now;
+    await rm(directory, { recursive: true });
+  });
+
+  it("requires a token, and grants its role", async () => {
+    await writeFile(file, "read read-token\nwrite write-token");
+    const client = (await start({ tokenFile: file })).connect();
+
+    expect(await client.call("GET", "a")).to.match(/^-NOAUTH/);
+    expect(await client.call("AUTH", "wrong-token")).to.match(/^-WRONGPASS/);
+    expect(await client.call("AUTH", "read-token")).to.equal("+OK");
+    expect(await client.call("GET", "a")).to.equal("$-1");
+    expect(await client.call("SET", "a", "1")).to.match(/^-NOPERM/);
+    expect(await client.call("AUTH", "write-token")).to.equal("+OK");
+    expect(await client.call("SET", "a", "1")).to.equal("+OK");
+  });
+
+  it("allows a large request only after AUTH, even in the same packet", async () => {
+    await writeFile(file, "write write-token");
+    const { connect } = await start({ tokenFile: file });
+    const request = `*11\r\n$3\r\nDEL\r\n${"$1\r\na\r\n".repeat(10)}`;
+    const [stranger, client] = [connect(), connect()];
+
+    stranger.socket.end(request);
+    client.socket.end(`AUTH write-token\r\n${request}`);
+
+    expect(await stranger.readAll()).to.match(/unauthenticated multibulk length$/);
+    expect(await client.readAll()).to.deep.equal(["+OK", ":0"]);
+  });
+
+  it("applies a reload to open connections", async () => {
+    await writeFile(file, "write revoked-token\nwrite demoted-token");
+    const { node, connect } = await start({ tokenFile: file });
+    const [revoked, demoted] = [connect(), connect()];
+    await revoked.call("AUTH", "revoked-token");
+    await revoked.call("AUTH", "wrong-token");
+    await demoted.call("AUTH", "demoted-token");
+
+    await writeFile(file, "read demoted-token");
+    await node.reload();
+
+    expect(await revoked.readAll()).to.deep.equal([]);
+    expect(await demoted.call("SET", "a", "1")).to.match(/^-NOPERM/);
+    expect(await demoted.call("GET", "a")).to.equal("$-1");
+  });
+
+  it("speaks only TLS if the node has a certificate", async () => {
+    const fixture = await start(SERVER_FILES);
+    const client = connectTls(fixture);
+
+    client.socket.end("INCR a\r\n");
+
+    expect(await client.readAll()).to.deep.equal([":1"]);
+    expect(await fixture.connect().call("PING")).not.to.equal("+PONG");
+  });
+
+  it("requires a certificate from a CA that the node trusts now", async () => {
+    await writeFile(file, CA);
+    const fixture = await start({ ...SERVER_FILES, tlsClientCa: file });
+
+    expect(await connectTls(fixture).call("PING")).to.equal(undefined);
+    expect(await connectTls(fixture, OTHER_CLIENT).call("PING")).to.equal(undefined);
+    expect(await connectTls(fixture, CLIENT).call("PING")).to.equal("+PONG");
+
+    await writeFile(file, readPem("other_ca.pem"));
+    await fixture.node.reload();
+    expect(await connectTls(fixture, OTHER_CLIENT).call("PING")).to.equal("+PONG");
+  });
+
+  const revocations = {
+    "its CA is removed": ({ node }: RedisFixture) => writeFile(file, CA).then(() => node.reload()),
+    "its certificate expires": () => {
+      Date.now = () => Date.UTC(2048, 5);
+    },
+  };
+  for (const [event, revoke] of Object.entries(revocations)) {
+    it(`ends an idle connection when ${event}, and keeps the others`, async () => {
+      await writeFile(file, CA + readPem("other_ca.pem"));
+      const fixture = await start({ ...SERVER_FILES, tlsClientCa: file });
+      const [revoked, valid] = [connectTls(fixture, OTHER_CLIENT), connectTls(fixture, CLIENT)];
+      expect(await revoked.call("PING")).to.equal("+PONG");
+
+      await revoke(fixture);
+
+      expect(await revoked.readAll()).to.deep.equal([]);
+      expect(await valid.call("PING")).to.equal("+PONG");
+    });
+  }
+});

@@ -1,0 +1,94 @@
+import { invalidArgument } from "@dnd/api";
+import type { CommandReport, Host, Keyspace, Permissions } from "@dnd/resp";
+import type { Credentials } from "../access/credentials.ts";
+import { hasRole, type Role, type Tokens } from "../access/tokens.ts";
+import { VERSION } from "../version.ts";
+import type { RedisContext } from "./context.ts";
+
+const READ_ONLY: Permissions = { mayWrite: false };
+const READ_WRITE: Permissions = { mayWrite: true };
+
+/** Any other name is not shown. It could be a mistyped secret, or forge a line of the log. */
+const COMMAND_NAME = /^[a-z][a-z._| -]{0,31}$/;
+
+/** The password that a connection has authenticated with. */
+interface Login {
+  password: string;
+  role: Role;
+  /** The tokens in which `role` was looked up. */
+  tokens: Tokens;
+}
+
+/** The node's side of one connection: passwords, metrics and logs. */
+export class ConnectionHost implements Host {
+  readonly keyspace: Keyspace;
+  readonly version: string = VERSION;
+  readonly #context: RedisContext;
+  readonly #credentials: Credentials;
+  #login: Login | undefined;
+
+  constructor(context: RedisContext, keyspace: Keyspace, credentials: Credentials) {
+    this.keyspace = keyspace;
+    this.#context = context;
+    this.#credentials = credentials;
+  }
+
+  /** Whether the connection has authenticated with a token that is no longer valid. */
+  get isRevoked(): boolean {
+    return this.#login !== undefined && this.authenticate(this.#login.password) === undefined;
+  }
+
+  authenticate(password: string | undefined): Permissions | undefined {
+    const role = this.#roleOf(password);
+    if (role === undefined) {
+      return undefined;
+    }
+    return hasRole(role, "write") ? READ_WRITE : READ_ONLY;
+  }
+
+  onCommand({ name, status, durationMs, defect }: CommandReport): void {
+    const { metrics, core } = this.#context;
+    if (status === "unsupported") {
+      this.#reportUnsupported(name);
+      return;
+    }
+
+    metrics.commandDuration.observe({ command: name, status }, durationMs / 1000);
+    if (defect !== undefined) {
+      core.failures.report("Redis command", defect, { command: name });
+    }
+  }
+
+  /** A lookup hashes the password, so it is repeated only after a reload. */
+  #roleOf(password: string | undefined): Role | undefined {
+    const { tokens } = this.#credentials;
+    if (tokens === undefined) {
+      return "admin";
+    }
+    if (password === undefined) {
+      return undefined;
+    }
+    if (this.#login?.password === password && this.#login.tokens === tokens) {
+      return this.#login.role;
+    }
+
+    const role = tokens.roleOf(password);
+    if (role !== undefined) {
+      this.#login = { password, role, tokens };
+    }
+    return role;
+  }
+
+  /** Some libraries swallow the error, so the operator has to learn of it from the node. */
+  #reportUnsupported(input: string): void {
+    const { metrics, core } = this.#context;
+    const name = COMMAND_NAME.test(input) ? input : undefined;
+
+    metrics.countUnsupported(name ?? "other");
+    const error = invalidArgument(
+      `${name?.toUpperCase() ?? "An unknown command"} is not supported, and the client library ` +
+        "may hide this error",
+    );
+    core.failures.report("Redis command", error, { command: name });
+  }
+}

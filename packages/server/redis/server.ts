@@ -1,0 +1,226 @@
+// The port for Redis clients. `@dnd/resp` speaks the protocol, and this file gives it the sockets
+// and the protections that the HTTP API has.
+//
+// Clients keep pools of idle connections, so no timeout closes one. TCP keep-alive finds those
+// whose peer has gone, and the memory budget reclaims what a stalled one holds.
+import net, { type Socket } from "node:net";
+import tls, { type SecureContextOptions } from "node:tls";
+import { Connection, Session } from "@dnd/resp";
+import { type Credentials, EXPIRY_CHECK_INTERVAL_MS } from "../access/credentials.ts";
+import {
+  CLIENT_DRAIN_TIMEOUT_MS,
+  DRAIN_TIMEOUT_MS,
+  listen,
+  TOO_MANY_CONNECTIONS,
+} from "../limits/client_port.ts";
+import type { NodeSettings } from "../options.ts";
+import type { RedisContext } from "./context.ts";
+import { ConnectionHost } from "./host.ts";
+import { ReplicatedKeyspace } from "./keyspace.ts";
+
+const HANDSHAKE_TIMEOUT_MS = 10_000;
+
+/** How long the replies to interrupted commands get to reach their clients. */
+const FLUSH_TIMEOUT_MS = 250;
+
+const SOCKET_OPTIONS: net.ServerOpts = {
+  noDelay: true,
+  keepAlive: true,
+  keepAliveInitialDelay: 60_000,
+};
+
+interface Client {
+  connection: Connection;
+  session: Session;
+  host: ConnectionHost;
+}
+
+/**
+ * Serves Redis clients, if the Redis port is on.
+ *
+ * It starts in two steps. `open()` runs before the node starts, so that a port conflict fails
+ * before any data is touched. Clients wait until `serve()` is called.
+ */
+export class RedisServer {
+  /** The bound `host:port`, or `undefined` if the port is off. */
+  address: string | undefined;
+
+  readonly #settings: NodeSettings;
+  readonly #credentials: Credentials;
+  readonly #server: net.Server;
+  /** Every TCP connection, including those that are still in their TLS handshake. */
+  readonly #sockets = new Set<Socket>();
+  /** The connections that have arrived before the node has started. */
+  readonly #waiting = new Set<Socket>();
+  readonly #clients = new Map<Socket, Client>();
+  #running: { context: RedisContext; keyspace: ReplicatedKeyspace } | undefined;
+  #expiryTimer: NodeJS.Timeout | undefined;
+
+  constructor(settings: NodeSettings, credentials: Credentials) {
+    this.#settings = settings;
+    this.#credentials = credentials;
+    this.#server = createServer(credentials.tls, (socket) => this.#accept(socket));
+
+    this.#server.on("connection", (socket) => {
+      this.#sockets.add(socket);
+      socket.on("close", () => this.#sockets.delete(socket));
+      this.#running?.context.admission.connectionAccepted();
+    });
+    this.#server.on("drop", () => {
+      this.#reportAcceptError(TOO_MANY_CONNECTIONS);
+      // Connections without a password must not lock the clients out that have one.
+      this.#disconnect((_, { session }) => !session.isAuthenticated);
+    });
+
+    credentials.onChange(() => {
+      if (this.#server instanceof tls.Server && credentials.tls !== undefined) {
+        this.#server.setSecureContext(credentials.tls);
+      }
+      this.#enforceCredentials();
+    });
+  }
+
+  /**
+   * Binds the port.
+   *
+   * @throws {DndError} a system error code, such as `EADDRINUSE`, if it cannot be bound
+   */
+  async open(): Promise<void> {
+    const { redisPort: port, serverAddress: host } = this.#settings;
+    if (port === "off") {
+      return;
+    }
+
+    this.address = await listen(this.#server, { port, host });
+    this.#server.on("error", (error) => this.#reportAcceptError(error));
+    if (this.#credentials.clientCa !== undefined) {
+      this.#expiryTimer = setInterval(() => this.#enforceCredentials(), EXPIRY_CHECK_INTERVAL_MS);
+    }
+  }
+
+  /** Starts handling commands for a running node. */
+  serve(context: RedisContext): void {
+    this.#running = { context, keyspace: new ReplicatedKeyspace(context) };
+    for (const socket of this.#waiting) {
+      this.#startClient(socket);
+    }
+    this.#waiting.clear();
+  }
+
+  /**
+   * Stops accepting connections, answers the commands in progress, and starts no others. A command
+   * without a reply has therefore had no effect, and its client can safely resend it elsewhere.
+   */
+  async close(): Promise<void> {
+    clearInterval(this.#expiryTimer);
+    if (!this.#server.listening) {
+      return;
+    }
+
+    const closed = new Promise((resolve) => this.#server.close(resolve));
+    this.#waiting.forEach((socket) => socket.destroy());
+    this.#clients.forEach(({ connection }) => connection.close());
+
+    const destroySockets = () => this.#sockets.forEach((socket) => socket.destroy());
+    const clientTimer = setTimeout(() => {
+      if ([...this.#clients.values()].some(({ connection }) => connection.isWorking)) {
+        clientTimer.refresh();
+      } else {
+        destroySockets();
+      }
+    }, CLIENT_DRAIN_TIMEOUT_MS);
+    const interruptTimer = setTimeout(() => {
+      this.#clients.forEach(({ connection }) => connection.interrupt());
+    }, DRAIN_TIMEOUT_MS - FLUSH_TIMEOUT_MS);
+    const drainTimer = setTimeout(destroySockets, DRAIN_TIMEOUT_MS);
+
+    await closed;
+    [clientTimer, interruptTimer, drainTimer].forEach((timer) => clearTimeout(timer));
+  }
+
+  #accept(socket: Socket): void {
+    // A socket that is half-open during its TLS handshake would outlive a client that has left.
+    socket.allowHalfOpen = true;
+
+    if (!this.#server.listening) {
+      socket.destroy();
+    } else if (this.#running === undefined) {
+      // A reset by the client is routine, and the socket closes after any error.
+      socket.on("error", () => undefined);
+      this.#waiting.add(socket);
+    } else {
+      this.#startClient(socket);
+    }
+  }
+
+  #startClient(socket: Socket): void {
+    if (this.#running === undefined || socket.destroyed) {
+      return;
+    }
+
+    const { context, keyspace } = this.#running;
+    const { metrics, budget } = context;
+    if (!this.#isTrusted(socket)) {
+      metrics.disconnections.inc({ reason: "credentials" });
+      socket.destroy();
+      return;
+    }
+
+    const host = new ConnectionHost(context, keyspace, this.#credentials);
+    const session = new Session(host);
+    const connection = new Connection(socket, {
+      session,
+      maxValueBytes: keyspace.maxValueBytes,
+      budget,
+      onDrop: (reason) => metrics.disconnections.inc({ reason }),
+    });
+
+    this.#clients.set(socket, { connection, session, host });
+    metrics.connections.inc();
+    socket.on("close", () => {
+      this.#clients.delete(socket);
+      metrics.connections.dec();
+    });
+  }
+
+  #isTrusted(socket: Socket): boolean {
+    return this.#credentials.clientCa?.trusts(socket) ?? true;
+  }
+
+  #enforceCredentials(): void {
+    this.#disconnect((socket, { host }) => host.isRevoked || !this.#isTrusted(socket));
+  }
+
+  #disconnect(lacksCredentials: (socket: Socket, client: Client) => boolean): void {
+    for (const [socket, client] of this.#clients) {
+      if (!socket.destroyed && lacksCredentials(socket, client)) {
+        this.#running?.context.metrics.disconnections.inc({ reason: "credentials" });
+        socket.destroy();
+      }
+    }
+  }
+
+  #reportAcceptError(error: Error): void {
+    this.#running?.context.core.failures.report("accepting a connection", error);
+  }
+}
+
+function createServer(
+  context: SecureContextOptions | undefined,
+  onConnection: (socket: Socket) => void,
+): net.Server {
+  if (context === undefined) {
+    return net.createServer(SOCKET_OPTIONS, onConnection);
+  }
+
+  const options = {
+    ...SOCKET_OPTIONS,
+    ...context,
+    requestCert: context.ca !== undefined,
+    handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
+  };
+  // Node.js only reports a handshake that has timed out, and leaves its socket open.
+  return tls
+    .createServer(options, onConnection)
+    .on("tlsClientError", (_error, socket) => socket.destroy());
+}

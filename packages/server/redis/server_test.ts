@@ -1,0 +1,123 @@
+import assert from "node:assert/strict";
+import { expect } from "chai";
+import { eventually, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "../_test_utils.ts";
+import { createNode } from "../node/create_node.ts";
+import type { Logger } from "../options.ts";
+import { encode, useRedisNodes } from "./_test_utils.ts";
+
+describe("The Redis port", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+  const start = useRedisNodes();
+
+  it("is off by default", async () => {
+    const { node } = await start({ redisPort: undefined });
+
+    expect(node.redisAddress).to.equal(undefined);
+  });
+
+  it("follows the bind rules, and reports a port that is in use", async () => {
+    const { address } = await start();
+    const redisPort = Number(address.split(":")[1]);
+
+    await assert.rejects(createNode({ redisPort }), { code: "EADDRINUSE" });
+    await assert.rejects(createNode({ redisPort, serverPort: redisPort }), /must be different/);
+    await assert.rejects(createNode({ redisPort: 0, serverAddress: "0.0.0.0" }), /tokenFile/);
+  });
+
+  it("answers a pipeline in order, also after the client has finished sending", async () => {
+    const client = (await start()).connect();
+
+    client.socket.end("SET n 5\r\nPING\r\nINCR n\r\nGET other\r\nGET n\r\nGET incomple");
+
+    expect(await client.readAll()).to.deep.equal(["+OK", "+PONG", ":6", "$-1", "6"]);
+  });
+
+  it("shows its writes to watches", async () => {
+    const { node, connect } = await start();
+    const { watchCursor } = await node.list(GENEROUS_TIMEOUT);
+    const changes = node.watch({ prefix: "redis/0/", after: watchCursor });
+
+    await connect().call("SET", "a", "1");
+    await connect().call("INCR", "b");
+
+    expect((await changes.next()).value).to.include({ key: "redis/0/a" });
+    expect((await changes.next()).value).to.include({ key: "redis/0/b" });
+  });
+
+  const endings = {
+    QUIT: { input: "QUIT\r\n", replies: ["+OK"] },
+    "a protocol error": {
+      input: "*x\r\n",
+      replies: ["-ERR Protocol error: invalid multibulk length"],
+    },
+    "an HTTP request": { input: "PUT / HTTP/1.1\r\n\r\n", replies: [] },
+  };
+  for (const [name, { input, replies }] of Object.entries(endings)) {
+    it(`answers the commands before ${name}, and runs none after it`, async () => {
+      const { connect } = await start();
+      const client = connect();
+
+      await client.write(`INCR a\r\n${input}INCR a\r\n`);
+
+      expect(await client.readAll()).to.deep.equal([":1", ...replies]);
+      expect(await connect().call("GET", "a")).to.equal("1");
+    });
+  }
+
+  it("answers every command that it has applied when it shuts down @slow", async () => {
+    const { node, connect } = await start({ replicas: "all" });
+    const peer = await start({ seeds: [node.gossipAddress] });
+    await peer.node.ready(GENEROUS_TIMEOUT);
+    const [busy, idle] = [peer.connect(), peer.connect()];
+    await idle.call("PING");
+    await busy.call("SET", "n", "0");
+
+    busy.socket.write(encode("INCR", "n").repeat(50_000));
+    await busy.read();
+    const [replies] = await Promise.all([busy.readAll(), peer.node.close()]);
+
+    expect(replies.length).to.be.below(49_999);
+    expect(await idle.readAll()).to.deep.equal([]);
+    await eventually(async () => {
+      expect(await connect().call("GET", "n")).to.equal(String(1 + replies.length));
+    });
+  });
+
+  it("counts commands and connections", async () => {
+    const { connect, metric } = await start();
+    const client = connect();
+    const count = "dnd_redis_command_duration_seconds_count";
+
+    await client.call("SET", "a", "text");
+    await client.call("INCR", "a");
+
+    expect(await metric(`${count}{command="set",status="ok"}`)).to.equal(1);
+    expect(await metric(`${count}{command="incr",status="error"}`)).to.equal(1);
+    expect(await metric("dnd_redis_connections")).to.equal(1);
+    client.socket.destroy();
+    await eventually(async () => expect(await metric("dnd_redis_connections")).to.equal(0));
+  });
+
+  it("counts and logs unsupported commands, within limits", async () => {
+    const warnings: unknown[] = [];
+    const ignore = () => undefined;
+    const warn: Logger["warn"] = (_, message) => warnings.push(message);
+    const logger = { trace: ignore, debug: ignore, info: ignore, warn, error: warn };
+    const { node, connect, metric } = await start({ logger });
+    const client = connect();
+
+    for (const name of ["EVAL", "EVAL", "forged\nline"]) {
+      expect(await client.call(name)).to.match(/^-ERR/);
+    }
+    for (let index = 0; index < 200; index++) {
+      await client.call(index.toString(2).replaceAll("0", "a").replaceAll("1", "b"));
+    }
+
+    expect(await metric('dnd_redis_unsupported_commands_total{command="eval"}')).to.equal(2);
+    expect((await node.metrics()).match(/^dnd_redis_unsupported/gm)).to.have.length.below(70);
+    expect(warnings.filter((line) => String(line).includes("not supported"))).to.have.length(3);
+    expect(warnings.join())
+      .to.include("EVAL is not supported")
+      .and.not.to.match(/forged/i);
+  });
+});
