@@ -15,7 +15,8 @@ RUN ln -s /dnd/packages/server/bin/dnd.js /usr/local/bin/dnd && install -d -o 10
 # requires encryption keys and API tokens, or DND_INSECURE=1 on a trusted network.
 ENV DND_ADDRESS=0.0.0.0 DND_DATA_DIR=/data
 VOLUME /data
-EXPOSE 5000/tcp 5000/udp 6000 6080
+# Redis clients are served only with DND_REDIS_PORT=6379.
+EXPOSE 5000/tcp 5000/udp 6000 6080 6379
 USER 1000
 # This checks the node's readiness. The failure of other nodes does not make the container unhealthy.
 HEALTHCHECK --interval=10s --start-period=1m CMD ["dnd", "status", "--ready"]

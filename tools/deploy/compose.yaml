@@ -3,6 +3,7 @@
 #     docker compose -f tools/deploy/compose.yaml up --build
 #     curl -X POST localhost:6001/kv/user1 -d '{"name": "Jack"}'
 #     curl localhost:6002/kv/user1
+#     redis-cli -p 6381 incr visits
 
 name: dnd
 
@@ -17,6 +18,7 @@ x-node: &node
   stop_grace_period: 20s
   environment:
     DND_SEEDS: node1:5000,node2:5000,node3:5000
+    DND_REDIS_PORT: "6379"
     # Runs without encryption or authentication. Only these containers share the network, and the
     # ports below are published on the loopback interface only.
     DND_INSECURE: "1"
@@ -25,17 +27,17 @@ services:
   node1:
     <<: *node
     hostname: node1
-    ports: ["127.0.0.1:6001:6000", "127.0.0.1:6081:6080"]
+    ports: ["127.0.0.1:6001:6000", "127.0.0.1:6081:6080", "127.0.0.1:6381:6379"]
     volumes: ["node1:/data"]
   node2:
     <<: *node
     hostname: node2
-    ports: ["127.0.0.1:6002:6000", "127.0.0.1:6082:6080"]
+    ports: ["127.0.0.1:6002:6000", "127.0.0.1:6082:6080", "127.0.0.1:6382:6379"]
     volumes: ["node2:/data"]
   node3:
     <<: *node
     hostname: node3
-    ports: ["127.0.0.1:6003:6000", "127.0.0.1:6083:6080"]
+    ports: ["127.0.0.1:6003:6000", "127.0.0.1:6083:6080", "127.0.0.1:6383:6379"]
     volumes: ["node3:/data"]
 
 volumes:

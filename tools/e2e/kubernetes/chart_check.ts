@@ -2,7 +2,9 @@
 // are the steps of one scenario. Run them with `npx nx run e2e:chart-check`.
 import { spawnSync } from "node:child_process";
 import { readdir, rm, writeFile } from "node:fs/promises";
+import { connect } from "node:net";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { type Client, createClient } from "@dnd/client";
 import { eventually, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "@dnd/harness";
@@ -138,7 +140,7 @@ describe("The Helm chart on a control plane", function () {
 
   it("spreads the pods across zones, and labels each with its zone", async () => {
     const values = "replicaCount=4,zones.enabled=true,backup.enabled=true,backup.keep=2";
-    await kubernetes.run(`helm install db ${CHART} --set ${values}`);
+    await kubernetes.run(`helm install db ${CHART} --set ${values},redis.enabled=true`);
 
     const pods = await waitForPods("app.kubernetes.io/instance=db", 4);
 
@@ -212,6 +214,14 @@ describe("The Helm chart on a control plane", function () {
       expect((await fetch(`${url}${probe?.httpGet.path}`)).status).to.equal(200);
     }
     await client.put("user/1", "Jack", { w: "all", ...GENEROUS_TIMEOUT });
+  });
+
+  it("serves Redis clients, whose password is a token", async () => {
+    const socket = connect(6379, runner.addressOf("db-dnd-0"));
+
+    socket.end(`AUTH ${secret["write-token"]}\r\nINCR visits\r\n`);
+
+    expect(await text(socket)).to.equal("+OK\r\n:1\r\n");
   });
 
   it("keeps the latest backups, and restores the chosen one", async () => {

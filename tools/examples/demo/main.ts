@@ -36,7 +36,7 @@ const cluster = new Cluster({
 const nodes = ZONES.map((zone, index) => {
   const name = `shop-${index + 1}`;
   const logFile = join(cluster.directory, `${name}.log`);
-  return cluster.define(name, { flags: [`--zone=${zone}`], logFile });
+  return cluster.define(name, { flags: [`--zone=${zone}`], logFile, redis: true });
 });
 
 // The cluster removes its data at any exit but SIGKILL. This process survives that, and a signal to
@@ -72,10 +72,11 @@ async function run(): Promise<void> {
 }
 
 function printInstructions(keyCount: number): void {
-  const [{ url }] = nodes as [NodeProcess];
+  const [{ url, redisUrl }] = nodes as [NodeProcess];
   const victim = nodes.at(-1) as NodeProcess;
   const rows = nodes.map(
-    (node, index) => `  ${node.name}  ${ZONES[index]}  ${node.url}  PID ${node.pid}`,
+    (node, index) =>
+      `  ${node.name}  ${ZONES[index]}  ${node.url}  ${node.redisUrl}  PID ${node.pid}`,
   );
 
   console.log(`
@@ -85,6 +86,7 @@ Its data and logs are in ${cluster.directory}
 Open the dashboard, and try this in another terminal:
 
 1. Read a key:          curl ${url}/kv/product/1
+   Or count with Redis: redis-cli -u ${redisUrl} incr visits
 2. Crash ${victim.name}:        kill -9 ${victim.pid}
    Within seconds, the cluster is degraded, but every key stays readable.
    After ${flags["replace-after"]} more (--replace-after, normally 10m), the other nodes

@@ -1,9 +1,11 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
+import { text } from "node:stream/consumers";
 import { createClient } from "@dnd/client";
 import { eventually, TEST_TIMEOUT_MS, waitUntil } from "@dnd/harness";
 import { expect } from "chai";
@@ -37,6 +39,8 @@ describe("The demo", function () {
   it("heals as its instructions say, and leaves nothing behind after SIGKILL", async () => {
     await waitUntil("the instructions are printed", () => output.includes("Documentation"));
     const client = createClient({ urls: [printed(/Dashboard: +(\S+)/)] });
+    const { hostname, port } = new URL(printed(/redis-cli -u (\S+)/));
+    expect(await text(connect(Number(port), hostname).end("INCR visits\r\n"))).to.equal(":1\r\n");
 
     process.kill(Number(printed(/kill -9 (\d+)/)), "SIGKILL");
     await eventually(async () => {

@@ -24,6 +24,12 @@ replaceAfter: 20m
 
 logLevel: info
 
+# Serves Redis clients on port 6379 of the Service. Their password is a token from the Secret.
+redis:
+  enabled: false
+  # The consistency level of their commands: `quorum` or `one`.
+  consistency: quorum
+
 # Further options of the node, such as { name: DND_MAX_VALUE_BYTES, value: "4194304" }.
 extraEnv: []
 

@@ -14,6 +14,9 @@ spec:
   ports:
     - { name: http, port: 6000, targetPort: http }
     - { name: web, port: 6080, targetPort: web }
+    {{- if .Values.redis.enabled }}
+    - { name: redis, port: 6379, targetPort: redis }
+    {{- end }}
 ---
 # The seed address of the nodes, and the targets for Prometheus.
 apiVersion: v1

@@ -72,6 +72,10 @@ spec:
             - { name: DND_DATA_DIR, value: /data }
             - { name: DND_KEY_FILE, value: /secrets/keys }
             - { name: DND_TOKEN_FILE, value: /secrets/tokens }
+            {{- if .Values.redis.enabled }}
+            - { name: DND_REDIS_PORT, value: "6379" }
+            - { name: DND_REDIS_CONSISTENCY, value: {{ .Values.redis.consistency }} }
+            {{- end }}
             # For commands such as `kubectl exec <pod> -- dnd status`.
             - name: DND_TOKEN
               valueFrom:
@@ -87,6 +91,9 @@ spec:
             - { name: gossip, containerPort: 5000, protocol: UDP }
             - { name: http, containerPort: 6000, protocol: TCP }
             - { name: web, containerPort: 6080, protocol: TCP }
+            {{- if .Values.redis.enabled }}
+            - { name: redis, containerPort: 6379, protocol: TCP }
+            {{- end }}
           # Allows half an hour, because a restart cannot speed up the recovery of a large store.
           startupProbe:
             httpGet: { path: /health, port: http }
