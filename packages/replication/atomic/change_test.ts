@@ -169,6 +169,19 @@ for (const w of ["one", "quorum"] satisfies ConsistencyLevel[]) {
       expect(outcomes).to.deep.equal(["unknown", "not-applied"]);
     });
 
+    it("does not report a key as absent without an in-sync replica", async () => {
+      await modify(second, store({ value }));
+      await cluster.addBalanced(1);
+      const outsider = cluster.nodes.find(
+        ({ id, replicator }) => !replicator.preferenceList(partitionOf(KEY)).includes(id),
+      );
+      assert(outsider);
+      for (const node of cluster.nodes.filter((other) => other !== outsider)) {
+        await cluster.stop(node);
+      }
+      expect(await failureOf(modify(outsider, inspect))).to.include({ outcome: "not-applied" });
+    });
+
     it(`${w === "one" ? "works" : "fails without effect"} with one node of three`, async () => {
       await modify(third, increment);
       await stored();

@@ -6,9 +6,9 @@
 import { DndError } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { type Entry, ModifyStatus } from "@dnd/protocol";
-import { stateForUpdate, withoutBallot } from "@dnd/store/replica";
+import { isLive, stateForUpdate, withoutBallot } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
-import { read } from "../coordinator/read.ts";
+import { newestRecord, queryOne } from "../coordinator/read.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { type ChangeRequest, liveValueOf, runChange, toModification } from "./change.ts";
 import { type Command, isApplied, markProposed } from "./evaluate.ts";
@@ -72,13 +72,22 @@ export async function compareAndSet(
   throw new DndError("timeout", describeFailure({ key }, "timed out competing with other updates"));
 }
 
-/** @throws {DndError} `not-ready` if nothing is found, and no in-sync replica can confirm that */
+/** @throws {DndError} `not-ready` if no value is found, and no in-sync replica can confirm that */
 async function findNewest(
   context: NodeContext,
   key: string,
   signal: AbortSignal,
 ): Promise<Entry | undefined> {
-  return (await findNewestKnown(context, key, signal)) ?? read(context, key, { signal });
+  const known = await findNewestKnown(context, key, signal);
+  if (isLive(known, context.map.clock.now())) {
+    return known;
+  }
+
+  const { record, isInSync } = await queryOne(context, key, "entry", { signal });
+  if (!isInSync) {
+    throw toError({ key }, { status: ModifyStatus.notReplica });
+  }
+  return newestRecord([{ record: known }, { record }]);
 }
 
 /** Runs the changes one after the other, and returns the conditional write of their sum, if any. */

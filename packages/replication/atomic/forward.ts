@@ -16,7 +16,7 @@ import { replicateAsync } from "../coordinator/replicate.ts";
 import { displayName } from "../peer.ts";
 import type { PlacementMember } from "../placement/consistent_hashing.ts";
 import { isNotDelivered, isOverload } from "../rpc/transport.ts";
-import type { Operation, OperationResult, Request } from "./operations.ts";
+import type { Operation, OperationResult } from "./operations.ts";
 import { applyOnPrimary } from "./primary.ts";
 
 /** Writes made this soon after a request was sent count as concurrent with it. */
@@ -127,7 +127,7 @@ export function describeFailure({ key }: Operation, reason: string): string {
 }
 
 /** Returns the error for a request that was not applied, at any level. */
-export function toError(request: Request, { status }: OperationResult): DndError {
+export function toError(request: Operation, { status }: OperationResult): DndError {
   const describe = (reason: string) => describeFailure(request, reason);
 
   switch (status) {
