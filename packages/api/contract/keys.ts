@@ -37,6 +37,20 @@ export function describeKeys(subject: () => KeyValue): void {
       }
     });
 
+    it("pages through the longest keys with the longest prefix", async () => {
+      const dnd = subject();
+      const prefix = "é".repeat(MAX_KEY_BYTES / 2 - 1);
+      const keys = [`${prefix}a/`, `${prefix}b/`];
+      await Promise.all(keys.map((key) => dnd.put(key, 1)));
+
+      const first = await dnd.list({ prefix, limit: 1 });
+      const second = await dnd.list({ prefix, limit: 1, cursor: first.cursor });
+      assert.deepEqual(
+        [...first.items, ...second.items].map(({ key }) => key),
+        keys,
+      );
+    });
+
     for (const { description, key, code } of [
       { description: "an empty key", key: "", code: "invalid-key" },
       { description: "a key over 2,048 bytes", key: "é".repeat(1025), code: "key-too-large" },

@@ -26,7 +26,7 @@ const MAX_RETURNED_BYTES = 4 * 1024 * 1024;
 /** A page without values is limited too, because the replicas still read the values from disk. */
 const MAX_SCANNED_BYTES = 64 * 1024 * 1024;
 
-const ITEM_WORKING_BYTES = 4 * 1024;
+const ITEM_WORKING_BYTES = 4 * MAX_KEY_BYTES;
 
 /** Values are held as the pages of the replicas, and as the response. */
 const VALUE_COPIES = 3;

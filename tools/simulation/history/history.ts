@@ -1,6 +1,6 @@
 import { DndError } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
-import type { Replicator } from "@dnd/replication";
+import type { Change, Replicator } from "@dnd/replication";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertFitForClients } from "../cluster/registers.ts";
 import { invariant } from "../invariant_violation.ts";
@@ -43,6 +43,8 @@ export class History {
       call.outcome = outcomeOfError(result.reason) ?? call.outcome;
     } else if (result.value === undefined) {
       call.outcome = { status: "ok" };
+    } else if (typeof result.value === "number") {
+      call.outcome = { status: "ok", value: result.value };
     } else {
       const { value, version } = assertFitForClients(result.value);
       call.outcome = { status: "ok", value: value && Number(Buffer.from(value)), version };
@@ -68,7 +70,7 @@ export class History {
     replicator: Replicator,
     operation: Operation,
     signal: AbortSignal | undefined,
-  ): Promise<Entry | undefined> {
+  ): Promise<Entry | number | undefined> {
     const { key } = this;
     const options = { w: "quorum", signal } as const;
 
@@ -79,6 +81,8 @@ export class History {
         return (await replicator.touch(key, options)).entry;
       case "increment":
         return (await replicator.increment({ key, by: operation.by }, options)).entry;
+      case "modify":
+        return replicator.modify(key, changeFor(operation), options);
       case "write": {
         const { ifMatch, ifNoneMatch } = operation;
         const value = operation.value === undefined ? undefined : Buffer.from(`${operation.value}`);
@@ -86,6 +90,16 @@ export class History {
       }
     }
   }
+}
+
+function changeFor({ effect }: Operation & { kind: "modify" }): Change<number | undefined> {
+  return (current) => {
+    const result = current && Number(Buffer.from(current.value));
+    if (typeof effect === "string") {
+      return { next: effect === "delete" ? null : undefined, result };
+    }
+    return { next: { value: Buffer.from(`${(result ?? 0) + effect.add}`) }, result };
+  };
 }
 
 /** Returns undefined if the error leaves the outcome open. */

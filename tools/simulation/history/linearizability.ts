@@ -10,7 +10,9 @@ export type Operation =
   | { kind: "read" }
   | { kind: "write"; value?: number; ifMatch?: string; ifNoneMatch?: "*" }
   | { kind: "increment"; by: number }
-  | { kind: "touch" };
+  | { kind: "touch" }
+  /** A change function. It returns the value that it has found, and no version. */
+  | { kind: "modify"; effect: "none" | "delete" | { add: number } };
 
 export type Outcome =
   /** The state that was read or written. A read of an absent key has neither field. */
@@ -32,7 +34,7 @@ interface State {
   value: number | undefined;
   /** The latest version that a client was told. */
   version: string;
-  /** Whether a call with an unknown outcome has replaced that version since. */
+  /** Whether a call that returned no version has replaced that version since. */
   isVersionHidden: boolean;
 }
 
@@ -73,6 +75,12 @@ function step(state: State, { operation, outcome }: Call): State | undefined {
   }
 
   const value = valueAfter(state, operation);
+  if (operation.kind === "modify") {
+    const isPossible =
+      outcome.status === "unknown" || (outcome.status === "ok" && outcome.value === state.value);
+    const next = operation.effect === "none" ? state : { ...state, value, isVersionHidden: true };
+    return isPossible ? next : undefined;
+  }
   if (outcome.status === "unknown") {
     return { value, version: state.version, isVersionHidden: true };
   }
@@ -102,6 +110,9 @@ function isRefused({ value, version, isVersionHidden }: State, operation: Operat
 function valueAfter({ value }: State, operation: Operation): number | undefined {
   if (operation.kind === "increment") {
     return (value ?? 0) + operation.by;
+  }
+  if (operation.kind === "modify" && operation.effect !== "none") {
+    return operation.effect === "delete" ? undefined : (value ?? 0) + operation.effect.add;
   }
   return operation.kind === "write" ? operation.value : value;
 }

@@ -46,6 +46,15 @@ describe("isLinearizable", () => {
     expect(sequential([INCREMENT, UNKNOWN], [READ, ok(2, "a")])).to.equal(false);
   });
 
+  it("requires a change function to see the latest value", () => {
+    const take: Operation = { kind: "modify", effect: "delete" };
+    const found: Outcome = { status: "ok", value: 1 };
+
+    expect(sequential([INCREMENT, ok(1, "a")], [take, found], [take, ABSENT])).to.equal(true);
+    expect(sequential([INCREMENT, ok(1, "a")], [take, found], [take, found])).to.equal(false);
+    expect(sequential([INCREMENT, ok(1, "a")], [take, ABSENT])).to.equal(false);
+  });
+
   it("takes `not-applied` literally", () => {
     expect(sequential([INCREMENT, { status: "not-applied" }], [READ, ok(1, "a")])).to.equal(false);
   });

@@ -50,5 +50,8 @@ function randomOperation({ lastVersion }: History): Operation {
     { kind: "write", value, ifMatch },
     { kind: "write", ifMatch },
     { kind: "touch" },
+    { kind: "modify", effect: { add: value } },
+    { kind: "modify", effect: "delete" },
+    { kind: "modify", effect: "none" },
   ]);
 }

@@ -218,6 +218,24 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "false",
     caughtBy: "late-create-after-seen-delete",
   },
+  "change: the result is stored although the key has been written since": {
+    file: "replication/atomic/compare_and_set.ts",
+    original: "{ ifMatch: withoutBallot(state.version) }",
+    replacement: "{}",
+    caughtBy: "competing-changes",
+  },
+  "change: the primary lets the fastest coordinator win every time": {
+    file: "replication/atomic/reservations.ts",
+    original: "waitedMs < reservation.waitedMs",
+    replacement: "false",
+    caughtBy: "competing-changes",
+  },
+  "change: an abandoned change is sent again": {
+    file: "replication/atomic/forward.ts",
+    original: "isObsolete?.() === true",
+    replacement: "false",
+    caughtBy: "abandoned-change",
+  },
 
   ...CONSENSUS_MUTANTS,
 

@@ -1,11 +1,11 @@
 // The clients of a random run. Each family of keys tests a different guarantee:
 //
 //     plain/*      written and deleted at the level `one`: acknowledged writes are not lost
-//     permanent/*  like plain keys, but never deleted: no read reports them as absent
+//     permanent/*  like plain keys, but never deleted: no read or scan reports them as absent
 //     race/*       quorum operations of every kind, in competition: they are linearizable
 //     session/*    touched and saved concurrently: a read-modify-write never undoes a later write
 //     expiring/*   counters whose TTL outlasts the run: no clock makes them start over
-import type { Replicator } from "@dnd/replication";
+import type { Replicator, ScanRequest } from "@dnd/replication";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertFitForClients } from "../cluster/registers.ts";
@@ -96,8 +96,8 @@ export class Workload {
 
     if (chance(1 / 6)) {
       await this.#raceQuorumOperations(node);
-    } else if (chance(1 / 100)) {
-      await this.#list(node);
+    } else if (chance(1 / 50)) {
+      await (chance(1 / 2) ? this.#list(node) : this.#scan());
     } else if (chance(1 / 8)) {
       await this.#raceSession();
     } else if (this.#hasCreatedPermanentKeys && chance(1 / 8)) {
@@ -133,6 +133,25 @@ export class Workload {
   async #list({ replicator }: SimulatedNode): Promise<void> {
     const request = { prefix: "", after: "", limit: 1_000, includeValues: false };
     (await replicator.list(request)).entries.forEach(assertFitForClients);
+  }
+
+  /** Requests each page from another node. */
+  async #scan(): Promise<void> {
+    const expected = this.#hasCreatedPermanentKeys ? PERMANENT_KEYS : [];
+    const options = { r: pick(["one", "quorum"] as const) };
+    const keys: string[] = [];
+
+    let position: number | undefined = 0;
+    while (position !== undefined) {
+      const request: ScanRequest = { prefix: "p", position, count: 10 };
+      const page = await this.#randomCoordinator().scan(request, options);
+      keys.push(...page.keys);
+      position = page.next;
+    }
+
+    const isComplete = expected.every((key) => keys.includes(key));
+    const description = `A scan at ${options.r} returned ${keys.join(", ")}`;
+    invariant(isComplete && new Set(keys).size === keys.length, description);
   }
 
   async #increment({ replicator }: SimulatedNode): Promise<void> {

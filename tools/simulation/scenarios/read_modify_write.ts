@@ -1,10 +1,16 @@
-// Conditional writes, touches and increments at the level `one`, which a primary replica applies.
+// Read-modify-writes at the level `one`, which a primary replica applies.
+import type { Change } from "@dnd/replication";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { invariant } from "../invariant_violation.ts";
-import { HOUR_MS, SECOND_MS, sleep } from "../virtual_time.ts";
+import { abortAfter, HOUR_MS, SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertStored } from "./assertions.ts";
 import { KEY, keyWithPrimary, put, rankNodes, rebalanceTo, textEntry } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
+
+const increment: Change<number> = (current) => {
+  const count = Number(Buffer.from(current?.value ?? "0")) + 1;
+  return { next: { value: Buffer.from(String(count)) }, result: count };
+};
 
 export const READ_MODIFY_WRITE_SCENARIOS: readonly Scenario[] = [
   {
@@ -86,6 +92,59 @@ export const READ_MODIFY_WRITE_SCENARIOS: readonly Scenario[] = [
 
       // Each result contains the value, so the results do not fit into one response.
       await Promise.all(Array.from({ length: 12 }, () => coordinator.replicator.touch(key)));
+    },
+  },
+  {
+    id: "competing-changes",
+    title: "applies each change function of competing nodes once, and lets a distant node win too",
+    size: 3,
+    async run(cluster) {
+      const [primary, near, distant] = rankNodes(cluster, KEY);
+      cluster.network.maxLatencyMs = 2;
+      const counts: number[] = [];
+      let isFinished = false;
+      const busyClients = [primary, near].map(async ({ replicator }) => {
+        while (!isFinished) {
+          counts.push(await replicator.modify(KEY, increment));
+        }
+      });
+
+      // Each attempt of the distant node takes as long as several of the others.
+      const delay = () =>
+        cluster.network.hold(({ name, from }) => name === "Modify" && from === distant.id);
+      let release = delay();
+      const timer = setInterval(() => {
+        release();
+        release = delay();
+      }, 100);
+      try {
+        counts.push(await distant.replicator.modify(KEY, increment));
+      } finally {
+        isFinished = true;
+        clearInterval(timer);
+        await Promise.all(busyClients);
+      }
+
+      const isExact = counts.sort((a, b) => a - b).every((count, index) => count === index + 1);
+      invariant(isExact, `The increments returned ${counts.join(", ")}`);
+    },
+  },
+  {
+    id: "abandoned-change",
+    title: "keeps a delete when an abandoned change function has shared its batch with another",
+    size: 3,
+    async run(cluster) {
+      const [, coordinator] = rankNodes(cluster, KEY);
+      const { replicator } = coordinator;
+      const release = cluster.network.hold(({ name }) => name === "Modify");
+      const abandoned = replicator.modify(KEY, increment, { signal: abortAfter(SECOND_MS) });
+      const patient = replicator.modify(KEY, () => ({ result: undefined }));
+
+      await Promise.allSettled([abandoned]);
+      await replicator.write({ key: KEY }, { w: "all" });
+      release();
+      await patient;
+      await assertDeletedAfterHealing(cluster);
     },
   },
 ];
