@@ -35,6 +35,16 @@
  * const entry = await b.replicator.read("greeting", { r: "quorum" });
  * console.log(Buffer.from(entry!.value!).toString()); // hello
  *
+ * const length = await b.replicator.modify(
+ *   "greeting",
+ *   (current) => ({ next: { value: Buffer.from("bye") }, result: current?.value.length }),
+ *   { w: "quorum" },
+ * );
+ * console.log(length); // 5
+ *
+ * const page = await a.replicator.scan({ prefix: "g", position: 0, count: 10 }, { r: "quorum" });
+ * console.log(page.keys.join()); // greeting
+ *
  * for (const { map, replicator } of [a, b]) {
  *   await replicator.close();
  *   await map.close();
