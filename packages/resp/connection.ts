@@ -154,7 +154,7 @@ export class Connection {
 
     // Giving up the request that is arriving keeps the connection, if that frees enough.
     const bytesBefore = this.#parser.heldBytes - chunk.length;
-    if (this.#parser.skipRequest(OUT_OF_MEMORY)) {
+    if (this.#parser.skipLargeRequest(OUT_OF_MEMORY)) {
       this.#startCommands();
     }
     if (this.#parser.heldBytes < bytesBefore) {

@@ -23,6 +23,7 @@ const MAX_UNAUTHENTICATED_BYTES = 16 * 1024;
 /** The approximate memory use of an argument, apart from its content. */
 const ARGUMENT_OVERHEAD_BYTES = 128;
 
+const LARGE_REQUEST_BYTES = 1024;
 const GROWTH_FACTOR = 1.5;
 const EMPTY: Buffer = Buffer.alloc(0);
 
@@ -113,18 +114,21 @@ export class RequestParser {
   }
 
   /**
-   * Refuses the incomplete request. Its memory is freed by the next call of `next`, at the latest.
+   * Refuses the incomplete request if it is large. The next call of `next` frees its memory. A small
+   * one could be MULTI or EXEC, without which the following requests would change their meaning.
    *
    * @returns whether there is such a request
    */
-  skipRequest(error: string): boolean {
-    if (this.#partial === undefined) {
+  skipLargeRequest(error: string): boolean {
+    const partial = this.#partial;
+    if (
+      partial === undefined ||
+      partial.bytes + (partial.missingBytes ?? 0) < LARGE_REQUEST_BYTES
+    ) {
       return false;
     }
 
-    this.#partial.error ??= error;
-    this.#partial.request = [];
-    this.#partial.bytes = 0;
+    skip(partial, error);
     return true;
   }
 
@@ -229,9 +233,9 @@ export class RequestParser {
 
     const { maxArgumentBytes, maxRequestBytes } = this.#limits;
     if (length > maxArgumentBytes) {
-      this.skipRequest(`ERR string exceeds maximum allowed size (${maxArgumentBytes} bytes)`);
+      skip(partial, `ERR string exceeds maximum allowed size (${maxArgumentBytes} bytes)`);
     } else if (partial.bytes + length + ARGUMENT_OVERHEAD_BYTES > maxRequestBytes) {
-      this.skipRequest(`ERR request exceeds maximum allowed size (${maxRequestBytes} bytes)`);
+      skip(partial, `ERR request exceeds maximum allowed size (${maxRequestBytes} bytes)`);
     }
     partial.missingBytes = length + 2;
     return undefined;
@@ -309,6 +313,12 @@ export class RequestParser {
     this.#end = capacity === 0 ? 0 : previous.copy(this.#buffer, 0, this.#start, this.#end);
     this.#start = 0;
   }
+}
+
+function skip(partial: PartialRequest, error: string): void {
+  partial.error ??= error;
+  partial.request = [];
+  partial.bytes = 0;
 }
 
 function malformed(reason: string): Parsed {

@@ -2,12 +2,13 @@ import type { RequestListener } from "node:http";
 import { DndError } from "@dnd/api";
 import type Koa from "koa";
 import type { Credentials } from "../access/credentials.ts";
+import { rejectConnection } from "../limits/client_port.ts";
 import type { NodeSettings } from "../options.ts";
 import type { ApiContext } from "./api_context.ts";
 import { createApp, createMountableApi } from "./app.ts";
 import { AccessControl } from "./middleware/auth.ts";
 import { rawProblemResponse } from "./problem.ts";
-import { HttpServer, rejectConnection } from "./server.ts";
+import { HttpServer } from "./server.ts";
 
 /** Middleware for Koa's `app.use()`, declared here so that users do not need `@types/koa`. */
 export type KoaMiddleware = (ctx: object, next: () => Promise<unknown>) => Promise<unknown>;

@@ -10,6 +10,7 @@ import {
   CLIENT_DRAIN_TIMEOUT_MS,
   DRAIN_TIMEOUT_MS,
   listen,
+  rejectConnection,
   TOO_MANY_CONNECTIONS,
 } from "../limits/client_port.ts";
 import { STALL_TIMEOUT_MS } from "./limits/connections.ts";
@@ -18,9 +19,6 @@ import { rawProblemResponse } from "./problem.ts";
 const KEEP_ALIVE_TIMEOUT_MS = 75_000;
 const HEADERS_TIMEOUT_MS = 10_000;
 const MAX_HEADER_BYTES = 16 * 1024;
-
-/** Closing a socket with unread data resets it, so the client first gets time to read its error. */
-const LINGER_MS = 1_000;
 
 const SHUTTING_DOWN = new DndError("not-ready", "The node is shutting down. Use another node");
 
@@ -235,12 +233,6 @@ export class HttpServer {
     const isItsOwnError = !pending.req.complete && pending.socket !== null && !pending.headersSent;
     return socket.writable && isItsOwnError;
   }
-}
-
-/** Sends a serialized response and closes the connection, even if the client does not. */
-export function rejectConnection(socket: Duplex, response: string): void {
-  socket.end(response);
-  setTimeout(() => socket.destroy(), LINGER_MS).unref();
 }
 
 function createServer(tls: SecureContextOptions | undefined): http.Server | https.Server {

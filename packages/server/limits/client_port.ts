@@ -1,5 +1,6 @@
 // What all ports for clients have in common, whichever protocol they serve.
 import type { AddressInfo, Server } from "node:net";
+import type { Duplex } from "node:stream";
 import { DndError, type DndErrorCode } from "@dnd/api";
 import { formatHostPort } from "@dnd/gossip";
 import { DEFAULT_TIMEOUT_MS } from "../services/deadline.ts";
@@ -16,6 +17,9 @@ export const CLIENT_DRAIN_TIMEOUT_MS = 3_000;
 
 /** How long it waits for the node. A request ends by its own timeout, with a precise outcome. */
 export const DRAIN_TIMEOUT_MS = DEFAULT_TIMEOUT_MS + 500;
+
+/** Closing a socket with unread data resets it, so the client first gets time to read its error. */
+const LINGER_MS = 1_000;
 
 /** How many connections the kernel queues. Node's default of 511 overflows in ordinary bursts. */
 const ACCEPT_BACKLOG = 4_096;
@@ -41,4 +45,10 @@ export async function listen(
 
   const bound = server.address() as AddressInfo;
   return formatHostPort(bound.address, bound.port);
+}
+
+/** Sends a serialized response and closes the connection, even if the client does not. */
+export function rejectConnection(socket: Duplex, response: string): void {
+  socket.end(response);
+  setTimeout(() => socket.destroy(), LINGER_MS).unref();
 }

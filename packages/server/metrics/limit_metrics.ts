@@ -1,4 +1,4 @@
-// The effects of the resource limits of the HTTP API.
+// The effects of the resource limits. The gauges also cover the Redis port, which shares them.
 import type { Counter, Registry } from "prom-client";
 import { registerGauge, registerLabelledCounter } from "./instruments.ts";
 
@@ -28,7 +28,7 @@ export class LimitMetrics {
 
     registerGauge(registry, {
       name: "dnd_http_buffered_bytes",
-      help: "Bytes of the memory budget that requests and responses are using, including Redis's",
+      help: "Bytes of the memory budget in use for HTTP and Redis clients",
       read: () => this.#usage?.bufferedBytes(),
     });
     registerGauge(registry, {

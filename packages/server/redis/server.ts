@@ -11,12 +11,15 @@ import {
   CLIENT_DRAIN_TIMEOUT_MS,
   DRAIN_TIMEOUT_MS,
   listen,
+  rejectConnection,
   TOO_MANY_CONNECTIONS,
 } from "../limits/client_port.ts";
 import type { NodeSettings } from "../options.ts";
 import type { RedisContext } from "./context.ts";
 import { ConnectionHost } from "./host.ts";
 import { ReplicatedKeyspace } from "./keyspace.ts";
+
+const LOADING = "-LOADING the node is still starting\r\n";
 
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 
@@ -39,7 +42,7 @@ interface Client {
  * Serves Redis clients, if the Redis port is on.
  *
  * It starts in two steps. `open()` runs before the node starts, so that a port conflict fails
- * before any data is touched. Clients wait until `serve()` is called.
+ * before any data is touched. Clients get LOADING until `serve()` is called.
  */
 export class RedisServer {
   /** The bound `host:port`, or `undefined` if the port is off. */
@@ -50,8 +53,6 @@ export class RedisServer {
   readonly #server: net.Server;
   /** Every TCP connection, including those that are still in their TLS handshake. */
   readonly #sockets = new Set<Socket>();
-  /** The connections that have arrived before the node has started. */
-  readonly #waiting = new Set<Socket>();
   readonly #clients = new Map<Socket, Client>();
   #running: { context: RedisContext; keyspace: ReplicatedKeyspace } | undefined;
   #expiryTimer: NodeJS.Timeout | undefined;
@@ -101,10 +102,6 @@ export class RedisServer {
   /** Starts handling commands for a running node. */
   serve(context: RedisContext): void {
     this.#running = { context, keyspace: new ReplicatedKeyspace(context) };
-    for (const socket of this.#waiting) {
-      this.#startClient(socket);
-    }
-    this.#waiting.clear();
   }
 
   /**
@@ -118,7 +115,6 @@ export class RedisServer {
     }
 
     const closed = new Promise((resolve) => this.#server.close(resolve));
-    this.#waiting.forEach((socket) => socket.destroy());
     this.#clients.forEach(({ connection }) => connection.close());
 
     const destroySockets = () => this.#sockets.forEach((socket) => socket.destroy());
@@ -139,22 +135,14 @@ export class RedisServer {
   }
 
   #accept(socket: Socket): void {
-    // A socket that is half-open during its TLS handshake would outlive a client that has left.
-    socket.allowHalfOpen = true;
-
     if (!this.#server.listening) {
       socket.destroy();
-    } else if (this.#running === undefined) {
-      // A reset by the client is routine, and the socket closes after any error.
-      socket.on("error", () => undefined);
-      this.#waiting.add(socket);
-    } else {
-      this.#startClient(socket);
+      return;
     }
-  }
-
-  #startClient(socket: Socket): void {
-    if (this.#running === undefined || socket.destroyed) {
+    if (this.#running === undefined) {
+      // A command that waited instead could be applied long after its client has given up.
+      // Resets by the client are routine, and the socket closes after any error.
+      rejectConnection(socket.on("error", () => undefined).resume(), LOADING);
       return;
     }
 
@@ -166,6 +154,8 @@ export class RedisServer {
       return;
     }
 
+    // A socket that is half-open during its TLS handshake would outlive a client that has left.
+    socket.allowHalfOpen = true;
     const host = new ConnectionHost(context, keyspace, this.#credentials);
     const session = new Session(host);
     const connection = new Connection(socket, {

@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { expect } from "chai";
 import { eventually, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "../_test_utils.ts";
+import { Credentials } from "../access/credentials.ts";
+import { openSocket } from "../http/_test_utils.ts";
 import { createNode } from "../node/create_node.ts";
-import type { Logger } from "../options.ts";
-import { encode, useRedisNodes } from "./_test_utils.ts";
+import { type Logger, resolveNodeOptions } from "../options.ts";
+import { encode, RawClient, useRedisNodes } from "./_test_utils.ts";
+import { RedisServer } from "./server.ts";
 
 describe("The Redis port", function () {
   this.timeout(TEST_TIMEOUT_MS);
@@ -22,6 +25,17 @@ describe("The Redis port", function () {
     await assert.rejects(createNode({ redisPort }), { code: "EADDRINUSE" });
     await assert.rejects(createNode({ redisPort, serverPort: redisPort }), /must be different/);
     await assert.rejects(createNode({ redisPort: 0, serverAddress: "0.0.0.0" }), /tokenFile/);
+  });
+
+  it("answers LOADING until the node has started", async () => {
+    const settings = resolveNodeOptions({ redisPort: 0 });
+    const server = new RedisServer(settings, await Credentials.load(settings));
+    await server.open();
+
+    const reply = await new RawClient(openSocket(server.address ?? "off")).call("PING");
+    await server.close();
+
+    expect(reply).to.match(/^-LOADING/);
   });
 
   it("answers a pipeline in order, also after the client has finished sending", async () => {
