@@ -226,12 +226,16 @@ export class Connection {
       case "request":
         this.#execute(parsed.request, parsed.bytes);
         break;
+      case "empty":
+        // It takes a place in the window, so that a flood of them cannot block the event loop.
+        this.#reply([]);
+        break;
       case "refused":
         this.#session.failTransaction();
-        this.#replyWithError(parsed.error);
+        this.#reply(encodeError(parsed.error));
         break;
       case "malformed":
-        this.#replyWithError(parsed.error);
+        this.#reply(encodeError(parsed.error));
         this.#stop();
         break;
       case "http":
@@ -271,8 +275,8 @@ export class Connection {
     }
   }
 
-  #replyWithError(error: string): void {
-    this.#pending.push({ heldBytes: 0, reply: encodeError(error) });
+  #reply(reply: Uint8Array[]): void {
+    this.#pending.push({ heldBytes: 0, reply });
     this.#schedule();
   }
 
@@ -366,7 +370,7 @@ export class Connection {
   #stopForMemory(): void {
     if (this.#input !== "stopped") {
       this.#onDrop("memory");
-      this.#replyWithError(OUT_OF_MEMORY);
+      this.#reply(encodeError(OUT_OF_MEMORY));
       this.#stop();
     }
   }

@@ -94,7 +94,7 @@ describe("Connection", () => {
   });
 
   it("runs a pipeline concurrently, and writes its replies in order and together", async () => {
-    await fixture.send("GET a\r\nGET b\r\nPING\r\n");
+    await fixture.send("GET a\r\nGET b\r\n\r\nPING\r\n");
 
     await fixture.finishRead("b");
     expect(fixture.writes).to.deep.equal([]);

@@ -41,6 +41,8 @@ export interface RequestLimits {
 export type Parsed =
   /** `bytes` is the approximate memory use of the request. */
   | { type: "request"; request: Buffer[]; bytes: number }
+  /** A request without a command, which gets no reply. */
+  | { type: "empty" }
   /** A well-formed request that was skipped. The requests after it are intact. */
   | { type: "refused"; error: string }
   /** The rest of the input cannot be interpreted, so the parser must not be used again. */
@@ -114,8 +116,8 @@ export class RequestParser {
   }
 
   /**
-   * Refuses the incomplete request if it is large. The next call of `next` frees its memory. A small
-   * one could be MULTI or EXEC, without which the following requests would change their meaning.
+   * Refuses the incomplete request if it is large. The next call of `next` frees its memory. A
+   * small one could be MULTI or EXEC, without which later requests would change their meaning.
    *
    * @returns whether there is such a request
    */
@@ -178,7 +180,7 @@ export class RequestParser {
 
     const request = words.map((word) => Buffer.from(word, "latin1"));
     const bytes = line.length + words.length * ARGUMENT_OVERHEAD_BYTES;
-    return words.length === 0 ? undefined : { type: "request", request, bytes };
+    return words.length === 0 ? { type: "empty" } : { type: "request", request, bytes };
   }
 
   #readArrayHeader(isAuthenticated: boolean): Parsed | undefined {
@@ -198,15 +200,17 @@ export class RequestParser {
       return malformed("unauthenticated multibulk length");
     }
 
-    if (count > 0) {
-      this.#partial = {
-        request: [],
-        bytes: 0,
-        missingArguments: count,
-        missingBytes: undefined,
-        error: undefined,
-      };
+    if (count <= 0) {
+      return { type: "empty" };
     }
+
+    this.#partial = {
+      request: [],
+      bytes: 0,
+      missingArguments: count,
+      missingBytes: undefined,
+      error: undefined,
+    };
     return undefined;
   }
 

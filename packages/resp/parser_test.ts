@@ -39,7 +39,7 @@ function toResult(parsed: Parsed): Result {
   if (parsed.type === "request") {
     return parsed.request.map((argument) => argument.toString("latin1"));
   }
-  return parsed.type === "http" ? "http" : parsed.error;
+  return "error" in parsed ? parsed.error : parsed.type;
 }
 
 function encodeArray(request: string[]): string {
@@ -95,8 +95,8 @@ describe("RequestParser", () => {
     ]);
   });
 
-  it("ignores empty requests", () => {
-    expect(parse("\r\n \n*0\r\n*-1\r\nPING\r\n")).to.deep.equal([["PING"]]);
+  it("recognizes empty requests", () => {
+    expect(parse("\r\n \n*0\r\n*-1\r\n")).to.deep.equal(Array(4).fill("empty"));
   });
 
   const malformed = {
