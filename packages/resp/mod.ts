@@ -1,3 +1,47 @@
+/**
+ * The Redis protocol (RESP2 and RESP3) as a front end for a key-value store. A
+ * {@linkcode Connection} serves a socket, and its {@linkcode Session} translates the commands into
+ * operations on the {@linkcode Keyspace} that the server provides.
+ *
+ * @example
+ * ```ts
+ * import { type Keyspace, Session, type StoredValue } from "@dnd/resp";
+ *
+ * // A store in memory, which ignores expiry.
+ * const values = new Map<string, StoredValue>();
+ * const keyspace: Keyspace = {
+ *   maxKeyBytes: 2048,
+ *   maxValueBytes: 1024,
+ *   now: Date.now,
+ *   get: async (key) => values.get(key),
+ *   put: async (key, value) => void values.set(key, value),
+ *   delete: async (key) => void values.delete(key),
+ *   async scan({ prefix }) {
+ *     return { keys: [...values.keys()].filter((key) => key.startsWith(prefix)) };
+ *   },
+ *   async modify(key, change) {
+ *     const { next, result } = change(values.get(key), Date.now());
+ *     if (next === null) {
+ *       values.delete(key);
+ *     } else if (next !== undefined) {
+ *       values.set(key, next);
+ *     }
+ *     return result;
+ *   },
+ * };
+ *
+ * const session = new Session({
+ *   keyspace,
+ *   version: "1.0.0",
+ *   authenticate: () => ({ mayWrite: true }),
+ *   onCommand: () => {},
+ * });
+ * const reply = await session.execute([Buffer.from("INCR"), Buffer.from("visits")], () => true);
+ * console.log(Buffer.concat(reply).toString()); // ":1\r\n"
+ * ```
+ *
+ * @module
+ */
 export type {
   Change,
   Changed,
