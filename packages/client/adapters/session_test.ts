@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { cp, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -16,6 +16,10 @@ describe("@dnd/client/session without express-session", () => {
     directory = await mkdtemp(join(tmpdir(), "dnd-test-"));
     await cp(import.meta.dirname, directory, { recursive: true });
     await writeFile(join(directory, "package.json"), '{ "type": "module" }');
+
+    const scope = join(directory, "node_modules", "@dnd");
+    await mkdir(scope, { recursive: true });
+    await symlink(new URL("..", import.meta.resolve("@dnd/api")), join(scope, "api"), "junction");
 
     const entryPoint = pathToFileURL(join(directory, "session.js"));
     adapters = (await import(entryPoint.href)) as typeof SessionModule;

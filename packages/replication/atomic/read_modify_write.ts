@@ -2,7 +2,7 @@
 // consistency level chooses between two protocols:
 //
 //     quorum and above   consensus among a majority of the replicas   proposer.ts
-//     one                one primary replica decides alone            forward.ts, compare_and_set.ts
+//     one                one primary replica decides alone            forward.ts
 import { ModifyStatus, partitionOf } from "@dnd/protocol";
 import { checkKey, createEntry } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";

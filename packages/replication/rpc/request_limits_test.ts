@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
-import { encode, type RpcName } from "@dnd/protocol";
+import { MAX_KEY_BYTES } from "@dnd/api";
+import { encode, internalKey, type RpcName } from "@dnd/protocol";
 import { RoutingTable } from "../placement/routing_table.ts";
-import { decodeRequest } from "./request_limits.ts";
+import { decodeRequest, maxRequestBytes } from "./request_limits.ts";
+import { MAX_MESSAGE_ENTRIES } from "./transport.ts";
 
 function times<T>(count: number, item: T): T[] {
   return Array.from({ length: count }, () => item);
@@ -24,6 +26,13 @@ describe("decodeRequest", () => {
       assert.throws(() => decodeRequest(name, body), { code: "invalid-request", message });
     });
   }
+});
+
+describe("maxRequestBytes", () => {
+  it("leaves room for a full Read of the longest keys", () => {
+    const keys = times(MAX_MESSAGE_ENTRIES, internalKey("p", "k".repeat(MAX_KEY_BYTES)));
+    assert(encode("ReadRequest", { keys }).length < maxRequestBytes("Read"));
+  });
 });
 
 describe("RoutingTable.checkLimits", () => {

@@ -192,6 +192,18 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "false",
     caughtBy: "unreachable-replica",
   },
+  "scan: one replica decides at quorum": {
+    file: "replication/coordinator/scan.ts",
+    original: "isQuorum(responses, placement.routingTable.replicasOf(partition), required)",
+    replacement: "covering.length > 0",
+    caughtBy: "scan-through-stale-replica",
+  },
+  "scan: a key that any replica lists is returned": {
+    file: "replication/coordinator/scan.ts",
+    original: "listings.get(key) !== pagesOf(key).length",
+    replacement: "false",
+    caughtBy: "scan-through-stale-replica",
+  },
 
   // Read-modify-writes at the level `one`
   "a coordinator assumes that the first replica acts as the primary": {

@@ -25,6 +25,23 @@ export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    id: "scan-through-stale-replica",
+    title: "reflects in a quorum scan the write and the delete that its coordinator has missed",
+    size: 3,
+    async run(cluster, [stale, writer, third]) {
+      await put(writer, { key: "deleted", w: "all" });
+      cluster.network.shouldDrop = ({ name }) => name !== "Scan" && name !== "Read";
+      await third.map.merge([
+        await writer.map.delete("deleted"),
+        await writer.map.set("created", 1),
+      ]);
+
+      const request = { prefix: "", position: 0, count: 10 };
+      const { keys } = await stale.replicator.scan(request, { r: "quorum" });
+      invariant(keys.join() === "created", `The scan returned [${keys.join()}]`);
+    },
+  },
+  {
     id: "impossible-quorum",
     title: "refuses a quorum request at once while most replicas are known to be down",
     size: 5,
