@@ -21,7 +21,10 @@ const MAX_UNAUTHENTICATED_ARGUMENTS = 10;
 const MAX_UNAUTHENTICATED_BYTES = 16 * 1024;
 
 /** The approximate memory use of an argument, apart from its content. */
-const ARGUMENT_OVERHEAD_BYTES = 128;
+const ARGUMENT_OVERHEAD_BYTES = 200;
+
+/** Up to this size, a loop is faster than the call that copies a range. */
+const MAX_LOOP_COPY_BYTES = 64;
 
 const LARGE_REQUEST_BYTES = 1024;
 const GROWTH_FACTOR = 1.5;
@@ -257,8 +260,7 @@ export class RequestParser {
     }
 
     if (partial.error === undefined) {
-      const argument = Buffer.allocUnsafeSlow(missingBytes - 2);
-      this.#buffer.copy(argument, 0, this.#start, this.#start + argument.length);
+      const argument = copyOf(this.#buffer, this.#start, missingBytes - 2);
       partial.request.push(argument);
       partial.bytes += argument.length + ARGUMENT_OVERHEAD_BYTES;
     }
@@ -317,6 +319,20 @@ export class RequestParser {
     this.#end = capacity === 0 ? 0 : previous.copy(this.#buffer, 0, this.#start, this.#end);
     this.#start = 0;
   }
+}
+
+/** The copy is not taken from Node's pool, of which it would retain a whole slab. */
+function copyOf(source: Buffer, start: number, length: number): Buffer {
+  const copy = Buffer.allocUnsafeSlow(length);
+  if (length > MAX_LOOP_COPY_BYTES) {
+    source.copy(copy, 0, start, start + length);
+    return copy;
+  }
+
+  for (let index = 0; index < length; index++) {
+    copy[index] = source[start + index] ?? 0;
+  }
+  return copy;
 }
 
 function skip(partial: PartialRequest, error: string): void {

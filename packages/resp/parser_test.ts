@@ -78,7 +78,7 @@ describe("RequestParser", () => {
       ...["*1\r\n", "*2\r\n", "$1\r\na\r\n", "$0\r\n\r\n", "$5\r\nabcde\r\n", "$3\r\n"],
     );
     const input = fc.array(fc.oneof({ arbitrary: token, weight: 9 }, bytes), { size: "medium" });
-    const limits = { maxArgumentBytes: 4, maxRequestBytes: 258 };
+    const limits = { maxArgumentBytes: 4, maxRequestBytes: 402 };
 
     fc.assert(
       fc.property(input, chunkSizes, fc.boolean(), (tokens, sizes, isAuthenticated) => {
