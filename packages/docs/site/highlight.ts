@@ -4,13 +4,15 @@ import highlighter from "highlight.js/lib/core";
 import bash from "highlight.js/lib/languages/bash";
 import javascript from "highlight.js/lib/languages/javascript";
 import json from "highlight.js/lib/languages/json";
+import python from "highlight.js/lib/languages/python";
 import typescript from "highlight.js/lib/languages/typescript";
 import yaml from "highlight.js/lib/languages/yaml";
 import { unescapeHtml } from "./html.ts";
 
 const CODE_BLOCK_PATTERN = /<pre><code class="language-(\w+)">(.*?)<\/code><\/pre>/gs;
+const LANGUAGES = { bash, javascript, json, python, typescript, yaml };
 
-for (const [name, language] of Object.entries({ bash, javascript, json, typescript, yaml })) {
+for (const [name, language] of Object.entries(LANGUAGES)) {
   highlighter.registerLanguage(name, language);
 }
 

@@ -10,6 +10,7 @@ const PAGE_NAMES = [
   "locks.md",
   "embedding.md",
   "integrations.md",
+  "redis.md",
   "deployment.md",
   "kubernetes.md",
   "operations.md",

@@ -4,6 +4,7 @@ import { expect } from "chai";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { requirePrograms } from "../support/prerequisites.ts";
 import {
   compileExamples,
   extractExamples,
@@ -51,8 +52,11 @@ describe("documentation examples", () => {
   after(() => rmSync(directory, { recursive: true, force: true }));
 
   for (const name of PAGE_NAMES) {
-    it(`work as described in ${name}`, async () => {
+    it(`work as described in ${name}`, async function () {
       const script = scripts.get(name) as PageScript;
+      if (script.commands.includes("redis-cli")) {
+        requirePrograms(this, ["redis-cli"]);
+      }
 
       const { exitCode, stdout, stderr } = await runExamples(script);
 
