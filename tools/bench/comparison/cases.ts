@@ -1,8 +1,8 @@
 // The workloads, and the drivers that are compared on each.
-import { dndWithClient, dndWithWrk } from "./systems/dnd.ts";
+import { dndWithClient, dndWithRedisPort, dndWithWrk, standaloneDnd } from "./systems/dnd.ts";
 import { etcd } from "./systems/etcd.ts";
 import { koa } from "./systems/koa.ts";
-import { pipelinedRedis, redis } from "./systems/redis.ts";
+import { pipelinedRedis, redis, standaloneRedis } from "./systems/redis.ts";
 import { type Driver, KEY_COUNT, type Workload } from "./systems/system.ts";
 
 export interface Case {
@@ -65,6 +65,30 @@ export const CASES = [
     title: "Quorum increment, distinct keys",
     workload: { ...QUORUM, operation: "increment" },
     drivers: [dndWithWrk],
+  },
+  {
+    name: "redis-set",
+    title: "Redis SET, one node",
+    workload: { ...QUORUM, operation: "put" },
+    drivers: [standaloneDnd, standaloneRedis],
+  },
+  {
+    name: "redis-get",
+    title: "Redis GET, one node",
+    workload: { ...QUORUM, operation: "get" },
+    drivers: [standaloneDnd, standaloneRedis],
+  },
+  {
+    name: "redis-quorum-set",
+    title: "Redis SET, quorum",
+    workload: { ...QUORUM, operation: "put" },
+    drivers: [dndWithRedisPort, etcd],
+  },
+  {
+    name: "redis-quorum-get",
+    title: "Redis GET, quorum",
+    workload: { ...QUORUM, operation: "get" },
+    drivers: [dndWithRedisPort, etcd],
   },
 ] as const satisfies Case[];
 

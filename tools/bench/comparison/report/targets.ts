@@ -2,9 +2,10 @@
 import { table } from "@dnd/reference/markdown";
 import type { CaseName } from "../cases.ts";
 import type { Result } from "../measure.ts";
-import { dndWithClient, dndWithWrk } from "../systems/dnd.ts";
+import { dndWithClient, dndWithRedisPort, dndWithWrk, standaloneDnd } from "../systems/dnd.ts";
 import { etcd } from "../systems/etcd.ts";
 import { koa } from "../systems/koa.ts";
+import { standaloneRedis } from "../systems/redis.ts";
 import type { Driver } from "../systems/system.ts";
 import { formatRange, medianOf, valuesOf } from "./figures.ts";
 
@@ -27,6 +28,11 @@ function againstEtcd(title: string, [name, driver]: Series, goal: number): Targe
   return throughput(`${title}, relative to etcd`, [name, driver], [name, etcd], goal);
 }
 
+function againstRedis(title: string, name: CaseName, goal: number): Target {
+  const baseline: Series = [name, standaloneRedis];
+  return throughput(`${title}, relative to Redis`, [name, standaloneDnd], baseline, goal);
+}
+
 function againstPuts(title: string, name: CaseName, goal: number): Target {
   const baseline: Series = ["put", dndWithWrk];
   return throughput(`${title}, relative to quorum PUTs`, [name, dndWithWrk], baseline, goal);
@@ -47,6 +53,10 @@ const TARGETS: Target[] = [
   },
   againstPuts("Quorum increments of one key", "hot-increment", 1),
   againstPuts("Quorum increments of distinct keys", "increment", 0.4),
+  againstRedis("SETs on the Redis port of one node", "redis-set", 0.33),
+  againstRedis("GETs on the Redis port of one node", "redis-get", 0.5),
+  againstEtcd("Quorum SETs on the Redis port", ["redis-quorum-set", dndWithRedisPort], 1),
+  againstEtcd("Quorum GETs on the Redis port", ["redis-quorum-get", dndWithRedisPort], 1.5),
 ];
 
 /** Renders the targets for which both sides were measured. */

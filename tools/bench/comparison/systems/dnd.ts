@@ -1,10 +1,11 @@
-// Three `dnd` processes with the default options, so each has a replica of every key.
+// Up to three `dnd` processes with the default options, so each has a replica of every key.
 import { join } from "node:path";
 import { createHistogram } from "node:perf_hooks";
 import process from "node:process";
 import { pathToFileURL } from "node:url";
 import type * as ClientModule from "@dnd/client";
 import { localHost, startCluster } from "@dnd/harness";
+import { benchmarkKeyOf, runUnpipelined } from "./redis_benchmark.ts";
 import {
   type Driver,
   HOST,
@@ -19,29 +20,52 @@ import { runWrk } from "./wrk.ts";
 
 const LOAD_BATCH_SIZE = 100;
 
-const system: System = async (cluster, checkout) => {
-  const defineNode = (index: number) =>
-    cluster.define(`dnd${index}`, {
-      bin: join(checkout, "packages/server/bin/dnd.js"),
-      host: localHost(HOST),
-      flags: ["--log-level=error"],
-    });
-  const coordinator = defineNode(0);
-  const peers = Array.from({ length: NODE_COUNT - 1 }, (_, index) => defineNode(index + 1));
-  const nodes = [coordinator, ...peers];
-  await startCluster(nodes);
+/** How clients reach the nodes, and the keys that their load generators ask for. */
+const PROTOCOLS = {
+  http: { port: "httpPort", keyOf: (index: number) => `user${index}` },
+  redis: { port: "redisPort", keyOf: (index: number) => `redis/0/${benchmarkKeyOf(index)}` },
+} as const;
 
-  await using client = await connect(checkout, coordinator.httpPort);
-  for (let start = 0; start < KEY_COUNT; start += LOAD_BATCH_SIZE) {
-    const keys = Array.from({ length: LOAD_BATCH_SIZE }, (_, offset) => `user${start + offset}`);
-    await Promise.all(keys.map((key) => client.put(key, randomValue(), { w: "all" })));
-  }
-  return { pids: nodes.map(({ pid }) => pid), findPort: () => coordinator.httpPort };
-};
+function defineSystem(protocol: keyof typeof PROTOCOLS, nodeCount: number): System {
+  const { port, keyOf } = PROTOCOLS[protocol];
+
+  return async (cluster, checkout) => {
+    const defineNode = (index: number) =>
+      cluster.define(`dnd-${protocol}-${index + 1}-of-${nodeCount}`, {
+        bin: join(checkout, "packages/server/bin/dnd.js"),
+        host: localHost(HOST),
+        flags: ["--log-level=error"],
+        redis: protocol === "redis",
+      });
+    const coordinator = defineNode(0);
+    const peers = Array.from({ length: nodeCount - 1 }, (_, index) => defineNode(index + 1));
+    const nodes = [coordinator, ...peers];
+    await startCluster(nodes);
+
+    await using client = await connect(checkout, coordinator.httpPort);
+    for (let start = 0; start < KEY_COUNT; start += LOAD_BATCH_SIZE) {
+      const keys = Array.from({ length: LOAD_BATCH_SIZE }, (_, offset) => keyOf(start + offset));
+      await Promise.all(keys.map((key) => client.put(key, randomValue(), { w: "all" })));
+    }
+    return { pids: nodes.map(({ pid }) => pid), findPort: () => coordinator[port] };
+  };
+}
+
+const system = defineSystem("http", NODE_COUNT);
 
 export const dndWithWrk: Driver = { name: "dnd, wrk", programs: ["wrk"], system, run: runWrk };
 
 export const dndWithClient: Driver = { name: "dnd, client", programs: [], system, run: runClient };
+
+/** The Redis port runs every command at its default level, which is `quorum`. */
+export const dndWithRedisPort: Driver = {
+  name: "dnd, Redis port",
+  programs: ["redis-benchmark"],
+  system: defineSystem("redis", NODE_COUNT),
+  run: runUnpipelined,
+};
+
+export const standaloneDnd: Driver = { ...dndWithRedisPort, system: defineSystem("redis", 1) };
 
 /** Uses the checkout's own client, which is sure to match its server. */
 async function connect(checkout: string, port: number): Promise<ClientModule.Client> {
