@@ -71,7 +71,8 @@ export async function measureCases(
     for (const each of round % 2 === 0 ? series : series.toReversed()) {
       const label = `${each.result.title}: ${each.driver.name}`;
       const options = { ...each, checkout, seconds: isWarmUp ? warmUpSeconds : seconds };
-      const measurement = await measure(each.driver, options).catch((cause: unknown) => {
+      const run = isWarmUp ? warmUp : measure;
+      const measurement = await run(each.driver, options).catch((cause: unknown) => {
         throw new Error(`Cannot measure ${label}`, { cause });
       });
 
@@ -92,6 +93,15 @@ interface MeasureOptions {
   opsPerSecond: number;
   seconds: number;
   checkout: string;
+}
+
+/** A tool that takes a request count can end early, and then runs again for the remaining time. */
+async function warmUp(driver: Driver, options: MeasureOptions): Promise<Measurement> {
+  const first = await measure(driver, options);
+  const { opsPerSecond, requestCount } = first;
+  const seconds = Math.round(options.seconds - requestCount / opsPerSecond);
+
+  return seconds > 0 ? measure(driver, { ...options, opsPerSecond, seconds }) : first;
 }
 
 async function measure(
