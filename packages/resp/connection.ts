@@ -33,6 +33,9 @@ const MAX_REQUEST_BYTES = 32 * MIB;
 /** The approximate memory use of a running command, apart from its arguments and its reply. */
 const COMMAND_OVERHEAD_BYTES = KIB;
 
+/** After a chunk of this size, the other connections get their turn. */
+const TURN_BYTES = 16 * KIB;
+
 /** Smaller parts of replies are copied into one write. */
 const MAX_COALESCED_BYTES = 16 * KIB;
 
@@ -149,6 +152,7 @@ export class Connection {
     this.#recordProgress(chunk.length);
     if (this.#buffers.tryResize(this.#bufferedBytes())) {
       this.#advance();
+      this.#yieldAfter(chunk);
       return;
     }
 
@@ -161,6 +165,14 @@ export class Connection {
       this.#advance();
     } else {
       this.#stopForMemory();
+    }
+  }
+
+  /** Node.js reads megabytes from a socket in a row, and parsing them would hold others up. */
+  #yieldAfter(chunk: Buffer): void {
+    if (chunk.length >= TURN_BYTES && this.#readAheadTimer === undefined) {
+      this.#socket.pause();
+      this.#schedule();
     }
   }
 

@@ -112,6 +112,16 @@ describe("Connection", () => {
     expect(fixture.writes.join("")).to.equal(`$1\r\na\r\n${"+PONG\r\n".repeat(500)}`);
   });
 
+  it("lets the event loop turn between the chunks of a long request", async () => {
+    await fixture.send("*100000\r\n");
+
+    fixture.socket.push("$0\r\n\r\n".repeat(10_000));
+    expect(fixture.socket.isPaused()).to.equal(true);
+
+    await settle();
+    expect(fixture.socket.isPaused()).to.equal(false);
+  });
+
   it("closes once it has answered the commands in progress, and starts no others", async () => {
     await fixture.send("GET a\r\n");
 
