@@ -1,0 +1,262 @@
+// Sends the same random commands to a node and to a real redis-server, and compares the replies.
+// Set PROPERTY_RUNS for a longer search.
+import assert from "node:assert/strict";
+import { type ChildProcess, spawn } from "node:child_process";
+import { rm } from "node:fs/promises";
+import process from "node:process";
+import { isDeepStrictEqual } from "node:util";
+import { eventually, startCluster, TEST_TIMEOUT_MS } from "@dnd/harness";
+import { expect } from "chai";
+import fc from "fast-check";
+import { temporaryPath, useNodeProcesses } from "../support/fixtures.ts";
+import { requirePrograms, skip } from "../support/prerequisites.ts";
+import { FIXED_TIME_MS, glob, globKey, nameOf, script, transitions } from "./_test_commands.ts";
+import {
+  type Command,
+  elementsOf,
+  RawConnection,
+  type Reply,
+  scanAll,
+  textOf,
+} from "./_test_connection.ts";
+
+const PROPERTY_RUNS = Number(process.env["PROPERTY_RUNS"] ?? 40);
+
+/** The databases that a script can select. */
+const DATABASES = ["15", "1", "0"];
+const FLUSH: Command[] = DATABASES.flatMap((database) => [["SELECT", database], ["FLUSHDB"]]);
+
+/** Ends every script, to reveal a difference in the state that no reply has shown. */
+const INSPECTION: Command[] = [
+  ["RESET"],
+  ...DATABASES.flatMap((database) => [
+    ["SELECT", database],
+    ["KEYS", "*"],
+    ["MGET", "a", "b", "c"],
+    ...["a", "b", "c"].map((key) => ["PEXPIRETIME", key]),
+  ]),
+];
+
+/** A command, and the replies of the two servers. */
+interface Exchange {
+  command: Command;
+  actual: Reply;
+  expected: Reply;
+}
+
+describe("The Redis port of a node, compared with redis-server", function () {
+  const { define } = useNodeProcesses(this);
+  const node = define("node", { redis: true, execArgv: [], flags: ["--durability=async"] });
+  const socketPath = temporaryPath();
+  let redisServer: ChildProcess | undefined;
+
+  this.timeout(TEST_TIMEOUT_MS + PROPERTY_RUNS * 1000);
+
+  before(async function () {
+    requirePrograms(this, ["redis-server"]);
+    if (process.arch !== "x64") {
+      skip(this, "Redis adds floats and compares bytes differently on processors other than x86");
+    }
+
+    const flags = ["--port", "0", "--unixsocket", socketPath, "--save", ""];
+    redisServer = spawn("redis-server", flags, { stdio: "ignore" });
+    await startCluster([node]);
+    await eventually(async () => {
+      using connection = await RawConnection.open({ path: socketPath });
+      await connection.send("PING");
+    });
+  });
+
+  after(async () => {
+    redisServer?.kill("SIGKILL");
+    await rm(socketPath, { force: true });
+  });
+
+  /** Empties both servers, and returns a new connection to each. */
+  async function connectToBoth() {
+    const dnd = await RawConnection.open(node);
+    const redis = await RawConnection.open({ path: socketPath });
+    await eventually(async () => {
+      expect(await dnd.pipeline(FLUSH)).to.deep.equal(await redis.pipeline(FLUSH));
+    });
+
+    return {
+      dnd,
+      redis,
+      [Symbol.dispose]() {
+        dnd[Symbol.dispose]();
+        redis[Symbol.dispose]();
+      },
+    };
+  }
+
+  async function expectSameReplies(pipelines: readonly Command[][]): Promise<void> {
+    using servers = await connectToBoth();
+    const startedAt = performance.now();
+    let queued: Command[] = [];
+
+    for (const pipeline of pipelines) {
+      const [actuals, expecteds] = await Promise.all([
+        servers.dnd.pipeline(pipeline),
+        servers.redis.pipeline(pipeline),
+      ]);
+      const elapsedMs = performance.now() - startedAt;
+      fc.pre(!actuals.some(isOverloadError));
+
+      for (const exchange of zip(pipeline, actuals, expecteds)) {
+        const { command, expected } = exchange;
+        if (nameOf(command) === "MULTI" && expected.type === "+") {
+          queued = [];
+        } else if (expected.type === "+" && expected.value === "QUEUED") {
+          queued.push(command);
+        }
+        expectSameReply(exchange, { queued, elapsedMs });
+      }
+    }
+  }
+
+  for (const version of ["2", "3"]) {
+    it(`gives the same replies to random pipelines and transactions in RESP${version}`, async () => {
+      const property = fc.asyncProperty(script, (pipelines) =>
+        expectSameReplies([[["HELLO", version]], ...pipelines, INSPECTION]),
+      );
+
+      await fc.assert(property, { numRuns: PROPERTY_RUNS, includeErrorInReport: true });
+    });
+  }
+
+  it("leaves a key in the same state after each command", async () => {
+    const property = fc.asyncProperty(transitions, expectSameReplies);
+
+    await fc.assert(property, { numRuns: 2 * PROPERTY_RUNS, includeErrorInReport: true });
+  });
+
+  it("matches the same keys with KEYS and with a whole SCAN", async () => {
+    const keys = fc.uniqueArray(globKey, { minLength: 20, maxLength: 40 });
+    const patterns = fc.array(glob, { minLength: 20, maxLength: 20 });
+
+    const property = fc.asyncProperty(keys, patterns, async (keys, patterns) => {
+      using servers = await connectToBoth();
+
+      async function match(server: RawConnection, pattern: string) {
+        const listed = elementsOf(await server.send("KEYS", pattern)).map(textOf);
+        const options = ["MATCH", pattern, "COUNT", "15"];
+        const scanned = await scanAll((command) => server.send(...command), options);
+        return { listed: listed.sort(), scanned: [...new Set(scanned)].sort() };
+      }
+
+      for (const server of [servers.dnd, servers.redis]) {
+        await server.send("MSET", ...keys.flatMap((key) => [key, "value"]));
+      }
+      for (const pattern of patterns) {
+        const expected = await match(servers.redis, pattern);
+        expect(await match(servers.dnd, pattern), JSON.stringify(pattern)).to.deep.equal(expected);
+      }
+    });
+
+    await fc.assert(property, {
+      numRuns: Math.ceil(PROPERTY_RUNS / 10),
+      includeErrorInReport: true,
+    });
+  });
+
+  it("gives the same replies to inline commands, up to QUIT", async () => {
+    using servers = await connectToBoth();
+    const lines = ["PING", `set  "a b"\t"\\x00\\xff\\n"`, "GET 'a b'", `ECHO ""`, "GET", "QUIT"];
+    const input = `\r\n${lines.join("\r\n")}\n`;
+
+    const expected = await servers.redis.write(input, lines.length);
+
+    expect(await servers.dnd.write(input, lines.length)).to.deep.equal(expected);
+    expect(await servers.dnd.send("PING").catch(() => "closed")).to.equal("closed");
+  });
+});
+
+/** Compares two replies exactly, apart from what must differ between two servers. */
+function expectSameReply(exchange: Exchange, context: { queued: Command[]; elapsedMs: number }) {
+  const { command, actual, expected } = exchange;
+  const name = nameOf(command);
+  if (isDeepStrictEqual(actual, expected)) {
+    return;
+  }
+
+  const message = `The replies differ: ${JSON.stringify(exchange)}`;
+  const expectEqual = (view: (reply: Reply) => unknown) =>
+    assert.deepEqual(view(actual), view(expected), message);
+
+  if (actual.type !== expected.type || actual.type === "-" || actual.type === "+") {
+    expectEqual((reply) => reply);
+    return;
+  }
+
+  switch (name) {
+    case "EXEC":
+      expectEqual((reply) => elementsOf(reply).length);
+      for (const inner of zip(context.queued, elementsOf(actual), elementsOf(expected))) {
+        expectSameReply(inner, context);
+      }
+      break;
+
+    case "TTL":
+    case "PTTL":
+    case "EXPIRETIME":
+    case "PEXPIRETIME": {
+      const unitMs = name.startsWith("P") ? 1 : 1000;
+      const time = Number(textOf(expected));
+      const isExact = time < 0 || time * unitMs >= FIXED_TIME_MS;
+      // Each server reads its clock twice, to set the time and to report it, and then rounds.
+      const tolerance = isExact ? 0 : Math.ceil((2 * context.elapsedMs) / unitMs) + 2;
+      expect(Number(textOf(actual)), message).to.be.closeTo(time, tolerance);
+      break;
+    }
+
+    case "KEYS":
+      expectEqual(sorted);
+      break;
+
+    case "SCAN":
+      // The servers may divide the keys into pages differently.
+      if ([actual, expected].every((reply) => elementsOf(reply)[0]?.value === "0")) {
+        expectEqual((reply) => elementsOf(reply).map(sorted));
+      }
+      break;
+
+    case "HELLO":
+      expectEqual(withoutIdentity);
+      break;
+
+    default: {
+      // These describe the server or the connection, so only their types can be the same.
+      const isDescription = ["INFO", "COMMAND"].includes(name) || nameOf(command.slice(1)) === "ID";
+      expectEqual((reply) => (isDescription ? reply.type : reply));
+    }
+  }
+}
+
+/** A timeout on a busy machine says nothing about the command, so its run is discarded. */
+function isOverloadError({ type, value }: Reply): boolean {
+  const isStoreError =
+    typeof value === "string" && /^\w+ (not applied|outcome unknown)/.test(value);
+  return type === "-" && isStoreError && !value.includes("Internal error");
+}
+
+function sorted(reply: Reply): unknown {
+  const { type, value } = reply;
+  return Array.isArray(value) ? [type, value.map((item) => JSON.stringify(item)).sort()] : reply;
+}
+
+/** Keeps only the types of the values in a reply to HELLO that identify the server and client. */
+function withoutIdentity(hello: Reply): unknown {
+  return elementsOf(hello).map((element, index, elements) => {
+    const field = elements[index - 1]?.value;
+    return field === "version" || field === "id" ? element.type : element;
+  });
+}
+
+function zip(commands: readonly Command[], actuals: Reply[], expecteds: Reply[]): Exchange[] {
+  return commands.map((command, index) => ({
+    command,
+    actual: actuals[index] as Reply,
+    expected: expecteds[index] as Reply,
+  }));
+}
