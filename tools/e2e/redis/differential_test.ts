@@ -1,7 +1,7 @@
 // Sends the same random commands to a node and to a real redis-server, and compares the replies.
 // Set PROPERTY_RUNS for a longer search.
 import assert from "node:assert/strict";
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { rm } from "node:fs/promises";
 import process from "node:process";
 import { isDeepStrictEqual } from "node:util";
@@ -54,6 +54,9 @@ describe("The Redis port of a node, compared with redis-server", function () {
 
   before(async function () {
     requirePrograms(this, ["redis-server"]);
+    if (!execFileSync("redis-server", ["--version"], { encoding: "utf8" }).includes(" v=7.0.")) {
+      skip(this, "this test needs Redis 7.0, because other versions word some errors differently");
+    }
     if (process.arch !== "x64") {
       skip(this, "Redis adds floats and compares bytes differently on processors other than x86");
     }
@@ -249,7 +252,7 @@ function sorted(reply: Reply): unknown {
 function withoutIdentity(hello: Reply): unknown {
   return elementsOf(hello).map((element, index, elements) => {
     const field = elements[index - 1]?.value;
-    return field === "version" || field === "id" ? element.type : element;
+    return field === "version" || field === "id" || field === "modules" ? element.type : element;
   });
 }
 
