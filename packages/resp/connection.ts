@@ -49,7 +49,8 @@ const READ_AHEAD_DELAY_MS = 250;
 const LINGER_MS = 1_000;
 
 const OUT_OF_MEMORY = "OOM the server has no memory to spare for this request";
-const INTERRUPTED = "ERR the server is shutting down; the outcome of the command is unknown";
+const INTERRUPTED =
+  "ERR outcome unknown, the command may have been applied: the server is stopping";
 
 /** A share of the server's memory. */
 export interface MemoryLease {

@@ -83,7 +83,8 @@ export class Scheduler {
       }
     };
 
-    const start = () => this.#limit(run);
+    // Most connections have few keys in progress, and are spared the cost of the queue.
+    const start = () => (this.#batches.size > MAX_CONCURRENT_KEYS ? this.#limit(run) : run());
     const replies = (previous?.replies ?? this.#barrier).then(start, start);
     const batch: Batch = { steps: [], isOpen: true, replies };
     this.#batches.set(key, batch);

@@ -6,7 +6,7 @@ import { type Reply, ReplyError } from "./reply.ts";
 import { OUT_OF_MEMORY, type Scheduler } from "./scheduler.ts";
 
 /** The memory that a step takes while it waits. */
-const STEP_BYTES = 1024;
+const STEP_BYTES = 2048;
 
 interface Context {
   keyspace: Keyspace;
@@ -31,8 +31,15 @@ export class StoreFailure extends Error {
  */
 export async function runTransaction(plans: readonly Plan[], context: Context): Promise<Reply[]> {
   const { scheduler, reserve } = context;
-  const keys = plans.flatMap((plan) => (plan.type === "keys" ? plan.steps : [])).map(keyOf);
-  const databasePlanCount = plans.filter(({ type }) => type === "databases").length;
+  const keys: string[] = [];
+  let databasePlanCount = 0;
+  for (const plan of plans) {
+    if (plan.type === "keys") {
+      plan.steps.forEach(({ key }) => keys.push(key));
+    } else {
+      databasePlanCount++;
+    }
+  }
   if (!reserve(keys.length * (1 + databasePlanCount) * STEP_BYTES)) {
     throw new StoreFailure(OUT_OF_MEMORY, { mayHaveApplied: false });
   }
@@ -83,10 +90,6 @@ export async function runTransaction(plans: readonly Plan[], context: Context): 
     throw new StoreFailure(failures[0], { mayHaveApplied });
   }
   return replies;
-}
-
-function keyOf({ key }: Step): string {
-  return key;
 }
 
 /**
