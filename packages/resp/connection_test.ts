@@ -142,7 +142,7 @@ describe("Connection", () => {
     await settle();
     await fixture.finishRead("a");
 
-    expect(fixture.writes.join("")).to.match(/^-ERR .* unknown\r\n\+PONG\r\n$/);
+    expect(fixture.writes.join("")).to.match(/^-ERR outcome unknown.*\r\n\+PONG\r\n$/);
   });
 
   it("refuses a large request for which there is no memory, and stays open", async () => {
