@@ -9,7 +9,18 @@ export const DATABASE_COUNT = 16;
 /** The replacement character, which real keys rarely contain, unlike `%` or `\`. */
 const ESCAPE = "\ufffd";
 const ESCAPE_SEQUENCE = /\ufffd(\ufffd|[89a-f][0-9a-f])/;
-const CHARACTER_LENGTHS = [1, 2, 3, 4];
+const ESCAPE_BYTES = Buffer.from(ESCAPE).toString("latin1");
+
+/** The bytes of a character (RFC 3629, section 4), or else one byte that is not UTF-8. */
+const NON_ASCII = new RegExp(
+  [
+    "[\xc2-\xdf][\x80-\xbf]",
+    "(?:\xe0[\xa0-\xbf]|\xed[\x80-\x9f]|[\xe1-\xec\xee\xef][\x80-\xbf])[\x80-\xbf]",
+    "(?:\xf0[\x90-\xbf]|\xf4[\x80-\x8f]|[\xf1-\xf3][\x80-\xbf])[\x80-\xbf]{2}",
+    "[\x80-\xff]",
+  ].join("|"),
+  "g",
+);
 
 export function databasePrefix(database: number): string {
   return `redis/${database}/`;
@@ -17,19 +28,17 @@ export function databasePrefix(database: number): string {
 
 /** Returns the part of the store's key that follows the prefix of the database. */
 export function escapeKey(key: Buffer): string {
-  const escapeText = (text: Buffer) => text.toString().replaceAll(ESCAPE, ESCAPE + ESCAPE);
   if (isUtf8(key)) {
-    return escapeText(key);
+    return key.toString().replaceAll(ESCAPE, ESCAPE + ESCAPE);
   }
 
-  let escaped = "";
-  for (let start = 0; start < key.length;) {
-    const length = CHARACTER_LENGTHS.find((bytes) => isUtf8(key.subarray(start, start + bytes)));
-    const character = key.subarray(start, start + (length ?? 1));
-    escaped += length === undefined ? ESCAPE + character.toString("hex") : escapeText(character);
-    start += character.length;
-  }
-  return escaped;
+  const escaped = key.toString("latin1").replace(NON_ASCII, (bytes) => {
+    if (bytes.length === 1) {
+      return ESCAPE_BYTES + bytes.charCodeAt(0).toString(16);
+    }
+    return bytes === ESCAPE_BYTES ? bytes + bytes : bytes;
+  });
+  return Buffer.from(escaped, "latin1").toString();
 }
 
 /** Reverses `escapeKey`. Returns undefined for text that no Redis key is escaped to. */

@@ -17,6 +17,10 @@ const PIECES = [
   "efbfbd",
   "eda080",
   "f09f9880",
+  "c080",
+  "e09f80",
+  "f08f8080",
+  "f4908080",
 ];
 const key = fc
   .array(fc.constantFrom(...PIECES))
@@ -40,6 +44,21 @@ describe("escapeKey", () => {
       escapeKey(Buffer.concat([start, rest])).startsWith(escapePrefix(start)),
     );
     fc.assert(property, { numRuns: 2000 });
+  });
+
+  it("does not slow down for the text around a byte that is not UTF-8", () => {
+    const fastestMs = (bytes: Buffer) => {
+      const durations = Array.from({ length: 50 }, () => {
+        const startedAt = performance.now();
+        escapeKey(bytes);
+        return performance.now() - startedAt;
+      });
+      return Math.min(...durations);
+    };
+    const text = Buffer.alloc(2000, "a");
+    const binary = Buffer.concat([Buffer.of(0xff), text]);
+
+    expect(fastestMs(binary) / fastestMs(text)).to.be.below(100);
   });
 
   it("does not take other text for a key", () => {
