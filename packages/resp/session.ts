@@ -17,6 +17,9 @@ import { runTransaction, StoreFailure } from "./transaction.ts";
 /** The memory that a queued argument takes, besides its bytes. */
 const ARGUMENT_BYTES = 128;
 
+/** EXEC plans all of its commands at once, without yielding and before it reserves memory. */
+const MAX_COSTLY_COMMANDS = 8;
+
 /** The statuses of failures that pass, after which a client may retry by itself. */
 const TRANSIENT_STATUSES = [429, 503, 504];
 
@@ -24,6 +27,7 @@ const TRANSIENT_STATUSES = [429, 503, 504];
 interface Queue {
   commands: { command: Command; args: Buffer[] }[];
   bytes: number;
+  costlyCount: number;
   /** Whether a command was refused, in which case EXEC runs none. */
   hasErrors: boolean;
 }
@@ -141,6 +145,11 @@ export class Session {
       return this.#plan(spec, args);
     }
 
+    if (spec.isCostly === true && ++this.#queue.costlyCount > MAX_COSTLY_COMMANDS) {
+      const limit = `${MAX_COSTLY_COMMANDS} commands like '${name}'`;
+      throw this.#refuse(name, new ReplyError(`ERR a transaction can have at most ${limit}`));
+    }
+
     this.#queue.commands.push({ command: spec, args });
     this.#queue.bytes += request.reduce((bytes, { length }) => bytes + length + ARGUMENT_BYTES, 0);
     return replyWith({ simple: "QUEUED" });
@@ -196,7 +205,7 @@ export class Session {
       return replyWith({ simple: "RESET" });
     }
     if (name === "multi") {
-      this.#queue ??= { commands: [], bytes: 0, hasErrors: false };
+      this.#queue ??= { commands: [], bytes: 0, costlyCount: 0, hasErrors: false };
       return replyWith(queue ? new ReplyError("ERR MULTI calls can not be nested") : OK);
     }
 

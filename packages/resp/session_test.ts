@@ -169,6 +169,16 @@ describe("Session", () => {
       expect(await send("ttl a")).to.deep.equal([":-1"]);
     });
 
+    for (const command of ["command", "command info get", "command docs", "config get *"]) {
+      it(`refuses a transaction with many of "${command}", which would stall the node`, async () => {
+        const transaction = (count: number) =>
+          send("multi", ...Array<string>(count).fill(command), "exec");
+
+        expect((await transaction(9)).at(-1)).to.match(/^-EXECABORT/);
+        expect((await transaction(8)).at(-1)).to.match(/^\*8 /);
+      });
+    }
+
     it("refuses a key, a value or a time to live that the store cannot hold", async () => {
       const replies = await send(
         `set ${"k".repeat(2041)} 1`,

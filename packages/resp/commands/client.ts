@@ -262,6 +262,7 @@ export const CLIENT_COMMANDS: Command[] = [
     summary: "Returns the parameters that clients check when they connect.",
     arity: -3,
     access: "read",
+    isCostly: true,
     plan: (patterns, client) => replyWith(getConfig(patterns, client)),
   },
 ];

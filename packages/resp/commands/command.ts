@@ -64,6 +64,8 @@ export interface CommandSpec {
 export type Args = readonly [Buffer, Buffer, Buffer, ...Buffer[]];
 
 export interface Command extends CommandSpec {
+  /** Set if `plan` can take far more time or memory than the size of its request suggests. */
+  isCostly?: boolean;
   /** @throws {ReplyError} if an argument is invalid */
   plan(args: Args, client: Client): Plan;
 }

@@ -50,7 +50,7 @@ const SESSION_COMMANDS: CommandSpec[] = [
   },
 ];
 
-const INTROSPECTION = { group: "server", access: "read" } as const;
+const INTROSPECTION = { group: "server", access: "read", isCostly: true } as const;
 
 const INTROSPECTION_COMMANDS: Command[] = [
   {
@@ -65,6 +65,7 @@ const INTROSPECTION_COMMANDS: Command[] = [
     name: "command|count",
     summary: "Returns the number of commands.",
     arity: 2,
+    isCostly: false,
     plan: () => replyWith(topLevelCommands().length),
   },
   {
