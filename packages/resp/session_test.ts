@@ -179,6 +179,18 @@ describe("Session", () => {
       });
     }
 
+    it("does not compile all the patterns of a transaction at once", async () => {
+      // Each set becomes a table of 256 bytes, so these patterns would take 50 MB together.
+      await send("multi", ...Array<string>(100).fill(`keys ${"[]".repeat(2000)}`));
+      const before = process.memoryUsage().arrayBuffers;
+
+      const replies = send("exec");
+      const growth = process.memoryUsage().arrayBuffers - before;
+
+      expect((await replies)[0]).to.match(/^\*100 /);
+      expect(growth).to.be.below(5_000_000);
+    });
+
     it("refuses a key, a value or a time to live that the store cannot hold", async () => {
       const replies = await send(
         `set ${"k".repeat(2041)} 1`,

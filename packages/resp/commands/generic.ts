@@ -35,19 +35,23 @@ function listing(
   run: (listPage: ListPage, databases: Databases) => Promise<Reply>,
 ): Plan {
   const database = databasePrefix(client.database);
-  const glob = compileGlob(pattern, client.host.keyspace.maxKeyBytes);
-  const prefix = database + escapePrefix(glob.prefix);
 
   return {
     type: "databases",
-    prefixes: [prefix],
+    prefixes: [database],
     deletesKeys: false,
-    run: (databases) =>
-      run(async (position, count) => {
+    run(databases) {
+      // A glob is far larger than its pattern, so it exists only while its command is listing keys.
+      let glob: Glob | undefined;
+
+      return run(async (position, count) => {
+        glob ??= compileGlob(pattern, client.host.keyspace.maxKeyBytes);
+        const prefix = database + escapePrefix(glob.prefix);
         const { keys, next } = await databases.scan(prefix, position, count);
         const escapedKeys = keys.map((key) => key.slice(database.length));
         return { keys: await filterKeys(escapedKeys, glob), next };
-      }, databases),
+      }, databases);
+    },
   };
 }
 
