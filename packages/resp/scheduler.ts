@@ -18,7 +18,7 @@ const MAX_CONCURRENT_KEYS = 64;
 
 export const OUT_OF_MEMORY: DndError = new DndError(
   "too-many-requests",
-  "The node has no memory to spare for a command of this size; retry later",
+  "The node has no memory to spare for a command of this size; retry later, or with fewer keys",
 );
 
 interface Submitted {

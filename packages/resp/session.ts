@@ -11,7 +11,7 @@ import {
 import { type Lookup, lookUp, unsupportedError } from "./commands/table.ts";
 import type { CommandStatus, Host, Reserve } from "./host.ts";
 import { encodeReply, OK, type Reply, ReplyError, toText } from "./reply.ts";
-import { Scheduler } from "./scheduler.ts";
+import { OUT_OF_MEMORY, Scheduler } from "./scheduler.ts";
 import { runTransaction, StoreFailure } from "./transaction.ts";
 
 /** The memory that a queued argument takes, besides its bytes. */
@@ -261,6 +261,11 @@ function toErrorReply(
   const reason = toText(Buffer.from(message));
   if (mayHaveApplied) {
     return new ReplyError(`ERR outcome unknown, the command may have been applied: ${reason}`);
+  }
+
+  // The command may be too large even for an idle node, so a client must not retry it by itself.
+  if (cause === OUT_OF_MEMORY) {
+    return new ReplyError(`OOM not applied: ${reason}`);
   }
 
   const isTransient = cause instanceof DndError && TRANSIENT_STATUSES.includes(cause.status);

@@ -165,7 +165,7 @@ describe("Session", () => {
 
       const sendSmall = connect(host, (bytes) => bytes < 9000);
       const replies = await sendSmall("multi", "expire a 5", "get a", "exec");
-      expect(replies[3]).to.match(/^-ERR not applied: The node has no memory/);
+      expect(replies[3]).to.match(/^-OOM not applied: The node has no memory/);
       expect(await send("ttl a")).to.deep.equal([":-1"]);
     });
 
@@ -189,6 +189,12 @@ describe("Session", () => {
 
       expect((await replies)[0]).to.match(/^\*100 /);
       expect(growth).to.be.below(5_000_000);
+    });
+
+    it("does not ask for a retry of a command that may never fit in memory", async () => {
+      const sendSmall = connect(host, (bytes) => bytes < 5000);
+
+      expect((await sendSmall("del a b c"))[0]).to.match(/^-OOM not applied/);
     });
 
     it("refuses a key, a value or a time to live that the store cannot hold", async () => {
