@@ -46,11 +46,17 @@ export class RedisMetrics {
     });
   }
 
-  /** @param name must be safe to use as a label value */
-  countUnsupported(name: string): void {
+  /**
+   * @param name must be safe to use as a label value
+   * @returns the label that it was counted under, which is one of a limited number
+   */
+  countUnsupported(name: string): string {
     if (this.#unsupportedNames.size < MAX_UNSUPPORTED_NAMES) {
       this.#unsupportedNames.add(name);
     }
-    this.#unsupportedCommands.inc({ command: this.#unsupportedNames.has(name) ? name : "other" });
+
+    const command = this.#unsupportedNames.has(name) ? name : "other";
+    this.#unsupportedCommands.inc({ command });
+    return command;
   }
 }

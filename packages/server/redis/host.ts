@@ -11,6 +11,9 @@ const READ_WRITE: Permissions = { mayWrite: true };
 /** Any other name is not shown. It could be a mistyped secret, or forge a line of the log. */
 const COMMAND_NAME = /^[a-z][a-z._| -]{0,31}$/;
 
+/** Current clients try this whenever they connect, and work without it. */
+const FEATURE_PROBE = "client|maint_notifications";
+
 /** The password that a connection has authenticated with. */
 interface Login {
   password: string;
@@ -81,14 +84,18 @@ export class ConnectionHost implements Host {
 
   /** Some libraries swallow the error, so the operator has to learn of it from the node. */
   #reportUnsupported(input: string): void {
-    const { metrics, core } = this.#context;
-    const name = COMMAND_NAME.test(input) ? input : undefined;
+    if (input === FEATURE_PROBE) {
+      return;
+    }
 
-    metrics.countUnsupported(name ?? "other");
+    // The log limits each operation separately, so one command cannot crowd out another.
+    const { metrics, core } = this.#context;
+    const label = metrics.countUnsupported(COMMAND_NAME.test(input) ? input : "other");
+    const operation =
+      label === "other" ? "A Redis command" : `Redis command ${label.toUpperCase()}`;
     const error = invalidArgument(
-      `${name?.toUpperCase() ?? "An unknown command"} is not supported, and the client library ` +
-        "may hide this error",
+      "it is not supported, and the client library may hide this error",
     );
-    core.failures.report("Redis command", error, { command: name });
+    core.failures.report(operation, error, { command: label });
   }
 }

@@ -120,7 +120,9 @@ describe("The Redis port", function () {
     const { node, connect, metric } = await start({ logger });
     const client = connect();
 
-    for (const name of ["EVAL", "EVAL", "forged\nline"]) {
+    // The client works without this feature, and every new connection asks for it.
+    expect(await client.call("CLIENT", "MAINT_NOTIFICATIONS", "ON")).to.match(/^-ERR/);
+    for (const name of ["WATCH", "SCRIPT", "EVALSHA", "EVAL", "EVAL", "forged\nline"]) {
       expect(await client.call(name)).to.match(/^-ERR/);
     }
     for (let index = 0; index < 200; index++) {
@@ -129,9 +131,10 @@ describe("The Redis port", function () {
 
     expect(await metric('dnd_redis_unsupported_commands_total{command="eval"}')).to.equal(2);
     expect((await node.metrics()).match(/^dnd_redis_unsupported/gm)).to.have.length.below(70);
-    expect(warnings.filter((line) => String(line).includes("not supported"))).to.have.length(3);
-    expect(warnings.join())
-      .to.include("EVAL is not supported")
-      .and.not.to.match(/forged/i);
+    expect(warnings.filter((line) => String(line).includes("not supported"))).to.have.length.below(
+      70,
+    );
+    expect(warnings.filter((line) => String(line).includes("EVAL failed"))).to.have.length(1);
+    expect(warnings.join() + (await node.metrics())).not.to.match(/forged|maint_notifications/i);
   });
 });
