@@ -9,9 +9,11 @@ const COMMON_HEADERS = ["Dnd-Node", "X-Request-Id"];
 export interface OpenApiDocument {
   /** The operations, by path and then by lower-case method. */
   paths: Record<string, Record<string, Operation>>;
+  components: { schemas: Record<string, JsonSchema> };
 }
 
 interface Operation {
+  operationId: string;
   summary: string;
   description?: string;
   parameters: { name: string; in: string; description?: string; schema: JsonSchema }[];
@@ -28,6 +30,7 @@ interface OperationResponse {
 type ContentByMediaType = Record<string, { schema?: JsonSchema }>;
 
 interface JsonSchema {
+  $ref?: string;
   type?: string | string[];
   description?: string;
   enum?: unknown[];
@@ -40,32 +43,40 @@ interface JsonSchema {
   examples?: string[];
 }
 
-export function renderHttpApi({ paths }: OpenApiDocument): string {
+export function renderHttpApi({ paths, components }: OpenApiDocument): string {
+  const inlinedPaths = inlineReferences(paths, components.schemas);
+
   return joinBlocks([
     "## HTTP API",
     "Every node also serves this API as an OpenAPI document at `/openapi.json`. All responses " +
       "identify the node in `Dnd-Node` and the request in `X-Request-Id`. Roles apply only if " +
       "the node has a token file.",
-    ...Object.entries(paths).flatMap(([path, operations]) => renderPath(path, operations)),
+    ...Object.entries(inlinedPaths).flatMap(([path, operations]) => renderPath(path, operations)),
   ]);
 }
 
-/** Renders the operations of a path. Methods with identical documentation share one heading. */
-function renderPath(path: string, operations: Record<string, Operation>): string[] {
-  const methodsByText = new Map<string, string[]>();
-  for (const [method, operation] of Object.entries(operations)) {
-    const text = renderOperation(operation);
-    methodsByText.set(text, [...(methodsByText.get(text) ?? []), method.toUpperCase()]);
-  }
+/** Returns a copy of a JSON value in which each reference is replaced by the schema that it names. */
+function inlineReferences<T>(json: T, schemas: Record<string, JsonSchema>): T {
+  return JSON.parse(JSON.stringify(json), (_name, value: JsonSchema | null) => {
+    if (value?.$ref === undefined) {
+      return value;
+    }
 
-  return [...methodsByText].map(([text, methods]) => {
-    const heading = inlineCode(`${methods.join(", ")} ${path}`);
-    return joinBlocks([`### ${heading}`, text]);
+    const { $ref, ...siblings } = value;
+    const schema = schemas[$ref.replace("#/components/schemas/", "")];
+    return { ...inlineReferences(schema, schemas), ...siblings };
+  }) as T;
+}
+
+function renderPath(path: string, operations: Record<string, Operation>): string[] {
+  return Object.entries(operations).map(([method, operation]) => {
+    const heading = inlineCode(`${method.toUpperCase()} ${path}`);
+    return joinBlocks([`### ${heading}`, renderOperation(operation)]);
   });
 }
 
 function renderOperation(operation: Operation): string {
-  const { summary, description, parameters, requestBody, responses } = operation;
+  const { operationId, summary, description, parameters, requestBody, responses } = operation;
 
   const parameterRows = parameters
     .filter((parameter) => parameter.in !== "path")
@@ -85,6 +96,7 @@ function renderOperation(operation: Operation): string {
 
   return joinBlocks([
     description === undefined ? `${summary}.` : `${summary}. ${description}`,
+    `Operation id: ${inlineCode(operationId)}`,
     table(["Parameter", "In", "Value", "Description"], parameterRows),
     codeBlock(joinBlocks([...requestBodies, ...successResponses])),
   ]);
@@ -106,7 +118,7 @@ function formatResponse(status: string, response: OperationResponse): string {
 function formatContent(content: ContentByMediaType = {}): string[] {
   return Object.entries(content).map(([mediaType, { schema = {} }]) => {
     const type = formatType(schema);
-    return type === "any" ? mediaType : `${mediaType}\n${type}`;
+    return type === "any" || schema.type === "string" ? mediaType : `${mediaType}\n${type}`;
   });
 }
 

@@ -1,12 +1,22 @@
 // Generates the OpenAPI 3.1 document from the route definitions. The objects that the functions
 // below build are specified at https://spec.openapis.org/oas/v3.1.0.
-import { MAX_KEY_BYTES } from "@dnd/api";
+//
+// Client generators support only part of the specification, so the document keeps to two rules. A
+// request body has one media type. The first media type of a response is JSON, text or bytes, and
+// fits every body that the response can have.
+import { isJsonType, MAX_KEY_BYTES } from "@dnd/api";
 import { z } from "zod";
 import { VERSION } from "../version.ts";
 import { PROBLEM_CONTENT_TYPE, problemSchema } from "./problem.ts";
 import { defineRoute, type Route, type RouteResponse } from "./route.ts";
 
 type JsonObject = Record<string, unknown>;
+
+/** The named schemas that the document refers to, collected while it is built. */
+type Components = Record<string, JsonObject>;
+
+const BINARY_TYPE = "application/octet-stream";
+const BINARY_SCHEMA = { type: "string", format: "binary" };
 
 const API_DESCRIPTION =
   "The HTTP API of dnd, a leaderless, replicated key-value store. Any node can coordinate any " +
@@ -18,14 +28,19 @@ const COMMON_RESPONSE_HEADERS = {
   "X-Request-Id": "Id of the request in the node's log; a client may supply its own",
 };
 
+const ERROR_RESPONSE: RouteResponse = {
+  description: "An error, as an RFC 9457 problem document",
+  contentType: PROBLEM_CONTENT_TYPE,
+  schema: problemSchema,
+};
+
 const KEY_DESCRIPTION =
   "The key: up to 2,048 bytes of percent-encoded UTF-8. It may contain slashes, but no `.` or " +
   "`..` segment";
 
-const KEY_SCHEMA = {
+const PATH_SCHEMA = {
   type: "string",
   minLength: 1,
-  maxLength: MAX_KEY_BYTES,
   pattern: String.raw`^(?!(.*/)?\.\.?(/|$))`,
 };
 
@@ -34,6 +49,7 @@ export function openApiRoute(routes: readonly Route[]): Route {
   let cachedDocument: string | undefined;
 
   const route = defineRoute({
+    operationId: "getOpenApiDocument",
     method: "get",
     path: "/openapi.json",
     summary: "Get the OpenAPI document",
@@ -51,10 +67,11 @@ export function openApiRoute(routes: readonly Route[]): Route {
 }
 
 function buildDocument(routes: readonly Route[]): JsonObject {
+  const schemas: Components = {};
   const paths: Record<string, JsonObject> = {};
   for (const route of routes) {
     const pathItem = (paths[route.path] ??= {});
-    pathItem[route.method] = buildOperation(route);
+    pathItem[route.method] = buildOperation(route, schemas);
   }
 
   return {
@@ -62,15 +79,15 @@ function buildDocument(routes: readonly Route[]): JsonObject {
     info: { title: "dnd", version: VERSION, description: API_DESCRIPTION },
     paths,
     components: {
-      schemas: { Problem: toJsonSchema(problemSchema) },
+      schemas,
       securitySchemes: { token: { type: "http", scheme: "bearer" } },
     },
   };
 }
 
-function buildOperation(route: Route): JsonObject {
+function buildOperation(route: Route, components: Components): JsonObject {
   const operation: JsonObject = {
-    operationId: toOperationId(route),
+    operationId: route.operationId,
     summary: route.summary,
     description: route.description,
     parameters: [
@@ -78,8 +95,8 @@ function buildOperation(route: Route): JsonObject {
       ...buildParameters("query", route.query),
       ...buildParameters("header", route.headers),
     ],
-    requestBody: route.body === undefined ? route.rawBody : buildJsonRequestBody(route.body),
-    responses: buildResponses(route),
+    requestBody: buildRequestBody(route, components),
+    responses: buildResponses(route, components),
   };
 
   if (route.role !== "public") {
@@ -92,18 +109,17 @@ function buildOperation(route: Route): JsonObject {
   return operation;
 }
 
-/** Joins the method and the path in camel case: `GET /kv/{key}` becomes `getKvKey`. */
-function toOperationId({ method, path }: Route): string {
-  return `${method}${path}`.replace(/\W+(\w?)/g, (_match, letter: string) => letter.toUpperCase());
-}
-
 function buildPathParameters(route: Route): JsonObject[] {
   if (!route.path.includes("{key}")) {
     return [];
   }
 
-  const description = route.pathParameterDescription ?? KEY_DESCRIPTION;
-  return [{ name: "key", in: "path", required: true, description, schema: KEY_SCHEMA }];
+  const { pathParameterDescription: description } = route;
+  const details =
+    description === undefined
+      ? { description: KEY_DESCRIPTION, schema: { ...PATH_SCHEMA, maxLength: MAX_KEY_BYTES } }
+      : { description, schema: PATH_SCHEMA };
+  return [{ name: "key", in: "path", required: true, ...details }];
 }
 
 /** Builds one parameter for each property of an object schema. */
@@ -112,7 +128,7 @@ function buildParameters(location: "query" | "header", objectSchema?: z.ZodType)
     return [];
   }
 
-  const { properties = {}, required = [] } = toJsonSchema(objectSchema) as {
+  const { properties = {}, required = [] } = z.toJSONSchema(objectSchema, { io: "input" }) as {
     properties?: Record<string, JsonObject>;
     required?: string[];
   };
@@ -125,39 +141,55 @@ function buildParameters(location: "query" | "header", objectSchema?: z.ZodType)
   }));
 }
 
-function buildJsonRequestBody(schema: z.ZodType): JsonObject {
-  const acceptsEmptyBody = schema.safeParse(undefined).success;
-  return {
-    required: !acceptsEmptyBody,
-    content: { "application/json": { schema: toJsonSchema(schema) } },
-  };
-}
-
-function buildResponses(route: Route): JsonObject {
-  const responses: JsonObject = {};
-  for (const [status, response] of Object.entries(route.responses)) {
-    responses[status] = buildResponse(response);
+function buildRequestBody(
+  { body, rawBody }: Route,
+  components: Components,
+): JsonObject | undefined {
+  if (body !== undefined) {
+    const acceptsEmptyBody = body.safeParse(undefined).success;
+    return {
+      required: !acceptsEmptyBody,
+      content: { "application/json": { schema: toJsonSchema(body, components) } },
+    };
   }
 
-  responses.default = {
-    description: "An error, as an RFC 9457 problem document",
-    headers: buildHeaders(COMMON_RESPONSE_HEADERS),
-    content: { [PROBLEM_CONTENT_TYPE]: { schema: { $ref: "#/components/schemas/Problem" } } },
-  };
+  if (rawBody === undefined) {
+    return undefined;
+  }
+  const { contentType, ...documentation } = rawBody;
+  return { ...documentation, content: { [contentType]: { schema: anyBodySchema(contentType) } } };
+}
+
+function buildResponses(route: Route, components: Components): JsonObject {
+  const responses: JsonObject = {};
+  for (const [status, response] of Object.entries({
+    ...route.responses,
+    default: ERROR_RESPONSE,
+  })) {
+    responses[status] = buildResponse(response, components);
+  }
   return responses;
 }
 
-function buildResponse({ description, contentType, schema, headers }: RouteResponse): JsonObject {
-  const response: JsonObject = {
-    description,
-    headers: buildHeaders({ ...headers, ...COMMON_RESPONSE_HEADERS }),
-  };
-
-  if (contentType !== undefined) {
-    const jsonSchema = schema === undefined ? {} : toJsonSchema(schema);
-    response.content = { [contentType]: { schema: jsonSchema } };
+function buildResponse(response: RouteResponse, components: Components): JsonObject {
+  const { description, contentType, schema } = response;
+  const headers = buildHeaders({ ...response.headers, ...COMMON_RESPONSE_HEADERS });
+  if (contentType === undefined) {
+    return { description, headers };
   }
-  return response;
+
+  const media = { schema: schema ? toJsonSchema(schema, components) : anyBodySchema(contentType) };
+  const isDecodable = isJsonType(contentType) || contentType.startsWith("text/");
+  const bytes = isDecodable ? {} : { [BINARY_TYPE]: { schema: BINARY_SCHEMA } };
+  return { description, headers, content: { ...bytes, [contentType]: media } };
+}
+
+/** Returns the schema that allows every body of a media type. */
+function anyBodySchema(contentType: string): JsonObject {
+  if (isJsonType(contentType) || contentType === "*/*") {
+    return {};
+  }
+  return contentType.startsWith("text/") ? { type: "string" } : BINARY_SCHEMA;
 }
 
 function buildHeaders(descriptions: Record<string, string>): JsonObject {
@@ -168,9 +200,18 @@ function buildHeaders(descriptions: Record<string, string>): JsonObject {
   return headers;
 }
 
-/** Describes what is on the wire, which is a zod schema's input, before any transforms. */
-function toJsonSchema(schema: z.ZodType): JsonObject {
-  const jsonSchema = z.toJSONSchema(schema, { io: "input" });
-  delete jsonSchema.$schema;
-  return jsonSchema;
+/**
+ * Describes what is on the wire, which is a zod schema's input, before any transforms. Named
+ * schemas are added to `components` and replaced by references.
+ */
+function toJsonSchema(schema: z.ZodType, components: Components): JsonObject {
+  // zod extracts only nested schemas, so the schema is converted as the element of an array.
+  const text = JSON.stringify(z.toJSONSchema(z.array(schema), { io: "input" }));
+  const { items, $defs } = JSON.parse(text.replaceAll('"#/$defs/', '"#/components/schemas/')) as {
+    items: JsonObject;
+    $defs?: Components;
+  };
+
+  Object.assign(components, $defs);
+  return items;
 }

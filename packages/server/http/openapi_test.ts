@@ -1,5 +1,6 @@
 // Checks the OpenAPI document against a live node, with Ajv as an independent validator: the node
 // must accept a request exactly when the document allows it, and respond as documented.
+import { MAX_KEY_BYTES } from "@dnd/api";
 import { Ajv2020, type SchemaObject, type ValidateFunction } from "ajv/dist/2020.js";
 import { expect } from "chai";
 import { useNode } from "./_test_utils.ts";
@@ -29,6 +30,7 @@ interface OpenApiDocument {
 
 /** Additions to the minimal valid request for an operation. */
 interface RequestChanges {
+  key?: string;
   query?: Record<string, string>;
   headers?: Record<string, string>;
   body?: string;
@@ -51,7 +53,7 @@ const JSON_SAMPLES = [null, true, -1, "", "put", [], {}];
 
 /** A valid body for each operation that takes JSON, by operation id. */
 const VALID_BODIES: Record<string, unknown> = {
-  postBatch: {
+  runBatch: {
     ops: [
       { op: "put", key: "a", value: "x", encoding: "utf8", contentType: "text/plain", ttl: "1h" },
       { op: "get", key: "a" },
@@ -59,10 +61,10 @@ const VALID_BODIES: Record<string, unknown> = {
       { op: "delete", key: "a", ifNoneMatch: "b" },
     ],
   },
-  postClusterJoin: { peers: ["127.0.0.1:1", "[::1]:65535"] },
-  postClusterForget: { node: "a" },
-  postClusterLeave: {},
-  putRing: { replicas: 3 },
+  joinCluster: { peers: ["127.0.0.1:1", "[::1]:65535"] },
+  forgetMember: { node: "a" },
+  leaveCluster: {},
+  updateRing: { replicas: 3 },
 };
 
 describe("the OpenAPI document", () => {
@@ -70,6 +72,7 @@ describe("the OpenAPI document", () => {
   const ajv = new Ajv2020({ strict: false, validateFormats: false });
   const validators = new Map<SchemaObject, ValidateFunction>();
   let components: object;
+  let operations: Operation[];
   let jsonBodyOperations: Operation[];
   let otherOperations: Operation[];
 
@@ -77,7 +80,7 @@ describe("the OpenAPI document", () => {
     const response = await fetch(`http://${api.address}/openapi.json`);
     const document = (await response.json()) as OpenApiDocument;
 
-    const operations = listOperations(document);
+    operations = listOperations(document);
     components = document.components;
     jsonBodyOperations = operations.filter(({ operationId }) => operationId in VALID_BODIES);
     otherOperations = operations.filter(({ operationId }) => !(operationId in VALID_BODIES));
@@ -126,6 +129,48 @@ describe("the OpenAPI document", () => {
     }
   }
 
+  it("names each operation with a distinct verb and noun", () => {
+    const ids = operations.map(({ operationId }) => operationId);
+
+    expect(ids).to.deep.equal([...new Set(ids)]);
+    expect(ids.filter((id) => !/^[a-z]+([A-Z][a-z]+)+$/.test(id))).to.deep.equal([]);
+  });
+
+  it("declares one media type for each request body, which generators can encode", () => {
+    for (const { operationId, requestBody } of operations.filter((op) => op.requestBody)) {
+      const mediaTypes = Object.keys(requestBody?.content ?? {}).join();
+      expect(mediaTypes, operationId).to.match(/^application\/(([\w-]+\+)?json|octet-stream)$/);
+    }
+  });
+
+  it("starts each response with a media type that generators can decode", () => {
+    for (const { operationId, responses } of operations) {
+      for (const { content } of Object.values(responses).filter((response) => response.content)) {
+        const [first, ...others] = Object.keys(content ?? {});
+        const decodable = others.length > 0 ? /octet-stream$/ : /^text\/|[/+]json$|octet-stream$/;
+        expect(first, operationId).to.match(decodable);
+      }
+    }
+  });
+
+  it("declares the size limit of a key wherever the node enforces it", async () => {
+    for (const operation of otherOperations) {
+      const parameter = operation.parameters.find(({ name }) => name === "key");
+      if (parameter === undefined) {
+        continue;
+      }
+
+      for (const length of [MAX_KEY_BYTES, MAX_KEY_BYTES + 1]) {
+        const key = "k".repeat(length);
+        const changes = parameter.in === "path" ? { key } : { query: { key } };
+        const label = `${operation.operationId} with ${length} bytes`;
+        expect(await isAccepted(operation, changes), label).to.equal(
+          allowsParameter(parameter, key),
+        );
+      }
+    }
+  });
+
   it("lists every query parameter that the node requires", async () => {
     for (const operation of otherOperations) {
       expect(await isAccepted(operation), operation.operationId).to.equal(true);
@@ -170,7 +215,7 @@ describe("the OpenAPI document", () => {
 
       for (const mutation of mutations(VALID_BODIES[operationId])) {
         const allowed = matchesSchema(schema, mutation);
-        if (allowed && operationId === "postClusterLeave") {
+        if (allowed && operationId === "leaveCluster") {
           // A valid request would shut the node down.
           continue;
         }
@@ -206,10 +251,10 @@ function buildRequest(
   operation: Operation,
   options: RequestChanges & { address: string },
 ): Request {
-  const { address, query = {}, headers = {}, body = "1" } = options;
+  const { address, key = "k", query = {}, headers = {}, body = "1" } = options;
   const method = operation.method.toUpperCase();
 
-  const url = new URL(operation.path.replace("{key}", "k"), `http://${address}`);
+  const url = new URL(operation.path.replace("{key}", key), `http://${address}`);
   for (const parameter of operation.parameters) {
     if (parameter.in === "query" && parameter.required) {
       url.searchParams.set(parameter.name, "some");

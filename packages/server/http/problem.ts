@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { STATUS_CODES } from "node:http";
 import { type DndError, HTTP_STATUS_BY_CODE } from "@dnd/api";
 import { z } from "zod";
-import { ackedSchema, outcomeSchema, requiredSchema } from "./schemas.ts";
+import { ackedSchema, nameSchemas, outcomeSchema, requiredSchema } from "./schemas.ts";
 
 export const PROBLEM_CONTENT_TYPE = "application/problem+json";
 
@@ -17,6 +17,8 @@ export const problemSchema = z.strictObject({
   acked: ackedSchema.optional(),
   required: requiredSchema.optional(),
 });
+
+nameSchemas({ Problem: problemSchema });
 
 export type Problem = z.output<typeof problemSchema>;
 

@@ -8,6 +8,8 @@ import type { Role } from "../access/tokens.ts";
 
 /** One operation of the HTTP API. */
 export interface Route<Query = unknown, Headers = unknown, Body = unknown> {
+  /** A verb and a noun in camel case. It names the method in generated clients: keep it stable. */
+  operationId: string;
   method: "get" | "put" | "post" | "patch" | "delete";
   /** An OpenAPI path template. `{key}` matches the rest of the path, including slashes. */
   path: string;
@@ -34,8 +36,8 @@ export interface Route<Query = unknown, Headers = unknown, Body = unknown> {
   maxBodyBytes?: number;
   /** Has the request body read as a value of at most this many bytes, before the handler runs. */
   maxValueBytes?: number;
-  /** The OpenAPI Request Body Object for a body that is not described by `body`. */
-  rawBody?: { description: string; required: boolean; content: Record<string, object> };
+  /** Documents a body that is not described by `body`. */
+  rawBody?: { description: string; required: boolean; contentType: string };
   /** The responses by status code, apart from problem documents. */
   responses: Record<number, RouteResponse>;
   /** Sets the response on `ctx`. A generator streams it, and is paused while the client lags. */

@@ -151,3 +151,12 @@ export const issueSchema = z.toZod<Issue>()(
 );
 
 export const okSchema = z.strictObject({ ok: z.literal(true) });
+
+/** Makes schemas components of the OpenAPI document. Generated clients name types after them. */
+export function nameSchemas(schemasByName: Record<string, z.ZodType>): void {
+  for (const [id, schema] of Object.entries(schemasByName)) {
+    z.globalRegistry.add(schema, { ...schema.meta(), id });
+  }
+}
+
+nameSchemas({ Item: itemSchema, Issue: issueSchema, Ok: okSchema });

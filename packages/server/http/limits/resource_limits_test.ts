@@ -32,7 +32,16 @@ describe("ResourceLimits", () => {
     limits = new ResourceLimits(new LimitMetrics(new Registry()));
     const app = new Koa<RequestState>();
     app.silent = true;
-    app.use(limits.middleware({ path: "/", summary: "", role: "public", responses: {}, ...route }));
+    app.use(
+      limits.middleware({
+        operationId: "",
+        path: "/",
+        summary: "",
+        role: "public",
+        responses: {},
+        ...route,
+      }),
+    );
     server = app.listen(0, "127.0.0.1");
     await once(server, "listening");
 

@@ -39,6 +39,7 @@ export function atomicRoutes({ core }: ApiContext): Route[] {
 
 function incrementRoute(core: Core): Route {
   return defineRoute({
+    operationId: "incrementValue",
     method: "post",
     path: "/increment/{key}",
     summary: "Increment a counter",
@@ -74,6 +75,7 @@ function incrementRoute(core: Core): Route {
 
 function patchRoute(core: Core): Route {
   return defineRoute({
+    operationId: "patchValue",
     method: "patch",
     path: "/kv/{key}",
     summary: "Patch a JSON value",
@@ -90,9 +92,9 @@ function patchRoute(core: Core): Route {
     }),
     headers: preconditionsSchema,
     rawBody: {
-      description: "The merge patch",
+      description: "The merge patch, which may also be sent as `application/json`",
       required: true,
-      content: { [MERGE_PATCH_TYPE]: { schema: {} }, "application/json": { schema: {} } },
+      contentType: MERGE_PATCH_TYPE,
     },
     responses: {
       200: { ...jsonResponse("The new document", z.unknown()), headers: UPDATE_HEADERS },

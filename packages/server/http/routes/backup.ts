@@ -5,9 +5,10 @@ import type { Core } from "../../node/core.ts";
 import { exportLines, exportLineSchema, importLines } from "../../services/backup.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
-import { errorCodeSchema, outcomeSchema, prefixParam } from "../schemas.ts";
+import { errorCodeSchema, nameSchemas, outcomeSchema, prefixParam } from "../schemas.ts";
 
 const NDJSON = "application/x-ndjson";
+const BINARY_TYPE = "application/octet-stream";
 
 /** One page of an export or one batch of an import, both as text and as entries. */
 const COST = { bytes: () => 8 * 1024 * 1024, maxRunning: 4 };
@@ -30,12 +31,15 @@ const importResultSchema = z.toZod<ImportResult>()(
   }),
 );
 
+nameSchemas({ ImportResult: importResultSchema });
+
 export function backupRoutes({ core }: ApiContext): Route[] {
   return [exportRoute(core), importRoute(core)];
 }
 
 function exportRoute(core: Core): Route {
   return defineRoute({
+    operationId: "exportEntries",
     method: "get",
     path: "/export",
     summary: "Export entries",
@@ -53,7 +57,7 @@ function exportRoute(core: Core): Route {
       },
     },
     async *handle(ctx, { query }) {
-      ctx.type = NDJSON;
+      ctx.type = ctx.accepts(NDJSON, BINARY_TYPE) || NDJSON;
       yield* serializeExport(exportLines(core, query.prefix));
     },
   });
@@ -61,6 +65,7 @@ function exportRoute(core: Core): Route {
 
 function importRoute(core: Core): Route {
   return defineRoute({
+    operationId: "importEntries",
     method: "post",
     path: "/import",
     summary: "Import entries",
@@ -70,9 +75,9 @@ function importRoute(core: Core): Route {
     role: "write",
     cost: COST,
     rawBody: {
-      description: "The output of `GET /export`, of any size",
+      description: "The output of `GET /export`, of any size and with any `Content-Type`",
       required: false,
-      content: { [NDJSON]: {}, "*/*": {} },
+      contentType: BINARY_TYPE,
     },
     responses: { 200: jsonResponse("Import result", importResultSchema) },
     async handle(ctx, { lines }) {

@@ -35,6 +35,7 @@ import {
   amountField,
   errorCodeSchema,
   itemSchema,
+  nameSchemas,
   outcomeSchema,
   readConsistencyParam,
   requiredSchema,
@@ -93,22 +94,39 @@ const patchSchema = putSchema.omit({ contentType: true, keepTtl: true }).extend(
   ttl: ttlField.describe("A new time to live. Default: the key keeps its expiry time"),
 });
 
+const incrementSchema = z.strictObject({
+  op: z.literal("increment"),
+  key: z.string(),
+  by: amountField.optional().describe("The amount to add, which may be negative. Default: 1"),
+  ttl: ttlField.describe("Time to live, if the increment creates the key. Default: no expiry"),
+});
+
+const getSchema = z.strictObject({
+  op: z.literal("get"),
+  key: z.string(),
+  raw: z.boolean().optional().describe("Return the stored bytes in base64, whatever their type"),
+});
+
+const deleteSchema = z.strictObject({
+  op: z.literal("delete"),
+  key: z.string(),
+  ...preconditionFields,
+});
+
+const touchSchema = z.strictObject({
+  op: z.literal("touch"),
+  key: z.string(),
+  ttl: ttlField,
+  ...preconditionFields,
+});
+
 const operationSchema = z.discriminatedUnion("op", [
   putSchema,
   patchSchema,
-  z.strictObject({
-    op: z.literal("increment"),
-    key: z.string(),
-    by: amountField.optional().describe("The amount to add, which may be negative. Default: 1"),
-    ttl: ttlField.describe("Time to live, if the increment creates the key. Default: no expiry"),
-  }),
-  z.strictObject({
-    op: z.literal("get"),
-    key: z.string(),
-    raw: z.boolean().optional().describe("Return the stored bytes in base64, whatever their type"),
-  }),
-  z.strictObject({ op: z.literal("delete"), key: z.string(), ...preconditionFields }),
-  z.strictObject({ op: z.literal("touch"), key: z.string(), ttl: ttlField, ...preconditionFields }),
+  incrementSchema,
+  getSchema,
+  deleteSchema,
+  touchSchema,
 ]);
 
 type WireOperation = z.output<typeof operationSchema>;
@@ -138,6 +156,18 @@ const resultSchema = z.toZod<WireResult>()(
   }),
 );
 
+nameSchemas({
+  Batch: batchSchema,
+  Operation: operationSchema,
+  PutOperation: putSchema,
+  PatchOperation: patchSchema,
+  IncrementOperation: incrementSchema,
+  GetOperation: getSchema,
+  DeleteOperation: deleteSchema,
+  TouchOperation: touchSchema,
+  OperationResult: resultSchema,
+});
+
 export function batchRoute({ core, access }: ApiContext): Route {
   const bufferedReadAhead = {
     spareReads: Math.floor(READ_AHEAD_BYTES / core.settings.maxValueBytes),
@@ -145,6 +175,7 @@ export function batchRoute({ core, access }: ApiContext): Route {
   const streamedReadAhead = { spareReads: STREAMED_READ_AHEAD };
 
   return defineRoute({
+    operationId: "runBatch",
     method: "post",
     path: "/batch",
     summary: "Run a batch of operations",

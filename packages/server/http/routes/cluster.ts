@@ -6,7 +6,7 @@ import { describeCluster, forgetMember, joinCluster } from "../../services/clust
 import { withDeadline } from "../../services/deadline.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
-import { issueSchema, memberIdSchema, okSchema } from "../schemas.ts";
+import { issueSchema, memberIdSchema, nameSchemas, okSchema } from "../schemas.ts";
 import { ROLES } from "../../access/tokens.ts";
 
 const memberSchema = z.strictObject({
@@ -55,9 +55,12 @@ const forgetSchema = z.strictObject({
     .describe("Remove the member even if that may lose data. Default: false"),
 });
 
+nameSchemas({ ClusterInfo: clusterInfoSchema, Member: memberSchema });
+
 export function clusterRoutes({ core, leave }: ApiContext): Route[] {
   return [
     defineRoute({
+      operationId: "getCluster",
       method: "get",
       path: "/cluster",
       summary: "Get the cluster status",
@@ -70,6 +73,7 @@ export function clusterRoutes({ core, leave }: ApiContext): Route[] {
     }),
 
     defineRoute({
+      operationId: "joinCluster",
       method: "post",
       path: "/cluster/join",
       summary: "Join a cluster",
@@ -87,6 +91,7 @@ export function clusterRoutes({ core, leave }: ApiContext): Route[] {
     }),
 
     defineRoute({
+      operationId: "forgetMember",
       method: "post",
       path: "/cluster/forget",
       summary: "Remove a dead or stopped member",
@@ -103,6 +108,7 @@ export function clusterRoutes({ core, leave }: ApiContext): Route[] {
     }),
 
     defineRoute({
+      operationId: "leaveCluster",
       method: "post",
       path: "/cluster/leave",
       summary: "Decommission this node",

@@ -4,7 +4,7 @@ import { z } from "zod";
 import { withDeadline } from "../../services/deadline.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
-import { issueSchema } from "../schemas.ts";
+import { issueSchema, nameSchemas } from "../schemas.ts";
 
 const PROMETHEUS_CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -16,9 +16,12 @@ const readinessSchema = z.toZod<Readiness>()(
   }),
 );
 
+nameSchemas({ Readiness: readinessSchema });
+
 export function healthRoutes({ core, metrics }: ApiContext): Route[] {
   return [
     defineRoute({
+      operationId: "checkLiveness",
       method: "get",
       path: "/health",
       summary: "Check liveness",
@@ -32,6 +35,7 @@ export function healthRoutes({ core, metrics }: ApiContext): Route[] {
     }),
 
     defineRoute({
+      operationId: "checkReadiness",
       method: "get",
       path: "/health/ready",
       summary: "Check readiness",
@@ -53,6 +57,7 @@ export function healthRoutes({ core, metrics }: ApiContext): Route[] {
     }),
 
     defineRoute({
+      operationId: "getMetrics",
       method: "get",
       path: "/metrics",
       summary: "Get Prometheus metrics",

@@ -35,18 +35,31 @@ export const WRITE_RESULT_HEADERS = {
     "consistency level requires, and how many the key has",
 };
 
+/**
+ * Both methods accept any media type. Each declares a different one, which gives generated clients
+ * one method for JSON and one for bytes: not all of them can choose between types at run time.
+ */
+const PUT_VARIANTS = {
+  put: { operationId: "putValue", contentType: "application/json" },
+  post: { operationId: "putBytes", contentType: "application/octet-stream" },
+};
+
 export function kvRoutes({ core }: ApiContext): Route[] {
   return [putRoute(core, "put"), putRoute(core, "post"), getRoute(core), deleteRoute(core)];
 }
 
-function putRoute(core: Core, method: "put" | "post"): Route {
+function putRoute(core: Core, method: keyof typeof PUT_VARIANTS): Route {
+  const { operationId, contentType } = PUT_VARIANTS[method];
+
   return defineRoute({
+    operationId,
     method,
     path: "/kv/{key}",
     summary: "Write a value",
     description:
       "Stores the request body byte for byte, with its `Content-Type`, and replaces any previous " +
-      "value and TTL. PUT and POST are equivalent. A failed precondition results in 412.",
+      "value and TTL. PUT and POST are equivalent, and both accept any media type. A failed " +
+      "precondition results in 412.",
     role: "write",
     maxValueBytes: core.settings.maxValueBytes,
     query: z.strictObject({ ttl: ttlParam, w: writeConsistencyParam, timeout: timeoutParam }),
@@ -54,7 +67,7 @@ function putRoute(core: Core, method: "put" | "post"): Route {
     rawBody: {
       description: "The value. Without a `Content-Type`, or with a form type, it must be JSON",
       required: true,
-      content: { "application/json": { schema: {} }, "*/*": {} },
+      contentType,
     },
     responses: {
       200: {
@@ -82,6 +95,7 @@ function putRoute(core: Core, method: "put" | "post"): Route {
 
 function getRoute(core: Core): Route {
   return defineRoute({
+    operationId: "getValue",
     method: "get",
     path: "/kv/{key}",
     summary: "Read a value",
@@ -131,6 +145,7 @@ function getRoute(core: Core): Route {
 
 function deleteRoute(core: Core): Route {
   return defineRoute({
+    operationId: "deleteValue",
     method: "delete",
     path: "/kv/{key}",
     summary: "Delete a key",

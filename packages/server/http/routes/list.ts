@@ -9,6 +9,7 @@ import {
   booleanParam,
   integerParam,
   itemSchema,
+  nameSchemas,
   prefixParam,
   timeoutParam,
   writeConsistencyParam,
@@ -52,12 +53,15 @@ const deleteQuerySchema = z.strictObject({
 
 const deleteResultSchema = z.strictObject({ deleted: z.int().describe("Number of keys deleted") });
 
+nameSchemas({ Page: pageSchema, DeletePrefixResult: deleteResultSchema });
+
 export function listRoutes(api: ApiContext): Route[] {
   return [listRoute(api), deletePrefixRoute(api)];
 }
 
 function listRoute({ core, changes }: ApiContext): Route {
   return defineRoute({
+    operationId: "listKeys",
     method: "get",
     path: "/kv",
     summary: "List keys",
@@ -97,6 +101,7 @@ function listRoute({ core, changes }: ApiContext): Route {
 
 function deletePrefixRoute({ core }: ApiContext): Route {
   return defineRoute({
+    operationId: "deletePrefix",
     method: "delete",
     path: "/kv",
     summary: "Delete keys by prefix",

@@ -1,5 +1,5 @@
 // `/ring` and `/explain`: where partitions and individual keys are placed.
-import type { KeyDiagnostics, Ring } from "@dnd/api";
+import { type KeyDiagnostics, MAX_KEY_BYTES, type Ring } from "@dnd/api";
 import { z } from "zod";
 import { replicationFactorSchema } from "../../options_schema.ts";
 import { withDeadline } from "../../services/deadline.ts";
@@ -7,7 +7,7 @@ import { explainKey } from "../../services/explain.ts";
 import { describeRing, ringUpdateSchema, updateRing } from "../../services/ring.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, keyFromPath, type Route } from "../route.ts";
-import { issueSchema, memberIdSchema, okSchema } from "../schemas.ts";
+import { issueSchema, memberIdSchema, nameSchemas, okSchema } from "../schemas.ts";
 
 const ringMemberSchema = z.strictObject({
   id: memberIdSchema,
@@ -68,9 +68,22 @@ const keyDiagnosticsSchema = z.toZod<KeyDiagnostics>()(
   }),
 );
 
+const explainQuerySchema = z.strictObject({
+  // The replicator enforces the limit, in bytes and with the same error as for a key in a path.
+  key: z.string().min(1).meta({ description: "The key to inspect", maxLength: MAX_KEY_BYTES }),
+});
+
+nameSchemas({
+  Ring: ringSchema,
+  RingMember: ringMemberSchema,
+  KeyDiagnostics: keyDiagnosticsSchema,
+  ReplicaVersion: replicaVersionSchema,
+});
+
 export function ringRoutes({ core }: ApiContext): Route[] {
   return [
     defineRoute({
+      operationId: "getRing",
       method: "get",
       path: "/ring",
       summary: "Get cluster health, partition placement and load",
@@ -86,6 +99,7 @@ export function ringRoutes({ core }: ApiContext): Route[] {
     }),
 
     defineRoute({
+      operationId: "updateRing",
       method: "put",
       path: "/ring",
       summary: "Change the replication factor",
@@ -102,6 +116,7 @@ export function ringRoutes({ core }: ApiContext): Route[] {
     }),
 
     defineRoute({
+      operationId: "explainKey",
       method: "get",
       path: "/explain/{key}",
       summary: "Inspect the replicas of a key",
@@ -115,6 +130,7 @@ export function ringRoutes({ core }: ApiContext): Route[] {
     }),
 
     defineRoute({
+      operationId: "explainKeyByQuery",
       method: "get",
       path: "/explain",
       summary: "Inspect the replicas of a key given in the query",
@@ -122,7 +138,7 @@ export function ringRoutes({ core }: ApiContext): Route[] {
         "Equivalent to `GET /explain/{key}`, for keys that a URL path cannot carry, such as " +
         "`a/../b`.",
       role: "read",
-      query: z.strictObject({ key: z.string().min(1).describe("The key to inspect") }),
+      query: explainQuerySchema,
       responses: { 200: jsonResponse("Key diagnostics", keyDiagnosticsSchema) },
       async handle(ctx, { query }) {
         ctx.body = await withDeadline(() => explainKey(core, query.key));

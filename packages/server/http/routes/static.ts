@@ -24,6 +24,7 @@ const DOCS_CONTENT_SECURITY_POLICY = [
 export function docsRoutes(): Route[] {
   return [
     defineRoute({
+      operationId: "openDocs",
       method: "get",
       path: "/docs",
       summary: "Open the documentation",
@@ -38,6 +39,7 @@ export function docsRoutes(): Route[] {
     }),
 
     defineRoute({
+      operationId: "getDocsPage",
       method: "get",
       path: "/docs/{key}",
       summary: "Get a documentation page",
@@ -77,6 +79,7 @@ export function dashboardRoutes(): Route[] {
 
   return [
     defineRoute({
+      operationId: "openDashboard",
       method: "get",
       path: "/",
       summary: "Open the dashboard",
@@ -88,6 +91,7 @@ export function dashboardRoutes(): Route[] {
     }),
 
     defineRoute({
+      operationId: "getDashboardAsset",
       method: "get",
       path: `/${DASHBOARD_ASSET_PREFIX}{key}`,
       summary: "Get a dashboard asset",

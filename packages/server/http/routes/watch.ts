@@ -33,6 +33,7 @@ const watchHeadersSchema = z.object({
 
 export function watchRoute(api: ApiContext): Route {
   return defineRoute({
+    operationId: "watchChanges",
     method: "get",
     path: "/watch",
     summary: "Watch for changes",
