@@ -47,20 +47,22 @@ export interface NextCacheEntry {
   revalidate: number;
 }
 
-/** The `CacheHandler` interface of Next.js. */
+/** The `CacheHandler` interface of Next.js 16, and `CacheHandlerV2` of Next.js 15. */
 export interface NextCache {
   get(key: string, softTags: string[]): Promise<NextCacheEntry | undefined>;
   set(key: string, pendingEntry: Promise<NextCacheEntry>): Promise<void>;
   refreshTags(): Promise<void>;
-  getExpiration(tags: string[]): Promise<number>;
+  getExpiration(...tags: string[] | [string[]]): Promise<number>;
   updateTags(tags: string[], durations?: { expire?: number }): Promise<void>;
+  /** Next.js 15 calls this instead of `updateTags()`. */
+  expireTags(...tags: string[]): Promise<void>;
 }
 
 type StoredEntry = Omit<NextCacheEntry, "value"> & BytesAsText;
 
 /**
- * Creates a cache handler for Next.js 16 or later. Only its `updateTags()` rejects, because a lost
- * revalidation would leave outdated pages in the cache.
+ * Creates a cache handler for Next.js 16 or 15.5. Only its `updateTags()` and `expireTags()` reject,
+ * because a lost revalidation would leave outdated pages in the cache.
  *
  * @example
  * ```ts
@@ -171,6 +173,8 @@ export function nextCache(options: NextCacheOptions): NextCache {
       const graceSeconds = durations === undefined ? 0 : (durations.expire ?? Infinity);
       return outsideRender(() => revalidations.revalidate(tags, graceSeconds * 1000));
     },
+
+    expireTags: (...tags) => outsideRender(() => revalidations.revalidate(tags, 0)),
 
     // Every `get()` reads the tags from the cluster, so there is no local state to refresh.
     refreshTags: async () => undefined,

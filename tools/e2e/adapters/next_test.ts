@@ -87,6 +87,14 @@ describe("nextCache()", () => {
     expect(await readPage(["/"])).to.equal(undefined);
   });
 
+  it("misses after Next.js 15 has expired a tag", async () => {
+    await writePage("one");
+
+    await writer.expireTags("sports", "news");
+
+    expect(await readPage()).to.equal(undefined);
+  });
+
   it("does not bring back an expired entry when its tag is marked as stale", async () => {
     await writePage("one");
 
