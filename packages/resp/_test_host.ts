@@ -81,7 +81,9 @@ export class MemoryHost implements Host {
   passwords: Map<string | undefined, Permissions> | undefined;
 
   authenticate(password: string | undefined): Permissions | undefined {
-    return this.passwords === undefined ? { mayWrite: true } : this.passwords.get(password);
+    return this.passwords === undefined
+      ? { read: [""], write: [""] }
+      : this.passwords.get(password);
   }
 
   onCommand(report: CommandReport): void {

@@ -43,7 +43,7 @@ class Fixture {
       session: new Session({
         keyspace,
         version: "1.0.0",
-        authenticate: () => ({ mayWrite: true }),
+        authenticate: () => ({ read: [""], write: [""] }),
         onCommand: () => undefined,
       }),
       maxValueBytes: MAX_VALUE_BYTES,

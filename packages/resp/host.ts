@@ -56,9 +56,16 @@ export interface Keyspace {
   scan(request: ScanRequest): Promise<ScanPage>;
 }
 
-/** What a password permits. */
+/**
+ * What a password permits, as prefixes of the store's keys. The prefix `""` covers every key.
+ *
+ * No prefix of a list may start with another. The cursor of SCAN is a position of the keyspace
+ * times the number of prefixes, which must remain a safe integer.
+ */
 export interface Permissions {
-  mayWrite: boolean;
+  read: readonly string[];
+  /** Empty for a read-only password. The keys must also be readable. */
+  write: readonly string[];
 }
 
 /** How a command ended: `unsupported` if it is not implemented, `error` for any other error. */

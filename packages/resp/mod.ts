@@ -33,7 +33,7 @@
  * const session = new Session({
  *   keyspace,
  *   version: "1.0.0",
- *   authenticate: () => ({ mayWrite: true }),
+ *   authenticate: () => ({ read: [""], write: [""] }),
  *   onCommand: () => {},
  * });
  * const reply = await session.execute([Buffer.from("INCR"), Buffer.from("visits")], () => true);

@@ -10,6 +10,7 @@ import {
 } from "./commands/command.ts";
 import { type Lookup, lookUp, unsupportedError } from "./commands/table.ts";
 import type { CommandStatus, Host, Reserve } from "./host.ts";
+import { confine, covers } from "./permissions.ts";
 import { encodeReply, OK, type Reply, ReplyError, toText } from "./reply.ts";
 import { OUT_OF_MEMORY, Scheduler } from "./scheduler.ts";
 import { runTransaction, StoreFailure } from "./transaction.ts";
@@ -28,6 +29,8 @@ interface Queue {
   commands: { command: Command; args: Buffer[] }[];
   bytes: number;
   costlyCount: number;
+  /** The client as the next command will find it, after any queued SELECT. */
+  client: Client;
   /** Whether a command was refused, in which case EXEC runs none. */
   hasErrors: boolean;
 }
@@ -69,6 +72,11 @@ export class Session {
   /** Whether the client has given a password that is still valid, or needs none. */
   get isAuthenticated(): boolean {
     return this.#host.authenticate(this.#client.password) !== undefined;
+  }
+
+  /** Whether the client has given a password that is no longer valid. */
+  get isRevoked(): boolean {
+    return this.#client.password !== undefined && !this.isAuthenticated;
   }
 
   /** Whether the client has sent QUIT. Later requests must not be executed. */
@@ -142,12 +150,18 @@ export class Session {
       return this.#runOwnCommand(name);
     }
     if (this.#queue === undefined) {
-      return this.#plan(spec, args);
+      return this.#plan(spec, args, this.#client);
     }
 
     if (spec.isCostly === true && ++this.#queue.costlyCount > MAX_COSTLY_COMMANDS) {
       const limit = `${MAX_COSTLY_COMMANDS} commands like '${name}'`;
       throw this.#refuse(name, new ReplyError(`ERR a transaction can have at most ${limit}`));
+    }
+
+    // As in Redis, a forbidden key is reported when its command is queued.
+    const { client } = this.#queue;
+    if (name === "select" || (spec.keys !== undefined && !covers(this.#permitted(spec)(), ""))) {
+      this.#refuseOnError(name, () => this.#plan(spec, args, client));
     }
 
     this.#queue.commands.push({ command: spec, args });
@@ -168,7 +182,7 @@ export class Session {
     if (spec === undefined) {
       return unsupportedError(request);
     }
-    if (spec.access === "write" && permissions?.mayWrite !== true) {
+    if (spec.access === "write" && permissions?.write.length === 0) {
       const reason = `has no permissions to run the '${spec.name}' command`;
       return new ReplyError(`NOPERM User default ${reason}`);
     }
@@ -205,7 +219,13 @@ export class Session {
       return replyWith({ simple: "RESET" });
     }
     if (name === "multi") {
-      this.#queue ??= { commands: [], bytes: 0, costlyCount: 0, hasErrors: false };
+      this.#queue ??= {
+        commands: [],
+        bytes: 0,
+        costlyCount: 0,
+        client: { ...this.#client },
+        hasErrors: false,
+      };
       return replyWith(queue ? new ReplyError("ERR MULTI calls can not be nested") : OK);
     }
 
@@ -219,26 +239,49 @@ export class Session {
     if (queue.hasErrors) {
       throw new ReplyError("EXECABORT Transaction discarded because of previous errors.");
     }
-    if (queue.commands.some(({ command }) => command.access === "write") && !this.#mayWrite()) {
+    if (queue.commands.some(({ command }) => this.#permitted(command)().length === 0)) {
       throw this.#refuse(name, new ReplyError("NOPERM the permissions changed after MULTI"));
     }
-    return queue.commands.map(({ command, args }) => this.#plan(command, args));
+
+    // A transaction that is refused must not leave its SELECT in effect.
+    const client = { ...this.#client };
+    const plans = this.#refuseOnError(name, () =>
+      queue.commands.map(({ command, args }) => this.#plan(command, args, client)),
+    );
+    this.#client = client;
+    return plans;
   }
 
-  #mayWrite(): boolean {
-    return this.#host.authenticate(this.#client.password)?.mayWrite === true;
-  }
-
-  /** An invalid argument fails only its own command, also in a transaction. */
-  #plan(command: Command, args: readonly Buffer[]): Plan {
+  #refuseOnError<T>(name: string, plan: () => T): T {
     try {
-      return command.plan(args as Args, this.#client);
+      return plan();
+    } catch (error) {
+      throw error instanceof ReplyError ? this.#refuse(name, error) : error;
+    }
+  }
+
+  /** Returns a lookup of the prefixes that a command may reach. A later AUTH does not affect it. */
+  #permitted({ access }: CommandSpec): () => readonly string[] {
+    const { password } = this.#client;
+    return () => this.#host.authenticate(password)?.[access === "write" ? "write" : "read"] ?? [];
+  }
+
+  /**
+   * An invalid argument fails only its own command, also in a transaction.
+   *
+   * @throws {ReplyError} NOPERM if the command names a key that the password does not permit
+   */
+  #plan(command: Command, args: readonly Buffer[], client: Client): Plan {
+    let plan: Plan;
+    try {
+      plan = command.plan(args as Args, client);
     } catch (error) {
       if (error instanceof ReplyError) {
         return replyWith(error);
       }
       throw error;
     }
+    return confine(plan, this.#permitted(command));
   }
 }
 

@@ -236,8 +236,8 @@ describe("Session", () => {
 
     beforeEach(() => {
       host.passwords = new Map([
-        ["reader", { mayWrite: false }],
-        ["writer", { mayWrite: true }],
+        ["reader", { read: [""], write: [] }],
+        ["writer", { read: [""], write: [""] }],
       ]);
     });
 
@@ -267,7 +267,7 @@ describe("Session", () => {
 
     it("checks the permissions of a transaction again when it runs", async () => {
       await send("auth writer", "multi", "incr a");
-      host.passwords?.set("writer", { mayWrite: false });
+      host.passwords?.set("writer", { read: [""], write: [] });
 
       expect((await send("exec"))[0]).to.match(/^-EXECABORT .*NOPERM/);
       expect(host.keyspace.operations).to.deep.equal([]);

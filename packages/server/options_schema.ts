@@ -133,7 +133,8 @@ export const optionsSchema = z.strictObject({
   tokenFile: path.optional().meta({
     description:
       "File of bearer tokens, which are also the passwords of Redis clients, one " +
-      "`<role> <token>` per line; the roles are read, write and admin",
+      "`<role> <token> [prefix]` per line; the roles are read, write and admin, and a prefix " +
+      "limits a read or write token to the keys that start with it",
     placeholder: "file",
   }),
   tlsCert: path.optional().meta({

@@ -1,58 +1,54 @@
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { invalidArgument } from "@dnd/api";
+import { invalidArgument, isWellFormed, MAX_KEY_BYTES } from "@dnd/api";
+import { addGrant, ALL_KEYS, type Grants, NO_GRANTS, type Role, ROLES } from "./grants.ts";
 
-/** The roles in order of privilege. Each includes the permissions of those before it. */
-export const ROLES = ["read", "write", "admin"] as const;
+/** The cursor of a Redis SCAN has five bits to spare for the index of a prefix. */
+const MAX_PREFIXES = 32;
 
-export type Role = (typeof ROLES)[number];
+const LINE_PATTERN = /^(\S+)[ \t]+([\w.~+/=-]{8,512})(?:[ \t]+(.+))?$/s;
 
-const TOKEN_PATTERN = /^[\w.~+/=-]{8,512}$/;
+/**
+ * A prefix without quotes must not look like a comment, or contain what an editor does not show.
+ * U+FFFD stands for bytes of the file that are not UTF-8.
+ */
+const PLAIN_PREFIX_PATTERN = /^(?!#)[^\s\p{Cc}\ufffd]+$/u;
 
-/** Whether the `granted` role includes the permissions of the `required` one. */
-export function hasRole(granted: Role, required: Role): boolean {
-  return ROLES.indexOf(granted) >= ROLES.indexOf(required);
-}
-
-/** The bearer tokens that a node accepts, with their roles. */
+/** The bearer tokens that a node accepts, with what each of them allows. */
 export class Tokens {
   /** Keyed by hash, so that the duration of a lookup reveals nothing about the valid tokens. */
-  readonly #roleByHash = new Map<string, Role>();
+  readonly #grantsByHash = new Map<string, Grants>();
 
   /**
-   * Parses a token file: one `<role> <token>` per line, ignoring blank lines and `#` comments. A
-   * token that is listed more than once gets its most privileged role.
+   * Parses a token file: one `<role> <token> [prefix]` per line, ignoring blank lines and `#`
+   * comments. A token that is listed more than once is allowed what any one of its lines allows.
    *
-   * @throws {SyntaxError} with the line number, but never the token, since errors are logged
+   * @throws {SyntaxError} with the line number, but never its content, since errors are logged
    */
   constructor(text: string) {
-    for (const [index, line] of text.split("\n").entries()) {
-      const [role = "", token = "", ...extraFields] = line.trim().split(/\s+/);
-      if (role === "" || role.startsWith("#")) {
+    for (const [index, rawLine] of text.split("\n").entries()) {
+      // `trimEnd()` would also remove Unicode spaces from a prefix, and so widen it.
+      const line = rawLine.trimStart().replace(/[ \t\r]+$/, "");
+      if (line === "" || line.startsWith("#")) {
         continue;
       }
 
-      if (!isRole(role) || !TOKEN_PATTERN.test(token) || extraFields.length > 0) {
-        throw new SyntaxError(
-          `line ${index + 1} is invalid: expected "<role> <token>", with the role read, write or ` +
-            "admin and a token of 8 to 512 letters, digits or _.~+/=-",
-        );
+      const { role, token, prefix } = parseLine(line, index + 1);
+      const grants = addGrant(this.grantsOf(token) ?? NO_GRANTS, role, prefix);
+      if (ROLES.some((included) => grants[included].length > MAX_PREFIXES)) {
+        throw invalidLine(index + 1, `a token can have at most ${MAX_PREFIXES} prefixes`);
       }
-
-      const previousRole = this.roleOf(token);
-      if (previousRole === undefined || hasRole(role, previousRole)) {
-        this.#roleByHash.set(sha256(token), role);
-      }
+      this.#grantsByHash.set(sha256(token), grants);
     }
   }
 
   get isEmpty(): boolean {
-    return this.#roleByHash.size === 0;
+    return this.#grantsByHash.size === 0;
   }
 
-  /** Returns the role of a token, or `undefined` if the token is unknown. */
-  roleOf(token: string): Role | undefined {
-    return this.#roleByHash.get(sha256(token));
+  /** Returns what a token allows, or `undefined` if the token is unknown. */
+  grantsOf(token: string): Grants | undefined {
+    return this.#grantsByHash.get(sha256(token));
   }
 }
 
@@ -71,6 +67,56 @@ export async function loadTokens(path: string | undefined): Promise<Tokens | und
   } catch (error) {
     throw invalidArgument(`Cannot load the token file ${path}: ${(error as Error).message}`, error);
   }
+}
+
+function parseLine(line: string, number: number): { role: Role; token: string; prefix: string } {
+  const invalid = (reason: string) => invalidLine(number, reason);
+
+  const [, role = "", token = "", prefixField] = LINE_PATTERN.exec(line) ?? [];
+  if (!isRole(role)) {
+    throw invalid(
+      'expected "<role> <token> [prefix]", with the role read, write or admin and a token of 8 ' +
+        "to 512 letters, digits or _.~+/=-",
+    );
+  }
+  if (prefixField === undefined) {
+    return { role, token, prefix: ALL_KEYS };
+  }
+  if (role === "admin") {
+    throw invalid("an admin token cannot have a prefix, because it controls the whole cluster");
+  }
+
+  const prefix = parsePrefix(prefixField);
+  if (prefix === undefined) {
+    throw invalid(
+      `expected one prefix of 1 to ${MAX_KEY_BYTES} bytes of UTF-8 after the token. Write it as ` +
+        'a JSON string if it starts with # or ", or contains spaces or control characters',
+    );
+  }
+  return { role, token, prefix };
+}
+
+/** Returns `undefined` if the field is malformed, or if no key could start with the prefix. */
+function parsePrefix(field: string): string | undefined {
+  let prefix = field;
+  if (field.startsWith('"')) {
+    try {
+      prefix = JSON.parse(field) as string;
+    } catch {
+      // The parser's message quotes the line, which may hold a second token.
+      return undefined;
+    }
+  } else if (!PLAIN_PREFIX_PATTERN.test(field)) {
+    return undefined;
+  }
+
+  const isValid =
+    prefix !== ALL_KEYS && isWellFormed(prefix) && Buffer.byteLength(prefix) <= MAX_KEY_BYTES;
+  return isValid ? prefix : undefined;
+}
+
+function invalidLine(number: number, reason: string): SyntaxError {
+  return new SyntaxError(`line ${number} is invalid: ${reason}`);
 }
 
 function isRole(text: string): text is Role {

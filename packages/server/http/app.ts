@@ -99,7 +99,7 @@ function createRouter(
 
   for (const route of routes) {
     const accessControl =
-      route.role === "public" ? [] : [...browserChecks, api.access.authorize(route.role)];
+      route.role === "public" ? [] : [...browserChecks, api.access.authorize(route, route.role)];
 
     // Compose the middleware once here. Otherwise the router would do it for every request.
     const middleware = compose([...before, ...accessControl, api.limits.middleware(route)]);

@@ -100,13 +100,22 @@ function buildOperation(route: Route, components: Components): JsonObject {
   };
 
   if (route.role !== "public") {
-    const roleNote = `Requires the \`${route.role}\` role.`;
+    const roleNote = `Requires the \`${route.role}\` role${describeScope(route)}.`;
     operation.description = route.description ? `${route.description} ${roleNote}` : roleNote;
     // The empty alternative makes the token optional, since a node may run without a token file.
     operation.security = [{ token: [] }, {}];
   }
 
   return operation;
+}
+
+function describeScope({ scope = "cluster" }: Route): string {
+  if (scope === "cluster") {
+    return ", and a token without a prefix";
+  }
+  return scope === "operations"
+    ? ". Each key outside the token's prefix fails separately, with `forbidden`"
+    : " for every key that the request selects";
 }
 
 function buildPathParameters(route: Route): JsonObject[] {

@@ -1,15 +1,15 @@
 import type { RouterContext, RouterMiddleware } from "@koa/router";
-import type { Role } from "../access/tokens.ts";
+import type { Grants, Role } from "../access/grants.ts";
 
 /** Per-request data that the middleware stores in Koa's `ctx.state`. */
 export interface RequestState {
   /** Correlates a response with its log lines. */
   requestId: string;
-  /** The role of the authenticated client. Public routes must not read it. */
-  role: Role;
+  /** What the authenticated client was allowed when its request began. Unset on public routes. */
+  grants: Grants;
   /** The role that the client must keep for the request to continue. */
   requiredRole: Role;
-  /** Aborts if the client loses that role. A handler that works in several steps must then stop. */
+  /** Aborts if the client loses access. A handler that works in several steps must then stop. */
   revocation: AbortController;
   /** The path template of the route that handles the request, such as `/kv/{key}`. */
   routePath?: string;

@@ -4,7 +4,7 @@ import { DndError, isFormType } from "@dnd/api";
 import { z } from "zod";
 import { validate } from "../services/validation.ts";
 import type { RequestContext } from "./request_context.ts";
-import type { Role } from "../access/tokens.ts";
+import type { Role } from "../access/grants.ts";
 
 /** One operation of the HTTP API. */
 export interface Route<Query = unknown, Headers = unknown, Body = unknown> {
@@ -19,6 +19,8 @@ export interface Route<Query = unknown, Headers = unknown, Body = unknown> {
   description?: string;
   /** The minimum role of the client. A `public` route skips all access control. */
   role: Role | "public";
+  /** The keys for which the client needs that role. Only a `public` route may leave it out. */
+  scope?: Scope<Query>;
   /**
    * What the handler needs, if that is more than its request body and one value. An `exempt` route
    * is never queued.
@@ -46,6 +48,16 @@ export interface Route<Query = unknown, Headers = unknown, Body = unknown> {
     input: RouteInput<Query, Headers, Body>,
   ): void | Promise<void> | AsyncGenerator<string | Buffer, void>;
 }
+
+/**
+ * What a request can reach or reveal, which decides whether a token with a prefix may send it:
+ *
+ * - `cluster`: anything. The token is refused.
+ * - `path`: only the `{key}` of the path.
+ * - `keysOf`: only the keys that start with the returned key or prefix.
+ * - `operations`: keys in the body. The handler must run them with `authorizeOperations`.
+ */
+type Scope<Query> = "cluster" | "path" | "operations" | { keysOf(query: Query): string };
 
 interface Cost<Input> {
   /** The most memory that one request uses while its handler runs, including the response. */
@@ -88,7 +100,9 @@ const NO_QUERY = z.strictObject({});
 const DOT_SEGMENT = /(^|\/)\.\.?(\/|$)/;
 
 /** Returns `route` unchanged. Calling it infers the handler's input types from the schemas. */
-export function defineRoute<Query, Headers, Body>(route: Route<Query, Headers, Body>): Route {
+export function defineRoute<Query, Headers, Body>(
+  route: Route<Query, Headers, Body> & ({ role: "public" } | { scope: unknown }),
+): Route {
   return route;
 }
 

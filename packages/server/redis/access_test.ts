@@ -51,6 +51,32 @@ describe("Access to the Redis port", function () {
     expect(await client.call("SET", "a", "1")).to.equal("+OK");
   });
 
+  it("confines a token to its prefixes, and pages through all of them", async () => {
+    await writeFile(file, "write app-token redis/0/a:\nread app-token redis/0/b:");
+    const { node, connect } = await start({ tokenFile: file });
+    const keys = ["a:1", "a:2", "a:3", "b:1", "b:2", "b:3"];
+    await Promise.all([...keys, "c:1"].map((key) => node.put(`redis/0/${key}`, 1)));
+    const client = connect();
+    await client.call("AUTH", "app-token");
+
+    const scanned: unknown[] = [];
+    let cursor = "0";
+    do {
+      await client.call("SCAN", cursor, "COUNT", "1");
+      cursor = (await client.read()) ?? "0";
+      for (let count = Number((await client.read())?.slice(1)); count > 0; count--) {
+        scanned.push(await client.read());
+      }
+    } while (cursor !== "0");
+
+    expect(scanned).to.have.members(keys);
+    expect(await client.call("GET", "c:1")).to.match(/^-NOPERM/);
+    expect(await client.call("SET", "b:1", "2")).to.match(/^-NOPERM/);
+    expect(await client.call("FLUSHALL")).to.equal("+OK");
+    expect(await client.call("DBSIZE")).to.equal(":3");
+    expect(await node.get("redis/0/c:1")).to.equal(1);
+  });
+
   it("allows a large request only after AUTH, even in the same packet", async () => {
     await writeFile(file, "write write-token");
     const { connect } = await start({ tokenFile: file });

@@ -1,12 +1,10 @@
 import { invalidArgument } from "@dnd/api";
 import type { CommandReport, Host, Keyspace, Permissions } from "@dnd/resp";
 import type { Credentials } from "../access/credentials.ts";
-import { hasRole, type Role, type Tokens } from "../access/tokens.ts";
+import { ALL_GRANTS, type Grants } from "../access/grants.ts";
+import type { Tokens } from "../access/tokens.ts";
 import { VERSION } from "../version.ts";
 import type { RedisContext } from "./context.ts";
-
-const READ_ONLY: Permissions = { mayWrite: false };
-const READ_WRITE: Permissions = { mayWrite: true };
 
 /** Any other name is not shown. It could be a mistyped secret, or forge a line of the log. */
 const COMMAND_NAME = /^[a-z][a-z._| -]{0,31}$/;
@@ -14,11 +12,11 @@ const COMMAND_NAME = /^[a-z][a-z._| -]{0,31}$/;
 /** Current clients try this whenever they connect, and work without it. */
 const FEATURE_PROBE = "client|maint_notifications";
 
-/** The password that a connection has authenticated with. */
+/** The last valid password that a connection has looked up. */
 interface Login {
   password: string;
-  role: Role;
-  /** The tokens in which `role` was looked up. */
+  grants: Grants;
+  /** The tokens in which `grants` were looked up. */
   tokens: Tokens;
 }
 
@@ -36,17 +34,24 @@ export class ConnectionHost implements Host {
     this.#credentials = credentials;
   }
 
-  /** Whether the connection has authenticated with a token that is no longer valid. */
-  get isRevoked(): boolean {
-    return this.#login !== undefined && this.authenticate(this.#login.password) === undefined;
-  }
-
+  /** A lookup hashes the password, so it is repeated only after a reload. */
   authenticate(password: string | undefined): Permissions | undefined {
-    const role = this.#roleOf(password);
-    if (role === undefined) {
+    const { tokens } = this.#credentials;
+    if (tokens === undefined) {
+      return ALL_GRANTS;
+    }
+    if (password === undefined) {
       return undefined;
     }
-    return hasRole(role, "write") ? READ_WRITE : READ_ONLY;
+    if (this.#login?.password === password && this.#login.tokens === tokens) {
+      return this.#login.grants;
+    }
+
+    const grants = tokens.grantsOf(password);
+    if (grants !== undefined) {
+      this.#login = { password, grants, tokens };
+    }
+    return grants;
   }
 
   onCommand({ name, status, durationMs, defect }: CommandReport): void {
@@ -60,26 +65,6 @@ export class ConnectionHost implements Host {
     if (defect !== undefined) {
       core.failures.report("Redis command", defect, { command: name });
     }
-  }
-
-  /** A lookup hashes the password, so it is repeated only after a reload. */
-  #roleOf(password: string | undefined): Role | undefined {
-    const { tokens } = this.#credentials;
-    if (tokens === undefined) {
-      return "admin";
-    }
-    if (password === undefined) {
-      return undefined;
-    }
-    if (this.#login?.password === password && this.#login.tokens === tokens) {
-      return this.#login.role;
-    }
-
-    const role = tokens.roleOf(password);
-    if (role !== undefined) {
-      this.#login = { password, role, tokens };
-    }
-    return role;
   }
 
   /** Some libraries swallow the error, so the operator has to learn of it from the node. */

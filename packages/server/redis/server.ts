@@ -35,7 +35,6 @@ const SOCKET_OPTIONS: net.ServerOpts = {
 interface Client {
   connection: Connection;
   session: Session;
-  host: ConnectionHost;
 }
 
 /**
@@ -156,8 +155,7 @@ export class RedisServer {
 
     // A socket that is half-open during its TLS handshake would outlive a client that has left.
     socket.allowHalfOpen = true;
-    const host = new ConnectionHost(context, keyspace, this.#credentials);
-    const session = new Session(host);
+    const session = new Session(new ConnectionHost(context, keyspace, this.#credentials));
     const connection = new Connection(socket, {
       session,
       maxValueBytes: keyspace.maxValueBytes,
@@ -165,7 +163,7 @@ export class RedisServer {
       onDrop: (reason) => metrics.disconnections.inc({ reason }),
     });
 
-    this.#clients.set(socket, { connection, session, host });
+    this.#clients.set(socket, { connection, session });
     metrics.connections.inc();
     socket.on("close", () => {
       this.#clients.delete(socket);
@@ -178,7 +176,7 @@ export class RedisServer {
   }
 
   #enforceCredentials(): void {
-    this.#disconnect((socket, { host }) => host.isRevoked || !this.#isTrusted(socket));
+    this.#disconnect((socket, { session }) => session.isRevoked || !this.#isTrusted(socket));
   }
 
   #disconnect(lacksCredentials: (socket: Socket, client: Client) => boolean): void {

@@ -15,7 +15,7 @@ import type { ListedEntry } from "@dnd/protocol";
 import { z } from "zod";
 import type { Core } from "../node/core.ts";
 import type { Operation } from "./batch.ts";
-import { runBulkBatch } from "./bulk_batch.ts";
+import { type BulkOptions, runBulkBatch } from "./bulk_batch.ts";
 import { toDndError } from "./errors.ts";
 import { decodeBytes, toItem } from "./item.ts";
 import { scanEntries } from "./list.ts";
@@ -79,7 +79,7 @@ function toExportLine(entry: ListedEntry): ExportLine {
 export async function importLines(
   core: Core,
   lines: AsyncIterable<ExportLine | string | DndError> | Iterable<ExportLine | string>,
-  options?: CallOptions,
+  options?: BulkOptions,
 ): Promise<ImportResult> {
   const result: ImportResult = { imported: 0, failed: [] };
   const verifier = new ExportVerifier(result);

@@ -76,6 +76,8 @@ export interface BatchOptions extends CoordinatorReadOptions, Pick<CoordinatorWr
   tryReserve?: (bytes: number) => boolean;
   /** Returns whether the caller has left. No further operation starts then. Default: never. */
   isAbandoned?: () => boolean;
+  /** Throws if the caller may not run an operation, which then fails. Default: all may run. */
+  authorize?: (operation: Operation) => void;
 }
 
 /** What an operation takes over from the previous write of its key. */
@@ -237,7 +239,7 @@ function withoutValue({ status, write }: OperationResult): OperationResult {
 async function runOperation(
   { replicator, settings: { maxValueBytes } }: Core,
   operation: Operation,
-  { r, w, signal, isAbandoned }: BatchOptions,
+  { r, w, signal, isAbandoned, authorize }: BatchOptions,
   { pipeline, awaitTurn, written }: Predecessor = {},
 ): Promise<OperationResult> {
   if (signal?.aborted === true || isAbandoned?.() === true) {
@@ -250,6 +252,7 @@ async function runOperation(
   const options = { r, w, signal, ttlMs, ifMatch, ifNoneMatch, pipeline };
   // Embedded callers are not validated by a request schema.
   checkKey(key);
+  authorize?.(operation);
 
   switch (operation.op) {
     case "get": {

@@ -1,12 +1,13 @@
 import type { CallOptions } from "@dnd/api";
 import { Backoff, sleep } from "@dnd/async";
-import type { CoordinatorWriteOptions } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
-import { type Operation, type OperationResult, runBatch } from "./batch.ts";
+import { type BatchOptions, type Operation, type OperationResult, runBatch } from "./batch.ts";
 import { withDeadline } from "./deadline.ts";
 
 /** By default, an overloaded node may reject every operation for this long. */
 const OVERLOAD_TIMEOUT_MS = 30_000;
+
+export type BulkOptions = CallOptions & Pick<BatchOptions, "w" | "authorize">;
 
 /**
  * Runs one batch of a long job, such as an import, and slows down while the node is overloaded.
@@ -18,9 +19,9 @@ const OVERLOAD_TIMEOUT_MS = 30_000;
 export async function runBulkBatch(
   core: Core,
   operations: readonly Operation[],
-  options: CallOptions & Pick<CoordinatorWriteOptions, "w"> = {},
+  options: BulkOptions = {},
 ): Promise<OperationResult[]> {
-  const { w, signal, timeoutMs = OVERLOAD_TIMEOUT_MS } = options;
+  const { w, authorize, signal, timeoutMs = OVERLOAD_TIMEOUT_MS } = options;
   const results: OperationResult[] = [];
   const pending = new Map(operations.entries());
   let backoff = new Backoff(timeoutMs);
@@ -28,7 +29,7 @@ export async function runBulkBatch(
   while (pending.size > 0) {
     const round = firstOfEachKey(pending);
     const roundResults = await withDeadline(
-      (roundSignal) => runBatch(core, [...round.values()], { w, signal: roundSignal }),
+      (roundSignal) => runBatch(core, [...round.values()], { w, authorize, signal: roundSignal }),
       options,
     );
 

@@ -51,7 +51,7 @@ async function exportEntries(
   const client = createClientFromFlags(flags);
   const { prefix } = flags;
   const expectedCount =
-    prefix === undefined ? await estimateKeyCount(client).catch(ignoreOverload) : undefined;
+    prefix === undefined ? await estimateKeyCount(client).catch(ignoreRefusal) : undefined;
   const progress = new Progress("entries", expectedCount);
 
   async function* entriesWithProgress(): AsyncGenerator<ExportLine> {
@@ -89,9 +89,9 @@ async function estimateKeyCount(client: Client): Promise<number> {
   return Math.round((cluster.keys * ring.partitions) / inSyncPartitions);
 }
 
-/** The estimate only serves the progress bar, so an overloaded node must not fail the export. */
-function ignoreOverload(error: unknown): undefined {
-  if (error instanceof DndError && error.status === 429) {
+/** The estimate only serves the progress bar, so the export itself decides whether to fail. */
+function ignoreRefusal(error: unknown): undefined {
+  if (error instanceof DndError && (error.status === 429 || error.code === "forbidden")) {
     return undefined;
   }
   throw error;

@@ -1,4 +1,4 @@
-// Authentication by client certificate and bearer token, and role-based authorization.
+// Authentication by client certificate and bearer token, and authorization by role and key prefix.
 //
 // Access lasts only as long as the credentials that granted it. One rule decides whether a request
 // may start, and is applied again to every request in progress whenever its answer may have
@@ -6,14 +6,31 @@
 import type { Socket } from "node:net";
 import { DndError } from "@dnd/api";
 import { type Credentials, EXPIRY_CHECK_INTERVAL_MS } from "../../access/credentials.ts";
+import {
+  ALL_GRANTS,
+  ALL_KEYS,
+  covers,
+  type Grants,
+  includesGrants,
+  type Role,
+} from "../../access/grants.ts";
+import type { Tokens } from "../../access/tokens.ts";
+import type { Operation } from "../../services/batch.ts";
+import { toDndError } from "../../services/errors.ts";
 import type { Middleware, RequestContext } from "../request_context.ts";
-import { hasRole, type Role, type Tokens } from "../../access/tokens.ts";
+import { keyFromPath, parseHead, type Route } from "../route.ts";
+
+/** A batch can have a thousand errors, so each one quotes only a few prefixes. */
+const MAX_QUOTED_PREFIXES = 3;
+
+/** The scope of a route. A function returns the key or the prefix that a request addresses. */
+type RequestScope = "cluster" | "operations" | ((ctx: RequestContext) => string);
 
 /** Decides which requests may run, and ends those whose credentials are revoked. */
 export class AccessControl {
   readonly #credentials: Credentials;
   /** The requests whose handler is running, or whose response has not been flushed. */
-  readonly #requests = new Set<RequestContext>();
+  readonly #requests = new Map<RequestContext, RequestScope>();
   /** The connections that a certificate has authorized. A token authorizes only its request. */
   readonly #connections = new Set<Socket>();
   #expiryTimer: NodeJS.Timeout | undefined;
@@ -23,28 +40,45 @@ export class AccessControl {
     credentials.onChange(() => this.#enforcePolicy());
   }
 
-  /** Returns middleware that requires a role for the whole duration of a request. */
-  authorize(required: Role): Middleware {
+  /** Returns middleware that requires a role for a route's scope, for the whole of a request. */
+  authorize(route: Route, required: Role): Middleware {
+    const scope = scopeOf(route);
+
     return (ctx, next) => {
-      this.requireRole(ctx, required);
+      this.#admit(ctx, scope, required);
       ctx.state.revocation = new AbortController();
 
       // A reload can replace credentials, but cannot make an open node require them.
       const { tokens, clientCa } = this.#credentials;
-      return tokens === undefined && clientCa === undefined ? next() : this.#track(ctx, next);
+      const isOpen = tokens === undefined && clientCa === undefined;
+      return isOpen ? next() : this.#track(ctx, scope, next);
     };
   }
 
   /**
-   * Sets the role that a request needs from now on, and sets `ctx.state.role` to the client's.
+   * Sets the role that a request with the scope `operations` needs from now on, and returns the
+   * check for each of its operations. The request ends if its token loses any key that it covers.
    *
    * @throws {DndError} `unauthorized` or `forbidden`
    */
-  requireRole(ctx: RequestContext, required: Role): void {
+  authorizeOperations(ctx: RequestContext, required: Role): (operation: Operation) => void {
+    this.#admit(ctx, "operations", required);
+    const { grants } = ctx.state;
+
+    return ({ op, key }) => {
+      const role = op === "get" ? "read" : "write";
+      if (!covers(grants, role, key)) {
+        throw outOfScopeError(grants, role, "this key");
+      }
+    };
+  }
+
+  /** Sets the role that a request needs, and sets `ctx.state.grants` to the client's. */
+  #admit(ctx: RequestContext, scope: RequestScope, required: Role): void {
     ctx.state.requiredRole = required;
-    const decision = this.#decide(ctx);
+    const decision = this.#decide(ctx, scope);
     if (!(decision instanceof DndError)) {
-      ctx.state.role = decision;
+      ctx.state.grants = decision;
       return;
     }
 
@@ -59,9 +93,13 @@ export class AccessControl {
   }
 
   /** Subjects a request to later policies, until its response has been flushed. */
-  async #track(ctx: RequestContext, run: () => Promise<unknown>): Promise<void> {
+  async #track(
+    ctx: RequestContext,
+    scope: RequestScope,
+    run: () => Promise<unknown>,
+  ): Promise<void> {
     const { res, socket } = ctx;
-    this.#requests.add(ctx);
+    this.#requests.set(ctx, scope);
     this.#trackConnection(socket);
     try {
       await run();
@@ -74,26 +112,54 @@ export class AccessControl {
     }
   }
 
-  /** Returns the role of the client, or the reason to refuse its request. */
-  #decide(ctx: RequestContext): Role | DndError {
+  /** Returns what the client is allowed, or the reason to refuse its request. */
+  #decide(ctx: RequestContext, scope: RequestScope): Grants | DndError {
     if (!this.#acceptsConnection(ctx.req.socket)) {
       const message = "An unexpired client certificate signed by this node's client CA is required";
       return new DndError("unauthorized", message);
     }
 
     const { tokens } = this.#credentials;
-    const granted = tokens === undefined ? "admin" : roleFromBearerToken(ctx, tokens);
-    if (granted === undefined) {
+    const grants = tokens === undefined ? ALL_GRANTS : grantsOfBearerToken(ctx, tokens);
+    if (grants === undefined) {
       const message = 'Missing or invalid token: send "Authorization: Bearer <token>"';
       return new DndError("unauthorized", message);
     }
 
     const required = ctx.state.requiredRole;
-    if (!hasRole(granted, required)) {
+    if (grants[required].length === 0) {
+      const granted = grants.write.length > 0 ? "write" : "read";
       const message = `This request requires the ${required} role, but the token grants ${granted}`;
       return new DndError("forbidden", message);
     }
-    return granted;
+    if (covers(grants, required, ALL_KEYS) || scope === "operations") {
+      return grants;
+    }
+    if (scope === "cluster") {
+      return outOfScopeError(grants, required, "the whole cluster");
+    }
+
+    try {
+      const keys = scope(ctx);
+      const subject = keys === ALL_KEYS ? "all keys" : JSON.stringify(keys);
+      return covers(grants, required, keys) ? grants : outOfScopeError(grants, required, subject);
+    } catch (error) {
+      // The path or the query is malformed.
+      return toDndError(error);
+    }
+  }
+
+  /** The operations of a request are checked against the grants with which it was admitted. */
+  #decideAgain(ctx: RequestContext, scope: RequestScope): Grants | DndError {
+    const { grants, requiredRole } = ctx.state;
+    const decision = this.#decide(ctx, scope);
+    if (decision instanceof DndError || scope !== "operations") {
+      return decision;
+    }
+
+    return includesGrants(decision, grants, requiredRole)
+      ? decision
+      : new DndError("forbidden", "The token has lost access to some keys during this request");
   }
 
   #acceptsConnection(socket: Socket): boolean {
@@ -101,8 +167,8 @@ export class AccessControl {
   }
 
   #enforcePolicy(): void {
-    for (const ctx of this.#requests) {
-      const decision = this.#decide(ctx);
+    for (const [ctx, scope] of this.#requests) {
+      const decision = this.#decideAgain(ctx, scope);
       if (decision instanceof DndError) {
         // The response may have begun. Closing also keeps it from being mistaken for a whole one.
         ctx.socket.destroy();
@@ -138,7 +204,27 @@ export class AccessControl {
   }
 }
 
-function roleFromBearerToken(ctx: RequestContext, tokens: Tokens): Role | undefined {
+/** Reads keys with the parsers that the handler uses, so that the two cannot disagree. */
+function scopeOf(route: Route): RequestScope {
+  const { scope = "cluster" } = route;
+  if (typeof scope === "object") {
+    return (ctx) => scope.keysOf(parseHead(route, ctx).query);
+  }
+  return scope === "path" ? keyFromPath : scope;
+}
+
+function outOfScopeError(grants: Grants, role: Role, subject: string): DndError {
+  const quoted = grants[role].slice(0, MAX_QUOTED_PREFIXES).map((text) => JSON.stringify(text));
+  const omittedCount = grants[role].length - quoted.length;
+  const prefixes = omittedCount > 0 ? [...quoted, `${omittedCount} more`] : quoted;
+  return new DndError(
+    "forbidden",
+    `This request requires the ${role} role for ${subject}, but the token has it only for the ` +
+      `keys that start with ${prefixes.join(" or ")}`,
+  );
+}
+
+function grantsOfBearerToken(ctx: RequestContext, tokens: Tokens): Grants | undefined {
   const token = /^bearer +(\S+)$/i.exec(ctx.req.headers.authorization ?? "")?.[1];
-  return token === undefined ? undefined : tokens.roleOf(token);
+  return token === undefined ? undefined : tokens.grantsOf(token);
 }

@@ -122,7 +122,7 @@ describe("token authentication", () => {
     await assert.rejects(createNode({ tokenFile }), /has no tokens/);
   });
 
-  describe("when a reload removes one token and demotes another", () => {
+  describe("when a reload removes, demotes or narrows a token", () => {
     async function revoke(): Promise<void> {
       await writeFile(tokenFile, "read writetoken\nwrite admintoken\n");
       await node.reload();
@@ -152,6 +152,45 @@ describe("token authentication", () => {
       await waitUntil("the value arrives", () => received.demoted.includes("secret"));
       expect(received.revoked).not.to.include("secret");
       await ended;
+    });
+
+    it("ends only the watches that a new prefix does not cover", async () => {
+      const { watchCursor } = await node.list();
+      await node.put("other/a", "secret");
+      const watch = (query: string) => start("readtoken", `GET /watch?${query}`).response;
+      const wider = await Promise.all(["", "prefix=app", "key=other/a"].map(watch));
+      const ended = wider.map((response) => assert.rejects(text(response), { code: "ECONNRESET" }));
+      const covered = await watch(`prefix=app/&after=${watchCursor}`);
+      let received = "";
+      covered.on("data", (chunk: Buffer) => (received += chunk.toString()));
+
+      await writeFile(tokenFile, "read readtoken app/\n");
+      await node.reload();
+      await node.put("app/a", 1);
+
+      await Promise.all(ended);
+      await waitUntil("the change arrives", () => received.includes("app/a"));
+      expect(received).not.to.include("other/a");
+    });
+
+    it("applies a new prefix to an import or a batch that has already begun", async () => {
+      const [upload, batch] = [
+        start("writetoken", "POST /import"),
+        start("writetoken", "POST /batch"),
+      ];
+      batch.outgoing.write('{"ops":[');
+      upload.outgoing.write(`{"key":"before","value":"1"}${"\n".repeat(500)}`);
+      await waitUntil("it has started", async () => (await node.get("before")) === 1);
+      const ended = assert.rejects(upload.response);
+
+      await writeFile(tokenFile, "write writetoken app/\nread writetoken\n");
+      await node.reload();
+      upload.outgoing.end('{"key":"after","value":"1"}');
+      batch.outgoing.end('{"op":"put","key":"after","value":1}]}');
+
+      await ended;
+      expect(await text(await batch.response)).to.include('"code":"forbidden"');
+      expect(await node.get("after")).to.equal(undefined);
     });
 
     it("cuts an export short", async () => {

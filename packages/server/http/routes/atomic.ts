@@ -48,6 +48,7 @@ function incrementRoute(core: Core): Route {
       "409 `wrong-type`, and a number beyond the safe integers in 409 `overflow`. Do not resend " +
       "a request that failed, unless its `outcome` is `not-applied`.",
     role: "write",
+    scope: "path",
     maxValueBytes: core.settings.maxValueBytes,
     query: z.strictObject({
       by: amountParam.optional().describe("The amount to add, which may be negative. Default: 1"),
@@ -84,6 +85,7 @@ function patchRoute(core: Core): Route {
       "an absent key, unless `If-Match` is given. A stored value that is not JSON results in 409 " +
       "`wrong-type`, and a result above the size limit in 413.",
     role: "write",
+    scope: "path",
     maxValueBytes: core.settings.maxValueBytes,
     query: z.strictObject({
       ttl: ttlParam.describe("A new time to live. Default: the key keeps its expiry time"),

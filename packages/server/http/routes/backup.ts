@@ -33,8 +33,8 @@ const importResultSchema = z.toZod<ImportResult>()(
 
 nameSchemas({ ImportResult: importResultSchema });
 
-export function backupRoutes({ core }: ApiContext): Route[] {
-  return [exportRoute(core), importRoute(core)];
+export function backupRoutes(api: ApiContext): Route[] {
+  return [exportRoute(api.core), importRoute(api)];
 }
 
 function exportRoute(core: Core): Route {
@@ -47,6 +47,7 @@ function exportRoute(core: Core): Route {
       "Streams a header line, one line per entry in key order, and a trailer line with the " +
       "number of entries. An export is not a snapshot: it may include concurrent writes.",
     role: "read",
+    scope: { keysOf: ({ prefix }) => prefix },
     cost: COST,
     query: z.strictObject({ prefix: prefixParam }),
     responses: {
@@ -63,7 +64,7 @@ function exportRoute(core: Core): Route {
   });
 }
 
-function importRoute(core: Core): Route {
+function importRoute({ core, access }: ApiContext): Route {
   return defineRoute({
     operationId: "importEntries",
     method: "post",
@@ -73,6 +74,7 @@ function importRoute(core: Core): Route {
       "Stores each entry of an export as a new write. Invalid lines are skipped and listed in " +
       "`failed`. A truncated export results in 400, but earlier lines may already be stored.",
     role: "write",
+    scope: "operations",
     cost: COST,
     rawBody: {
       description: "The output of `GET /export`, of any size and with any `Content-Type`",
@@ -81,7 +83,9 @@ function importRoute(core: Core): Route {
     },
     responses: { 200: jsonResponse("Import result", importResultSchema) },
     async handle(ctx, { lines }) {
-      ctx.body = await importLines(core, lines(), { signal: ctx.state.revocation.signal });
+      const authorize = access.authorizeOperations(ctx, "write");
+      const { signal } = ctx.state.revocation;
+      ctx.body = await importLines(core, lines(), { authorize, signal });
     },
   });
 }

@@ -194,6 +194,7 @@ export function batchRoute({ core, access }: ApiContext): Route {
       "start: they are declined, or share the error of a write. Operations that have not started " +
       "when the client disconnects are skipped.",
     role: "read",
+    scope: "operations",
     cost: {
       bytes: ({ body }) => batchWorkingBytes(body.ops),
       awaitsPrimary: ({ body }) => body.ops.some(isReadModifyWrite),
@@ -212,9 +213,8 @@ export function batchRoute({ core, access }: ApiContext): Route {
       ),
     },
     handle(ctx, { query, body: { ops }, bytes, tryReserve }) {
-      if (ops.some(({ op }) => op !== "get")) {
-        access.requireRole(ctx, "write");
-      }
+      const isReadOnly = ops.every(({ op }) => op === "get");
+      const authorize = access.authorizeOperations(ctx, isReadOnly ? "read" : "write");
 
       const sourceTexts = ops.some(embedsJson) ? findInexactValues(bytes.toString()) : undefined;
       const operations = ops.map((op, index) => toOperation(core, op, sourceTexts?.get(index)));
@@ -222,7 +222,7 @@ export function batchRoute({ core, access }: ApiContext): Route {
 
       const readAhead = isStreamed ? streamedReadAhead : bufferedReadAhead;
       const isAbandoned = () => !ctx.response.writable;
-      const limits = { readAhead, tryReserve, isAbandoned };
+      const limits = { readAhead, tryReserve, isAbandoned, authorize };
       const withinLimits = <T>(run: (options: BatchOptions) => Promise<T>): Promise<T> =>
         withDeadline((signal) => run({ w: query.w, r: query.r, ...limits, signal }), {
           timeoutMs: query.timeout,

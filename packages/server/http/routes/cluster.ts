@@ -7,7 +7,7 @@ import { withDeadline } from "../../services/deadline.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import { issueSchema, memberIdSchema, nameSchemas, okSchema } from "../schemas.ts";
-import { ROLES } from "../../access/tokens.ts";
+import { clusterRole, ROLES } from "../../access/grants.ts";
 
 const memberSchema = z.strictObject({
   id: memberIdSchema,
@@ -66,9 +66,10 @@ export function clusterRoutes({ core, leave }: ApiContext): Route[] {
       summary: "Get the cluster status",
       description: "Describes the node that handles the request, and its view of the membership.",
       role: "read",
+      scope: "cluster",
       responses: { 200: jsonResponse("Cluster status", clusterInfoSchema) },
       async handle(ctx) {
-        ctx.body = await withDeadline(() => describeCluster(core, ctx.state.role));
+        ctx.body = await withDeadline(() => describeCluster(core, clusterRole(ctx.state.grants)));
       },
     }),
 
@@ -82,6 +83,7 @@ export function clusterRoutes({ core, leave }: ApiContext): Route[] {
         "`foreign-cluster` if this node and a seed are already in different clusters. A seed that " +
         "does not respond is retried; check `GET /cluster` to see whether it has been reached.",
       role: "admin",
+      scope: "cluster",
       body: joinSchema,
       responses: { 200: jsonResponse("The seeds were added", okSchema) },
       async handle(ctx, { body }) {
@@ -99,6 +101,7 @@ export function clusterRoutes({ core, leave }: ApiContext): Route[] {
         "Removes the member and reassigns its partitions. Unless `force` is set, the request " +
         "fails with 409 `last-replica` if the member may be the last replica of a partition.",
       role: "admin",
+      scope: "cluster",
       body: forgetSchema,
       responses: { 200: jsonResponse("The member was removed", okSchema) },
       async handle(ctx, { body }) {
@@ -116,6 +119,7 @@ export function clusterRoutes({ core, leave }: ApiContext): Route[] {
         "The node hands off its partitions, leaves the cluster and shuts down. It responds when " +
         "the handoff is complete.",
       role: "admin",
+      scope: "cluster",
       body: z.strictObject({}).optional(),
       responses: { 200: jsonResponse("The node has left the cluster", okSchema) },
       async handle(ctx) {

@@ -62,6 +62,7 @@ export function healthRoutes({ core, metrics }: ApiContext): Route[] {
       path: "/metrics",
       summary: "Get Prometheus metrics",
       role: "read",
+      scope: "cluster",
       responses: {
         200: { description: "Metrics in the Prometheus text format", contentType: "text/plain" },
       },

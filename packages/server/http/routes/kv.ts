@@ -61,6 +61,7 @@ function putRoute(core: Core, method: keyof typeof PUT_VARIANTS): Route {
       "value and TTL. PUT and POST are equivalent, and both accept any media type. A failed " +
       "precondition results in 412.",
     role: "write",
+    scope: "path",
     maxValueBytes: core.settings.maxValueBytes,
     query: z.strictObject({ ttl: ttlParam, w: writeConsistencyParam, timeout: timeoutParam }),
     headers: preconditionsSchema,
@@ -103,6 +104,7 @@ function getRoute(core: Core): Route {
       "Returns the newest version among the replicas that respond, or 404 if the key is absent, " +
       "deleted or expired. Supports `HEAD` and `If-None-Match`.",
     role: "read",
+    scope: "path",
     query: z.strictObject({ r: readConsistencyParam, timeout: timeoutParam }),
     responses: {
       200: {
@@ -152,6 +154,7 @@ function deleteRoute(core: Core): Route {
     description:
       "Writes a tombstone, whether or not the key exists. A failed precondition results in 412.",
     role: "write",
+    scope: "path",
     query: z.strictObject({ w: writeConsistencyParam, timeout: timeoutParam }),
     headers: preconditionsSchema,
     responses: {

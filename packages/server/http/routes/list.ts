@@ -69,6 +69,7 @@ function listRoute({ core, changes }: ApiContext): Route {
       "Returns one page of keys, in UTF-8 byte order. Pages are also limited in bytes, so only a " +
       "missing `cursor` marks the last page.",
     role: "read",
+    scope: { keysOf: ({ prefix }) => prefix },
     cost: { bytes: ({ query }) => pageWorkingBytes(core, query) },
     query: listQuerySchema,
     responses: {
@@ -109,6 +110,7 @@ function deletePrefixRoute({ core }: ApiContext): Route {
       "Deletes the keys in batches, with `timeout` applying to each batch. The operation is not " +
       "atomic: after an error, some of the keys may already be deleted.",
     role: "write",
+    scope: { keysOf: ({ prefix }) => prefix },
     cost: { bytes: () => DELETE_PREFIX_WORKING_BYTES },
     query: deleteQuerySchema,
     responses: { 200: jsonResponse("The keys were deleted", deleteResultSchema) },

@@ -92,6 +92,7 @@ export function ringRoutes({ core }: ApiContext): Route[] {
         "progress. `inSync`, `keys`, the disk figures and the request rates are null for a " +
         "member that does not respond.",
       role: "read",
+      scope: "cluster",
       responses: { 200: jsonResponse("Placement status", ringSchema) },
       async handle(ctx) {
         ctx.body = await withDeadline(() => describeRing(core));
@@ -107,6 +108,7 @@ export function ringRoutes({ core }: ApiContext): Route[] {
         "The cluster rebalances in the background and keeps serving requests. It has finished " +
         "when `pendingPartitions` in `GET /ring` returns to 0.",
       role: "admin",
+      scope: "cluster",
       body: ringUpdateSchema,
       responses: { 200: jsonResponse("The replication factor was changed", okSchema) },
       async handle(ctx, { body }) {
@@ -122,6 +124,7 @@ export function ringRoutes({ core }: ApiContext): Route[] {
       summary: "Inspect the replicas of a key",
       description: "Reports the version of the key on each replica, and which version wins.",
       role: "read",
+      scope: "path",
       responses: { 200: jsonResponse("Key diagnostics", keyDiagnosticsSchema) },
       async handle(ctx) {
         const key = keyFromPath(ctx);
@@ -138,6 +141,7 @@ export function ringRoutes({ core }: ApiContext): Route[] {
         "Equivalent to `GET /explain/{key}`, for keys that a URL path cannot carry, such as " +
         "`a/../b`.",
       role: "read",
+      scope: { keysOf: ({ key }) => key },
       query: explainQuerySchema,
       responses: { 200: jsonResponse("Key diagnostics", keyDiagnosticsSchema) },
       async handle(ctx, { query }) {

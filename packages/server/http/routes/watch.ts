@@ -43,6 +43,7 @@ export function watchRoute(api: ApiContext): Route {
       "`reason`, means that changes may have been missed: the client should list the keys again. " +
       "A client that reads too slowly is disconnected, and can resume after its last event.",
     role: "read",
+    scope: { keysOf: ({ key, prefix }) => key ?? prefix },
     cost: "exempt",
     query: watchQuerySchema,
     headers: watchHeadersSchema,

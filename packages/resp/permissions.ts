@@ -1,0 +1,79 @@
+// Confines a command to the keys of its password. This works on plans rather than on arguments, so
+// it applies to every command, and no command has to know about it.
+import type { DatabasePlan, Databases, Plan } from "./commands/command.ts";
+import type { ScanPage } from "./host.ts";
+import { ReplyError } from "./reply.ts";
+
+/** Whether the prefixes cover a key, and so every key that starts with it. */
+export function covers(prefixes: readonly string[], keyOrPrefix: string): boolean {
+  return prefixes.some((prefix) => keyOrPrefix.startsWith(prefix));
+}
+
+/**
+ * Returns a plan that reaches only the permitted keys. A command that names any other key is
+ * refused as a whole. To a command on whole databases, the other keys do not exist.
+ *
+ * @param permitted returns the prefixes that the password permits at the time of the call
+ * @throws {ReplyError} NOPERM
+ */
+export function confine(plan: Plan, permitted: () => readonly string[]): Plan {
+  if (plan.type === "databases") {
+    return confineToPrefixes(plan, permitted);
+  }
+
+  const prefixes = permitted();
+  if (!plan.steps.every(({ key }) => covers(prefixes, key))) {
+    throw new ReplyError("NOPERM No permissions to access a key");
+  }
+  return plan;
+}
+
+function confineToPrefixes(plan: DatabasePlan, permitted: () => readonly string[]): DatabasePlan {
+  const prefixes = intersect(plan.prefixes, permitted());
+
+  return {
+    ...plan,
+    prefixes,
+    run: (databases) =>
+      plan.run({
+        ...databases,
+        async scan(prefix, position, count) {
+          // A command on a large database can outlast its permissions.
+          const current = permitted();
+          if (!prefixes.every((planned) => covers(current, planned))) {
+            throw new ReplyError("NOPERM the permissions changed while the command was running");
+          }
+          return scanInTurn(databases, intersect([prefix], prefixes), { cursor: position, count });
+        },
+      }),
+  };
+}
+
+/**
+ * Scans one prefix after another, with a cursor that holds both the index of the prefix and the
+ * position in it. Filtering a wider scan instead would reveal other keys through its cursors.
+ */
+async function scanInTurn(
+  databases: Databases,
+  prefixes: readonly string[],
+  { cursor, count }: { cursor: number; count: number },
+): Promise<ScanPage> {
+  const index = cursor % prefixes.length;
+  const prefix = prefixes[index];
+  if (prefix === undefined) {
+    return { keys: [] };
+  }
+
+  const { keys, next } = await databases.scan(prefix, Math.floor(cursor / prefixes.length), count);
+  if (next !== undefined) {
+    return { keys, next: next * prefixes.length + index };
+  }
+  return index + 1 < prefixes.length ? { keys, next: index + 1 } : { keys };
+}
+
+/** Returns the prefixes of the keys that both lists cover. */
+function intersect(first: readonly string[], second: readonly string[]): string[] {
+  const inSecond = first.filter((prefix) => covers(second, prefix));
+  const inFirst = second.filter((prefix) => covers(first, prefix));
+  return [...new Set([...inSecond, ...inFirst])];
+}

@@ -1,0 +1,133 @@
+import { expect } from "chai";
+import { connect, MemoryHost, type Send } from "./_test_host.ts";
+import { SUPPORTED_COMMANDS } from "./commands/table.ts";
+import type { Permissions } from "./host.ts";
+
+const OWN = "redis/0/own:";
+const SHARED = "redis/0/shared:";
+
+const PASSWORDS: Record<string, Permissions> = {
+  reader: { read: [OWN], write: [] },
+  writer: { read: [OWN], write: [OWN] },
+  mixed: { read: [OWN, SHARED], write: [OWN] },
+  database: { read: ["redis/1/"], write: ["redis/1/"] },
+  "http-only": { read: ["own:"], write: ["own:"] },
+};
+
+const KEYS = ["own:a", "shared:a", "own", "secret"];
+const STORE_KEYS = ["own:a", ...[0, 1].flatMap((n) => KEYS.map((key) => `redis/${n}/${key}`))];
+
+describe("Permissions", () => {
+  let host: MemoryHost;
+
+  async function signIn(password: string): Promise<Send> {
+    host = new MemoryHost();
+    host.passwords = new Map(Object.entries(PASSWORDS));
+    STORE_KEYS.forEach((key) => host.keyspace.values.set(key, { value: Buffer.from("1") }));
+
+    const send = connect(host);
+    await send(`auth ${password}`);
+    return send;
+  }
+
+  const isIn = (prefixes: readonly string[], key = "") => prefixes.some((p) => key.startsWith(p));
+  const deletedKeys = () => STORE_KEYS.filter((key) => !host.keyspace.values.has(key));
+
+  for (const { name, arity, access, keys } of SUPPORTED_COMMANDS) {
+    it(`confines ${name} to the keys of each password`, async () => {
+      for (const [password, { read, write }] of Object.entries(PASSWORDS)) {
+        const permitted = access === "write" ? write : read;
+
+        for (const key of keys === undefined ? [name === "keys" ? "*" : "0"] : KEYS) {
+          const words = name.split("|");
+          const args = [key, "7", "7"].slice(0, Math.abs(arity) - words.length);
+          const command = [...words, ...args].join(" ");
+          const label = `${command} as ${password}`;
+
+          const send = await signIn(password);
+          const [alone] = await send(command);
+          const [, queued, executed] = await send("multi", command, "exec");
+
+          for (const operation of host.keyspace.operations) {
+            expect(isIn(permitted, operation.split(" ")[1]), `${label}: ${operation}`).to.equal(
+              true,
+            );
+          }
+          if (keys === undefined) {
+            continue;
+          }
+          if (isIn(permitted, `redis/0/${key}`)) {
+            expect([alone, queued, executed].join(), label).not.to.match(/-[A-Z]{3}/);
+          } else {
+            expect([alone, queued, executed].join(), label).to.match(
+              /^-NOPERM.*,-NOPERM.*,-EXECABORT/,
+            );
+          }
+        }
+      }
+    });
+  }
+
+  it("refuses the whole of a command with one forbidden key", async () => {
+    const send = await signIn("writer");
+
+    const replies = await send("mset own:a 2 secret 2", "del own:a secret", "mget own:a secret");
+
+    replies.forEach((reply) => expect(reply).to.match(/^-NOPERM/));
+    expect(host.keyspace.operations).to.deep.equal([]);
+  });
+
+  it("lists and counts only the readable keys", async () => {
+    const send = await signIn("mixed");
+
+    expect(
+      await send("keys *", "keys s*", "keys secret", "dbsize", "select 1", "dbsize"),
+    ).to.deep.equal(["*2 $5 own:a $8 shared:a", "*1 $8 shared:a", "*0", ":2", "+OK", ":0"]);
+  });
+
+  it("flushes only the writable keys, even if its transaction reads others", async () => {
+    const send = await signIn("mixed");
+
+    await send("multi", "get shared:a", "flushdb", "flushall", "exec");
+
+    expect(deletedKeys()).to.deep.equal(["redis/0/own:a"]);
+  });
+
+  it("checks the keys of a transaction in the database that it selects", async () => {
+    const send = await signIn("database");
+
+    const refused = await send("multi", "select 1", "get own", "select 0", "get own", "exec");
+    const accepted = await send("get own", "multi", "select 1", "get own", "exec", "get own");
+
+    expect(refused.slice(2).join()).to.match(/^\+QUEUED,\+QUEUED,-NOPERM.*,-EXECABORT/);
+    expect(accepted[0]).to.match(/^-NOPERM/);
+    expect(accepted.slice(4)).to.deep.equal(["*2 +OK $1 1", "$1 1"]);
+  });
+
+  it("discards a transaction whose password has lost a key since MULTI", async () => {
+    const send = await signIn("mixed");
+    await send("multi", "del own:a", "get shared:a", "select 1");
+    host.passwords?.set("mixed", { read: [OWN], write: [OWN] });
+
+    const replies = await send("exec", "get own:a");
+
+    expect(replies.join()).to.match(/^-EXECABORT .*NOPERM.*,\$1 1$/);
+  });
+
+  it("stops a flush whose password loses a prefix", async () => {
+    const send = await signIn("mixed");
+    host.passwords?.set("mixed", { read: [OWN, SHARED], write: [OWN, SHARED] });
+    host.keyspace.intercept = () => host.passwords?.set("mixed", { read: [OWN], write: [OWN] });
+
+    expect((await send("flushdb"))[0]).to.match(/^-NOPERM/);
+    expect(deletedKeys()).to.deep.equal(["redis/0/own:a"]);
+  });
+
+  it("runs a pipelined command with the password that preceded it", async () => {
+    const send = await signIn("writer");
+
+    await send("flushall", "auth database");
+
+    expect(deletedKeys()).to.deep.equal(["redis/0/own:a"]);
+  });
+});
