@@ -55,6 +55,7 @@ export interface Member {
  * - `sync-failed`: the last attempt to synchronize with a peer failed.
  * - `awaiting-replication-factor`: the node has not learned the replication factor yet.
  * - `replacement-blocked`: a member has been down for too long, but replacing it would be unsafe.
+ * - `too-few-members`: the cluster has several members, but fewer than its replication factor.
  * - `clock-skew`: the node's clock differs from the cluster's time, or its time is unconfirmed.
  */
 export type IssueCode =
@@ -68,6 +69,7 @@ export type IssueCode =
   | "sync-failed"
   | "awaiting-replication-factor"
   | "replacement-blocked"
+  | "too-few-members"
   | "clock-skew";
 
 /** A problem that a node reports about itself. */
@@ -106,6 +108,16 @@ export interface Ring {
   underReplicatedPartitions: number;
   /** The number of partitions that have no reachable in-sync replica. */
   unavailablePartitions: number;
+  /**
+   * The number of partitions for which quorum requests fail now. A member whose disk is full or
+   * stalled counts as failed, although it may still serve reads.
+   */
+  partitionsWithoutQuorum: number;
+  /**
+   * How many more members can fail, in the worst case, before some partition has no quorum. It is
+   * also 0 if one has none already. A healthy cluster with fewer than three replicas reports 0.
+   */
+  failureTolerance: number;
   /** The replication factor. */
   replicas: number | "all";
   /** The number of partitions that the key space is divided into. */

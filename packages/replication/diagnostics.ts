@@ -7,7 +7,7 @@ import type { NodeContext } from "./context.ts";
 import { toClientEntry } from "./coordinator/client_entry.ts";
 import { readLocal } from "./coordinator/read.ts";
 import type { DiskSample } from "./disk_sampler.ts";
-import { assessHealth, type ClusterHealth } from "./health.ts";
+import { assessHealth, type ClusterHealth, type MemberReplicas } from "./health.ts";
 import { displayName, type Peer } from "./peer.ts";
 import { PartitionSet } from "./placement/partition_set.ts";
 import { inSyncPartitionsOf } from "./rpc/peer_channel.ts";
@@ -77,6 +77,15 @@ export async function localIssues({ map, placement }: NodeContext): Promise<Issu
     issues.push({ code: "awaiting-replication-factor", message });
   }
 
+  const { replicationFactor } = placement.routingTable;
+  const memberCount = 1 + placement.peers.length;
+  if (typeof replicationFactor === "number" && memberCount > 1 && memberCount < replicationFactor) {
+    const message =
+      `The cluster has only ${memberCount} members for a replication factor of ` +
+      `${replicationFactor}. Add ${replicationFactor - memberCount} more`;
+    issues.push({ code: "too-few-members", message });
+  }
+
   if (map.writer.isStalled) {
     issues.push({ code: "disk-stalled", message: "The disk is not responding" });
   } else if ((await map.disk.availableBytes()) === 0) {
@@ -101,11 +110,9 @@ export async function collectClusterStatus(
   };
   await Promise.all(placement.livePeers.map(collect));
 
-  const inSyncSets = [...responses.values()].map(({ inSyncPartitions }) =>
-    PartitionSet.fromBytes(inSyncPartitions),
-  );
+  const reachable = new Map([...responses].map(([id, status]) => [id, toMemberReplicas(status)]));
   const members = new Map([...responses].map(([id, status]) => [id, toMemberStatus(status)]));
-  return { ...assessHealth(placement, inSyncSets), members };
+  return { ...assessHealth(placement, reachable), members };
 }
 
 /** Returns the partitions for which a peer confirms that it is in sync: none if it is silent. */
@@ -172,6 +179,13 @@ export async function fetchStatus(
     // Callers show the peer as unreachable, or assume that it has no data.
     return undefined;
   }
+}
+
+function toMemberReplicas({ inSyncPartitions, issues }: StatusResponse): MemberReplicas {
+  return {
+    inSync: PartitionSet.fromBytes(inSyncPartitions),
+    isWritable: !issues.some(({ code }) => code === "disk-full" || code === "disk-stalled"),
+  };
 }
 
 function toMemberStatus(status: StatusResponse): MemberStatus {

@@ -1,3 +1,4 @@
+import { hasJoined, majorityOf } from "./coordinator/quorum.ts";
 import { ALL_PARTITIONS, type PartitionSet } from "./placement/partition_set.ts";
 import type { Placement } from "./placement/placement.ts";
 
@@ -17,18 +18,30 @@ export interface ClusterHealth {
   underReplicatedPartitions: number;
   /** The number of partitions without any replica. */
   unavailablePartitions: number;
+  /** The number of partitions for which a quorum write would fail now. */
+  partitionsWithoutQuorum: number;
+  /** How many more members can fail, in the worst case, before some partition has no quorum. */
+  failureTolerance: number;
 }
 
-/** @param inSyncSets for each reachable member, the partitions for which it is in sync */
+/** What a reachable member reports about its replicas. */
+export interface MemberReplicas {
+  inSync: PartitionSet;
+  /** False if the member's disk is full or stalled, so that it cannot acknowledge writes. */
+  isWritable: boolean;
+}
+
+/** @param reachable the members that have responded, by id */
 export function assessHealth(
   placement: Placement,
-  inSyncSets: readonly PartitionSet[],
+  reachable: ReadonlyMap<string, MemberReplicas>,
 ): ClusterHealth {
+  const members = [...reachable.values()];
   let underReplicatedPartitions = 0;
   let unavailablePartitions = 0;
 
   for (const partition of ALL_PARTITIONS) {
-    const replicaCount = inSyncSets.filter((inSync) => inSync.has(partition)).length;
+    const replicaCount = members.filter(({ inSync }) => inSync.has(partition)).length;
     if (replicaCount < placement.preferenceList(partition).length) {
       underReplicatedPartitions++;
     }
@@ -43,5 +56,37 @@ export function assessHealth(
   } else if (underReplicatedPartitions > 0) {
     health = "degraded";
   }
-  return { health, underReplicatedPartitions, unavailablePartitions };
+
+  const spares = ALL_PARTITIONS.map((partition) => spareReplicas(placement, partition, reachable));
+  // A node that has not joined its cluster refuses all quorum requests.
+  const sparesWithQuorum = hasJoined(placement) ? spares.filter((count) => count >= 0) : [];
+  const partitionsWithoutQuorum = spares.length - sparesWithQuorum.length;
+
+  return {
+    health,
+    underReplicatedPartitions,
+    unavailablePartitions,
+    partitionsWithoutQuorum,
+    failureTolerance: partitionsWithoutQuorum > 0 ? 0 : Math.min(...spares),
+  };
+}
+
+/**
+ * Returns how many in-sync replicas a partition can lose and keep its quorum, which is negative if
+ * it has none. This solves the two conditions of `isQuorum`: the in-sync replicas must be a
+ * majority of the assigned ones, and must outnumber the registered ones that have failed. Each
+ * failure narrows that lead by two. The conditions differ only during rebalancing.
+ */
+function spareReplicas(
+  placement: Placement,
+  partition: number,
+  reachable: ReadonlyMap<string, MemberReplicas>,
+): number {
+  const replicas = placement.routingTable.replicasOf(partition).map((id) => reachable.get(id));
+  const working = replicas.filter((replica) => replica?.isWritable === true);
+  const failedCount = replicas.length - working.length;
+  const inSyncCount = working.filter((replica) => replica?.inSync.has(partition)).length;
+  const required = majorityOf(placement.preferenceList(partition).length);
+
+  return Math.min(inSyncCount - required, Math.floor((inSyncCount - failedCount - 1) / 2));
 }

@@ -73,6 +73,8 @@ function clusterState(overrides: Overrides = {}): ClusterState {
       health: "healthy",
       underReplicatedPartitions: 0,
       unavailablePartitions: 0,
+      partitionsWithoutQuorum: 0,
+      failureTolerance: 1,
       pendingPartitions: 0,
       members: ringMembers,
       owners: preferenceLists,

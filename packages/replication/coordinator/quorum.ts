@@ -62,6 +62,10 @@ export function needsQuorum(level: ConsistencyLevel): boolean {
   return level !== "one" && level !== 1;
 }
 
+export function majorityOf(replicaCount: number): number {
+  return Math.floor(replicaCount / 2) + 1;
+}
+
 /**
  * Converts a consistency level to a number of replicas. A new node first waits until it has learned
  * the replication factor.
@@ -94,7 +98,7 @@ export async function requiredResponses(
     return replicaCount;
   }
   if (level === "quorum") {
-    return Math.floor(replicaCount / 2) + 1;
+    return majorityOf(replicaCount);
   }
   if (Number(level) > replicaCount) {
     const message = `Cannot require ${level} replicas: the key has only ${replicaCount}`;
@@ -214,7 +218,7 @@ function chooseQuorum(
 ): string[] | undefined {
   const selfId = placement.self.id;
   const ids = placement.routingTable.replicasOf(partition);
-  const size = Math.max(required, Math.floor(ids.length / 2) + 1);
+  const size = Math.max(required, majorityOf(ids.length));
   const start = Math.max(
     0,
     ids.findIndex((id) => id >= selfId),
@@ -335,7 +339,8 @@ function describeShortfall({ placement }: NodeContext, partition: number, tally:
   return missing.map(describe).join("; ");
 }
 
-function hasJoined(placement: Placement): boolean {
+/** Whether this node may coordinate quorum requests. */
+export function hasJoined(placement: Placement): boolean {
   return placement.isInitialized && !placement.awaitsFirstPeer;
 }
 

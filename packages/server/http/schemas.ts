@@ -143,6 +143,7 @@ export const issueSchema = z.toZod<Issue>()(
         "replacement-blocked",
         "clock-skew",
         "sync-failed",
+        "too-few-members",
       ])
       .describe("A stable, machine-readable code"),
     message: z.string().describe("A human-readable explanation, whose wording may change"),

@@ -22,6 +22,8 @@ const BALANCED_RING: Ring = {
   health: "healthy",
   underReplicatedPartitions: 0,
   unavailablePartitions: 0,
+  partitionsWithoutQuorum: 0,
+  failureTolerance: 1,
   replicas: 3,
   partitions: 1024,
   pendingPartitions: 0,
