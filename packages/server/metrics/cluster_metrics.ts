@@ -78,4 +78,14 @@ function registerHealthMetrics(registry: Registry, { replicator }: Core): void {
     help: "Number of partitions without a reachable in-sync replica",
     read: async () => (await sampleStatus())?.unavailablePartitions,
   });
+  registerGauge(registry, {
+    name: "dnd_partitions_without_quorum",
+    help: "Number of partitions for which quorum requests fail",
+    read: async () => (await sampleStatus())?.partitionsWithoutQuorum,
+  });
+  registerGauge(registry, {
+    name: "dnd_failure_tolerance",
+    help: "Number of further members that can fail before some partition has no quorum",
+    read: async () => (await sampleStatus())?.failureTolerance,
+  });
 }

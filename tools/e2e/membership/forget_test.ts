@@ -18,6 +18,33 @@ import { expectKeys, generateKeys, listKeys, populate } from "../support/steps.t
 
 const DAY_MS = 24 * 3_600_000;
 
+describe("Forgetting one of three members", function () {
+  const { define } = useNodeProcesses(this);
+  const [a, b, c] = [define("a"), define("b"), define("c")];
+  const dnd = (...args: string[]) =>
+    runDnd(...args, `--url=${a.url}`, `--timeout=${DEADLINE_MS}ms`);
+
+  it("warns, and leaves a healthy cluster that reports that it tolerates no failure", async () => {
+    await startCluster([a, b, c]);
+    await eventually(async () =>
+      expect(await dnd("status", "--check")).to.include({ exitCode: 0 }),
+    );
+    await stopMembers([c], { observers: [a, b] });
+
+    const { exitCode, stderr } = await dnd("forget", "c");
+
+    expect(exitCode).to.equal(0);
+    expect(stderr).to.include("the failure tolerance is 0");
+    await eventually(async () => {
+      expect(await a.client.ring()).to.include({ health: "healthy", failureTolerance: 0 });
+    });
+    expect((await a.client.cluster()).issues.map(({ code }) => code)).to.include("too-few-members");
+    expect(await a.client.metrics()).to.match(/^dnd_failure_tolerance 0$/m);
+    expect(await dnd("status", "--check")).to.include({ exitCode: 1 });
+    expect((await dnd("leave")).stderr).to.include("With 1 member left");
+  });
+});
+
 describe("Forgetting three of six members, which are the last replicas of some keys", function () {
   const { define } = useNodeProcesses(this);
   const coordinator = define("a");

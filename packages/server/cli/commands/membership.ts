@@ -1,7 +1,9 @@
-import { DndError, type Member } from "@dnd/api";
+import process from "node:process";
+import { DndError, type Member, type Ring } from "@dnd/api";
 import type { Command } from "commander";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
-import { type Cell, printJson, printTable } from "../output.ts";
+import { warnOfRemoval } from "../health.ts";
+import { type Cell, escapeControls, printJson, printTable } from "../output.ts";
 import { Progress } from "../progress.ts";
 
 /** Decommissioning lasts until the other members have received all of the node's data. */
@@ -59,7 +61,9 @@ function memberRow(member: Member): Cell[] {
 
 async function leave(flags: ClientFlags): Promise<void> {
   const client = createClientFromFlags(flags);
-  const { partitions } = await client.ring();
+  const { node } = await client.cluster();
+  const ring = await client.ring();
+  const { partitions } = ring;
   const progress = new Progress("partitions handed off", partitions);
 
   const pollTimer = setInterval(() => {
@@ -76,13 +80,24 @@ async function leave(flags: ClientFlags): Promise<void> {
     clearInterval(pollTimer);
     progress.clear();
   }
+  printRemovalWarning(ring, node);
 }
 
 async function forget(nameOrId: string, flags: ClientFlags & { force?: boolean }): Promise<void> {
   const client = createClientFromFlags(flags);
   const { members } = await client.cluster();
   const member = findMember(members, nameOrId);
+  const ring = await client.ring();
   await client.forget(member.id, { force: flags.force });
+  printRemovalWarning(ring, member.id);
+}
+
+/** @param ring the ring before the member was removed */
+function printRemovalWarning(ring: Ring, memberId: string): void {
+  const warning = warnOfRemoval(ring, memberId);
+  if (warning !== undefined) {
+    process.stderr.write(`dnd: Warning: ${escapeControls(warning)}\n`);
+  }
 }
 
 /**

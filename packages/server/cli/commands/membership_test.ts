@@ -15,7 +15,7 @@ async function forget(query: string) {
   const forgottenIds: string[] = [];
   await using server = await startStubServer((request, response) => {
     if (request.url !== "/cluster/forget") {
-      response.end(JSON.stringify({ members: MEMBERS }));
+      response.end(JSON.stringify({ members: MEMBERS, replicas: 3 }));
       return;
     }
 

@@ -1,7 +1,7 @@
 import type { ReplicaVersion, Ring } from "@dnd/api";
 import { type Command, InvalidArgumentError } from "commander";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
-import { describeHealth, describeIssues } from "../health.ts";
+import { describeHealth, describeIssues, describeTolerance } from "../health.ts";
 import { type Cell, print, printFields, printJson, printParagraph, printTable } from "../output.ts";
 
 type ReplicationFactor = Ring["replicas"];
@@ -53,6 +53,7 @@ async function showRing(flags: ClientFlags): Promise<void> {
   await print("\n");
   await printFields([
     ["Health", describeHealth(ring)],
+    ["Tolerance", describeTolerance(ring)],
     ["Placement", describePlacement(ring)],
     ["Issues", ...describeIssues(members)],
   ]);

@@ -55,6 +55,7 @@ describe("dnd ring", () => {
       "db2   -     1       100.0%    25.0%    20    2.5      0",
       "",
       "Health     healthy",
+      "Tolerance  1 (quorums survive 1 more failure)",
       "Placement  replication factor 3, 1024 partitions, rebalancing (768 pending)",
       "Issues     db2: The disk is full",
     ]);
@@ -70,8 +71,9 @@ describe("dnd ring", () => {
 
     const { stdout } = await runDnd("ring", "--url", node.address);
 
-    expect(stdout.trimEnd().split("\n").slice(-4)).to.deep.equal([
+    expect(stdout.trimEnd().split("\n").slice(-5)).to.deep.equal([
       "Health     degraded (768 of 1024 partitions under-replicated)",
+      "Tolerance  1 (quorums survive 1 more failure)",
       "Placement  replication factor 3, 1024 partitions",
       "Issues     db1 and 2 others: Cannot replace db4, which is down: 3 reachable",
       "           members are too few",

@@ -3,7 +3,8 @@ import type { Client } from "@dnd/client";
 import type { Command } from "commander";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
 import { describeClockSkew, MAX_CLOCK_SKEW_MS } from "../clock_skew.ts";
-import { describeHealth, describeIssues } from "../health.ts";
+import { CommandError, ExitCode } from "../exit_code.ts";
+import { describeHealth, describeIssues, describeTolerance } from "../health.ts";
 import { printFields, printJson } from "../output.ts";
 
 /** Registers `dnd status`. */
@@ -11,10 +12,19 @@ export function register(program: Command): void {
   addClientCommand(program, "status")
     .description("show the status of a node and its cluster")
     .option("--ready", "health check: exit with 0 if the node is ready, else 1")
-    .addHelpText("after", "\nExample: dnd status --ready")
-    .action((flags: ClientFlags & { ready?: boolean }) => {
+    .option("--check", "exit with 0 if the cluster is healthy and can lose a member, else 1")
+    .addHelpText("after", "\nExample: dnd status --ready --check")
+    .action(async (flags: ClientFlags & { ready?: boolean; check?: boolean }) => {
       const client = createClientFromFlags(flags);
-      return flags.ready ? checkReady(client) : showStatus(client, flags);
+      if (flags.ready) {
+        await checkReady(client);
+      }
+      if (flags.check) {
+        await checkCluster(client);
+      }
+      if (!flags.ready && !flags.check) {
+        await showStatus(client, flags);
+      }
     });
 }
 
@@ -23,6 +33,16 @@ async function checkReady(client: Client): Promise<void> {
   if (!ready) {
     const reasons = issues.map(({ message }) => message).join("; ") || "no reason given";
     throw new DndError("not-ready", `The node is not ready: ${reasons}`, { status: 503 });
+  }
+}
+
+async function checkCluster(client: Client): Promise<void> {
+  const ring = await client.ring();
+  if (ring.health !== "healthy" || ring.failureTolerance < 1) {
+    const message =
+      `It is not safe to stop a member: the cluster is ${describeHealth(ring)}, ` +
+      `and its failure tolerance is ${describeTolerance(ring)}`;
+    throw new CommandError({ code: "check-failed", message }, ExitCode.failure);
   }
 }
 
@@ -40,6 +60,8 @@ async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
       health,
       underReplicatedPartitions,
       unavailablePartitions,
+      partitionsWithoutQuorum: ring.partitionsWithoutQuorum,
+      failureTolerance: ring.failureTolerance,
       issues: reporters.flatMap(({ id, issues }) =>
         issues.map((issue) => ({ ...issue, reportedBy: id })),
       ),
@@ -62,6 +84,7 @@ async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
     ],
     ["Cluster id", info.clusterId ?? "none until this node meets a peer"],
     ["Health", describeHealth(ring)],
+    ["Tolerance", describeTolerance(ring)],
     ["Clock skew", ...orElse(describeClockSkew(members), `within ${MAX_CLOCK_SKEW_MS / 1000} s`)],
     ["Issues", ...orElse(describeIssues(reporters), "none")],
   ]);

@@ -26,6 +26,8 @@ const RESPONSES = {
     partitions: 1024,
     underReplicatedPartitions: 900,
     unavailablePartitions: 61,
+    partitionsWithoutQuorum: 500,
+    failureTolerance: 0,
     members: [
       { id: "a", name: "db1", issues: [DISK_STALLED] },
       { id: "b", name: "db2", issues: [DISK_FULL] },
@@ -65,6 +67,7 @@ describe("dnd status", () => {
       "            db2 is suspect",
       "Cluster id  9b71ff01a73b3793",
       "Health      unavailable (61 of 1024 partitions without a reachable replica)",
+      "Tolerance   0 (500 of 1024 partitions without a quorum)",
       "Clock skew  db2 is 55 s behind this node",
       "Issues      db1: Catching up",
       "            db1: The disk is stalled",
@@ -78,12 +81,27 @@ describe("dnd status", () => {
     expect(JSON.parse(stdout)).to.deep.include({
       ready: false,
       health: "unavailable",
+      partitionsWithoutQuorum: 500,
+      failureTolerance: 0,
       issues: [
         { ...CATCHING_UP, reportedBy: "a" },
         { ...DISK_STALLED, reportedBy: "a" },
         { ...DISK_FULL, reportedBy: "b" },
       ],
     });
+  });
+
+  it("passes --check only if the cluster is healthy and can lose a member", async () => {
+    const check = async (health: string, failureTolerance: number, flags = "--check") => {
+      const ring = { ...RESPONSES["/ring"], health, failureTolerance, partitionsWithoutQuorum: 0 };
+      await using stub = await startStubNode({ ...RESPONSES, "/ring": ring });
+      return (await runInProcess(`status ${flags} --url ${stub.address}`)).exitCode;
+    };
+
+    expect(await check("healthy", 1)).to.equal(0);
+    expect(await check("healthy", 0)).to.equal(1);
+    expect(await check("degraded", 1)).to.equal(1);
+    expect(await check("healthy", 1, "--check --ready")).to.equal(1);
   });
 
   it("exits with 1 for --ready if the node is not ready", async () => {
