@@ -93,6 +93,20 @@ groups:
             it.
           runbook_url: http://dnd:6080/docs/monitoring.md#dndpartitionsunderreplicated
 
+      - alert: DndNoFailureTolerance
+        # A standalone node is excluded. The delay leaves time for a restart or a re-replication.
+        expr: |
+          min(dnd_failure_tolerance{job="dnd"}
+            and on (instance) sum by (instance) (dnd_members{job="dnd"}) > 1) == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The dnd cluster cannot lose another member"
+          description: >-
+            One more failure or restart may make quorum requests fail. Run `dnd status`, then
+            restart the members that are down, or add a node.
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndnofailuretolerance
+
       - alert: DndPeersUnreachable
         expr: dnd_peers_unreachable{job="dnd"} > 0
         for: 5m

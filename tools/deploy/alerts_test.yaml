@@ -16,6 +16,10 @@ tests:
         values: 0x45
       - series: dnd_partitions_under_replicated{job="dnd", instance="a"}
         values: 0x30 600x14
+      - series: dnd_members{job="dnd", instance="a", state="alive"}
+        values: 3x45
+      - series: dnd_failure_tolerance{job="dnd", instance="a"}
+        values: 1x35 0x9
       - series: dnd_peers_unreachable{job="dnd", instance="a"}
         values: 0x43 1 1
       - series: dnd_quorum_failures_total{job="dnd", instance="a", operation="write"}
@@ -66,6 +70,37 @@ tests:
           - { labels: '{alertname="DndPartitionsUnderReplicated"}', value: 1 }
           - { labels: '{alertname="DndQuorumFailures"}', value: 1 }
           - { labels: '{alertname="DndRequestsFail"}', value: 1 }
+
+  - name: One of three members is down, and is then forgotten
+    interval: 1m
+    input_series:
+      - series: dnd_members{job="dnd", instance="a", state="alive"}
+        values: 2x45
+      - series: dnd_members{job="dnd", instance="a", state="dead"}
+        values: 1x3 stale
+      - series: dnd_failure_tolerance{job="dnd", instance="a"}
+        values: 0x45
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 45m
+        exp_samples:
+          - { labels: '{alertname="DndNoFailureTolerance"}', value: 1 }
+
+  - name: A standalone node, scraped together with a healthy cluster
+    interval: 1m
+    input_series:
+      - series: dnd_members{job="dnd", instance="standalone", state="alive"}
+        values: 1x45
+      - series: dnd_failure_tolerance{job="dnd", instance="standalone"}
+        values: 0x45
+      - series: dnd_members{job="dnd", instance="a", state="alive"}
+        values: 3x45
+      - series: dnd_failure_tolerance{job="dnd", instance="a"}
+        values: 1x45
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 45m
+        exp_samples: []
 
   - name: A new node whose TCP port is blocked
     interval: 1m

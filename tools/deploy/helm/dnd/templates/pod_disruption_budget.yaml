@@ -1,6 +1,6 @@
 {{- if .Values.podDisruptionBudget.enabled }}
 # Limits voluntary disruptions, such as `kubectl drain`. It counts ready pods, and not replicas, so
-# check that `dnd status` reports a healthy cluster before maintenance.
+# run `dnd status --check` before maintenance.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
