@@ -202,7 +202,7 @@ function checkNetworkExposure(settings: NodeSettings, displayName: DisplayName):
 }
 
 function isLoopback(address: string): boolean {
-  return address.startsWith("127.") || address === "::1" || address === "localhost";
+  return address.startsWith("127.") || address === "::1";
 }
 
 function invalidOption(

@@ -3,6 +3,7 @@
 import { isIP } from "node:net";
 import { parseDuration } from "@dnd/api";
 import { z } from "zod";
+import { bracketIpv6, toBindAddress } from "./node/addresses.ts";
 
 const HOST_PATTERN = String.raw`(\[[\da-fA-F:.]+\]|\w([\w.-]*\w)?)`;
 
@@ -31,10 +32,13 @@ const flag = z.boolean({ error: "expected true (or 1, on) or false (or 0, off)" 
 const path = stringMatching(/./, "a path");
 const label = stringMatching(/^.{1,64}$/u, "1 to 64 characters");
 const hostName = stringMatching(new RegExp(`^${HOST_PATTERN}$`), "a host name");
-const hostWithOptionalPort = stringMatching(
-  new RegExp(`^${HOST_PATTERN}(:${PORT_PATTERN})?$`),
-  "host or host:port",
-);
+const hostWithOptionalPort = z
+  .string({ error: "expected host or host:port" })
+  // Kubernetes and other tools provide an IPv6 address without brackets.
+  .overwrite(bracketIpv6)
+  .regex(new RegExp(`^${HOST_PATTERN}(:${PORT_PATTERN})?$`), {
+    error: "expected host or host:port",
+  });
 const origin = stringMatching(/^https?:\/\/[^/?#\s]+$/, "an origin such as https://example.org");
 
 const addressError = { error: "expected an IP address" };
@@ -42,7 +46,8 @@ const bindAddress = z
   .string(addressError)
   // An IPv6 address may be written in brackets, as in a URL.
   .transform((address) => address.replace(/^\[(.*)\]$/, "$1"))
-  .refine((address) => address === "localhost" || isIP(address) !== 0, addressError);
+  .refine((address) => address === "localhost" || isIP(address) !== 0, addressError)
+  .transform(toBindAddress);
 
 const weightError = { error: "expected a number from 0.01 to 100" };
 const weight = z.number(weightError).min(0.01, weightError).max(100, weightError);
@@ -88,8 +93,9 @@ export const optionsSchema = z.strictObject({
     description: "Consistency level of the commands of Redis clients",
     placeholder: "level",
   }),
-  address: bindAddress.prefault("127.0.0.1").meta({
-    description: "IP address to bind",
+  address: bindAddress.prefault("localhost").meta({
+    description: "IP address to bind; :: means all IPv4 and IPv6 interfaces",
+    defaultDescription: "127.0.0.1",
     shortFlag: "a",
     placeholder: "address",
   }),

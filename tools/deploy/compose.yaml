@@ -4,6 +4,8 @@
 #     curl -X POST localhost:6001/kv/user1 -d '{"name": "Jack"}'
 #     curl localhost:6002/kv/user1
 #     redis-cli -p 6381 incr visits
+#
+# On a host without IPv4, set LOOPBACK=[::1] and IPV6=true.
 
 name: dnd
 
@@ -27,18 +29,37 @@ services:
   node1:
     <<: *node
     hostname: node1
-    ports: ["127.0.0.1:6001:6000", "127.0.0.1:6081:6080", "127.0.0.1:6381:6379"]
+    ports:
+      [
+        "${LOOPBACK:-127.0.0.1}:6001:6000",
+        "${LOOPBACK:-127.0.0.1}:6081:6080",
+        "${LOOPBACK:-127.0.0.1}:6381:6379",
+      ]
     volumes: ["node1:/data"]
   node2:
     <<: *node
     hostname: node2
-    ports: ["127.0.0.1:6002:6000", "127.0.0.1:6082:6080", "127.0.0.1:6382:6379"]
+    ports:
+      [
+        "${LOOPBACK:-127.0.0.1}:6002:6000",
+        "${LOOPBACK:-127.0.0.1}:6082:6080",
+        "${LOOPBACK:-127.0.0.1}:6382:6379",
+      ]
     volumes: ["node2:/data"]
   node3:
     <<: *node
     hostname: node3
-    ports: ["127.0.0.1:6003:6000", "127.0.0.1:6083:6080", "127.0.0.1:6383:6379"]
+    ports:
+      [
+        "${LOOPBACK:-127.0.0.1}:6003:6000",
+        "${LOOPBACK:-127.0.0.1}:6083:6080",
+        "${LOOPBACK:-127.0.0.1}:6383:6379",
+      ]
     volumes: ["node3:/data"]
+
+networks:
+  default:
+    enable_ipv6: ${IPV6:-false}
 
 volumes:
   node1:

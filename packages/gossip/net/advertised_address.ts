@@ -3,7 +3,9 @@ import { formatHostPort, type HostPort, parseHostPort } from "./host_port.ts";
 
 const IPV4_WILDCARD = "0.0.0.0";
 const IPV6_WILDCARD = "::";
-const IPV6_LINK_LOCAL_PREFIX = "fe80:";
+
+/** Such addresses are not routed. Some IPv6-only networks give every host an IPv4 one. */
+const LINK_LOCAL_ADDRESS = /^(fe80:|169\.254\.)/;
 
 /**
  * Returns the `host:port` at which other members should contact this node. A wildcard host is
@@ -23,9 +25,10 @@ export function advertisedAddress(bound: HostPort, advertise?: string): string {
   const [candidate] = candidates;
   if (candidate === undefined || candidates.length > 1) {
     const found = candidates.join(", ") || "none";
+    const needsIpv6 = candidate === undefined && externalAddresses({ allowIpv6: true }).length > 0;
     throw new TypeError(
       `Cannot choose an address to advertise for ${host} (found ${found}): ` +
-        "set the advertise option",
+        (needsIpv6 ? "bind :: on an IPv6-only network" : "set the advertise option"),
     );
   }
 
@@ -36,7 +39,7 @@ export function advertisedAddress(bound: HostPort, advertise?: string): string {
 function externalAddresses({ allowIpv6 }: { allowIpv6: boolean }): string[] {
   const external = Object.values(networkInterfaces())
     .flatMap((addresses) => addresses ?? [])
-    .filter(({ internal, address }) => !internal && !address.startsWith(IPV6_LINK_LOCAL_PREFIX));
+    .filter(({ internal, address }) => !internal && !LINK_LOCAL_ADDRESS.test(address));
   const ipv4 = external.filter(({ family }) => family === "IPv4");
 
   const preferred = ipv4.length === 0 && allowIpv6 ? external : ipv4;

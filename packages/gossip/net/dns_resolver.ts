@@ -1,3 +1,4 @@
+import { ADDRCONFIG } from "node:dns";
 import { lookup } from "node:dns/promises";
 import { isIPv6 } from "node:net";
 
@@ -8,10 +9,13 @@ const MAX_CACHED_NAMES = 1_000;
 /** Names come from packets, and a slow name server would let the packets to them pile up. */
 const MAX_WAITING_CALLS = 1_000;
 
-/** The part of `dns.lookup` that the resolver uses. Family 0 means both IPv4 and IPv6. */
+/** As in `dns.lookup`, 0 means both IPv4 and IPv6. */
+type Family = 0 | 4 | 6;
+
+/** The part of `dns.lookup` that the resolver uses. */
 export type Lookup = (
   name: string,
-  options: { all: true; family: 0 | 4 },
+  options: { all: true; family: Family; hints: number },
 ) => Promise<{ address: string }[]>;
 
 interface CacheEntry {
@@ -24,16 +28,16 @@ interface CacheEntry {
 
 /** Resolves DNS names, with a short-lived cache. */
 export class DnsResolver {
-  readonly #family: 0 | 4;
+  readonly #family: Family;
   readonly #lookup: Lookup;
   readonly #cache = new Map<string, CacheEntry>();
   readonly #errors = new Map<string, string>();
   #lookupQueue: Promise<unknown> = Promise.resolve();
   #waitingCalls = 0;
 
-  /** @param socketFamily an IPv6 socket can reach both families, an IPv4 socket only its own */
-  constructor(socketFamily: 4 | 6, lookupName: Lookup = lookup) {
-    this.#family = socketFamily === 4 ? 4 : 0;
+  /** @param family the addresses that the socket can reach */
+  constructor(family: Family, lookupName: Lookup = lookup) {
+    this.#family = family;
     this.#lookup = lookupName;
   }
 
@@ -98,8 +102,10 @@ export class DnsResolver {
    * name server could otherwise block all file I/O.
    */
   async #enqueueLookup(name: string): Promise<string[]> {
+    // A dual-stack socket cannot reach a family in which the machine has no address.
+    const hints = this.#family === 0 ? ADDRCONFIG : 0;
     const result = this.#lookupQueue.then(() =>
-      this.#lookup(name, { all: true, family: this.#family }),
+      this.#lookup(name, { all: true, family: this.#family, hints }),
     );
     // The caller receives the error through `result`; the queue only needs to move on.
     this.#lookupQueue = result.catch(() => undefined);

@@ -1,8 +1,8 @@
-import { isIP } from "node:net";
+import { isIP, SocketAddress } from "node:net";
 
 /** A parsed network address. */
 export interface HostPort {
-  /** A lowercase DNS name or an IP address. IPv6 addresses have no brackets. */
+  /** A lowercase DNS name or an IP address. An IPv6 address is canonical, without brackets. */
   readonly host: string;
   readonly port: number;
 }
@@ -19,7 +19,8 @@ const MAX_DNS_NAME_LENGTH = 253;
 /**
  * Parses `host:port`. An IPv6 address is written in brackets, as in `[::1]:5000`.
  *
- * @param defaultPort used if the text has no port. Without it, the port is required.
+ * @param defaultPort used if the text has no port. An IPv6 address then needs no brackets.
+ *   Without a default, the port is required.
  * @throws {TypeError} if the text is not a valid address
  * @example
  * ```ts
@@ -29,6 +30,10 @@ const MAX_DNS_NAME_LENGTH = 253;
  * ```
  */
 export function parseHostPort(text: string, defaultPort?: number): HostPort {
+  if (defaultPort !== undefined && isIP(text) === 6) {
+    return { host: canonicalIpv6(text), port: defaultPort };
+  }
+
   const { bracketed, plain, port: portText } = HOST_PORT_PATTERN.exec(text)?.groups ?? {};
   const host = (bracketed ?? plain ?? "").toLowerCase();
   const port = portText === undefined ? defaultPort : Number(portText);
@@ -44,7 +49,7 @@ export function parseHostPort(text: string, defaultPort?: number): HostPort {
     throw invalidAddress(text, `the port is above ${MAX_PORT}`);
   }
 
-  return { host, port };
+  return { host: bracketed === undefined ? host : canonicalIpv6(host), port };
 }
 
 /** Formats an address for {@linkcode parseHostPort}. An IPv4-mapped address becomes plain IPv4. */
@@ -55,6 +60,14 @@ export function formatHostPort(host: string, port: number): string {
   }
 
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+/** An IPv6 address has many spellings, but addresses are compared as text (RFC 5952). */
+function canonicalIpv6(host: string): string {
+  return host.replace(
+    /^[^%]+/,
+    (address) => new SocketAddress({ address, family: "ipv6" }).address,
+  );
 }
 
 function isIpv4OrDnsName(host: string): boolean {

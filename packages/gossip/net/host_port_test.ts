@@ -12,6 +12,12 @@ describe("parseHostPort()", () => {
     });
   }
 
+  it("gives every spelling of an IPv6 address the same host", () => {
+    for (const text of ["fd00::7", "FD00:0:0:0:0:0:0:7", "[fd00::0007]", "[fd00:0::7]:5000"]) {
+      expect(parseHostPort(text, 5000)).to.deep.equal({ host: "fd00::7", port: 5000 });
+    }
+  });
+
   it("requires a port if there is no default", () => {
     expect(() => parseHostPort("node")).to.throw(TypeError, "the port is missing");
   });

@@ -57,7 +57,8 @@ export class UdpSocket {
     const { address, port, family } = socket.address();
     this.boundAddress = { host: address, port };
     this.#family = family === "IPv6" ? 6 : 4;
-    this.resolver = new DnsResolver(this.#family);
+    const isDualStack = address === "::" || address.startsWith(IPV4_MAPPED_PREFIX);
+    this.resolver = new DnsResolver(isDualStack ? 0 : this.#family);
     this.#socket = socket;
 
     socket.on("error", treatAsPacketLoss);

@@ -3,8 +3,9 @@ import { readFileSync } from "node:fs";
 import { type ConsistencyLevel, parseDuration } from "@dnd/api";
 import { type Client, createClient } from "@dnd/client";
 import { type Command, InvalidArgumentError, Option } from "commander";
+import { bracketIpv6, loopbackAddress } from "../node/addresses.ts";
 
-const DEFAULT_URLS = ["http://127.0.0.1:6080"];
+const DEFAULT_URLS = [`http://${bracketIpv6(loopbackAddress())}:6080`];
 
 /** The parsed values of the options that {@linkcode addClientCommand} declares. */
 export interface ClientFlags {

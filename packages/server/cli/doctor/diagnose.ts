@@ -1,3 +1,4 @@
+import { ADDRCONFIG } from "node:dns";
 import { lookup } from "node:dns/promises";
 import { formatHostPort, type HostPort } from "@dnd/gossip";
 import { type CheckOptions, type CheckResult, failed } from "./check.ts";
@@ -16,7 +17,7 @@ import { checkRpc } from "./rpc_check.ts";
 export async function diagnose(target: HostPort, options: CheckOptions): Promise<CheckResult[]> {
   let ipAddress: string;
   try {
-    ipAddress = (await lookup(target.host)).address;
+    ipAddress = (await lookup(target.host, { hints: ADDRCONFIG })).address;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     return [failed("name", `Cannot resolve the host ${target.host} (${code})`)];

@@ -8,7 +8,7 @@ import type { Middleware } from "../request_context.ts";
 const ORIGIN_FORM_TARGET = /^\/[^#]*$/;
 
 const HOST_HEADER = /^(?:\[(?<ipv6>[\da-f:.]+)\]|(?<name>[\w.-]+))(?::\d*)?$/i;
-const LOOPBACK_ADDRESS = /^(127\.|::1$|localhost$)/;
+const LOOPBACK_ADDRESS = /^(127\.|::1$)/;
 
 /** Rejects ambiguous requests, which a proxy and this server might interpret differently. */
 export const checkRequestTarget: Middleware = (ctx, next) => {

@@ -1,5 +1,5 @@
 import { lookup } from "node:dns/promises";
-import { BlockList, isIPv6 } from "node:net";
+import { BlockList, isIP, isIPv6 } from "node:net";
 import { networkInterfaces } from "node:os";
 import { invalidArgument } from "@dnd/api";
 import { withTimeout } from "@dnd/async";
@@ -9,8 +9,9 @@ import { parseHostPort } from "@dnd/gossip";
 const LOOKUP_TIMEOUT_MS = 2_000;
 
 /**
- * Rejects seeds on other machines if the node binds a loopback address, from which no packet can
- * reach them. A name that does not resolve is accepted: it may later resolve to this machine.
+ * Rejects seeds that no packet from the bind address can reach: those on other machines if it is a
+ * loopback address, and a list that has only the other IP version. A name that does not resolve is
+ * accepted: it may later resolve to this machine.
  *
  * @throws {DndError} `invalid-argument`
  */
@@ -19,10 +20,7 @@ export async function checkSeeds(
   bindAddress: string,
   { resolve = resolveHost }: { resolve?: (host: string) => Promise<string[]> } = {},
 ): Promise<void> {
-  const bindsLoopback = bindAddress === "localhost" || contains(loopbackAddresses(), bindAddress);
-  if (!bindsLoopback) {
-    return;
-  }
+  const bindsLoopback = contains(loopbackAddresses(), bindAddress);
 
   const checkSeed = async (seed: string) => {
     const addresses = await resolve(hostOf(seed));
@@ -33,7 +31,21 @@ export async function checkSeeds(
       );
     }
   };
-  await Promise.all(seeds.map(checkSeed));
+  if (bindsLoopback) {
+    await Promise.all(seeds.map(checkSeed));
+  }
+
+  if (seeds.length > 0 && seeds.every((seed) => hasOtherIpVersion(hostOf(seed), bindAddress))) {
+    throw invalidArgument(
+      `Cannot reach ${seeds.join(" or ")} from ${bindAddress}: one is IPv4 and the other IPv6. ` +
+        "Set --address (address in createNode) to an address of the same version, or to ::",
+    );
+  }
+}
+
+function hasOtherIpVersion(host: string, bindAddress: string): boolean {
+  const isMapped = [host, bindAddress].some((address) => address.startsWith("::ffff:"));
+  return bindAddress !== "::" && !isMapped && isIP(host) !== 0 && isIP(host) !== isIP(bindAddress);
 }
 
 function hostOf(seed: string): string {

@@ -6,7 +6,7 @@ const REMOTE_SEED_ERROR = { code: "invalid-argument", message: /another machine.
 
 describe("checkSeeds", () => {
   it("rejects a remote seed with any loopback bind address", async () => {
-    for (const address of ["127.0.0.1", "127.8.9.1", "localhost", "::1", "::ffff:127.0.0.1"]) {
+    for (const address of ["127.0.0.1", "127.8.9.1", "::1", "::ffff:127.0.0.1"]) {
       for (const seed of ["203.0.113.7:5000", "[2001:db8::7]:5000", "[::ffff:203.0.113.7]:5000"]) {
         await rejects(checkSeeds(["127.0.0.1:5000", seed], address), REMOTE_SEED_ERROR);
       }
@@ -28,6 +28,12 @@ describe("checkSeeds", () => {
 
   it("accepts a remote seed with a reachable bind address", async () => {
     await checkSeeds(["203.0.113.7:5000"], "0.0.0.0");
+  });
+
+  it("rejects seeds that all have the other IP version, unless the node binds both", async () => {
+    await rejects(checkSeeds(["[2001:db8::7]:5000"], "0.0.0.0"), /IPv4 and the other IPv6/);
+    await rejects(checkSeeds(["127.0.0.1:5000"], "::1"), /IPv4 and the other IPv6/);
+    await checkSeeds(["203.0.113.7:5000"], "::");
   });
 
   it("is applied to the seeds of createNode()", async () => {

@@ -63,7 +63,7 @@ spec:
               valueFrom:
                 fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
             {{- end }}
-            - { name: DND_ADDRESS, value: 0.0.0.0 }
+            - { name: DND_ADDRESS, value: "::" }
             - { name: DND_CLUSTER, value: {{ include "dnd.clusterName" . | quote }} }
             - { name: DND_SEEDS, value: "{{ include "dnd.fullname" . }}-nodes:5000" }
             - { name: DND_REPLICAS, value: {{ quote .Values.replicationFactor }} }
