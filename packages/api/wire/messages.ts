@@ -60,12 +60,12 @@ export interface WireResult extends Partial<WireItem> {
 export type StreamedResult = { index: number } & (WireResult | { declined: true });
 
 /**
- * Extracts the version from an entity tag.
+ * Extracts the version from an entity tag, which a compressing proxy may have marked as weak.
  *
  * @throws {DndError} `invalid-response` if the tag is missing or malformed
  */
 export function readEtag(etag: string | null | undefined): string {
-  const version = /^"(.+)"$/.exec(etag ?? "")?.[1];
+  const version = /^(?:W\/)?"(.+)"$/.exec(etag ?? "")?.[1];
   if (version === undefined) {
     const message = `Invalid response: expected an entity tag, got ${JSON.stringify(etag)}`;
     throw new DndError("invalid-response", message);

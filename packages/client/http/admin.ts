@@ -7,7 +7,7 @@ import {
 } from "@dnd/api";
 import { exportEntries, importEntries } from "./backup.ts";
 import { decodeJson } from "./decode.ts";
-import { hasDotSegment, keyPath, withQuery } from "./paths.ts";
+import { isUnsafeInPath, keyPath, withQuery } from "./paths.ts";
 import type { ApiRequest } from "./request.ts";
 import type { Transport } from "./transport.ts";
 
@@ -32,7 +32,7 @@ export function createAdminApi(transport: Transport): AdminApi {
     import: (lines, options) => importEntries(transport, lines, options),
 
     async explain(key, options) {
-      const path = hasDotSegment(key) ? withQuery("/explain", { key }) : keyPath("/explain", key);
+      const path = isUnsafeInPath(key) ? withQuery("/explain", { key }) : keyPath("/explain", key);
       return getJson(transport, path, options);
     },
 

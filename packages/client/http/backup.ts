@@ -18,7 +18,9 @@ import type { Transport } from "./transport.ts";
 // An import is sent in chunks, because not every `fetch` can stream a request body and a single
 // large request would outlast its timeout.
 const MAX_CHUNK_LINES = 1000;
-const MAX_CHUNK_CHARACTERS = 2 ** 20;
+
+/** The default limit of nginx on a request body. */
+const MAX_CHUNK_BYTES = 2 ** 20;
 
 /** An overloaded node slows down within a chunk, so a chunk needs more time than other calls. */
 const MIN_CHUNK_TIMEOUT_MS = 120_000;
@@ -201,19 +203,22 @@ async function* splitIntoChunks(
   lines: ImportSource,
   verifier: ExportVerifier,
 ): AsyncGenerator<string[], void> {
+  const encoder = new TextEncoder();
   let chunk: string[] = [];
-  let characterCount = 0;
+  let chunkBytes = 0;
 
   for await (const line of lines) {
     const text = typeof line === "string" ? line : JSON.stringify(line);
-    chunk.push(verifier.read(text) === "entry" ? text : "");
-    characterCount += text.length;
+    const lineBytes = encoder.encode(text).length + "\n".length;
 
-    if (chunk.length >= MAX_CHUNK_LINES || characterCount >= MAX_CHUNK_CHARACTERS) {
+    const isFull = chunk.length >= MAX_CHUNK_LINES || chunkBytes + lineBytes > MAX_CHUNK_BYTES;
+    if (isFull && chunk.length > 0) {
       yield chunk;
       chunk = [];
-      characterCount = 0;
+      chunkBytes = 0;
     }
+    chunk.push(verifier.read(text) === "entry" ? text : "");
+    chunkBytes += lineBytes;
   }
 
   verifier.end();

@@ -2,7 +2,7 @@
 // batch. This file describes both for each method, so that they give the same result.
 //
 // A request of its own normally goes to `/kv/{key}`. It is a batch of one where that route cannot
-// express the call: for `touch` and `update`, for keys with dot segments, and for form types.
+// express the call: for `touch` and `update`, for keys unsafe in a path, and for form types.
 import {
   bytesToText,
   type ConsistencyLevel,
@@ -33,7 +33,7 @@ import {
   parseWriteHeaders,
   type WireWriteResult,
 } from "./decode.ts";
-import { hasDotSegment, keyPath, withQuery } from "./paths.ts";
+import { isUnsafeInPath, keyPath, withQuery } from "./paths.ts";
 import type { ApiRequest, ApiResponse } from "./request.ts";
 import { resultError } from "./request_errors.ts";
 import type { Attempt, Transport } from "./transport.ts";
@@ -78,7 +78,7 @@ export function getCall<T>(key: string, options: Options): KeyCall<Item<T>> {
   const { raw } = options;
   const toOperation = (): WireOperation => ({ op: "get", key, raw: true });
   const decodeResult = (result: WireResult) => decodeRawResult<T>(result, { key, raw });
-  if (hasDotSegment(key)) {
+  if (isUnsafeInPath(key)) {
     return operationCall(toOperation(), options, decodeResult);
   }
 
@@ -104,7 +104,7 @@ export function putCall(key: string, value: unknown, options: Options): KeyCall<
   };
 
   // PUT interprets the form media type as JSON, whereas a batch stores it verbatim.
-  if (hasDotSegment(key) || isFormType(contentType)) {
+  if (isUnsafeInPath(key) || isFormType(contentType)) {
     return operationCall(toOperation(), options, (result) => result);
   }
 
@@ -124,7 +124,7 @@ export function putCall(key: string, value: unknown, options: Options): KeyCall<
 }
 
 export function deleteCall(key: string, options: Options): KeyCall<WireWriteResult> {
-  if (hasDotSegment(key)) {
+  if (isUnsafeInPath(key)) {
     return operationCall({ op: "delete", key }, options, (result) => result);
   }
 
@@ -149,7 +149,7 @@ export function incrementCall(
   const options = { w, signal, timeoutMs };
   const operation = encodeOperation({ op: "increment", key, by, ttlMs });
   const decodeResult = (result: WireResult) => decodeUpdateResult<number>(result);
-  if (hasDotSegment(key)) {
+  if (isUnsafeInPath(key)) {
     return operationCall(operation, options, decodeResult);
   }
 
@@ -180,7 +180,7 @@ export function patchCall<T>(
 ): KeyCall<UpdateResult<T>> {
   const { raw, ttlMs } = options;
   const decodeResult = (result: WireResult) => decodeUpdateResult<T>(result, { raw });
-  if (hasDotSegment(key)) {
+  if (isUnsafeInPath(key)) {
     const operation = encodeOperation({ op: "patch", key, value: patch, ttlMs });
     return { ...operationCall(operation, options, decodeResult), returnsDocument: true };
   }

@@ -8,21 +8,20 @@ export function keyPath(route: "/kv" | "/increment" | "/explain", key: string): 
   if (key === "") {
     throw new DndError("invalid-key", "A key must not be empty");
   }
-  if (hasDotSegment(key)) {
-    throw invalidArgument(
-      `Cannot use the key ${JSON.stringify(key)} in a URL: it has a "." or ".." segment`,
-    );
+  if (isUnsafeInPath(key)) {
+    throw invalidArgument(`Cannot use the key ${JSON.stringify(key)} in the path of a URL`);
   }
 
   return `${route}/${key.split("/").map(percentEncode).join("/")}`;
 }
 
 /**
- * Checks whether a key has a `.` or `..` segment. `fetch` removes such segments from a path even if
- * they are percent-encoded, so the key has to be sent in a query or a batch instead.
+ * Checks whether a key has to be sent in a query or a batch, because a path might not arrive
+ * intact. Even if they are percent-encoded, `fetch` removes `.` and `..` segments, and proxies merge
+ * adjacent slashes and reject NUL.
  */
-export function hasDotSegment(key: string): boolean {
-  return /(^|\/)\.\.?(\/|$)/.test(key);
+export function isUnsafeInPath(key: string): boolean {
+  return /(^|\/)\.\.?(\/|$)|(^|\/)\//.test(key) || key.includes("\0");
 }
 
 /** Appends a query string to a path. */

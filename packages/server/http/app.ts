@@ -1,6 +1,6 @@
 // Assembles the middleware and the routes. A request passes through three stages:
 //
-//   1. Common middleware: connection limits, request id and metrics, errors, request target.
+//   1. Common middleware: connection limits, request id and metrics, caching, errors, target.
 //   2. Access control, except on public routes: Host, CORS, authentication, authorization.
 //   3. The resource limits, which read and validate the input and call the route's handler.
 //
@@ -63,10 +63,19 @@ function commonMiddleware(api: ApiContext): Middleware[] {
   return [
     api.limits.connections.guard,
     observeRequests(api),
+    forbidCaching,
     handleErrors(api.core),
     checkRequestTarget,
   ];
 }
+
+/** A proxy may cache whatever does not forbid it, even a 404. A route can replace the header. */
+const forbidCaching: Middleware = ({ req, res }, next) => {
+  if (req.method === "GET" || req.method === "HEAD") {
+    res.setHeader("Cache-Control", "no-store");
+  }
+  return next();
+};
 
 function createRoutes(api: ApiContext): { keyRoutes: Route[]; otherRoutes: Route[] } {
   const keyRoutes = [...kvRoutes(api), ...atomicRoutes(api)];

@@ -14,8 +14,8 @@ const DURATION_PATTERN =
 const DURATION_ERROR = "expected a positive duration up to 99999d, such as 90, 500ms, 15m or 7d";
 const MAX_TTL_SECONDS = 9_999_999_999;
 
-/** `*`, or a comma-separated list of strong entity tags (RFC 9110, section 13.1.1). */
-const PRECONDITION_PATTERN = /^(\*|"[^",]*"(\s*,\s*"[^",]*")*)$/;
+/** `*`, or a comma-separated list of entity tags (RFC 9110, section 13.1.1). */
+const PRECONDITION_PATTERN = /^(\*|(W\/)?"[^",]*"(\s*,\s*(W\/)?"[^",]*")*)$/;
 
 /** Converts the text of a query parameter to the boolean or integer that it spells, if any. */
 function coerceQueryValue(value: unknown): unknown {
@@ -88,11 +88,14 @@ export const readConsistencyParam = consistencyLevel
 
 export const prefixParam = z.string().default("").describe("Include only keys with this prefix");
 
-/** `If-Match` or `If-None-Match`, parsed to `*` or a comma-separated list of unquoted versions. */
+/**
+ * `If-Match` or `If-None-Match`, parsed to `*` or a comma-separated list of unquoted versions. A
+ * proxy that compresses a response marks its ETag as weak, but the tag still names one version.
+ */
 export const preconditionHeader = z
   .string()
   .regex(PRECONDITION_PATTERN, { error: "expected * or a list of ETags in double quotes" })
-  .transform((text) => text.replace(/["\s]/g, ""))
+  .transform((text) => text.replace(/(?:W\/)?"([^"]*)"/g, "$1").replace(/\s/g, ""))
   .optional();
 
 /** A string rather than an enum, because `DndErrorCode` is an open-ended union. */

@@ -81,7 +81,7 @@ export async function listPage({ replicator }: Core, query: ListQuery): Promise<
   const page: EntryPage = { entries: [], prefixes: [] };
   let pageBytes = 0;
   /** The last key or common prefix that the listing has covered. */
-  let position = decodeCursor(query.cursor ?? "");
+  let position = decodeCursor(query.cursor ?? "", prefix);
   // Without a delimiter, one extra key reveals whether another page follows.
   let fetchSize = delimiter === "" ? limit + 1 : MIN_FETCH_SIZE;
 
@@ -98,7 +98,7 @@ export async function listPage({ replicator }: Core, query: ListQuery): Promise<
         continue;
       }
       if (pageSize(page) === limit || pageBytes > maxBytes) {
-        return { ...page, cursor: encodeCursor(position) };
+        return { ...page, cursor: encodeCursor(position, prefix) };
       }
 
       if (commonPrefix === undefined) {
@@ -139,12 +139,16 @@ function pageSize({ entries, prefixes }: EntryPage): number {
   return entries.length + prefixes.length;
 }
 
-function encodeCursor(position: string): string {
-  return Buffer.from(position).toString("base64url");
+/**
+ * A cursor omits the prefix, because a URL with both could exceed the 8 KiB that proxies allow. Its
+ * first character keeps it from being empty, which would mean the first page.
+ */
+function encodeCursor(position: string, prefix: string): string {
+  return `_${Buffer.from(position.slice(prefix.length)).toString("base64url")}`;
 }
 
-function decodeCursor(cursor: string): string {
-  return Buffer.from(cursor, "base64url").toString();
+function decodeCursor(cursor: string, prefix: string): string {
+  return cursor === "" ? "" : prefix + Buffer.from(cursor.slice(1), "base64url").toString();
 }
 
 /**

@@ -102,6 +102,7 @@ export class ResourceLimits {
         "Dnd-Node": nodeId,
         "X-Request-Id": randomUUID(),
         "Retry-After": "1",
+        "Cache-Control": "no-store",
         "Content-Type": PROBLEM_CONTENT_TYPE,
         "Content-Length": body.length,
       });
@@ -274,6 +275,8 @@ async function stream(
 ): Promise<void> {
   const { res } = ctx;
   ctx.status = 200;
+  // A proxy that buffers or compresses a stream holds its chunks back.
+  ctx.set({ "Cache-Control": "no-store, no-transform", "X-Accel-Buffering": "no" });
 
   for await (const chunk of chunks) {
     if (ctx.method === "HEAD" || res.destroyed) {

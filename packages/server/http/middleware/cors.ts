@@ -67,5 +67,10 @@ function isCrossOrigin(ctx: RequestContext): boolean {
   if (fetchSite === "cross-site") {
     return true;
   }
+  // Behind a proxy, only the browser knows the scheme and the host that it has used. A page cannot
+  // set this header, and browsers omit it for the plain HTTP sites that DNS rebinding relies on.
+  if (fetchSite === "same-origin") {
+    return false;
+  }
   return origin !== "" && origin !== `${ctx.protocol}://${ctx.host}`;
 }

@@ -12,6 +12,13 @@ describe("cors", () => {
     expect(response.status).to.equal(200);
   });
 
+  it("accepts a same-origin request through a proxy that terminates TLS", async () => {
+    const headers = { Origin: "https://db.example", "Sec-Fetch-Site": "same-origin" };
+    const response = await api.request("GET /kv", { headers });
+
+    expect(response.status).to.equal(200);
+  });
+
   it("accepts a cross-site request from an allowed origin", async () => {
     const headers = { Origin: ALLOWED_ORIGIN, "Sec-Fetch-Site": "cross-site" };
     const response = await api.request("GET /kv", { headers });

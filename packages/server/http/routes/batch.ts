@@ -230,8 +230,7 @@ export function batchRoute({ core, access }: ApiContext): Route {
         });
 
       if (isStreamed) {
-        // The second header stops nginx from holding results back.
-        ctx.set({ "Content-Type": NDJSON, "X-Accel-Buffering": "no" });
+        ctx.set("Content-Type", NDJSON);
         return streamResults(ops, (onResult) =>
           withinLimits((options) => streamBatch(core, operations, { ...options, onResult })),
         );

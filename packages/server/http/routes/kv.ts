@@ -21,7 +21,7 @@ import {
 
 export const preconditionsSchema = z.object({
   "if-match": preconditionHeader.describe(
-    "Write only if the key has one of these ETags or, with `*`, if it exists",
+    "Write only if the key has one of these ETags, even weak ones, or, with `*`, if it exists",
   ),
   "if-none-match": preconditionHeader.describe(
     "Write only if the key has none of these ETags or, with `*`, if it does not exist",

@@ -27,7 +27,7 @@ const listQuerySchema = z.strictObject({
     .string()
     .regex(/^[\w-]*$/, { error: "expected the cursor returned with the previous page" })
     .default("")
-    .describe("The `cursor` of the previous page"),
+    .describe("The `cursor` of the previous page, which must have had the same `prefix`"),
   values: booleanParam.default(false).describe("Include the values. Default: false"),
   delimiter: z
     .string()

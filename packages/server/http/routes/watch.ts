@@ -57,7 +57,7 @@ export function watchRoute(api: ApiContext): Route {
         disconnected.abort();
       }
 
-      ctx.set({ "Content-Type": "text/event-stream", "Cache-Control": "no-store" });
+      ctx.set("Content-Type", "text/event-stream");
       return eventStream(api.changes, {
         ...query,
         after: headers["last-event-id"] ?? query.after,
