@@ -18,8 +18,9 @@ jobs:
           sudo apt-get update -qq
           sudo apt-get install -y -qq --no-install-recommends \
             prometheus protobuf-compiler python3-protobuf \
+            nginx haproxy \
             redis-server redis-tools python3-redis python3-django
-          sudo systemctl stop prometheus redis-server
+          sudo systemctl stop prometheus redis-server nginx haproxy
       - run: npm ci
       - run: npm run ok
       - run: npx nx run simulation:run -- 2 20

@@ -12,6 +12,7 @@ const PAGE_NAMES = [
   "integrations.md",
   "redis.md",
   "deployment.md",
+  "proxies.md",
   "kubernetes.md",
   "operations.md",
   "monitoring.md",

@@ -1,0 +1,223 @@
+// Runs the client through real nginx and HAProxy: with the configurations of the documentation, and
+// with the ones that people write without reading it.
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { promisify } from "node:util";
+import { keyValueContract } from "@dnd/api/contract";
+import { type Client, createClient } from "@dnd/client";
+import { DEADLINE_MS, TEST_TIMEOUT_MS } from "@dnd/harness";
+import { createNode, type DndNode } from "@dnd/server";
+import { createTestCluster } from "@dnd/server/testing";
+import { expect } from "chai";
+import { requirePrograms } from "../support/prerequisites.ts";
+import { CA, documentedConfig, Proxy, type ProxyProgram } from "./_test_proxy.ts";
+
+const HOST_NAME = "db.example.com";
+
+/** Each turns on a prefix, path normalization, compression and caching, with default limits. */
+const COMMON_CONFIGS: Record<ProxyProgram, (node: string) => string> = {
+  nginx: (node) => `
+    proxy_cache_path cache keys_zone=cache:1m;
+    server {
+      listen LISTEN;
+      gzip on; gzip_types *; gzip_min_length 0; gzip_proxied any;
+      proxy_cache cache; proxy_cache_valid any 10m;
+      location /dnd/ { proxy_pass http://${node}/; }
+    }`,
+  haproxy: (node) => `
+    global
+      expose-experimental-directives
+    cache responses
+      total-max-size 4
+    listen dnd
+      mode http
+      bind LISTEN
+      option http-buffer-request
+      http-reuse always
+      http-request normalize-uri percent-decode-unreserved
+      http-request normalize-uri path-merge-slashes
+      http-request normalize-uri path-strip-dotdot
+      http-request replace-path ^/dnd(/.*) \\1
+      http-request cache-use responses
+      http-response cache-store responses
+      filter cache responses
+      filter compression
+      compression algo gzip
+      server node ${node}`,
+};
+
+function connect(url: string): Client {
+  return createClient({ urls: [url], timeoutMs: DEADLINE_MS });
+}
+
+/** Uses curl, which speaks HTTP/2 and leaves paths alone. Returns the status and the body. */
+async function curl({ address }: Proxy, path: string, ...args: string[]): Promise<string> {
+  const options = ["-sSk", "--path-as-is", "--noproxy", "*", "-w", " %{http_code}"];
+  const target = ["--connect-to", `::${address}`, `https://${HOST_NAME}/dnd${path}`];
+  return (await promisify(execFile)("curl", [...options, ...target, ...args])).stdout;
+}
+
+function withRoundRobin(config: string): string {
+  return config.replace(/hash \$remote_addr.*|balance source/, "");
+}
+
+/** Gives a suite a node, and a proxy in front of it. */
+function useProxiedNode(program: ProxyProgram, configure: (node: string) => string) {
+  const proxy = new Proxy();
+  let node: DndNode | undefined;
+
+  before(async () => {
+    node = await createNode({ http: {}, allowHost: [HOST_NAME] });
+    await proxy.start(program, configure(String(node.httpAddress)));
+  });
+  after(async () => {
+    await proxy[Symbol.asyncDispose]();
+    await node?.close();
+  });
+
+  return { proxy, node: () => node as DndNode };
+}
+
+/** Registers the tests of one proxy. */
+export function describeProxy(program: ProxyProgram): void {
+  describe(`Behind ${program}`, function () {
+    this.timeout(TEST_TIMEOUT_MS);
+    before(function () {
+      requirePrograms(this, [program, "curl"]);
+    });
+
+    describe("with common features", () => {
+      const { proxy, node } = useProxiedNode(program, COMMON_CONFIGS[program]);
+      const url = () => `http://${proxy.address}/dnd`;
+
+      // Unlike the default transport, `fetch` asks for compression.
+      keyValueContract(`${program} with common features`, async () => {
+        return createClient({ urls: [url()], timeoutMs: DEADLINE_MS, fetch });
+      });
+
+      it("accepts the weak ETag of a compressed value in preconditions", async () => {
+        await node().put("weak", "text ".repeat(1000));
+        const response = await fetch(`${url()}/kv/weak`);
+        await response.text();
+        const etag = response.headers.get("etag") ?? "";
+        const put = async (headers: Record<string, string>) =>
+          (await fetch(`${url()}/kv/weak`, { method: "PUT", body: "1", headers })).status;
+
+        expect(etag).to.match(/^W\//);
+        expect(await put({ "if-none-match": etag })).to.equal(412);
+        expect(await put({ "if-match": etag })).to.equal(200);
+        expect(await put({ "if-match": etag })).to.equal(412);
+      });
+
+      it("never serves a cached value, absence, list or export", async () => {
+        const paths = ["/kv/cached", "/kv?prefix=cached&values=true", "/export?prefix=cached"];
+
+        for (const path of paths) {
+          await node().delete("cached");
+          await (await fetch(url() + path)).text();
+          for (const value of ["first", "second"]) {
+            await node().put("cached", { value });
+            expect(await (await fetch(url() + path)).text(), path).to.include(value);
+          }
+        }
+      });
+
+      it("imports and exports more than the default limit on a body", async () => {
+        await using dnd = connect(url());
+        const value = JSON.stringify("é".repeat(100_000));
+        const lines = Array.from({ length: 12 }, (_, index) => ({ key: `bulk/${index}`, value }));
+
+        const { imported } = await dnd.import(lines.map((line) => JSON.stringify(line)));
+
+        const exported = [];
+        for await (const { key } of dnd.export({ prefix: "bulk/" })) {
+          exported.push(key);
+        }
+        expect(imported).to.equal(lines.length);
+        expect(exported).to.have.members(lines.map(({ key }) => key));
+      });
+    });
+
+    describe("as documented", () => {
+      const { proxy, node } = useProxiedNode(program, (address) =>
+        documentedConfig(program, [address, address, address]),
+      );
+
+      keyValueContract(`${program} as documented`, async () => {
+        const urls = [`https://${proxy.address}/dnd`];
+        return createClient({ urls, timeoutMs: DEADLINE_MS, ca: CA });
+      });
+
+      it("forwards paths unchanged", async () => {
+        for (const path of ["a//b", "/a", "c%2F%2Fd", "%252F", "a%3Fb", "dnd/a"]) {
+          expect(await curl(proxy, `/kv/${path}`, "-d", "1"), path).to.equal("OK 200");
+          expect(await node().get(decodeURIComponent(path)), path).to.equal(1);
+        }
+        expect(await curl(proxy, "/kv/a/../b", "-d", "1")).to.include("invalid-key");
+      });
+
+      it("accepts writes from the dashboard, but not from other sites or hosts", async () => {
+        const write = (...headers: string[]) =>
+          curl(proxy, "/kv/browser", "-d", "1", ...headers.flatMap((header) => ["-H", header]));
+
+        const sameOrigin = [`Origin: https://${HOST_NAME}`, "Sec-Fetch-Site: same-origin"];
+        expect(await write(...sameOrigin)).to.equal("OK 200");
+        expect(await write("Origin: https://evil.example")).to.include("origin-not-allowed");
+        expect(await write("Host: evil.example")).to.include("host-not-allowed");
+      });
+
+      it("repeats a read on the next node, but never a write", async () => {
+        const received: string[] = [];
+        const crashing = createServer((request, response) => {
+          if (request.url === "/health/ready") {
+            response.end();
+          } else {
+            received.push(String(request.method));
+            request.resume().on("end", () => request.socket.destroy());
+          }
+        });
+        await once(crashing.listen(0, "127.0.0.1"), "listening");
+        const address = `127.0.0.1:${(crashing.address() as AddressInfo).port}`;
+
+        try {
+          for (const method of ["PUT", "DELETE", "POST", "PATCH", "GET"]) {
+            // A new proxy has not yet marked any server as failed.
+            await using retrying = new Proxy();
+            await retrying.start(program, documentedConfig(program, [address, address, address]));
+            expect(await curl(retrying, "/kv/a", "-X", method)).to.match(/ 502$/);
+          }
+        } finally {
+          crashing.close();
+        }
+
+        expect(received.slice(0, 6).join()).to.equal("PUT,DELETE,POST,PATCH,GET,GET");
+      });
+
+      it("serves quorum requests and watches with round robin, and survives a node", async () => {
+        await using cluster = await createTestCluster({ profile: "wan", http: {} });
+        const addresses = cluster.nodes.map(({ httpAddress }) => String(httpAddress));
+        await using balancer = new Proxy();
+        await balancer.start(program, withRoundRobin(documentedConfig(program, addresses)));
+        const urls = [`https://${balancer.address}/dnd`];
+        await using dnd = createClient({ urls, timeoutMs: DEADLINE_MS, ca: CA });
+
+        const { watchCursor } = await dnd.list();
+        const changes = dnd.watch({ after: watchCursor });
+        expect((await changes.next()).value).to.include({ type: "reset" });
+        await dnd.put("watched", 1);
+        expect((await changes.next()).value).to.include({ type: "put", key: "watched" });
+        await changes.return?.();
+
+        for (let count = 1; count <= 12; count++) {
+          if (count === 6) {
+            await cluster.nodes[2]?.close();
+          }
+          expect(await dnd.increment("count", { w: "quorum" })).to.include({ value: count });
+          expect(await dnd.get("count", { r: "quorum" })).to.equal(count);
+        }
+      });
+    });
+  });
+}

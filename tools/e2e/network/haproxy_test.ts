@@ -1,0 +1,3 @@
+import { describeProxy } from "./_test_proxy_suite.ts";
+
+describeProxy("haproxy");
