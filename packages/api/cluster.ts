@@ -43,11 +43,13 @@ export interface Member {
 }
 
 /**
- * The problems that a node reports. Only the first three make it unready:
+ * The problems that a node reports. Only the first four make it unready:
  *
  * - `catching-up`: the node has not caught up on its partitions since it started.
  * - `disk-full`: the node has no free disk space for writes.
  * - `disk-stalled`: a write to the node's disk has not completed.
+ * - `key-mismatch`: the node's cluster key or encryption setting differs from that of its cluster.
+ * - `peer-key-mismatch`: a member or a seed is running, but with another key or encryption setting.
  * - `foreign-cluster`: a seed, or a node that has this one as a seed, is in another cluster.
  * - `data-loss`: the node has lost data that no other replica could restore.
  * - `peer-unreachable`: a member is down, or is alive but RPCs to it fail.
@@ -62,6 +64,8 @@ export type IssueCode =
   | "catching-up"
   | "disk-full"
   | "disk-stalled"
+  | "key-mismatch"
+  | "peer-key-mismatch"
   | "foreign-cluster"
   | "data-loss"
   | "peer-unreachable"
@@ -83,7 +87,7 @@ export interface Issue {
 
 /** The response to `GET /health/ready`. */
 export interface Readiness {
-  /** Whether the node has caught up since it started, and its disk is neither full nor stalled. */
+  /** Whether the node has caught up since it started, its disk works, and it has the right key. */
   ready: boolean;
   /** True if the node is ready and has no live peers. */
   alone?: boolean;
@@ -151,8 +155,20 @@ export interface RingMember {
   readsPerSecond: number | null;
   /** A moving average of the client writes that the member coordinates. */
   writesPerSecond: number | null;
+  /** The keys and the certificate that the member has loaded. */
+  credentials: CredentialStatus | null;
   /** Problems that block the member's writes or rebalancing. */
   issues: Issue[];
+}
+
+/** What a node has loaded from its key, token and TLS files. It contains no secret. */
+export interface CredentialStatus {
+  /** The keys that the node accepts; it encrypts with the primary. Empty without encryption. */
+  clusterKeys: { fingerprint: string; primary: boolean }[];
+  /** When the node's TLS certificate expires, in RFC 3339 format, or null if it has none. */
+  certificateExpires: string | null;
+  /** Whether the last reload failed, so that the node still uses a file's previous contents. */
+  lastReloadFailed: boolean;
 }
 
 /** The response to `GET /explain/{key}`: the state of one key on each of its replicas. */

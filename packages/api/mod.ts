@@ -24,6 +24,7 @@
 export type { AdminApi, ExportOptions, ForgetOptions, ImportResult } from "./admin.ts";
 export type {
   ClusterInfo,
+  CredentialStatus,
   Health,
   Issue,
   IssueCode,

@@ -36,6 +36,12 @@ export class Keyring {
   readonly psks: readonly Psk[];
 
   /**
+   * A public name for each cluster key, in the same order: 16 hexadecimal digits. It is the key's
+   * PSK identity, which every TLS handshake sends in the clear, and reveals nothing of the key.
+   */
+  readonly fingerprints: readonly string[];
+
+  /**
    * @throws {RangeError} if there is no key, or a key is duplicated, is not 32 bytes long or
    * repeats a single byte. The message never contains a key.
    */
@@ -57,6 +63,7 @@ export class Keyring {
       identity: deriveKey(key, "dnd tls identity", PSK_IDENTITY_BYTES).toString("hex"),
       psk: deriveKey(key, "dnd tls key"),
     }));
+    this.fingerprints = this.psks.map(({ identity }) => identity);
   }
 
   /**

@@ -291,6 +291,11 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
     hex: "",
   },
   {
+    name: "CredentialStatus",
+    message: { keyFingerprints: ["a", "b"], certificateExpiresAtMs: 5, lastReloadFailed: true },
+    hex: "0a01610a016210051801",
+  },
+  {
     name: "GetStatusResponse",
     message: {
       inSyncPartitions: bitmap,
@@ -301,10 +306,11 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
       writesPerSecond: 0.25,
       diskUsedBytes: 5,
       diskAvailableBytes: 0,
+      credentials: { keyFingerprints: ["a"], lastReloadFailed: false },
     },
     hex:
       "0a020180108080808010180322110a096469736b2d66756c6c12016d1a016129000000000000f83f3100" +
-      "0000000000d03f38054000",
+      "0000000000d03f380540004a030a0161",
   },
   {
     name: "PlacementSnapshot",

@@ -32,6 +32,7 @@ export interface MemberStatus extends DiskSample {
   /** The client requests that it coordinates, averaged over the last few seconds. */
   readsPerSecond: number;
   writesPerSecond: number;
+  credentials?: StatusResponse["credentials"];
 }
 
 /** The cluster as one node sees it. */

@@ -1,7 +1,7 @@
 import { EventEmitter } from "node:events";
 import { DndError, type Issue } from "@dnd/api";
 import { MAX_QUEUED_ITEMS, SharedDeadlines } from "@dnd/async";
-import { type Entry, partitionOf, type RpcResponse } from "@dnd/protocol";
+import { type Entry, type Messages, partitionOf, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import type { Change } from "./atomic/change.ts";
 import type { Operation } from "./atomic/operations.ts";
@@ -56,8 +56,13 @@ export interface ReplicatorOptions extends SealOptions, MaintenanceOptions, Quar
   map: VersionedMap;
   /** Delivers RPCs to peers. The peers pass them to their own `handleRpc`. */
   transport: Transport;
-  /** Returns issues of the caller, which this node reports with its own. */
+  /**
+   * Returns issues of the caller, which this node reports with its own. An issue that names a
+   * member explains why that member is unreachable, and replaces `peer-unreachable`.
+   */
   otherIssues?: () => Issue[];
+  /** Returns the state of the caller's credentials, which this node reports in its status. */
+  credentials?: () => Messages["CredentialStatus"];
 }
 
 interface RequestOptions {
@@ -86,6 +91,7 @@ export class Replicator {
   readonly #context: NodeContext & { proposals: ProposalQueue };
   readonly #seal: SnapshotSeal;
   readonly #otherIssues: () => Issue[];
+  readonly #credentials: ReplicatorOptions["credentials"];
   /** Whether this node had no partitions when it started. */
   readonly #isNewcomer: boolean;
   readonly #hintDelivery: HintDelivery;
@@ -107,6 +113,7 @@ export class Replicator {
     const { map, transport } = options;
     this.#seal = new SnapshotSeal(map, options);
     this.#otherIssues = options.otherIssues ?? (() => []);
+    this.#credentials = options.credentials;
     const placement = new Placement(this.#seal.placementOptions);
     const { events } = this;
     const quarantine = new Quarantine(map, events, options);
@@ -410,9 +417,13 @@ export class Replicator {
   /** This node's problems with its disk, its clock, its peers and rebalancing. */
   async issues(): Promise<Issue[]> {
     const local = await localIssues(this.#context);
+    const others = this.#otherIssues();
+    const isExplained = ({ code, member }: Issue) =>
+      code === "peer-unreachable" && others.some((other) => other.member === member);
+
     return [
-      ...this.#otherIssues(),
-      ...this.#maintenance.issues,
+      ...others,
+      ...this.#maintenance.issues.filter((issue) => !isExplained(issue)),
       ...local,
       ...this.#clockSync.issues,
     ];
@@ -511,6 +522,7 @@ export class Replicator {
       keyCount: map.size,
       pendingPartitions: this.pendingPartitions,
       issues: await this.issues(),
+      credentials: this.#credentials?.(),
       readsPerSecond: this.#readRate.perSecond,
       writesPerSecond: this.#writeRate.perSecond,
     };

@@ -46,6 +46,7 @@ function clusterState(overrides: Overrides = {}): ClusterState {
     diskAvailableBytes: 0,
     readsPerSecond: 0,
     writesPerSecond: 0,
+    credentials: null,
     issues: [],
     ...overrides.ringMembers?.[name],
   }));

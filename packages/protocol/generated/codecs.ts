@@ -9653,6 +9653,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             GetStatusResponse.prototype.writesPerSecond = 0;
             GetStatusResponse.prototype.diskUsedBytes = null;
             GetStatusResponse.prototype.diskAvailableBytes = null;
+            GetStatusResponse.prototype.credentials = null;
 
             let $oneOfFields;
 
@@ -9665,6 +9666,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(GetStatusResponse.prototype, "_diskAvailableBytes", {
                 get: $util.oneOfGetter($oneOfFields = ["diskAvailableBytes"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(GetStatusResponse.prototype, "_credentials", {
+                get: $util.oneOfGetter($oneOfFields = ["credentials"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -9692,6 +9699,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(56).uint64(message.diskUsedBytes);
                 if (message.diskAvailableBytes != null && $Object.hasOwnProperty.call(message, "diskAvailableBytes"))
                     writer.uint32(64).uint64(message.diskAvailableBytes);
+                if (message.credentials != null && $Object.hasOwnProperty.call(message, "credentials"))
+                    $root.dnd.v1.CredentialStatus.encode(message.credentials, writer.uint32(74).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9792,6 +9801,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._diskAvailableBytes = "diskAvailableBytes";
                             continue;
                         }
+                    case 9: {
+                            if (wireType !== 2)
+                                break;
+                            message.credentials = $root.dnd.v1.CredentialStatus.decode(reader, reader.size(), $undefined, _depth + 1, message.credentials);
+                            message._credentials = "credentials";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -9872,6 +9888,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.diskAvailableBytes = object.diskAvailableBytes;
                     else if (typeof object.diskAvailableBytes === "object")
                         message.diskAvailableBytes = new $util.LongBits(object.diskAvailableBytes.low >>> 0, object.diskAvailableBytes.high >>> 0).toNumber(true);
+                if (object.credentials != null) {
+                    if (!$util.isObject(object.credentials))
+                        throw $TypeError(".dnd.v1.GetStatusResponse.credentials: object expected");
+                    message.credentials = $root.dnd.v1.CredentialStatus.fromObject(object.credentials, _depth + 1);
+                }
                 return message;
             };
 
@@ -9936,6 +9957,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.diskAvailableBytes = options.longs === $String ? $String(message.diskAvailableBytes) : message.diskAvailableBytes;
                     else
                         object.diskAvailableBytes = options.longs === $String ? $util.Long.prototype.toString.call(message.diskAvailableBytes) : options.longs === $Number ? new $util.LongBits(message.diskAvailableBytes.low >>> 0, message.diskAvailableBytes.high >>> 0).toNumber(true) : message.diskAvailableBytes;
+                if (message.credentials != null && $Object.hasOwnProperty.call(message, "credentials"))
+                    object.credentials = $root.dnd.v1.CredentialStatus.toObject(message.credentials, options, _depth + 1);
                 return object;
             };
 
@@ -9944,6 +9967,184 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             return GetStatusResponse;
+        })();
+
+        v1.CredentialStatus = (function() {
+
+            const CredentialStatus = function (properties) {
+                this.keyFingerprints = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            CredentialStatus.prototype.keyFingerprints = $util.emptyArray;
+            CredentialStatus.prototype.certificateExpiresAtMs = null;
+            CredentialStatus.prototype.lastReloadFailed = false;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(CredentialStatus.prototype, "_certificateExpiresAtMs", {
+                get: $util.oneOfGetter($oneOfFields = ["certificateExpiresAtMs"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            CredentialStatus.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.keyFingerprints != null && message.keyFingerprints.length)
+                    for (let i = 0; i < message.keyFingerprints.length; ++i)
+                        writer.uint32(10).string(message.keyFingerprints[i]);
+                if (message.certificateExpiresAtMs != null && $Object.hasOwnProperty.call(message, "certificateExpiresAtMs"))
+                    writer.uint32(16).uint64(message.certificateExpiresAtMs);
+                if (message.lastReloadFailed != null && $Object.hasOwnProperty.call(message, "lastReloadFailed") && message.lastReloadFailed !== false)
+                    writer.uint32(24).bool(message.lastReloadFailed);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            CredentialStatus.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.CredentialStatus();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.keyFingerprints && message.keyFingerprints.length))
+                                message.keyFingerprints = [];
+                            message.keyFingerprints.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            message.certificateExpiresAtMs = reader.uint64();
+                            message._certificateExpiresAtMs = "certificateExpiresAtMs";
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.lastReloadFailed = value;
+                            else
+                                delete message.lastReloadFailed;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            CredentialStatus.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.CredentialStatus)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.CredentialStatus: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.CredentialStatus();
+                if (object.keyFingerprints) {
+                    if (!$Array.isArray(object.keyFingerprints))
+                        throw $TypeError(".dnd.v1.CredentialStatus.keyFingerprints: array expected");
+                    message.keyFingerprints = $Array(object.keyFingerprints.length);
+                    for (let i = 0; i < object.keyFingerprints.length; ++i)
+                        message.keyFingerprints[i] = $String(object.keyFingerprints[i]);
+                }
+                if (object.certificateExpiresAtMs != null)
+                    if ($util.Long)
+                        message.certificateExpiresAtMs = $util.Long.fromValue(object.certificateExpiresAtMs, true);
+                    else if (typeof object.certificateExpiresAtMs === "string")
+                        message.certificateExpiresAtMs = $parseInt(object.certificateExpiresAtMs, 10);
+                    else if (typeof object.certificateExpiresAtMs === "number")
+                        message.certificateExpiresAtMs = object.certificateExpiresAtMs;
+                    else if (typeof object.certificateExpiresAtMs === "object")
+                        message.certificateExpiresAtMs = new $util.LongBits(object.certificateExpiresAtMs.low >>> 0, object.certificateExpiresAtMs.high >>> 0).toNumber(true);
+                if (object.lastReloadFailed != null)
+                    if (object.lastReloadFailed)
+                        message.lastReloadFailed = $Boolean(object.lastReloadFailed);
+                return message;
+            };
+
+            CredentialStatus.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.keyFingerprints = [];
+                if (options.defaults)
+                    object.lastReloadFailed = false;
+                if (message.keyFingerprints && message.keyFingerprints.length) {
+                    object.keyFingerprints = $Array(message.keyFingerprints.length);
+                    for (let j = 0; j < message.keyFingerprints.length; ++j)
+                        object.keyFingerprints[j] = message.keyFingerprints[j];
+                }
+                if (message.certificateExpiresAtMs != null && $Object.hasOwnProperty.call(message, "certificateExpiresAtMs"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.certificateExpiresAtMs = typeof message.certificateExpiresAtMs === "number" ? $BigInt(message.certificateExpiresAtMs) : $util.Long.fromBits(message.certificateExpiresAtMs.low >>> 0, message.certificateExpiresAtMs.high >>> 0, true).toBigInt();
+                    else if (typeof message.certificateExpiresAtMs === "number")
+                        object.certificateExpiresAtMs = options.longs === $String ? $String(message.certificateExpiresAtMs) : message.certificateExpiresAtMs;
+                    else
+                        object.certificateExpiresAtMs = options.longs === $String ? $util.Long.prototype.toString.call(message.certificateExpiresAtMs) : options.longs === $Number ? new $util.LongBits(message.certificateExpiresAtMs.low >>> 0, message.certificateExpiresAtMs.high >>> 0).toNumber(true) : message.certificateExpiresAtMs;
+                if (message.lastReloadFailed != null && $Object.hasOwnProperty.call(message, "lastReloadFailed"))
+                    object.lastReloadFailed = message.lastReloadFailed;
+                return object;
+            };
+
+            CredentialStatus.prototype.toJSON = function() {
+                return CredentialStatus.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return CredentialStatus;
         })();
 
         v1.GetTimeRequest = (function() {

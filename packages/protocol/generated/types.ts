@@ -3305,6 +3305,9 @@ export declare namespace dnd {
              * not be measured.
              */
             diskAvailableBytes: (number|null);
+
+            /** The keys and the certificate that the receiver has loaded. */
+            credentials: (dnd.v1.CredentialStatus|null);
         }
 
         namespace GetStatusResponse {
@@ -3339,12 +3342,66 @@ export declare namespace dnd {
                  */
                 diskAvailableBytes?: (number|null);
 
+                /** The keys and the certificate that the receiver has loaded. */
+                credentials?: (dnd.v1.CredentialStatus.$Properties|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a GetStatusResponse. */
             type $Shape = dnd.v1.GetStatusResponse.$Properties;
+        }
+
+        /**
+         * Properties of a CredentialStatus.
+         * @deprecated Use dnd.v1.CredentialStatus.$Properties instead.
+         */
+        interface ICredentialStatus extends dnd.v1.CredentialStatus.$Properties {
+        }
+
+        /** What a node has loaded from its key, token and TLS files. It contains no secret. */
+        class CredentialStatus {
+
+            /**
+             * Constructs a new CredentialStatus.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.CredentialStatus.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The TLS PSK identity of each cluster key, the primary key first. Empty without encryption. */
+            keyFingerprints: string[];
+
+            /** When the certificate of the client ports expires, in Unix milliseconds. Absent without TLS. */
+            certificateExpiresAtMs: (number|null);
+
+            /** Whether the last reload left some file's previous contents in use. */
+            lastReloadFailed: boolean;
+        }
+
+        namespace CredentialStatus {
+
+            /** Properties of a CredentialStatus. */
+            interface $Properties {
+
+                /** The TLS PSK identity of each cluster key, the primary key first. Empty without encryption. */
+                keyFingerprints?: string[];
+
+                /** When the certificate of the client ports expires, in Unix milliseconds. Absent without TLS. */
+                certificateExpiresAtMs?: (number|null);
+
+                /** Whether the last reload left some file's previous contents in use. */
+                lastReloadFailed?: boolean;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CredentialStatus. */
+            type $Shape = dnd.v1.CredentialStatus.$Properties;
         }
 
         /**

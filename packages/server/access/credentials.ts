@@ -1,7 +1,8 @@
-import { constants } from "node:crypto";
+import { constants, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
 import { invalidArgument } from "@dnd/api";
+import { Keyring, type Messages } from "@dnd/protocol";
 import type { NodeSettings } from "../options.ts";
 import { ClientCa } from "./client_ca.ts";
 import { loadTokens, type Tokens } from "./tokens.ts";
@@ -15,7 +16,7 @@ export const EXPIRY_CHECK_INTERVAL_MS = 1_000;
  */
 const ONE_FULL_HANDSHAKE = constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION;
 
-/** The credentials that a node presents to its clients, and those that it accepts from them. */
+/** The credentials that a node presents to clients and peers, and those that it accepts. */
 export class Credentials {
   /** Requires a token. Without tokens, every client is an admin. */
   tokens: Tokens | undefined;
@@ -23,7 +24,11 @@ export class Credentials {
   clientCa: ClientCa | undefined;
   /** Without it, the client ports are not encrypted. */
   tls: SecureContextOptions | undefined;
+  /** Without it, the peer port is not encrypted. */
+  keyring: Keyring | undefined;
 
+  #certificateExpiresAtMs: number | undefined;
+  #lastReloadFailed = false;
   readonly #settings: NodeSettings;
   readonly #listeners: (() => void)[] = [];
 
@@ -32,7 +37,7 @@ export class Credentials {
   }
 
   /**
-   * Loads the token and TLS files.
+   * Loads the key, token and TLS files.
    *
    * @throws {DndError} `invalid-argument` for an unusable file
    */
@@ -49,20 +54,35 @@ export class Credentials {
     return credentials;
   }
 
-  /** Calls `listener` whenever a file has been reloaded. It must end what is no longer allowed. */
+  /** What is loaded now, without any secret. */
+  get status(): Messages["CredentialStatus"] {
+    return {
+      keyFingerprints: [...(this.keyring?.fingerprints ?? [])],
+      certificateExpiresAtMs: this.#certificateExpiresAtMs,
+      lastReloadFailed: this.#lastReloadFailed,
+    };
+  }
+
+  /** Calls `listener` after a reload of tokens or TLS files, to end what is no longer allowed. */
   onChange(listener: () => void): void {
     this.#listeners.push(listener);
   }
 
   /**
-   * Reloads the token and TLS files. The credentials of an unusable file stay as they are.
+   * Reloads the key, token and TLS files. The credentials of an unusable file stay as they are.
    *
    * @throws {DndError} `invalid-argument` for an unusable file
    */
   async reload(): Promise<void> {
-    const reloads = [this.#reloadTokens(), this.#reloadTls()];
-    await Promise.allSettled(reloads);
+    // One unusable file must not keep the credentials in another from being revoked.
+    const reloads = [this.#reloadTokens(), this.#reloadTls(), this.#reloadKeys()];
+    const results = await Promise.allSettled(reloads);
+    this.#lastReloadFailed = results.some(({ status }) => status === "rejected");
     await Promise.all(reloads);
+  }
+
+  async #reloadKeys(): Promise<void> {
+    this.keyring = await readKeyFile(this.#settings.keyFile);
   }
 
   async #reloadTokens(): Promise<void> {
@@ -71,10 +91,28 @@ export class Credentials {
   }
 
   async #reloadTls(): Promise<void> {
-    const { tls, clientCa } = await loadTlsFiles(this.#settings);
+    const { tls, clientCa, expiresAtMs } = await loadTlsFiles(this.#settings);
     this.tls = tls;
     this.clientCa = clientCa;
+    this.#certificateExpiresAtMs = expiresAtMs;
     this.#listeners.forEach((listener) => listener());
+  }
+}
+
+/**
+ * Reads the keys that encrypt the peer port. Returns undefined if no key file is configured.
+ *
+ * @throws {DndError} `invalid-argument` if the file is unreadable or malformed
+ */
+async function readKeyFile(path: string | undefined): Promise<Keyring | undefined> {
+  if (path === undefined) {
+    return undefined;
+  }
+
+  try {
+    return Keyring.parse(await readFile(path, "utf8"));
+  } catch (error) {
+    throw invalidArgument(`Cannot load the key file ${path}: ${(error as Error).message}`, error);
   }
 }
 
@@ -85,7 +123,7 @@ export class Credentials {
  */
 async function loadTlsFiles(
   settings: NodeSettings,
-): Promise<{ tls?: SecureContextOptions; clientCa?: ClientCa }> {
+): Promise<{ tls?: SecureContextOptions; clientCa?: ClientCa; expiresAtMs?: number }> {
   const { tlsCert, tlsKey, tlsClientCa } = settings;
   if (tlsCert === undefined) {
     return {};
@@ -101,7 +139,8 @@ async function loadTlsFiles(
     };
     // Throws if the files are malformed or do not belong together.
     createSecureContext(tls);
-    return { tls, clientCa: ca === undefined ? undefined : new ClientCa(ca) };
+    const expiresAtMs = Date.parse(new X509Certificate(tls.cert).validTo);
+    return { tls, expiresAtMs, clientCa: ca === undefined ? undefined : new ClientCa(ca) };
   } catch (error) {
     const paths = [tlsCert, tlsKey, tlsClientCa].filter((path) => path !== undefined).join(", ");
     throw invalidArgument(

@@ -141,6 +141,8 @@ export const issueSchema = z.toZod<Issue>()(
         "disk-full",
         "disk-stalled",
         "foreign-cluster",
+        "key-mismatch",
+        "peer-key-mismatch",
         "peer-unknown",
         "peer-unreachable",
         "replacement-blocked",

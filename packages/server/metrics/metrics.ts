@@ -1,6 +1,7 @@
 import { collectDefaultMetrics, Histogram, Registry } from "prom-client";
 import type { Core } from "../node/core.ts";
 import { registerClusterMetrics } from "./cluster_metrics.ts";
+import { registerCredentialMetrics } from "./credential_metrics.ts";
 import { LATENCY_BUCKETS_SECONDS } from "./instruments.ts";
 import { LimitMetrics } from "./limit_metrics.ts";
 import { registerNodeMetrics } from "./node_metrics.ts";
@@ -35,6 +36,7 @@ export class Metrics {
     this.limits = new LimitMetrics(this.#registry);
     this.redis = new RedisMetrics(this.#registry);
     registerNodeMetrics(this.#registry, core);
+    registerCredentialMetrics(this.#registry, core);
     registerClusterMetrics(this.#registry, core);
     registerReplicationMetrics(this.#registry, core);
   }

@@ -2,6 +2,7 @@ import type { Readiness } from "@dnd/api";
 import type { GossipNode } from "@dnd/gossip";
 import type { Replicator } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
+import type { Credentials } from "../access/credentials.ts";
 import type { Logger, NodeSettings } from "../options.ts";
 import type { FailureLog } from "./failure_log.ts";
 
@@ -20,14 +21,15 @@ export interface Core {
   /** Tracks the members of the cluster and detects their failures. */
   readonly gossip: GossipNode;
   readonly failures: FailureLog;
+  readonly credentials: Credentials;
   /** How often the store has found corrupted data, including while it was being opened. */
   corruptionCount(): number;
   /** Reports whether this node has caught up and its storage works, and lists its issues. */
   readiness(): Promise<Readiness>;
   /** Gossips the `host:port` of this node's HTTP API. Pass undefined if it has no HTTP port. */
   advertiseHttpAddress(address: string | undefined): Promise<void>;
-  /** Reloads the key file, for key rotation. */
-  reloadKeys(): Promise<void>;
+  /** Switches the peer port to the keys that `credentials` has reloaded. */
+  applyKeys(): Promise<void>;
   /** Hands off all partitions, leaves the cluster permanently, and closes. */
   decommission(): Promise<void>;
   /**

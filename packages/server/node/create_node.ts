@@ -58,7 +58,7 @@ export async function createNode(options: NodeOptions = {}): Promise<DndNode> {
     // The ports are opened first, so that a conflict fails before the node has joined a cluster.
     await http.open();
     await redis.open();
-    core = await startCore(settings, options.logger ?? SILENT_LOGGER);
+    core = await startCore(settings, credentials, options.logger ?? SILENT_LOGGER);
     return await serve(core, { credentials, http, redis });
   } catch (error) {
     await Promise.all([http.close(), redis.close()]);
@@ -114,7 +114,7 @@ function logIgnoredReplicationFactor({ replicator, settings, logger }: Core): vo
 function logUnreachableSeeds({ gossip, logger }: Core): void {
   for (const { address, state, reason } of gossip.seeds()) {
     if (state === "silent" || state === "unresolved") {
-      const detail = reason ?? "no response; diagnose it with `dnd doctor`";
+      const detail = reason ?? "no response to gossip; diagnose it with `dnd doctor`";
       logger.warn({ address }, `cannot reach the seed ${address}, still retrying: ${detail}`);
     }
   }

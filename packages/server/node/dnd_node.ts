@@ -324,14 +324,17 @@ export class DndNode implements client.KeyValue, client.AdminApi {
 
   /**
    * Reloads the key file, the token file and the TLS certificates. Requests and connections whose
-   * credentials are no longer valid end immediately, and all others continue.
+   * credentials are no longer valid end immediately, and all others continue. `ring()` shows
+   * what each member has loaded.
    */
   reload(): Promise<void> {
     return this.#reloadQueue(async () => {
-      // One unusable file must not keep the credentials in another from being revoked.
-      const reloads = [this.#credentials.reload(), this.#core.reloadKeys()];
-      await Promise.allSettled(reloads);
-      await Promise.all(reloads);
+      try {
+        await this.#credentials.reload();
+      } finally {
+        // The key file may have been loaded although another file was unusable.
+        await this.#core.applyKeys();
+      }
     });
   }
 

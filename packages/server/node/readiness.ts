@@ -1,6 +1,7 @@
-// A node is ready when it has caught up once since it started, and its storage works. Other members
-// cannot make it unready, or one failure would take every node out of its load balancer. A node
-// serves requests before it is ready, too: readiness is a signal for routing and rolling restarts.
+// A node is ready when it has caught up once since it started, its storage works, and it has the
+// key of its cluster. The failure of other members cannot make it unready, or one failure would
+// take every node out of its load balancer. A node serves requests before it is ready, too:
+// readiness is a signal for routing and rolling restarts.
 import { setTimeout } from "node:timers/promises";
 import { DndError, type Issue, type IssueCode, type Readiness } from "@dnd/api";
 import { PARTITION_COUNT } from "@dnd/protocol";
@@ -13,7 +14,12 @@ import type { Membership } from "./membership/membership.ts";
 const POLL_INTERVAL_MS = 20;
 const LOG_INTERVAL_MS = 10_000;
 
-const UNREADY_CODES: readonly IssueCode[] = ["catching-up", "disk-full", "disk-stalled"];
+const UNREADY_CODES: readonly IssueCode[] = [
+  "catching-up",
+  "disk-full",
+  "disk-stalled",
+  "key-mismatch",
+];
 
 interface ReadinessSources {
   map: VersionedMap;
@@ -62,9 +68,11 @@ export async function waitUntilReady(core: Core, signal: AbortSignal): Promise<v
     }
     if (signal.aborted) {
       const remaining = ready ? [catchingUpIssue(pendingPartitions, core.map.size)] : issues;
-      const reason = replicator.awaitsFirstPeer
-        ? describeFailedJoin(core)
-        : joinMessages(remaining);
+      const hasWrongKey = issues.some(({ code }) => code === "key-mismatch");
+      const reason =
+        replicator.awaitsFirstPeer && !hasWrongKey
+          ? describeFailedJoin(core)
+          : joinMessages(remaining);
       throw new DndError("not-ready", `The node is not ready: ${reason}`);
     }
     await setTimeout(POLL_INTERVAL_MS);

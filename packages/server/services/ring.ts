@@ -1,8 +1,8 @@
 // Administrative operations on placement. The API calls it the "ring", as Dynamo does, although
 // dnd assigns partitions by rendezvous hashing.
-import type { Ring, RingMember } from "@dnd/api";
+import type { CredentialStatus, Ring, RingMember } from "@dnd/api";
 import type { GossipMember } from "@dnd/gossip";
-import { PARTITION_COUNT } from "@dnd/protocol";
+import { type Messages, PARTITION_COUNT } from "@dnd/protocol";
 import type { MemberStatus } from "@dnd/replication";
 import { z } from "zod";
 import type { Core } from "../node/core.ts";
@@ -71,7 +71,22 @@ function describeMember(
     diskAvailableBytes: status?.diskAvailableBytes ?? null,
     readsPerSecond: status === undefined ? null : roundToTenths(status.readsPerSecond),
     writesPerSecond: status === undefined ? null : roundToTenths(status.writesPerSecond),
+    credentials: status?.credentials === undefined ? null : describeCredentials(status.credentials),
     issues: status?.issues ?? [],
+  };
+}
+
+function describeCredentials(status: Messages["CredentialStatus"]): CredentialStatus {
+  const { keyFingerprints, certificateExpiresAtMs, lastReloadFailed } = status;
+
+  return {
+    clusterKeys: keyFingerprints.map((fingerprint, index) => ({
+      fingerprint,
+      primary: index === 0,
+    })),
+    certificateExpires:
+      certificateExpiresAtMs === undefined ? null : new Date(certificateExpiresAtMs).toISOString(),
+    lastReloadFailed,
   };
 }
 

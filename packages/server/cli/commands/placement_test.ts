@@ -15,6 +15,7 @@ const MEMBER: RingMember = {
   diskAvailableBytes: 0,
   readsPerSecond: 2.5,
   writesPerSecond: 0,
+  credentials: null,
   issues: [],
 };
 

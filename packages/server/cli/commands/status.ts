@@ -1,8 +1,9 @@
-import { DndError, type Readiness, type Ring, type RingMember } from "@dnd/api";
+import { DndError, type Member, type Readiness, type Ring, type RingMember } from "@dnd/api";
 import type { Client } from "@dnd/client";
 import type { Command } from "commander";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
 import { describeClockSkew, MAX_CLOCK_SKEW_MS } from "../clock_skew.ts";
+import { describeCredentials } from "../credentials.ts";
 import { CommandError, ExitCode } from "../exit_code.ts";
 import { describeHealth, describeIssues, describeTolerance } from "../health.ts";
 import { printFields, printJson } from "../output.ts";
@@ -62,6 +63,7 @@ async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
       unavailablePartitions,
       partitionsWithoutQuorum: ring.partitionsWithoutQuorum,
       failureTolerance: ring.failureTolerance,
+      credentials: ring.members.map(({ id, name, credentials }) => ({ id, name, ...credentials })),
       issues: reporters.flatMap(({ id, issues }) =>
         issues.map((issue) => ({ ...issue, reportedBy: id })),
       ),
@@ -80,12 +82,13 @@ async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
     [
       "Cluster",
       `${info.cluster} (${aliveCount} of ${members.length} members alive)`,
-      ...notAlive.map(({ name, state }) => `${name} is ${state}`),
+      ...notAlive.map((member) => describeAbsence(member, readiness)),
     ],
     ["Cluster id", info.clusterId ?? "none until this node meets a peer"],
     ["Health", describeHealth(ring)],
     ["Tolerance", describeTolerance(ring)],
     ["Clock skew", ...orElse(describeClockSkew(members), `within ${MAX_CLOCK_SKEW_MS / 1000} s`)],
+    ...describeCredentials(ring.members),
     ["Issues", ...orElse(describeIssues(reporters), "none")],
   ]);
 }
@@ -101,6 +104,14 @@ function withReadinessIssues(
   return ring.members.map((member) =>
     member.id === nodeId ? { ...member, issues: readiness.issues ?? member.issues } : member,
   );
+}
+
+/** Gossip cannot tell a member with another key from one that is down. */
+function describeAbsence({ id, name, state }: Member, { issues = [] }: Readiness): string {
+  const hasOtherKey = issues.some(
+    ({ code, member }) => code === "peer-key-mismatch" && member === id,
+  );
+  return hasOtherKey ? `${name} has another key or encryption setting` : `${name} is ${state}`;
 }
 
 function describeReadiness({ ready, alone }: Readiness): string {

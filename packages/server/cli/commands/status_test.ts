@@ -1,10 +1,19 @@
-import type { Issue } from "@dnd/api";
+import type { CredentialStatus, Issue } from "@dnd/api";
 import { expect } from "chai";
 import { runDnd, runInProcess, startStubNode, type StubServer } from "../_test_utils.ts";
 
 const CATCHING_UP: Issue = { code: "catching-up", message: "Catching up" };
 const DISK_STALLED: Issue = { code: "disk-stalled", message: "The disk is stalled" };
 const DISK_FULL: Issue = { code: "disk-full", message: "The disk is full" };
+
+const CREDENTIALS: CredentialStatus = {
+  clusterKeys: [
+    { fingerprint: "58fb0b459350e976", primary: true },
+    { fingerprint: "0c1d2e3f40516273", primary: false },
+  ],
+  certificateExpires: "2001-02-03T04:05:06.000Z",
+  lastReloadFailed: true,
+};
 
 /** The responses of db1, which is not ready. Its peer db2 has a full disk and a slow clock. */
 const RESPONSES = {
@@ -29,8 +38,8 @@ const RESPONSES = {
     partitionsWithoutQuorum: 500,
     failureTolerance: 0,
     members: [
-      { id: "a", name: "db1", issues: [DISK_STALLED] },
-      { id: "b", name: "db2", issues: [DISK_FULL] },
+      { id: "a", name: "db1", issues: [DISK_STALLED], credentials: CREDENTIALS },
+      { id: "b", name: "db2", issues: [DISK_FULL], credentials: null },
     ],
   },
 };
@@ -69,6 +78,12 @@ describe("dnd status", () => {
       "Health      unavailable (61 of 1024 partitions without a reachable replica)",
       "Tolerance   0 (500 of 1024 partitions without a quorum)",
       "Clock skew  db2 is 55 s behind this node",
+      "Encryption  db1: keys 58fb0b459350e976 (primary), 0c1d2e3f40516273",
+      "            db2: unknown",
+      "TLS         db1: certificate expired 2001-02-03T04:05:06Z",
+      "            db2: unknown",
+      "Reload      db1: the last reload failed; its log has the reason",
+      "            db2: unknown",
       "Issues      db1: Catching up",
       "            db1: The disk is stalled",
       "            db2: The disk is full",
@@ -83,6 +98,10 @@ describe("dnd status", () => {
       health: "unavailable",
       partitionsWithoutQuorum: 500,
       failureTolerance: 0,
+      credentials: [
+        { id: "a", name: "db1", ...CREDENTIALS },
+        { id: "b", name: "db2" },
+      ],
       issues: [
         { ...CATCHING_UP, reportedBy: "a" },
         { ...DISK_STALLED, reportedBy: "a" },

@@ -1,14 +1,10 @@
 // Checks a node's peer port over TCP, in two steps.
 //
-// A plain HTTP request comes first. The peer port speaks plain HTTP without keys and TLS with them,
-// so the outcome shows whether the port is open and whether the node expects encryption.
-//
-// The second step is an RPC addressed to a node id that does not exist. A node verifies the key,
-// the protocol version and the cluster name before the id, so the error `wrong-node` proves that
-// all three match, and no handler ever runs.
+// A plain HTTP request comes first, which shows whether the port is open, and whether it is the
+// HTTP API. The second step is the probe with which a node checks its peers' keys.
 import { get, type IncomingMessage } from "node:http";
 import type { DndError } from "@dnd/api";
-import { isRpcError, PeerClient } from "@dnd/replication";
+import { type KeyMismatch, probePeerPort } from "../../node/membership/probe_peer_port.ts";
 import {
   CHECK_TIMEOUT_MS,
   type CheckOptions,
@@ -19,13 +15,18 @@ import {
 } from "./check.ts";
 
 /** How a port responds to an unencrypted HTTP request. */
-type PortState = "refused" | "unreachable" | "http-api" | "plain-http" | "encrypted";
+type PortState = "refused" | "unreachable" | "http-api" | "open";
 
 const NOT_A_NODE = "The server is not a dnd node. Check the address";
 
+const KEY_MISMATCHES: Record<KeyMismatch, string> = {
+  "other-key": "The node uses a different key. Give both sides the same --key-file",
+  unencrypted: "The node has no keys. Omit --key-file, or start the node with it",
+  encrypted: "The node requires encryption. Pass its keys with --key-file",
+};
+
 /** Checks that the node at `address` (`host:port`) would accept RPCs from this machine. */
 export async function checkRpc(address: string, options: CheckOptions): Promise<CheckResult> {
-  const hasKey = options.keyring !== undefined;
   const portState = await probePort(address);
 
   if (portState === "refused") {
@@ -37,14 +38,17 @@ export async function checkRpc(address: string, options: CheckOptions): Promise<
   if (portState === "http-api") {
     return failed("TCP", "This is the HTTP API port. Use the peer port (default: 5000)");
   }
-  if (portState === "plain-http" && hasKey) {
-    return failed("TCP", "The node has no keys. Omit --key-file, or start the node with it");
-  }
-  if (portState === "encrypted" && !hasKey) {
-    return failed("TCP", "The node requires encryption. Pass its keys with --key-file");
-  }
 
-  return sendProbeRpc(address, options);
+  const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS);
+  const result = await probePeerPort(address, { ...options, signal });
+  switch (result.type) {
+    case "rejection":
+      return interpretRejection(result.error, options);
+    case "mismatch":
+      return failed("TCP", KEY_MISMATCHES[result.mismatch]);
+    case "no-node":
+      return failed("TCP", NOT_A_NODE);
+  }
 }
 
 async function probePort(address: string): Promise<PortState> {
@@ -55,7 +59,7 @@ async function probePort(address: string): Promise<PortState> {
       get(`http://${address}/health`, { signal }, resolve).on("error", reject);
     });
     response.destroy();
-    return response.headers["dnd-node"] === undefined ? "plain-http" : "http-api";
+    return response.headers["dnd-node"] === undefined ? "open" : "http-api";
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "ECONNREFUSED") {
@@ -65,29 +69,7 @@ async function probePort(address: string): Promise<PortState> {
       return "unreachable";
     }
     // A TLS server drops a connection that does not begin with a handshake.
-    return "encrypted";
-  }
-}
-
-async function sendProbeRpc(address: string, options: CheckOptions): Promise<CheckResult> {
-  const { cluster, keyring } = options;
-  const client = new PeerClient({ cluster, id: "doctor", psks: keyring?.psks ?? [] });
-  const recipient = { id: "no-such-node", address, isAlive: true };
-
-  try {
-    const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS);
-    await client.send(recipient, { name: "Read", body: new Uint8Array(), signal });
-    return failed("TCP", NOT_A_NODE);
-  } catch (error) {
-    if (isRpcError(error)) {
-      return interpretRejection(error, options);
-    }
-    // Without a well-formed response, either the TLS handshake failed or this is another server.
-    return keyring === undefined
-      ? failed("TCP", NOT_A_NODE)
-      : failed("TCP", "The node uses a different key. Give both sides the same --key-file");
-  } finally {
-    client.close();
+    return "open";
   }
 }
 

@@ -41,8 +41,9 @@ export function healthRoutes({ core, metrics }: ApiContext): Route[] {
       summary: "Check readiness",
       description:
         "Succeeds once the node has caught up on the partitions assigned to it, unless its disk " +
-        "is full or stalled. Other members never make it unready; `GET /ring` reports the health " +
-        "of the cluster. Use it for load balancer checks and rolling restarts.",
+        "is full or stalled, or its key differs from the cluster's. The failure of other members " +
+        "never makes it unready; `GET /ring` reports the health of the cluster. Use it for " +
+        "load balancer checks and rolling restarts.",
       role: "public",
       cost: "exempt",
       responses: {

@@ -9,6 +9,14 @@ import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, keyFromPath, type Route } from "../route.ts";
 import { issueSchema, memberIdSchema, nameSchemas, okSchema } from "../schemas.ts";
 
+const credentialStatusSchema = z.strictObject({
+  clusterKeys: z
+    .array(z.strictObject({ fingerprint: z.string(), primary: z.boolean() }))
+    .describe("Keys that the member accepts. It encrypts with the primary key"),
+  certificateExpires: z.string().nullable().describe("Expiry of its TLS certificate (RFC 3339)"),
+  lastReloadFailed: z.boolean().describe("Whether its last reload of these files failed"),
+});
+
 const ringMemberSchema = z.strictObject({
   id: memberIdSchema,
   name: z.string(),
@@ -21,6 +29,7 @@ const ringMemberSchema = z.strictObject({
   diskAvailableBytes: z.int().nullable().describe("Free disk space for new values"),
   readsPerSecond: z.number().nullable().describe("Recent rate of client reads"),
   writesPerSecond: z.number().nullable().describe("Recent rate of client writes"),
+  credentials: credentialStatusSchema.nullable().describe("Loaded keys and certificate"),
   issues: z.array(issueSchema).describe("Problems that block replication or rebalancing"),
 });
 

@@ -55,9 +55,10 @@ function describeRefusal(node: ForeignNode, ownClusterId: string | undefined): s
  */
 export async function moveToCluster(
   state: NodeState,
-  context: Pick<StartupContext, "settings" | "directory" | "keyring" | "logger">,
+  context: Pick<StartupContext, "settings" | "directory" | "credentials" | "logger">,
 ): Promise<NodeState> {
-  const { settings, directory, keyring, logger } = context;
+  const { settings, directory, logger } = context;
+  const { keyring } = context.credentials;
   const { moveTo, cluster } = settings;
   const { membership } = state;
   if (moveTo === undefined || membership?.clusterId === moveTo) {

@@ -1,9 +1,7 @@
 // The peer port carries all traffic between nodes: gossip over UDP and RPCs over TCP. Both use the
 // same port number, so one address identifies a node.
-import { readFile } from "node:fs/promises";
 import { DndError, type DndErrorCode, invalidArgument } from "@dnd/api";
 import { GossipNode, type GossipOptions } from "@dnd/gossip";
-import { Keyring } from "@dnd/protocol";
 import type { PeerClient, PeerServer } from "@dnd/replication";
 import { defaultNodeName } from "../addresses.ts";
 import type { NodeState } from "../node_state.ts";
@@ -51,23 +49,6 @@ export async function bindPeerPort(
         },
       );
     }
-  }
-}
-
-/**
- * Reads the keys that encrypt the peer port. Returns undefined if no key file is configured.
- *
- * @throws {DndError} `invalid-argument` if the file is unreadable or malformed
- */
-export async function readKeyFile(path: string | undefined): Promise<Keyring | undefined> {
-  if (path === undefined) {
-    return undefined;
-  }
-
-  try {
-    return Keyring.parse(await readFile(path, "utf8"));
-  } catch (error) {
-    throw invalidArgument(`Cannot load the key file ${path}: ${(error as Error).message}`, error);
   }
 }
 

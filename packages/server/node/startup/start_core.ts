@@ -6,6 +6,7 @@
 import { open } from "node:fs/promises";
 import { devNull } from "node:os";
 import { parseHostPort } from "@dnd/gossip";
+import type { Credentials } from "../../access/credentials.ts";
 import type { Logger, NodeSettings } from "../../options.ts";
 import { defaultNodeName } from "../addresses.ts";
 import { FailureLog } from "../failure_log.ts";
@@ -14,7 +15,7 @@ import { DataDirectory } from "../data_directory.ts";
 import { Lifecycle } from "./lifecycle.ts";
 import { moveToCluster } from "../membership/cluster_id.ts";
 import { decommission } from "../membership/decommission.ts";
-import { assertUniqueNodeId, readKeyFile } from "../membership/peer_port.ts";
+import { assertUniqueNodeId } from "../membership/peer_port.ts";
 import { newNodeState } from "../node_state.ts";
 import { checkReadiness, logReadiness } from "../readiness.ts";
 import { type GossipComponents, startGossip } from "./start_gossip.ts";
@@ -29,7 +30,11 @@ const FILE_DESCRIPTOR_CHECK_INTERVAL_MS = 1_000;
  *
  * @throws {Error} with a `code` if the user can fix the cause, such as a port that is in use
  */
-export async function startCore(settings: NodeSettings, logger: Logger): Promise<Core> {
+export async function startCore(
+  settings: NodeSettings,
+  credentials: Credentials,
+  logger: Logger,
+): Promise<Core> {
   const { cluster, dataDir, rejoin } = settings;
   const directory =
     dataDir === undefined ? undefined : await DataDirectory.open(dataDir, { rejoin });
@@ -37,10 +42,9 @@ export async function startCore(settings: NodeSettings, logger: Logger): Promise
   const lifecycle = new Lifecycle(logger, failures);
 
   try {
-    const keyring = await readKeyFile(settings.keyFile);
     const savedState = (await directory?.readNodeState(cluster)) ?? newNodeState(cluster);
-    const state = await moveToCluster(savedState, { settings, directory, keyring, logger });
-    const context = { settings, logger, failures, lifecycle, directory, keyring, state };
+    const state = await moveToCluster(savedState, { settings, directory, credentials, logger });
+    const context = { settings, logger, failures, lifecycle, directory, credentials, state };
 
     const replicationComponents = await startReplication(context);
     await assertUniqueNodeId(replicationComponents.peerClient, state);
@@ -84,8 +88,8 @@ function createCore(
   context: StartupContext,
   components: ReplicationComponents & GossipComponents,
 ): Core {
-  const { settings, logger, failures, lifecycle, directory } = context;
-  const { map, replicator, gossip, metadata, peerClient, peerServer } = components;
+  const { settings, logger, failures, lifecycle, directory, credentials } = context;
+  const { map, replicator, gossip, metadata, peerClient, peerServer, keyCheck } = components;
 
   const closeComponents = () => lifecycle.close().finally(() => directory?.unlock());
   let closing: Promise<void> | undefined;
@@ -105,15 +109,17 @@ function createCore(
     replicator,
     gossip,
     failures,
+    credentials,
     corruptionCount: components.corruptionCount,
     readiness: () => checkReadiness(components),
     advertiseHttpAddress: (address) => metadata.publish({ http: address }),
-    async reloadKeys() {
-      const keyring = await readKeyFile(settings.keyFile);
+    async applyKeys() {
+      const { keyring } = credentials;
       if (keyring !== undefined) {
-        await gossip.setKeys(keyring.keys);
         peerClient.setKeys(keyring.psks);
         peerServer.setKeys(keyring.psks);
+        keyCheck.setKeys(keyring);
+        await gossip.setKeys(keyring.keys);
       }
     },
     async decommission() {

@@ -26,15 +26,15 @@ export async function startGossip(
   context: StartupContext,
   replication: ReplicationComponents,
 ): Promise<GossipComponents> {
-  const { settings, logger, lifecycle, keyring, state } = context;
-  const { map, membership, replicator, peerClient, peerServer } = replication;
+  const { settings, logger, lifecycle, credentials, state } = context;
+  const { map, membership, replicator, peerClient, peerServer, keyCheck } = replication;
   const initialMetadata = { zone: settings.zone, weight: settings.weight };
 
   const gossip = await bindPeerPort(peerServer, {
     ...settings,
     id: state.id,
     clusterId: settings.moveTo,
-    keys: keyring?.keys ?? [],
+    keys: credentials.keyring?.keys ?? [],
     metadata: initialMetadata,
     snapshot: state.membership,
     established: state.membership !== undefined && map.size > 0,
@@ -77,6 +77,8 @@ export async function startGossip(
     logger.warn({ ...node }, foreignClusterIssue(node, gossip.clusterId).message);
   });
   membership.connect(gossip, replicator);
+  keyCheck.start(gossip, replicator);
+  lifecycle.onClose(() => keyCheck.close());
 
   const metadata = new MetadataPublisher(gossip, initialMetadata);
   reportStoreToGossip(context, { map, gossip, metadata });

@@ -13,6 +13,7 @@ import type { Logger, NodeSettings } from "../../options.ts";
 import type { FailureLog } from "../failure_log.ts";
 import { storePath } from "../data_directory.ts";
 import { DataLossReport } from "../data_loss_report.ts";
+import { KeyCheck } from "../membership/key_check.ts";
 import { Membership } from "../membership/membership.ts";
 import type { StartupContext } from "./startup_context.ts";
 
@@ -39,12 +40,14 @@ export interface ReplicationComponents {
   replicator: Replicator;
   peerClient: PeerClient;
   peerServer: PeerServer;
+  keyCheck: KeyCheck;
   corruptionCount: () => number;
 }
 
 /** Opens the store, and creates the replicator and its RPC transport. No port is bound yet. */
 export async function startReplication(context: StartupContext): Promise<ReplicationComponents> {
-  const { settings, logger, lifecycle, directory, keyring, state } = context;
+  const { settings, logger, lifecycle, directory, credentials, state } = context;
+  const { keyring } = credentials;
   const { cluster, dataDir, zone, weight } = settings;
   const { id, lastInMajorityAt } = state;
   const placement = await directory?.readPlacement();
@@ -65,6 +68,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
     psks: keyring?.psks ?? [],
   };
   const peerClient = new PeerClient(peerIdentity);
+  const keyCheck = new KeyCheck({ cluster, keyring, peerClient, logger });
   const replicator = new Replicator({
     map,
     self: { id, zone, weight },
@@ -79,7 +83,8 @@ export async function startReplication(context: StartupContext): Promise<Replica
     quarantineLocation: (cutoff) => quarantinePath(dataDir, cutoff),
     hasDeparted: (memberId) => membership.hasDeparted(memberId),
     replacement: replacementOptions(settings, membership),
-    otherIssues: () => [...membership.issues, ...dataLossReport.issues()],
+    otherIssues: () => [...keyCheck.issues, ...membership.issues, ...dataLossReport.issues()],
+    credentials: () => credentials.status,
     async onInitialize({ total, damaged }) {
       if (damaged > 0) {
         await dataLossReport.record(damaged);
@@ -110,6 +115,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
     replicator,
     peerClient,
     peerServer,
+    keyCheck,
     corruptionCount: () => corruptionCount,
   };
 }

@@ -1,4 +1,4 @@
-import type { Keyring } from "@dnd/protocol";
+import type { Credentials } from "../../access/credentials.ts";
 import type { Logger, NodeSettings } from "../../options.ts";
 import type { FailureLog } from "../failure_log.ts";
 import type { DataDirectory } from "../data_directory.ts";
@@ -14,8 +14,7 @@ export interface StartupContext {
   lifecycle: Lifecycle;
   /** Undefined for an ephemeral node. */
   directory: DataDirectory | undefined;
-  /** Undefined if traffic between nodes is not encrypted. */
-  keyring: Keyring | undefined;
+  credentials: Credentials;
   /** The state that the previous run saved, or a new identity. */
   state: NodeState;
 }

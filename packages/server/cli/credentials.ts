@@ -1,0 +1,52 @@
+// How `dnd status` describes the keys and certificates of the members. Members in the same state
+// share a line, so a step of a key rotation is complete when one line is left.
+import type { CredentialStatus, RingMember } from "@dnd/api";
+import { formatCount } from "./output.ts";
+
+const DAY_MS = 86_400_000;
+
+/** Returns a label and its lines for the cluster keys, the certificates and the last reloads. */
+export function describeCredentials(
+  members: readonly RingMember[],
+): [label: string, ...lines: string[]][] {
+  return [
+    ["Encryption", ...groupMembers(members, describeKeys)],
+    ["TLS", ...groupMembers(members, describeCertificate)],
+    ["Reload", ...groupMembers(members, describeReload)],
+  ];
+}
+
+function groupMembers(
+  members: readonly RingMember[],
+  describe: (credentials: CredentialStatus) => string,
+): string[] {
+  const namesByText = new Map<string, string[]>();
+  for (const { name, credentials } of members.toSorted((a, b) => a.name.localeCompare(b.name))) {
+    const text = credentials ? describe(credentials) : "unknown";
+    namesByText.set(text, [...(namesByText.get(text) ?? []), name]);
+  }
+  return [...namesByText].map(([text, names]) => `${names.join(", ")}: ${text}`);
+}
+
+function describeKeys({ clusterKeys }: CredentialStatus): string {
+  const keys = clusterKeys.map(({ fingerprint, primary }) =>
+    primary ? `${fingerprint} (primary)` : fingerprint,
+  );
+  return keys.length === 0 ? "no key" : `${keys.length === 1 ? "key" : "keys"} ${keys.join(", ")}`;
+}
+
+function describeCertificate({ certificateExpires }: CredentialStatus): string {
+  if (certificateExpires === null) {
+    return "no certificate";
+  }
+
+  const time = certificateExpires.replace(".000Z", "Z");
+  const days = Math.floor((Date.parse(certificateExpires) - Date.now()) / DAY_MS);
+  return days < 0
+    ? `certificate expired ${time}`
+    : `certificate expires ${time} (${formatCount(days, "day")} left)`;
+}
+
+function describeReload({ lastReloadFailed }: CredentialStatus): string {
+  return lastReloadFailed ? "the last reload failed; its log has the reason" : "no failure";
+}

@@ -1,0 +1,214 @@
+// Tells a peer with another key or encryption setting from one that is down, which gossip cannot.
+//
+// Counting the packets that fail to decrypt would be simpler, but anybody can send those. So the
+// only evidence is the outcome of connections that this node opens to its own members and seeds.
+//
+// A mismatch looks the same from both sides, yet only one side should become unready. This node
+// takes the fault if no peer has accepted its keys since it loaded them, because then it is the one
+// that has changed, or if more than half of the members differ, because then it was left behind.
+import { lookup } from "node:dns/promises";
+import type { Issue } from "@dnd/api";
+import { sleep, withTimeout } from "@dnd/async";
+import { formatHostPort, type GossipMember, type GossipNode, parseHostPort } from "@dnd/gossip";
+import { decode, type Keyring } from "@dnd/protocol";
+import type { PeerClient, Replicator } from "@dnd/replication";
+import type { Logger } from "../../options.ts";
+import { type KeyMismatch, probePeerPort } from "./probe_peer_port.ts";
+
+const ROUND_INTERVAL_MS = 1_000;
+const PROBE_TIMEOUT_MS = 2_000;
+
+const DESCRIPTIONS: Record<KeyMismatch, string> = {
+  "other-key": "is running, but with another cluster key than this node",
+  unencrypted: "is running, but without encryption, while this node has a cluster key",
+  encrypted: "is running, but with encryption, while this node has no cluster key",
+};
+
+interface KeyCheckOptions {
+  cluster: string;
+  keyring: Keyring | undefined;
+  peerClient: PeerClient;
+  logger: Logger;
+}
+
+type Verdict = KeyMismatch | "match" | "unknown";
+
+/** A member, or else a seed, and how its keys compare with this node's. */
+interface Finding {
+  address: string;
+  member?: GossipMember;
+  verdict: Verdict;
+}
+
+/** Compares this node's keys with those of its members and seeds, in the background. */
+export class KeyCheck {
+  readonly #options: KeyCheckOptions;
+  readonly #shutdown = new AbortController();
+  #keyring: Keyring | undefined;
+  /** Whether some member has matched since the keys last changed. */
+  #isConfirmed = false;
+  #issues: Issue[] = [];
+  #round = 0;
+
+  constructor(options: KeyCheckOptions) {
+    this.#options = options;
+    this.#keyring = options.keyring;
+  }
+
+  /** `peer-key-mismatch` for each node that differs, and `key-mismatch` if the fault is here. */
+  get issues(): readonly Issue[] {
+    return this.#issues;
+  }
+
+  start(gossip: GossipNode, replicator: Replicator): void {
+    // A peer may restart with the wrong key before the next round has seen it match.
+    gossip.on("change", (member) => {
+      if (!this.#isConfirmed && !member.self && member.state === "alive") {
+        void this.#checkMember(member);
+      }
+    });
+    void this.#run(gossip, replicator);
+  }
+
+  /** Call this when the peer client has switched to reloaded keys. */
+  setKeys(keyring: Keyring): void {
+    if (keyring.fingerprints.join() !== this.#keyring?.fingerprints.join()) {
+      this.#keyring = keyring;
+      this.#isConfirmed = false;
+    }
+  }
+
+  close(): void {
+    this.#shutdown.abort();
+  }
+
+  async #run(gossip: GossipNode, replicator: Replicator): Promise<void> {
+    const { signal } = this.#shutdown;
+    while (!signal.aborted) {
+      try {
+        await this.#runRound(gossip, await replicator.issues());
+      } catch (error) {
+        this.#options.logger.debug({ err: error }, "cannot compare keys with the peers");
+      }
+      await sleep(ROUND_INTERVAL_MS, signal);
+    }
+  }
+
+  async #runRound(gossip: GossipNode, issues: readonly Issue[]): Promise<void> {
+    const keyring = this.#keyring;
+    const members = gossip.members();
+    const peers = members.filter(({ self }) => !self);
+
+    // Healthy peers take turns, because one that this node can call may be unable to call back.
+    const turn = this.#round++ % peers.length;
+    const needsCheck = ({ id, state }: GossipMember, index: number) =>
+      !this.#isConfirmed ||
+      index === turn ||
+      state !== "alive" ||
+      issues.some(({ member }) => member === id);
+
+    const [ofMembers, ofSeeds] = await Promise.all([
+      Promise.all(peers.filter(needsCheck).map((member) => this.#checkMember(member))),
+      this.#checkSeeds(gossip),
+    ]);
+    if (keyring === this.#keyring && !this.#shutdown.signal.aborted) {
+      this.#conclude([...ofMembers, ...ofSeeds], members.length);
+    }
+  }
+
+  async #checkMember(member: GossipMember): Promise<Finding> {
+    const { id, address } = member;
+    const keyring = this.#keyring;
+    try {
+      const body = await this.#withTimeout((signal) =>
+        this.#options.peerClient.send(
+          { id, address, isAlive: true },
+          { name: "GetStatus", body: new Uint8Array(), signal },
+        ),
+      );
+      const [primary] = decode("GetStatusResponse", body).credentials?.keyFingerprints ?? [];
+      const canDecrypt = primary === undefined || keyring?.fingerprints.includes(primary) === true;
+      this.#isConfirmed ||= canDecrypt && keyring === this.#keyring;
+      return { address, member, verdict: canDecrypt ? "match" : "other-key" };
+    } catch {
+      // The probe finds out whether the key is the reason.
+      return { address, member, verdict: await this.#probe(address, id) };
+    }
+  }
+
+  /** Checks every address of the silent seeds, except those of members, including this node. */
+  async #checkSeeds(gossip: GossipNode): Promise<Finding[]> {
+    const silentSeeds = gossip.seeds().filter(({ state }) => state === "silent");
+    const resolved = await Promise.all(silentSeeds.map(({ address }) => this.#resolve(address)));
+    const addresses = new Set(resolved.flat());
+    for (const { address } of gossip.members()) {
+      addresses.delete(address);
+    }
+
+    return Promise.all(
+      [...addresses].map(async (address) => ({ address, verdict: await this.#probe(address) })),
+    );
+  }
+
+  async #resolve(seed: string): Promise<string[]> {
+    const { host, port } = parseHostPort(seed);
+    // Gossip reports a name that does not resolve.
+    const hosts = await this.#withTimeout(() => lookup(host, { all: true })).catch(() => []);
+    return hosts.map(({ address }) => formatHostPort(address, port));
+  }
+
+  async #probe(address: string, memberId?: string): Promise<Verdict> {
+    const options = { cluster: this.#options.cluster, keyring: this.#keyring };
+    // A node that does not respond in time counts as down.
+    const result = await this.#withTimeout((signal) =>
+      probePeerPort(address, { ...options, signal }),
+    ).catch(() => undefined);
+    if (result?.type !== "mismatch") {
+      return "unknown";
+    }
+
+    const { mismatch, nodeId = memberId } = result;
+    const isAddressReused = memberId !== undefined && nodeId !== memberId;
+    return isAddressReused ? "unknown" : mismatch;
+  }
+
+  #withTimeout<T>(task: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    return withTimeout(task, { timeoutMs: PROBE_TIMEOUT_MS, signal: this.#shutdown.signal });
+  }
+
+  #conclude(findings: readonly Finding[], clusterSize: number): void {
+    const issues = findings.flatMap((finding) => peerIssue(finding) ?? []);
+    const differingMembers = issues.filter(({ member }) => member !== undefined).length;
+    if (issues.length > 0 && (!this.#isConfirmed || differingMembers > clusterSize / 2)) {
+      issues.unshift(ownIssue(this.#keyring));
+    }
+
+    for (const { code, message, member } of issues) {
+      if (!this.#issues.some((known) => known.message === message)) {
+        this.#options.logger.warn({ code, member }, message);
+      }
+    }
+    this.#issues = issues;
+  }
+}
+
+function peerIssue({ address, member, verdict }: Finding): Issue | undefined {
+  if (verdict === "match" || verdict === "unknown") {
+    return undefined;
+  }
+
+  const code = "peer-key-mismatch";
+  return member === undefined
+    ? { code, message: `The seed ${address} ${DESCRIPTIONS[verdict]}` }
+    : { code, message: `${member.name} ${DESCRIPTIONS[verdict]}`, member: member.id };
+}
+
+function ownIssue(keyring: Keyring | undefined): Issue {
+  const message =
+    keyring === undefined
+      ? "This node has no cluster key, but its peers use encryption. Restart it with their --key-file"
+      : "This node's cluster key or encryption setting differs from its peers' (its primary key is " +
+        `${keyring.fingerprints[0]}). Give it their key file and send SIGHUP or, if they have ` +
+        "none, restart it without --key-file";
+  return { code: "key-mismatch", message };
+}

@@ -1,0 +1,152 @@
+import { randomBytes } from "node:crypto";
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseHostPort } from "@dnd/gossip";
+import { encodeDatagram, Keyring, PacketCipher } from "@dnd/protocol";
+import { expect } from "chai";
+import { eventually, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "../../_test_utils.ts";
+import type { NodeOptions } from "../../options.ts";
+import { createNode } from "../create_node.ts";
+import type { DndNode } from "../dnd_node.ts";
+import { probePeerPort } from "./probe_peer_port.ts";
+
+const KEY = randomBytes(32).toString("base64");
+const OTHER_KEY = randomBytes(32).toString("base64");
+
+const MISMATCHES = [
+  { name: "other-key", theirs: KEY, ours: OTHER_KEY, message: /another cluster key/ },
+  { name: "extra-key", theirs: undefined, ours: KEY, message: /without encryption/ },
+  { name: "no-key", theirs: KEY, ours: undefined, message: /has no cluster key/ },
+];
+
+describe("KeyCheck @slow", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+  const nodes: DndNode[] = [];
+  let directory: string;
+
+  beforeEach(async () => {
+    directory = await mkdtemp(join(tmpdir(), "dnd-test-"));
+  });
+  afterEach(async () => {
+    await Promise.all(nodes.splice(0).map((node) => node.close()));
+    await rm(directory, { recursive: true, force: true });
+  });
+
+  async function writeKeys(name: string, keys: string): Promise<string> {
+    const keyFile = join(directory, `${name}.keys`);
+    await writeFile(keyFile, keys);
+    return keyFile;
+  }
+
+  async function start(name: string, keys?: string, options?: NodeOptions): Promise<DndNode> {
+    const keyFile = keys === undefined ? undefined : await writeKeys(name, keys);
+    const dataDir = join(directory, name);
+    const node = await createNode({ name, keyFile, dataDir, profile: "local", ...options });
+    nodes.push(node);
+    return node;
+  }
+
+  async function startCluster(
+    keys: string | undefined,
+    prefix = "db",
+  ): Promise<[DndNode, DndNode, DndNode]> {
+    const a = await start(`${prefix}-a`, keys);
+    const seeds = [a.gossipAddress];
+    const [b, c] = await Promise.all([
+      start(`${prefix}-b`, keys, { seeds }),
+      start(`${prefix}-c`, keys, { seeds }),
+    ]);
+    await Promise.all([a, b, c].map((node) => node.ready(GENEROUS_TIMEOUT)));
+    return [a, b, c];
+  }
+
+  async function reload(node: DndNode, keys: string): Promise<void> {
+    await writeKeys((await node.cluster()).name, keys);
+    await node.reload();
+  }
+
+  /** Waits until a node has this readiness and exactly these issues about keys and outages. */
+  function expectState(node: DndNode, ready: boolean, codes: string[]): Promise<string> {
+    return eventually(async () => {
+      const { issues = [], ...readiness } = await node.readiness();
+      const relevant = issues.filter(({ code }) => /key-mismatch|peer-unreachable/.test(code));
+      expect(relevant.map(({ code }) => code)).to.deep.equal(codes);
+      expect(readiness).to.include({ ready });
+      return relevant.map(({ message }) => message).join("\n");
+    });
+  }
+
+  const expectAtFault = (node: DndNode, peerCount: number) =>
+    expectState(node, false, [
+      "key-mismatch",
+      ...Array<string>(peerCount).fill("peer-key-mismatch"),
+    ]);
+
+  it("blames only the node that restarts or joins with another key or setting", async () => {
+    const check = async ({ name, theirs, ours, message }: (typeof MISMATCHES)[number]) => {
+      const [a, b, c] = await startCluster(theirs, name);
+      const joiner = await start(`${name}-d`, ours, { seeds: [a.gossipAddress] });
+      await c.close();
+      const { port } = parseHostPort(c.gossipAddress);
+      const restarted = await start(`${name}-c`, ours, { port });
+
+      expect(await expectAtFault(restarted, 2)).to.match(message);
+      expect(await expectAtFault(joiner, 1)).to.match(message);
+      expect(String(await joiner.ready({ timeoutMs: 100 }).catch(String))).to.match(message);
+      await expectState(a, true, ["peer-key-mismatch"]);
+      await expectState(b, true, ["peer-key-mismatch"]);
+    };
+
+    // The clusters mostly wait, so they run side by side. All must end before the cleanup.
+    const checks = MISMATCHES.map(check);
+    await Promise.allSettled(checks);
+    await Promise.all(checks);
+  });
+
+  it("blames the minority while a rotation skips a step, until it has caught up", async () => {
+    const [a, b, c] = await startCluster(KEY);
+    const rotated = `${OTHER_KEY}\n${KEY}`;
+
+    await reload(a, rotated);
+    await expectAtFault(a, 2);
+    await expectState(c, true, ["peer-key-mismatch"]);
+
+    await reload(b, rotated);
+    await expectAtFault(c, 2);
+    await expectState(a, true, ["peer-key-mismatch"]);
+
+    await reload(c, rotated);
+    await Promise.all([a, b, c].map((node) => expectState(node, true, [])));
+  });
+
+  it("stays ready without peers, whatever strangers send or run at their addresses", async () => {
+    const [a, b, c] = await startCluster(KEY);
+    await Promise.all([b.close(), c.close()]);
+    await start("unrelated", undefined, { port: parseHostPort(b.gossipAddress).port });
+    await using proxy = createServer((socket) => socket.destroy());
+    proxy.listen(parseHostPort(c.gossipAddress).port, "127.0.0.1");
+    await using socket = createSocket("udp4");
+    const { host, port } = parseHostPort(a.gossipAddress);
+
+    // Each round of the check connects to the proxy several times.
+    for (let connections = 0; connections < 6; connections++) {
+      const connected = once(proxy, "connection");
+      for (const keyring of [Keyring.parse(OTHER_KEY), undefined]) {
+        const cipher = keyring && new PacketCipher(keyring.keys);
+        const packet = { cluster: "dnd", sender: b.id, ping: { sequence: 1 } };
+        socket.send(encodeDatagram(packet, { cipher }), port, host);
+        const signal = AbortSignal.timeout(GENEROUS_TIMEOUT.timeoutMs);
+        await probePeerPort(a.gossipAddress, { cluster: "dnd", keyring, signal });
+      }
+
+      const { ready, issues = [] } = await a.readiness();
+      expect(ready).to.equal(true);
+      expect(issues.filter(({ code }) => code.includes("key"))).to.deep.equal([]);
+      await connected;
+    }
+  });
+});
