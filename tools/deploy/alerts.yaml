@@ -196,3 +196,24 @@ groups:
           description: >-
             The node's log has a warning with the cause.
           runbook_url: http://dnd:6080/docs/monitoring.md#dndbackgroundtaskfailing
+
+      - alert: DndCertificateExpiring
+        expr: dnd_tls_certificate_expiry_timestamp_seconds{job="dnd"} - time() < 14 * 86400
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} expires within 14 days, or has expired"
+          description: >-
+            Renew the certificate, and send SIGHUP to the node. `dnd status` shows the expiry time.
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndcertificateexpiring
+
+      - alert: DndReloadFailed
+        expr: dnd_last_reload_failed{job="dnd"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} could not reload its keys, tokens or certificates"
+          description: >-
+            The node still uses the previous contents of a file, and would not start with the
+            current ones. Its log names the file.
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndreloadfailed

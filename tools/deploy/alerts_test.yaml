@@ -40,6 +40,10 @@ tests:
         values: 0x45
       - series: dnd_clock_skew_seconds{job="dnd", instance="a"}
         values: 0.01x45
+      - series: dnd_tls_certificate_expiry_timestamp_seconds{job="dnd", instance="a"}
+        values: 1300000x45
+      - series: dnd_last_reload_failed{job="dnd", instance="a"}
+        values: 0x43 1 1
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 45m
@@ -168,6 +172,20 @@ tests:
         eval_time: 45m
         exp_samples:
           - { labels: '{alertname="DndDiskSpaceLow"}', value: 1 }
+
+  - name: A certificate that expires in 13 days, and whose successor cannot be loaded
+    interval: 1m
+    input_series:
+      - series: dnd_tls_certificate_expiry_timestamp_seconds{job="dnd", instance="a"}
+        values: 1123200x45
+      - series: dnd_last_reload_failed{job="dnd", instance="a"}
+        values: 1x45
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 45m
+        exp_samples:
+          - { labels: '{alertname="DndCertificateExpiring"}', value: 1 }
+          - { labels: '{alertname="DndReloadFailed"}', value: 1 }
 
   - name: A wrong clock
     interval: 1m

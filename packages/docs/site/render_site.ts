@@ -13,6 +13,7 @@ const PAGE_NAMES = [
   "redis.md",
   "deployment.md",
   "proxies.md",
+  "private_ca.md",
   "kubernetes.md",
   "operations.md",
   "monitoring.md",

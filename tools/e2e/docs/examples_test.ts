@@ -54,9 +54,8 @@ describe("documentation examples", () => {
   for (const name of PAGE_NAMES) {
     it(`work as described in ${name}`, async function () {
       const script = scripts.get(name) as PageScript;
-      if (script.commands.includes("redis-cli")) {
-        requirePrograms(this, ["redis-cli"]);
-      }
+      const programs = ["redis-cli", "openssl"].filter((name) => script.commands.includes(name));
+      requirePrograms(this, programs);
 
       const { exitCode, stdout, stderr } = await runExamples(script);
 
