@@ -1,12 +1,16 @@
 import type { DndErrorCode, WriteOutcome } from "./errors.ts";
 import type { ClusterInfo, KeyDiagnostics, Readiness, Ring } from "./cluster.ts";
 import type { ExportLine } from "./wire/export_format.ts";
+import type { History } from "./history.ts";
 import type { CallOptions } from "./options.ts";
 
 /** Monitoring, membership and backup operations. Results have the same shape as over HTTP. */
 export interface AdminApi {
   /** Describes the responding node and its view of the cluster's membership. */
   cluster(options?: CallOptions): Promise<ClusterInfo>;
+
+  /** Reports the node's requests of the last ten minutes, and the latest cluster events. */
+  history(options?: CallOptions): Promise<History>;
 
   /** Reports whether the node is ready and, if it is not, why. */
   readiness(options?: CallOptions): Promise<Readiness>;

@@ -32,6 +32,16 @@ export interface Member {
   httpAddress: string | null;
   /** The failure detector's state for the member. `stopped` follows a graceful shutdown. */
   state: "alive" | "suspect" | "stopped" | "dead";
+  /**
+   * When the responding node saw the member enter its state, in RFC 3339 format. Null if the state
+   * has not changed since that node started or learned of the member.
+   */
+  stateSince: string | null;
+  /**
+   * When the responding node will replace the member unless that is unsafe, in RFC 3339 format.
+   * Null if the member is not down, if it is ephemeral, or with `--replace-after off`.
+   */
+  replaceAt: string | null;
   /** Whether this member is the responding node. */
   self: boolean;
   /** Whether the member's main thread is blocked. */

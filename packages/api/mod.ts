@@ -35,6 +35,7 @@ export type {
   Ring,
   RingMember,
 } from "./cluster.ts";
+export type { ClusterEvent, History, TrafficSample } from "./history.ts";
 export type { BatchOperation, KeyValue, Updater } from "./key_value.ts";
 export type {
   CallOptions,

@@ -116,6 +116,11 @@ export class MaintenanceLoop {
     return issues;
   }
 
+  /** See {@linkcode ReplacementMonitor.dueInMs}. */
+  replacementDueInMs(memberId: string): number | undefined {
+    return this.#replacement.dueInMs(memberId);
+  }
+
   /** Gives the peers a full discovery period to respond, starting now. */
   restartDiscovery(): void {
     this.#discovery.restart();

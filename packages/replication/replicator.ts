@@ -409,6 +409,14 @@ export class Replicator {
     return partitionsAtRisk(this.#context, memberId);
   }
 
+  /**
+   * The milliseconds until this node replaces a member that is down, unless that is unsafe.
+   * Negative once the member is overdue, and undefined if no replacement is scheduled.
+   */
+  replacementDueInMs(memberId: string): number | undefined {
+    return this.#maintenance.replacementDueInMs(memberId);
+  }
+
   /** The ids of the members that a partition is assigned to, in order of preference. */
   preferenceList(partition: number): readonly string[] {
     return this.#context.placement.preferenceList(partition);

@@ -76,8 +76,8 @@ export interface CommandReport {
   name: string;
   status: CommandStatus;
   durationMs: number;
-  /** An exception that is not a `DndError`, which means a defect. */
-  defect?: unknown;
+  /** What the keyspace has thrown, if anything. Anything but a `DndError` means a defect. */
+  failure?: unknown;
 }
 
 /** The server's side of one connection. */

@@ -101,7 +101,7 @@ export class Session {
     const number = ++this.#startedCount;
     let { protocol } = this.#client;
     let reply: Reply;
-    let defect: unknown;
+    let cause: unknown;
 
     try {
       const work = this.#accept(request, lookup);
@@ -117,7 +117,7 @@ export class Session {
         const failure =
           error instanceof StoreFailure ? error : new StoreFailure(error, { mayHaveApplied: true });
         reply = toErrorReply(failure, { isPipelined: !wasIdle || number < this.#startedCount });
-        defect = failure.cause instanceof DndError ? undefined : failure.cause;
+        cause = failure.cause;
       }
     }
     this.#runningCount--;
@@ -128,7 +128,7 @@ export class Session {
       name: lookup.spec !== undefined || isUnsupported ? lookup.name : "unknown",
       status: isUnsupported ? "unsupported" : status,
       durationMs: performance.now() - startedAt,
-      defect,
+      failure: cause,
     });
     return encodeReply(reply, protocol);
   }

@@ -157,7 +157,7 @@ describe("Session", () => {
       expect((await send("incr a"))[0])
         .to.match(UNKNOWN)
         .and.not.to.include("secret");
-      expect(host.reports[0]).to.include({ name: "incr", status: "error", defect });
+      expect(host.reports[0]).to.include({ name: "incr", status: "error", failure: defect });
     });
 
     it("applies nothing of a key's transaction if its replies do not fit in memory", async () => {

@@ -26,6 +26,7 @@ export function createAdminApi(transport: Transport): AdminApi {
 
   return {
     cluster: (options) => getJson(transport, "/cluster", options),
+    history: (options) => getJson(transport, "/cluster/history", options),
     ring: (options) => getJson(transport, "/ring", options),
     readiness: (options) => getReadiness(transport, options),
     export: (options = {}) => exportEntries(transport, options),

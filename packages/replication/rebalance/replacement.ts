@@ -71,6 +71,15 @@ export class ReplacementMonitor {
     });
   }
 
+  /** The time until a member is overdue, which may be negative. Undefined if no timer runs. */
+  dueInMs(memberId: string): number | undefined {
+    const downSince = this.#downSince.get(memberId);
+    if (downSince === undefined || this.#options === undefined) {
+      return undefined;
+    }
+    return downSince + this.#options.afterMs - performance.now();
+  }
+
   /** Starts the timer of each member that has gone down, and stops that of each that is back. */
   membersChanged(): void {
     const { peers, livePeers } = this.#context.placement;

@@ -36,7 +36,7 @@ export function createApp(api: ApiContext): Koa<RequestState> {
   const { keyRoutes, otherRoutes } = createRoutes(api);
   const app = new Koa<RequestState>();
 
-  app.use(api.limits.shedEarly(api.core.id));
+  app.use(api.limits.shedEarly(api.core.id, api.metrics.traffic));
   for (const middleware of commonMiddleware(api)) {
     app.use(middleware);
   }

@@ -13,6 +13,8 @@ export interface RequestState {
   revocation: AbortController;
   /** The path template of the route that handles the request, such as `/kv/{key}`. */
   routePath?: string;
+  /** The operations of a batch that have a result, and those of them that the node has failed. */
+  batch?: { requests: number; errors: number };
 }
 
 export type RequestContext = RouterContext<RequestState>;

@@ -7,6 +7,7 @@ import { LimitMetrics } from "./limit_metrics.ts";
 import { registerNodeMetrics } from "./node_metrics.ts";
 import { RedisMetrics } from "./redis_metrics.ts";
 import { registerReplicationMetrics } from "./replication_metrics.ts";
+import { TrafficHistory } from "./traffic_history.ts";
 
 /** Gauges whose suffix promtool rejects. Each is the sum of a labelled gauge that remains. */
 const MISNAMED_DEFAULT_METRICS = [
@@ -23,6 +24,8 @@ export class Metrics {
   readonly requestDuration: Histogram<"method" | "status" | "route">;
   readonly limits: LimitMetrics;
   readonly redis: RedisMetrics;
+  /** Served by `GET /cluster/history`, not to Prometheus. */
+  readonly traffic = new TrafficHistory();
   readonly #registry = new Registry();
 
   constructor(core: Core) {

@@ -4,7 +4,9 @@ import type { Replicator } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
 import type { Credentials } from "../access/credentials.ts";
 import type { Logger, NodeSettings } from "../options.ts";
+import type { EventLog } from "./event_log.ts";
 import type { FailureLog } from "./failure_log.ts";
+import type { MemberLog } from "./membership/member_log.ts";
 
 /** A running node without its client APIs: storage, replication and membership. */
 export interface Core {
@@ -22,6 +24,8 @@ export interface Core {
   readonly gossip: GossipNode;
   readonly failures: FailureLog;
   readonly credentials: Credentials;
+  readonly events: EventLog;
+  readonly memberLog: MemberLog;
   /** How often the store has found corrupted data, including while it was being opened. */
   corruptionCount(): number;
   /** Reports whether this node has caught up and its storage works, and lists its issues. */

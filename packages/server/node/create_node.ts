@@ -83,7 +83,13 @@ async function serve(
     void node.close();
   };
   http.serve({ core, changes, metrics, limits, leave });
-  redis.serve({ core, metrics: metrics.redis, admission: limits.admission, budget: limits.budget });
+  redis.serve({
+    core,
+    metrics: metrics.redis,
+    traffic: metrics.traffic,
+    admission: limits.admission,
+    budget: limits.budget,
+  });
 
   const httpAddress = http.address ?? http.webAddress;
   await core.advertiseHttpAddress(

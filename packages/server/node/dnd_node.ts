@@ -20,6 +20,7 @@ import type { ChangeLog } from "../services/watch/change_log.ts";
 import { describeCluster, forgetMember, joinCluster } from "../services/cluster.ts";
 import { DEFAULT_TIMEOUT_MS, withDeadline } from "../services/deadline.ts";
 import { explainKey } from "../services/explain.ts";
+import { describeHistory } from "../services/history.ts";
 import { toDecodedItem } from "../services/item.ts";
 import { deletePrefix, listPage, scanEntries } from "../services/list.ts";
 import type { Metrics } from "../metrics/metrics.ts";
@@ -275,6 +276,10 @@ export class DndNode implements client.KeyValue, client.AdminApi {
 
   cluster(options?: client.CallOptions): Promise<client.ClusterInfo> {
     return withDeadline(() => describeCluster(this.#core), options);
+  }
+
+  history(): Promise<client.History> {
+    return Promise.resolve(describeHistory(this.#core, this.#metrics.traffic));
   }
 
   ring(): Promise<client.Ring> {

@@ -13,6 +13,7 @@ const TASKS = [
   "log-readiness",
   "mark-established",
   "publish-disk-space",
+  "record-events",
   "record-presence",
   "check-file-descriptors",
 ] as const;

@@ -1,13 +1,15 @@
 import type { Admission } from "../limits/admission.ts";
 import type { ByteBudget } from "../limits/byte_budget.ts";
 import type { RedisMetrics } from "../metrics/redis_metrics.ts";
+import type { TrafficHistory } from "../metrics/traffic_history.ts";
 import type { Core } from "../node/core.ts";
 
 /** The parts of a running node that the Redis port depends on. */
 export interface RedisContext {
   core: Core;
   metrics: RedisMetrics;
-  /** Shared with the HTTP API, like `budget`. */
+  /** Shared with the HTTP API, like `admission` and `budget`. */
+  traffic: TrafficHistory;
   admission: Admission;
   budget: ByteBudget;
 }

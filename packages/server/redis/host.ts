@@ -1,8 +1,9 @@
-import { invalidArgument } from "@dnd/api";
+import { DndError, invalidArgument } from "@dnd/api";
 import type { CommandReport, Host, Keyspace, Permissions } from "@dnd/resp";
 import type { Credentials } from "../access/credentials.ts";
 import { ALL_GRANTS, type Grants } from "../access/grants.ts";
 import type { Tokens } from "../access/tokens.ts";
+import { isServerFailure } from "../metrics/traffic_history.ts";
 import { VERSION } from "../version.ts";
 import type { RedisContext } from "./context.ts";
 
@@ -54,16 +55,20 @@ export class ConnectionHost implements Host {
     return grants;
   }
 
-  onCommand({ name, status, durationMs, defect }: CommandReport): void {
-    const { metrics, core } = this.#context;
+  onCommand({ name, status, durationMs, failure }: CommandReport): void {
+    const { metrics, traffic, core } = this.#context;
+    const isDefect = failure !== undefined && !(failure instanceof DndError);
+    const hasFailed = failure instanceof DndError ? isServerFailure(failure.status) : isDefect;
+    traffic.record({ requests: 1, errors: Number(hasFailed), durationMs });
+
     if (status === "unsupported") {
       this.#reportUnsupported(name);
       return;
     }
 
     metrics.commandDuration.observe({ command: name, status }, durationMs / 1000);
-    if (defect !== undefined) {
-      core.failures.report("Redis command", defect, { command: name });
+    if (isDefect) {
+      core.failures.report("Redis command", failure, { command: name });
     }
   }
 

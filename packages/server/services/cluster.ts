@@ -36,7 +36,7 @@ export async function describeCluster(
     ready,
     issues,
     role,
-    members: gossip.members().map(describeMember),
+    members: gossip.members().map((member) => describeMember(core, member)),
   };
 }
 
@@ -52,13 +52,18 @@ async function waitBrieflyForDigests(map: VersionedMap): Promise<void> {
   }
 }
 
-function describeMember(member: GossipMember): Member {
+function describeMember({ memberLog, replicator }: Core, member: GossipMember): Member {
+  const dueInMs = replicator.replacementDueInMs(member.id);
+
   return {
     id: member.id,
     name: member.name,
     address: member.address,
     httpAddress: readMetadata(member).http ?? null,
     state: member.state,
+    stateSince: memberLog.stateSince(member.id)?.toISOString() ?? null,
+    // `toJSON()` returns null for a delay that ends beyond the range of a date.
+    replaceAt: dueInMs === undefined ? null : new Date(Date.now() + dueInMs).toJSON(),
     self: member.self,
     stalled: member.stalled,
     clockOffsetMs: member.clockOffsetMs ?? null,

@@ -22,6 +22,7 @@ import { Readable } from "node:stream";
 import type { ConsistencyLevel } from "@dnd/api";
 import { needsQuorum } from "@dnd/replication";
 import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
+import type { TrafficHistory } from "../../metrics/traffic_history.ts";
 import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";
 import type { Middleware, RequestContext } from "../request_context.ts";
 import { parseHead, type Route } from "../route.ts";
@@ -76,7 +77,7 @@ export class ResourceLimits {
    * Sheds small requests for single keys before they are routed, authenticated or measured. Under
    * overload these rejections compete with the accepted requests for CPU, and must cost far less.
    */
-  shedEarly(nodeId: string): Middleware {
+  shedEarly(nodeId: string, traffic: TrafficHistory): Middleware {
     return (ctx, next) => {
       if (!this.admission.hasOverdueRequests) {
         return next();
@@ -97,6 +98,7 @@ export class ResourceLimits {
 
       const body = method === "GET" ? SHED_READ_BODY : SHED_WRITE_BODY;
       this.#metrics.rejections.inc({ reason: "overloaded" });
+      traffic.record({ requests: 1, errors: 1 });
       ctx.respond = false;
       ctx.res.writeHead(429, {
         "Dnd-Node": nodeId,

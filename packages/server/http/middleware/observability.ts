@@ -1,10 +1,14 @@
 // Request ids, request metrics and the access log.
 import { randomBytes } from "node:crypto";
+import { isServerFailure } from "../../metrics/traffic_history.ts";
 import type { ApiContext } from "../api_context.ts";
 import type { Middleware } from "../request_context.ts";
 
 /** Client-supplied ids that are safe to copy into headers and logs. */
 const VALID_REQUEST_ID = /^[\w.-]{1,64}$/;
+
+/** The routes in the traffic history. Monitoring and long-running streams would distort it. */
+const TRAFFIC_ROUTES = new Set(["/kv/{key}", "/kv", "/increment/{key}", "/batch"]);
 
 /**
  * Records each request in the duration histogram and, if enabled, in the access log. Adds
@@ -36,6 +40,10 @@ export function observeRequests({ core, metrics }: ApiContext): Middleware {
     // A watch lasts until the client disconnects, so its duration says nothing about latency.
     if (routePath !== "/watch") {
       metrics.requestDuration.observe({ method, status, route: routePath }, durationMs / 1000);
+    }
+    if (TRAFFIC_ROUTES.has(routePath)) {
+      const counts = ctx.state.batch ?? { requests: 1, errors: Number(isServerFailure(status)) };
+      metrics.traffic.record({ ...counts, durationMs });
     }
     if (core.settings.accessLog) {
       core.logger.info({ method, url, status, ms: Math.round(durationMs), requestId }, "request");

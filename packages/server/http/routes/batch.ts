@@ -11,6 +11,7 @@ import {
   writeEtag,
 } from "@dnd/api";
 import { z } from "zod";
+import { isServerFailure } from "../../metrics/traffic_history.ts";
 import type { Core } from "../../node/core.ts";
 import {
   type BatchOptions,
@@ -29,6 +30,7 @@ import { asBuffer, decodeBytes, toItem, toWireItem, toWireValue } from "../../se
 import { checkValueSize } from "../../services/validation.ts";
 import type { ApiContext } from "../api_context.ts";
 import { toProblem } from "../problem.ts";
+import type { RequestContext } from "../request_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   ackedSchema,
@@ -232,16 +234,34 @@ export function batchRoute({ core, access }: ApiContext): Route {
       if (isStreamed) {
         ctx.set("Content-Type", NDJSON);
         return streamResults(ops, (onResult) =>
-          withinLimits((options) => streamBatch(core, operations, { ...options, onResult })),
+          withinLimits((options) =>
+            streamBatch(core, operations, {
+              ...options,
+              onResult(index, result) {
+                countResult(ctx, result);
+                onResult(index, result);
+              },
+            }),
+          ),
         );
       }
 
       return withinLimits((options) => runBatch(core, operations, options)).then((results) => {
+        results.forEach((result) => countResult(ctx, result));
         ctx.type = "json";
         ctx.body = serializeResults(results, ops);
       });
     },
   });
+}
+
+/** The status of a batch says nothing about its operations, so each is counted by itself. */
+function countResult({ state }: RequestContext, result: Parameters<ResultListener>[1]): void {
+  state.batch ??= { requests: 0, errors: 0 };
+  if (result !== "declined") {
+    state.batch.requests++;
+    state.batch.errors += Number(isServerFailure(result.status));
+  }
 }
 
 function embedsJson(operation: WireOperation): boolean {

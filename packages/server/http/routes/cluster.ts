@@ -1,9 +1,10 @@
 // `/cluster`: inspecting and changing the membership.
-import type { ClusterInfo } from "@dnd/api";
+import type { ClusterInfo, History } from "@dnd/api";
 import { z } from "zod";
 import { hostPortSchema } from "../../options_schema.ts";
 import { describeCluster, forgetMember, joinCluster } from "../../services/cluster.ts";
 import { withDeadline } from "../../services/deadline.ts";
+import { describeHistory } from "../../services/history.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import { issueSchema, memberIdSchema, nameSchemas, okSchema } from "../schemas.ts";
@@ -15,6 +16,14 @@ const memberSchema = z.strictObject({
   address: z.string().describe("Gossip address, as host:port"),
   httpAddress: z.string().nullable().describe("Address of the member's HTTP API, if it has one"),
   state: z.enum(["alive", "suspect", "stopped", "dead"]).describe("State in the failure detector"),
+  stateSince: z
+    .string()
+    .nullable()
+    .describe("When this node saw the member enter its state (RFC 3339); null if it did not"),
+  replaceAt: z
+    .string()
+    .nullable()
+    .describe("When this node will replace the member, if that is safe (RFC 3339); null if never"),
   self: z.boolean().describe("Whether the member is this node"),
   stalled: z.boolean().describe("Whether the member's event loop is blocked"),
   clockOffsetMs: z
@@ -43,6 +52,29 @@ const clusterInfoSchema = z.toZod<ClusterInfo>()(
   }),
 );
 
+const trafficSampleSchema = z.strictObject({
+  time: z.string().describe("End of the interval (RFC 3339)"),
+  requests: z.int().describe("HTTP requests for keys, operations of batches, and Redis commands"),
+  errors: z.int().describe("Those that failed with status 429 or 5xx, or its Redis equivalent"),
+  p50Ms: z.number().nullable().describe("Median latency; null if none was measured"),
+  p99Ms: z.number().nullable().describe("99th percentile of the latency; null likewise"),
+});
+
+const eventSchema = z.strictObject({
+  time: z.string().describe("When this node noticed the change (RFC 3339)"),
+  level: z.enum(["info", "warn"]),
+  message: z.string().describe("A human-readable description"),
+});
+
+const historySchema = z.toZod<History>()(
+  z.strictObject({
+    time: z.string().describe("Current time on this node (RFC 3339)"),
+    intervalMs: z.int().describe("Length of each interval in `traffic`"),
+    traffic: z.array(trafficSampleSchema).describe("The last ten minutes, oldest first"),
+    events: z.array(eventSchema).describe("The last 100 events, oldest first"),
+  }),
+);
+
 const joinSchema = z.strictObject({
   peers: z.array(hostPortSchema).min(1).describe("Gossip addresses of seed nodes, as host:port"),
 });
@@ -55,9 +87,15 @@ const forgetSchema = z.strictObject({
     .describe("Remove the member even if that may lose data. Default: false"),
 });
 
-nameSchemas({ ClusterInfo: clusterInfoSchema, Member: memberSchema });
+nameSchemas({
+  ClusterEvent: eventSchema,
+  ClusterInfo: clusterInfoSchema,
+  History: historySchema,
+  Member: memberSchema,
+  TrafficSample: trafficSampleSchema,
+});
 
-export function clusterRoutes({ core, leave }: ApiContext): Route[] {
+export function clusterRoutes({ core, metrics, leave }: ApiContext): Route[] {
   return [
     defineRoute({
       operationId: "getCluster",
@@ -70,6 +108,22 @@ export function clusterRoutes({ core, leave }: ApiContext): Route[] {
       responses: { 200: jsonResponse("Cluster status", clusterInfoSchema) },
       async handle(ctx) {
         ctx.body = await withDeadline(() => describeCluster(core, clusterRole(ctx.state.grants)));
+      },
+    }),
+
+    defineRoute({
+      operationId: "getHistory",
+      method: "get",
+      path: "/cluster/history",
+      summary: "Get recent traffic and cluster events",
+      description:
+        "Reports the requests that this node has answered, and the changes in the cluster that " +
+        "it has noticed. The history is kept in memory, and begins when the node starts.",
+      role: "read",
+      scope: "cluster",
+      responses: { 200: jsonResponse("Recent history", historySchema) },
+      handle(ctx) {
+        ctx.body = describeHistory(core, metrics.traffic);
       },
     }),
 

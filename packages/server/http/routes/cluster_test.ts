@@ -1,5 +1,8 @@
+import { setTimeout } from "node:timers/promises";
+import type { History } from "@dnd/api";
 import { expect } from "chai";
-import { useNode } from "../_test_utils.ts";
+import { RawClient } from "../../redis/_test_utils.ts";
+import { openSocket, useNode } from "../_test_utils.ts";
 
 describe("/cluster", () => {
   const api = useNode();
@@ -21,4 +24,41 @@ describe("/cluster", () => {
 
     expect(response).to.include({ status: 400, code: "invalid-argument" });
   });
+});
+
+describe("/cluster/history", () => {
+  // A node that has not reached its seed cannot serve a quorum.
+  const api = useNode({ redisPort: 0, seeds: ["127.0.0.1:1"] });
+
+  async function totalsUntilNow(): Promise<{ requests: number; errors: number }> {
+    const now = Date.now();
+    while (true) {
+      const { traffic } = JSON.parse((await api.request("GET /cluster/history")).body) as History;
+      if (traffic.some(({ time }) => Date.parse(time) > now)) {
+        return {
+          requests: traffic.reduce((sum, { requests }) => sum + requests, 0),
+          errors: traffic.reduce((sum, { errors }) => sum + errors, 0),
+        };
+      }
+      await setTimeout(100);
+    }
+  }
+
+  it("counts requests of both protocols, and only the node's failures as errors @slow", async () => {
+    const redis = new RawClient(openSocket(api.node.redisAddress ?? ""));
+    const body = JSON.stringify({ ops: ["a", "b"].map((key) => ({ op: "get", key })) });
+    const headers = { Accept: "application/x-ndjson" };
+
+    await Promise.all([
+      api.request("GET /kv/a?r=quorum"),
+      api.request("POST /batch?r=quorum", { body }),
+      api.request("POST /batch?r=quorum", { body, headers }),
+      redis.call("GET", "a"),
+    ]);
+    await api.request("GET /kv/a?r=nonsense");
+    await redis.call("GET");
+    redis.socket.destroy();
+
+    expect(await totalsUntilNow()).to.deep.equal({ requests: 8, errors: 6 });
+  }).timeout(60_000);
 });

@@ -1,42 +1,81 @@
-import type { GossipNode } from "@dnd/gossip";
+import type { ClusterEvent } from "@dnd/api";
+import type { DepartedMember, GossipMember, GossipNode } from "@dnd/gossip";
 import type { Logger } from "../../options.ts";
+import type { EventLog } from "../event_log.ts";
 
 const CLOCK_SKEW_WARNING_MS = 1_000;
 
-/** Logs when a peer changes its state, stalls or has a skewed clock. Ignores metadata changes. */
-export function logMemberChanges(gossip: GossipNode, logger: Logger): void {
-  const lastStatusById = new Map(gossip.members().map(({ id }) => [id, ""]));
+/** What was last reported about a peer. */
+interface Status {
+  state: GossipMember["state"];
+  /** Undefined if the peer was already in this state when this node learned of it. */
+  since: Date | undefined;
+  /** Changes whenever there is something to report. */
+  summary: string;
+}
 
-  gossip.on("change", ({ id, name, address, state, stalled, self, clockOffsetMs = 0 }) => {
+/**
+ * Reports when a peer changes its state, stalls or has a skewed clock, both in the log and as an
+ * event. Ignores metadata changes.
+ */
+export class MemberLog {
+  readonly #logger: Logger;
+  readonly #events: EventLog;
+  readonly #statusById: Map<string, Status>;
+
+  constructor(gossip: GossipNode, { logger, events }: { logger: Logger; events: EventLog }) {
+    this.#logger = logger;
+    this.#events = events;
+    this.#statusById = new Map(
+      gossip.members().map(({ id, state }) => [id, { state, since: undefined, summary: "" }]),
+    );
+    gossip.on("change", (member) => this.#memberChanged(member));
+  }
+
+  /** When this node saw a member enter its current state, if it did. */
+  stateSince(id: string): Date | undefined {
+    return this.#statusById.get(id)?.since;
+  }
+
+  #memberChanged(member: GossipMember | DepartedMember): void {
+    const { id, name, address, state, stalled, self, clockOffsetMs = 0 } = member;
     const hasClockSkew = Math.abs(clockOffsetMs) > CLOCK_SKEW_WARNING_MS;
-    const status = JSON.stringify({ state, stalled, hasClockSkew });
-    if (self || lastStatusById.get(id) === status) {
+    const summary = JSON.stringify({ state, stalled, hasClockSkew });
+    const last = this.#statusById.get(id);
+    if (self || last?.summary === summary) {
       return;
     }
 
     // A new node receives the tombstones of all earlier members, which are not news.
     if (state !== "left" && state !== "forgotten") {
-      lastStatusById.set(id, status);
-    } else if (!lastStatusById.delete(id)) {
+      const since = last === undefined || last.state === state ? last?.since : new Date();
+      this.#statusById.set(id, { state, since, summary });
+    } else if (!this.#statusById.delete(id)) {
       return;
     }
 
     const fields = { id, name, address };
     if (state === "suspect" || state === "dead") {
-      logger.warn(fields, `${name} is ${state}`);
+      this.#report("warn", fields, `${name} is ${state}`);
     } else if (stalled) {
-      logger.warn(fields, `${name} is stalled: its main thread is blocked`);
+      this.#report("warn", fields, `${name} is stalled: its main thread is blocked`);
     } else {
-      logger.info(fields, state === "left" ? `${name} has left` : `${name} is ${state}`);
+      this.#report("info", fields, state === "left" ? `${name} has left` : `${name} is ${state}`);
     }
 
     if (hasClockSkew) {
       const seconds = Math.round(Math.abs(clockOffsetMs) / 1000);
       const direction = clockOffsetMs > 0 ? "ahead of" : "behind";
-      logger.warn(
+      this.#report(
+        "warn",
         { ...fields, clockOffsetMs },
         `clock skew: ${name} is ${seconds} s ${direction} this node`,
       );
     }
-  });
+  }
+
+  #report(level: ClusterEvent["level"], fields: object, message: string): void {
+    this.#logger[level](fields, message);
+    this.#events.record(level, message);
+  }
 }

@@ -9,6 +9,7 @@ import { parseHostPort } from "@dnd/gossip";
 import type { Credentials } from "../../access/credentials.ts";
 import type { Logger, NodeSettings } from "../../options.ts";
 import { defaultNodeName } from "../addresses.ts";
+import { recordReplicationEvents } from "../event_log.ts";
 import { FailureLog } from "../failure_log.ts";
 import type { Core } from "../core.ts";
 import { DataDirectory } from "../data_directory.ts";
@@ -52,6 +53,7 @@ export async function startCore(
 
     const core = createCore(context, { ...replicationComponents, ...gossipComponents });
     logReadiness(core, lifecycle);
+    recordReplicationEvents(core, lifecycle);
     lifecycle.repeat(() => checkFileDescriptors(failures), {
       name: "check-file-descriptors",
       intervalMs: FILE_DESCRIPTOR_CHECK_INTERVAL_MS,
@@ -110,6 +112,8 @@ function createCore(
     gossip,
     failures,
     credentials,
+    events: components.events,
+    memberLog: components.memberLog,
     corruptionCount: components.corruptionCount,
     readiness: () => checkReadiness(components),
     advertiseHttpAddress: (address) => metadata.publish({ http: address }),

@@ -1,8 +1,9 @@
 import { batched } from "@dnd/async";
 import type { GossipNode } from "@dnd/gossip";
 import type { VersionedMap } from "@dnd/store";
+import { EventLog } from "../event_log.ts";
 import { foreignClusterIssue } from "../membership/cluster_id.ts";
-import { logMemberChanges } from "../membership/member_log.ts";
+import { MemberLog } from "../membership/member_log.ts";
 import { createLastReplicaGuard } from "../membership/membership.ts";
 import { MetadataPublisher } from "../membership/metadata.ts";
 import { bindPeerPort } from "../membership/peer_port.ts";
@@ -17,6 +18,8 @@ const ESTABLISHED_CHECK_INTERVAL_MS = 100;
 export interface GossipComponents {
   gossip: GossipNode;
   metadata: MetadataPublisher;
+  events: EventLog;
+  memberLog: MemberLog;
   /** Records in node.json that this node must not join again when it is restarted. */
   markDecommissioned: () => Promise<void>;
 }
@@ -72,7 +75,9 @@ export async function startGossip(
     intervalMs: RECORD_PRESENCE_INTERVAL_MS,
   });
 
-  logMemberChanges(gossip, logger);
+  const events = new EventLog();
+  events.record("info", "This node started");
+  const memberLog = new MemberLog(gossip, { logger, events });
   gossip.on("foreign", (node) => {
     logger.warn({ ...node }, foreignClusterIssue(node, gossip.clusterId).message);
   });
@@ -82,7 +87,7 @@ export async function startGossip(
 
   const metadata = new MetadataPublisher(gossip, initialMetadata);
   reportStoreToGossip(context, { map, gossip, metadata });
-  return { gossip, metadata, markDecommissioned };
+  return { gossip, metadata, events, memberLog, markDecommissioned };
 }
 
 interface NodeStateSources extends Pick<ReplicationComponents, "replicator"> {

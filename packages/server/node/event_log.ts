@@ -1,0 +1,83 @@
+// The recent changes in the cluster, as this node has noticed them. They are derived from gossip
+// and from local state, so keeping them costs no traffic.
+import type { ClusterEvent, IssueCode } from "@dnd/api";
+import type { Replicator } from "@dnd/replication";
+import { createSampler } from "../metrics/instruments.ts";
+import type { Lifecycle } from "./startup/lifecycle.ts";
+
+const MAX_EVENTS = 100;
+const POLL_INTERVAL_MS = 1_000;
+
+/** These accompany every start or failure of a member, which is an event already. */
+const ROUTINE_ISSUES: readonly IssueCode[] = [
+  "awaiting-replication-factor",
+  "peer-unknown",
+  "peer-unreachable",
+  "sync-failed",
+];
+
+export class EventLog {
+  readonly #events: ClusterEvent[] = [];
+
+  record(level: ClusterEvent["level"], message: string): void {
+    this.#events.push({ time: new Date().toISOString(), level, message });
+    if (this.#events.length > MAX_EVENTS) {
+      this.#events.shift();
+    }
+  }
+
+  /** Returns the latest events, oldest first. */
+  recent(): ClusterEvent[] {
+    return this.#events.map((event) => ({ ...event }));
+  }
+}
+
+/** Records changes of the replication factor, of this node's backlog and of its issues. */
+export function recordReplicationEvents(
+  { name, replicator, events }: { name: string; replicator: Replicator; events: EventLog },
+  lifecycle: Lifecycle,
+): void {
+  const sampleIssues = createSampler(() => replicator.issues());
+  let lastFactor = replicator.replicationFactor;
+  let wasRebalancing = false;
+  let lastIssues = new Map<string, string>();
+
+  const recordChanges = async () => {
+    const { replicationFactor, pendingPartitions } = replicator;
+    if (lastFactor !== undefined && replicationFactor !== lastFactor) {
+      events.record("info", `The replication factor is now ${replicationFactor}`);
+    }
+    lastFactor = replicationFactor;
+
+    const isRebalancing = pendingPartitions > 0;
+    if (isRebalancing !== wasRebalancing) {
+      events.record("info", `${name} ${isRebalancing ? "started" : "finished"} rebalancing`);
+    }
+    wasRebalancing = isRebalancing;
+
+    const sampled = await sampleIssues();
+    if (sampled === undefined) {
+      return;
+    }
+
+    // A message can change while its issue lasts, so it is not part of the issue's identity.
+    const notable = sampled.filter(({ code }) => !ROUTINE_ISSUES.includes(code));
+    const issues = new Map(
+      notable.map((issue) => [`${issue.code}/${issue.member}`, issue.message]),
+    );
+    for (const [id, message] of issues) {
+      if (!lastIssues.has(id)) {
+        events.record("warn", message);
+      }
+    }
+    for (const [id, message] of lastIssues) {
+      if (!issues.has(id)) {
+        // Any sentence after the first is advice, which no longer applies.
+        events.record("info", `Resolved: ${message.split(". ")[0]}`);
+      }
+    }
+    lastIssues = issues;
+  };
+
+  lifecycle.repeat(recordChanges, { name: "record-events", intervalMs: POLL_INTERVAL_MS });
+}

@@ -1,0 +1,13 @@
+import type { History } from "@dnd/api";
+import { TRAFFIC_INTERVAL_MS, type TrafficHistory } from "../metrics/traffic_history.ts";
+import type { Core } from "../node/core.ts";
+
+/** Describes the recent traffic of this node, and the cluster events that it has noticed. */
+export function describeHistory({ events }: Core, traffic: TrafficHistory): History {
+  return {
+    time: new Date().toISOString(),
+    intervalMs: TRAFFIC_INTERVAL_MS,
+    traffic: traffic.samples(),
+    events: events.recent(),
+  };
+}
