@@ -32,8 +32,26 @@ function App(): JSX.Element {
     setToken(newToken);
   }
 
+  function signOut(): void {
+    sessionStorage.removeItem(TOKEN_STORAGE_KEY);
+    setToken(undefined);
+  }
+
   if (error instanceof DndError && error.code === "unauthorized") {
     return <LoginForm wasRejected={token !== undefined} onSubmit={signIn} />;
+  }
+  if (error instanceof DndError && error.code === "forbidden") {
+    return (
+      <>
+        <Header currentPage={route.page} />
+        {route.page === "keys" ? (
+          // The token's role is unknown, so the node has to refuse a write that it does not allow.
+          <KeysPage client={client} canWrite route={route} />
+        ) : (
+          <LimitedTokenNotice onSignOut={signOut} />
+        )}
+      </>
+    );
   }
   if (cluster === undefined) {
     return <main>{error && <h1>{error.message}</h1>}</main>;
@@ -51,7 +69,22 @@ function App(): JSX.Element {
   );
 }
 
-function Header(props: { currentPage: Route["page"]; nodeName: string }): JSX.Element {
+function LimitedTokenNotice({ onSignOut }: { onSignOut: () => void }): JSX.Element {
+  return (
+    <main>
+      <div class="summary muted">
+        <h1>This token is limited to a key prefix.</h1>
+        <p>
+          It cannot see the cluster. To browse its keys, open <a href="#keys">Keys</a> and enter the
+          prefix.
+        </p>
+        <button onClick={onSignOut}>Use another token</button>
+      </div>
+    </main>
+  );
+}
+
+function Header(props: { currentPage: Route["page"]; nodeName?: string }): JSX.Element {
   const pageLink = (page: Route["page"], title: string): JSX.Element => (
     <a href={`#${page}`} aria-current={page === props.currentPage ? "page" : undefined}>
       {title}
@@ -66,9 +99,11 @@ function Header(props: { currentPage: Route["page"]; nodeName: string }): JSX.El
         {pageLink("keys", "Keys")}
         <a href="docs">Docs</a>
       </nav>
-      <span class="small muted">
-        <span class="desktop-only">Connected to</span> {props.nodeName}
-      </span>
+      {props.nodeName !== undefined && (
+        <span class="small muted">
+          <span class="desktop-only">Connected to</span> {props.nodeName}
+        </span>
+      )}
     </header>
   );
 }

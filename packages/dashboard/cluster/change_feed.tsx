@@ -29,7 +29,7 @@ export function ChangeFeed({ client }: { client: Client }): JSX.Element {
 
   return (
     <section>
-      <h2>Recent changes</h2>
+      <h2>Recent changes to keys</h2>
       {rows.length === 0 && <p class="muted">No changes since this page was opened.</p>}
       {rows.length > 0 && (
         <table class="feed">

@@ -1,13 +1,14 @@
-import type { Client, ClusterInfo, Member } from "@dnd/client";
-import type { JSX } from "preact";
-import { useRef, useState } from "preact/hooks";
+import type { Client, ClusterInfo } from "@dnd/client";
+import { Fragment, type JSX } from "preact";
+import { useState } from "preact/hooks";
 import { usePolling } from "../shared/polling.ts";
 import { ChangeFeed } from "./change_feed.tsx";
+import { EventList } from "./event_list.tsx";
 import { IssueList } from "./issue_list.tsx";
 import { MemberTable } from "./member_table.tsx";
-import { RequestChart } from "./request_chart.tsx";
 import { RingChart } from "./ring_chart.tsx";
 import { summarize, type Summary } from "./summary.ts";
+import { TrafficCharts } from "./traffic_charts.tsx";
 
 /** Screen readers announce these instead of the title, which can change every second. */
 const SEVERITY_LABELS = { ok: "Status: OK", warning: "Status: warning", error: "Status: error" };
@@ -19,21 +20,23 @@ export interface ClusterPageProps {
   isDisconnected: boolean;
 }
 
-/** Shows the cluster's health, partition assignment, members and traffic. */
+/** Shows the cluster's health, partition assignment, members, traffic and events. */
 export function ClusterPage({ client, cluster, isDisconnected }: ClusterPageProps): JSX.Element {
   const { members } = cluster;
   const [highlightedId, setHighlightedId] = useState<string>();
-  const { value: ring, error } = usePolling(() => client.ring());
-  const unreachableSince = useUnreachableSince(members);
+  const { value, error } = usePolling(() => Promise.all([client.ring(), client.history()]));
 
-  if (ring === undefined) {
+  if (value === undefined) {
     return <main class="muted">{error?.message ?? "Loading…"}</main>;
   }
 
+  const [ring, history] = value;
+  const now = Date.parse(history.time);
+
   return (
-    <main>
-      <SummaryBanner summary={summarize({ cluster, ring, isDisconnected, unreachableSince })} />
-      <IssueList ring={ring} />
+    <main class={isDisconnected ? "stale" : undefined}>
+      <SummaryBanner summary={summarize({ cluster, ring, isDisconnected, now })} />
+      <IssueList members={members} ring={ring} />
       <RingChart
         members={members}
         ring={ring}
@@ -43,22 +46,20 @@ export function ClusterPage({ client, cluster, isDisconnected }: ClusterPageProp
       <MemberTable
         members={members}
         ring={ring}
-        unreachableSince={unreachableSince}
+        now={now}
         highlightedId={highlightedId}
         onHighlight={setHighlightedId}
       />
-      <RequestChart ring={ring} />
+      <TrafficCharts history={history} nodeName={cluster.name} />
+      <EventList events={history.events} />
       <ChangeFeed client={client} />
     </main>
   );
 }
 
 function SummaryBanner({ summary }: { summary: Summary }): JSX.Element {
-  const { severity, title, detail } = summary;
-  // After splitting at backticks, every second part is a command.
-  const detailParts = detail
-    ?.split("`")
-    .map((part, index) => (index % 2 === 1 ? <code>{part}</code> : part));
+  const { severity, title, facts } = summary;
+  const answers = Object.entries(facts).filter(([, text]) => text !== undefined);
 
   return (
     <div class={`summary ${severity}`}>
@@ -66,28 +67,19 @@ function SummaryBanner({ summary }: { summary: Summary }): JSX.Element {
         {SEVERITY_LABELS[severity]}
       </p>
       <h1>{title}</h1>
-      <p>{detailParts}</p>
+      <dl>
+        {answers.map(([label, text]) => (
+          <Fragment key={label}>
+            <dt>{label}</dt>
+            <dd>{withCode(text)}</dd>
+          </Fragment>
+        ))}
+      </dl>
     </div>
   );
 }
 
-/**
- * Records when each member stopped being alive, by id. The API does not report this, so a member
- * that was already down when the page opened has no entry.
- */
-function useUnreachableSince(members: readonly Member[]): ReadonlyMap<string, number> {
-  const aliveIds = useRef(new Set<string>()).current;
-  const unreachableSince = useRef(new Map<string, number>()).current;
-
-  for (const { id, state } of members) {
-    if (state === "alive") {
-      aliveIds.add(id);
-      unreachableSince.delete(id);
-    } else if (aliveIds.has(id)) {
-      aliveIds.delete(id);
-      unreachableSince.set(id, Date.now());
-    }
-  }
-
-  return unreachableSince;
+/** Renders the parts of a text that are enclosed in backticks as code. */
+function withCode(text: string): (JSX.Element | string)[] {
+  return text.split("`").map((part, index) => (index % 2 === 1 ? <code>{part}</code> : part));
 }

@@ -35,14 +35,15 @@ export function isResponding({ inSync }: RingMember): boolean {
   return inSync !== null;
 }
 
-/** Lists the members' issues. A problem with a peer is listed once, however many report it. */
+/** Lists the members' issues. A problem with a peer or with the cluster is listed only once. */
 export function groupIssues(ring: Ring): IssueGroup[] {
   const groups = new Map<string, IssueGroup>();
 
   for (const reporter of ring.members) {
     // Catching up is progress, which the member table shows.
     for (const issue of reporter.issues.filter(({ code }) => code !== "catching-up")) {
-      const id = `${issue.code}/${issue.member ?? reporter.id}`;
+      const subject = issue.code === "too-few-members" ? "cluster" : (issue.member ?? reporter.id);
+      const id = `${issue.code}/${subject}`;
       const group = groups.get(id) ?? { id, issue, reporters: [] };
       group.reporters.push(reporter);
       groups.set(id, group);

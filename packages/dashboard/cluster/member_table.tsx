@@ -19,8 +19,8 @@ const COLUMNS = {
 export interface MemberTableProps {
   members: readonly Member[];
   ring: Ring;
-  /** When each member became unreachable, by id, if known. */
-  unreachableSince: ReadonlyMap<string, number>;
+  /** The time on the connected node. */
+  now: number;
   /** The id of the member that is hovered or focused, here or in the ring chart. */
   highlightedId: string | undefined;
   onHighlight: (memberId: string | undefined) => void;
@@ -28,7 +28,7 @@ export interface MemberTableProps {
 
 /** Lists the members with their addresses, state and load. Unhealthy members come first. */
 export function MemberTable(props: MemberTableProps): JSX.Element {
-  const { members, ring, unreachableSince, highlightedId, onHighlight } = props;
+  const { members, ring, now, highlightedId, onHighlight } = props;
   const statsById = new Map(ring.members.map((stats) => [stats.id, stats]));
   const rank = (member: Member) => Number(isHealthy(member, statsById.get(member.id)));
   const sortedMembers = members.toSorted((a, b) => rank(a) - rank(b));
@@ -48,11 +48,7 @@ export function MemberTable(props: MemberTableProps): JSX.Element {
               onFocus={() => onHighlight(member.id)}
               onBlur={() => onHighlight(undefined)}
             >
-              <MemberCells
-                member={member}
-                stats={statsById.get(member.id)}
-                unreachableSince={unreachableSince.get(member.id)}
-              />
+              <MemberCells member={member} stats={statsById.get(member.id)} now={now} />
             </tr>
           ))}
         </tbody>
@@ -65,7 +61,7 @@ interface MemberCellsProps {
   member: Member;
   /** Undefined for a member that joined after the ring was fetched. */
   stats: RingMember | undefined;
-  unreachableSince: number | undefined;
+  now: number;
 }
 
 function MemberCells(props: MemberCellsProps): JSX.Element {
@@ -123,32 +119,26 @@ function DiskUse({ stats }: { stats: RingMember | undefined }): JSX.Element {
   );
 }
 
-function MemberState({ member, stats, unreachableSince }: MemberCellsProps): JSX.Element {
-  if (member.state === "stopped") {
-    return <span class="warning">stopped</span>;
-  }
-  if (member.state !== "alive") {
-    return (
-      <>
-        <span class="warning">unreachable</span>
-        {unreachableSince !== undefined && (
-          <div class="detail">for {formatDuration(Date.now() - unreachableSince)}</div>
-        )}
-      </>
-    );
-  }
-  if (member.stalled) {
-    return <span class="warning">stalled</span>;
-  }
-  if (stats !== undefined && !isResponding(stats)) {
-    return <span class="warning">not responding</span>;
+/** Shows the state in the words of `dnd members`, and below it what else is known. */
+function MemberState({ member, stats, now }: MemberCellsProps): JSX.Element {
+  const { state, stalled, stateSince } = member;
+
+  let detail: string | undefined;
+  if (state !== "alive") {
+    detail =
+      stateSince === null ? undefined : `for ${formatDuration(now - Date.parse(stateSince))}`;
+  } else if (stats !== undefined && !isResponding(stats)) {
+    detail = "RPCs fail";
+  } else if (stats !== undefined && isCatchingUp(stats)) {
+    detail = "catching up";
   }
 
-  const isBehind = stats !== undefined && isCatchingUp(stats);
   return (
     <>
-      <span class="ok">alive</span>
-      {isBehind && <div class="detail">catching up</div>}
+      <span class={isHealthy(member, stats) ? "ok" : "warning"}>
+        {stalled ? `${state}, stalled` : state}
+      </span>
+      {detail !== undefined && <div class="detail">{detail}</div>}
     </>
   );
 }

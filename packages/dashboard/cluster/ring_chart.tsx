@@ -74,8 +74,8 @@ export function RingChart(props: RingChartProps): JSX.Element {
         )}
       </svg>
       <p class="small muted">
-        Each slice is a group of partitions, and each ring is a replica. Faded: unreachable.
-        Blinking: catching up.
+        Each slice is a group of partitions, and each ring is a replica. Faded: down. Blinking:
+        catching up.
       </p>
     </section>
   );

@@ -2,8 +2,15 @@
 // here look for a cause or another problem. The first check that applies wins, so they are ordered
 // by importance.
 import type { ClusterInfo, Member, Ring } from "@dnd/client";
-import { formatCount, formatDuration, formatNames } from "../shared/format.ts";
+import { formatDateTime, formatDuration, formatNames } from "../shared/format.ts";
 import { groupIssues, hasClockSkew, isCatchingUp, isResponding } from "./cluster_stats.ts";
+import {
+  describeNextStep,
+  describeRemedy,
+  describeRequests,
+  describeSince,
+  describeStates,
+} from "./outage.ts";
 
 /** Everything that the dashboard knows about the cluster. */
 export interface ClusterState {
@@ -11,115 +18,119 @@ export interface ClusterState {
   ring: Ring;
   /** Whether the dashboard has lost contact with its node, which makes the other fields stale. */
   isDisconnected: boolean;
-  /** When each member became unreachable, by id, if that happened while the page was open. */
-  unreachableSince: ReadonlyMap<string, number>;
+  /** The time of the node's last response, on its own clock. */
+  now: number;
 }
 
 export interface Summary {
   severity: "ok" | "warning" | "error";
   title: string;
-  /** The consequences and the remedy. Commands are enclosed in backticks. */
-  detail?: string;
+  /** Short answers by label, in the order of display. Commands are enclosed in backticks. */
+  facts: Partial<Record<FactLabel, string>>;
+}
+
+type FactLabel = "Down" | "Effect" | "Requests" | "Failure tolerance" | "Next" | "What to do";
+
+/** A problem, or work in progress. */
+interface Condition {
+  severity: Summary["severity"];
+  /** A sentence without its final period. */
+  headline: string;
+  down?: string;
+  effect?: string;
+  next?: string;
+  remedy: string;
 }
 
 /** Describes the health of the cluster, and its most important problem. */
 export function summarize(state: ClusterState): Summary {
+  if (state.isDisconnected) {
+    return describeLostConnection(state);
+  }
+
+  const { ring } = state;
   const condition =
     checkDownMembers(state) ??
     checkFullDisks(state) ??
+    checkJoin(state) ??
     checkStalledMembers(state) ??
     checkUnreachablePeers(state) ??
     checkClockSkew(state) ??
+    checkMemberCount(state) ??
     checkRebalancing(state);
-
-  return (
-    checkConnection(state) ??
-    checkHealth(state, condition) ??
-    condition ??
-    describeHealthyCluster(state)
-  );
-}
-
-function checkConnection({ cluster, isDisconnected }: ClusterState): Summary | undefined {
-  if (!isDisconnected) {
-    return undefined;
+  const isImpaired = ring.health !== "healthy" || ring.partitionsWithoutQuorum > 0;
+  if (condition === undefined && !isImpaired) {
+    return describeHealthyCluster(state);
   }
 
+  const health = `The cluster is ${ring.health}`;
+  const connective = ring.health === "healthy" && condition?.severity !== "ok" ? ", but" : ":";
+  return {
+    severity: severityOf(ring, condition),
+    title: condition === undefined ? `${health}.` : `${health}${connective} ${condition.headline}.`,
+    facts: {
+      Down: condition?.down,
+      Effect: condition?.effect,
+      Requests: describeRequests(ring),
+      "Failure tolerance": describeTolerance(ring),
+      Next: condition?.next,
+      "What to do": condition?.remedy ?? "If this lasts, run `dnd doctor`.",
+    },
+  };
+}
+
+function severityOf(ring: Ring, condition: Condition | undefined): Summary["severity"] {
+  if (ring.health === "unavailable" || ring.partitionsWithoutQuorum > 0) {
+    return "error";
+  }
+
+  const severity = condition?.severity ?? "ok";
+  return severity === "ok" && ring.health === "degraded" ? "warning" : severity;
+}
+
+function describeTolerance({ failureTolerance, partitionsWithoutQuorum }: Ring): string {
+  if (partitionsWithoutQuorum > 0) {
+    return "0 members.";
+  }
+  if (failureTolerance === 0) {
+    return "0 members. If another member fails or restarts, quorum requests can fail.";
+  }
+
+  const members = failureTolerance === 1 ? "member" : "members";
+  return `${failureTolerance} ${members} can fail without interrupting quorum requests.`;
+}
+
+function describeLostConnection({ cluster, now }: ClusterState): Summary {
   return {
     severity: "error",
     title: `${cluster.name} is unreachable.`,
-    detail:
-      "This page shows the node's last response and keeps retrying. The other nodes may be " +
-      "healthy, and each of them serves this dashboard too.",
+    facts: {
+      Effect: `This page shows its last response, from ${formatDateTime(now)}, and keeps retrying.`,
+      "What to do":
+        cluster.members.length > 1
+          ? "Open the dashboard of another member. The rest of the cluster may be working."
+          : "Check that the node is running.",
+    },
   };
 }
 
-function checkHealth({ ring }: ClusterState, condition: Summary | undefined): Summary | undefined {
-  const { health, partitions, underReplicatedPartitions, unavailablePartitions } = ring;
-  const ofAll = (count: number) => `${formatCount(count)} of ${formatCount(partitions)} partitions`;
-
-  switch (health) {
-    case "healthy":
-      return undefined;
-    case "degraded":
-      return {
-        severity: condition?.severity === "error" ? "error" : "warning",
-        title: `The cluster is degraded: ${ofAll(underReplicatedPartitions)} are under-replicated.`,
-        detail: joinSentences([
-          condition?.title,
-          "All keys are readable, but quorum requests need a majority of a key's replicas.",
-          condition?.detail,
-        ]),
-      };
-    case "unavailable":
-      return {
-        severity: "error",
-        title: `The cluster is unavailable: ${ofAll(unavailablePartitions)} cannot be read.`,
-        detail: joinSentences([
-          condition?.title,
-          `${ofAll(underReplicatedPartitions)} are under-replicated.`,
-          "Plain writes are still accepted.",
-          condition?.detail,
-        ]),
-      };
-  }
-}
-
-function checkDownMembers({ cluster, ring, unreachableSince }: ClusterState): Summary | undefined {
-  const downMembers = cluster.members.filter(({ state }) => ["dead", "stopped"].includes(state));
-  const [firstDown] = downMembers;
-  if (firstDown === undefined) {
+function checkDownMembers({ cluster, ring, now }: ClusterState): Condition | undefined {
+  const down = cluster.members.filter(({ state }) => state !== "alive");
+  if (down.length === 0) {
     return undefined;
   }
 
+  const outage = { down, ring, now };
   return {
     severity: "warning",
-    title: describeOutage(downMembers, unreachableSince),
-    detail: adviseOnOutage(ring, firstDown),
+    headline: describeStates(down),
+    down: describeSince(outage),
+    next: describeNextStep(outage),
+    remedy: describeRemedy(outage),
   };
 }
 
-function adviseOnOutage({ health, members }: Ring, downMember: Member): string {
-  if (health === "unavailable") {
-    return (
-      "Restart the missing nodes to recover their keys. `dnd forget` refuses to remove the last " +
-      "replicas; with `--force`, the keys are lost."
-    );
-  }
-
-  const issues = members.flatMap((member) => member.issues);
-  if (issues.some(({ code }) => code === "replacement-blocked")) {
-    return "Automatic re-replication is blocked. Restart the missing nodes, or add new ones.";
-  }
-
-  return (
-    "A node that returns catches up automatically. Otherwise, its partitions are re-replicated " +
-    "after `--replace-after` (10 minutes by default), if enough nodes remain. To remove a lost " +
-    `node now, run \`dnd forget ${downMember.name}\`.`
-  );
-}
-
-function checkFullDisks({ ring }: ClusterState): Summary | undefined {
+function checkFullDisks({ ring }: ClusterState): Condition | undefined {
   const fullMembers = ring.members.filter(({ issues }) =>
     issues.some(({ code }) => code === "disk-full"),
   );
@@ -129,12 +140,26 @@ function checkFullDisks({ ring }: ClusterState): Summary | undefined {
 
   return {
     severity: "error",
-    title: `The disk is full on ${formatNames(fullMembers)}.`,
-    detail: "Other nodes accept the writes in the meantime. Free disk space or delete keys.",
+    headline: `the disk is full on ${formatNames(fullMembers)}`,
+    effect: "A node with a full disk stores no new values.",
+    remedy: "Free disk space or delete keys.",
   };
 }
 
-function checkStalledMembers({ cluster }: ClusterState): Summary | undefined {
+/** A node without peers refuses quorum requests if it expects to be part of a cluster. */
+function checkJoin({ cluster, ring }: ClusterState): Condition | undefined {
+  if (cluster.members.length > 1 || ring.partitionsWithoutQuorum === 0) {
+    return undefined;
+  }
+
+  return {
+    severity: "error",
+    headline: `${cluster.name} has not reached any other member`,
+    remedy: "Check its seeds with `dnd doctor`.",
+  };
+}
+
+function checkStalledMembers({ cluster }: ClusterState): Condition | undefined {
   const stalledMember = cluster.members.find(({ stalled }) => stalled);
   if (stalledMember === undefined) {
     return undefined;
@@ -142,14 +167,13 @@ function checkStalledMembers({ cluster }: ClusterState): Summary | undefined {
 
   return {
     severity: "warning",
-    title: `${stalledMember.name} is alive but stalled.`,
-    detail:
-      "Its main thread is blocked by other work or by disk I/O. Send requests to other nodes " +
-      "and check that machine.",
+    headline: `${stalledMember.name} is stalled`,
+    effect: "Its main thread is blocked by other work or by disk I/O.",
+    remedy: "Send requests to other nodes, and check that machine.",
   };
 }
 
-function checkUnreachablePeers({ ring }: ClusterState): Summary | undefined {
+function checkUnreachablePeers({ ring }: ClusterState): Condition | undefined {
   const issues = ring.members.flatMap((member) => member.issues);
   const reportedIds = new Set(
     issues.filter(({ code }) => code === "peer-unreachable").map(({ member }) => member),
@@ -163,12 +187,12 @@ function checkUnreachablePeers({ ring }: ClusterState): Summary | undefined {
 
   return {
     severity: "warning",
-    title: `RPCs to ${formatNames(unreachable)} are failing.`,
-    detail: "If this lasts, check the TCP connections between the nodes with `dnd doctor`.",
+    headline: `RPCs to ${formatNames(unreachable)} are failing`,
+    remedy: "If this lasts, check the TCP connections between the nodes with `dnd doctor`.",
   };
 }
 
-function checkClockSkew({ cluster }: ClusterState): Summary | undefined {
+function checkClockSkew({ cluster }: ClusterState): Condition | undefined {
   const skewedMember = cluster.members.find(hasClockSkew);
   if (skewedMember === undefined) {
     return undefined;
@@ -178,61 +202,61 @@ function checkClockSkew({ cluster }: ClusterState): Summary | undefined {
   const skew = `${formatDuration(Math.abs(offsetMs))} ${offsetMs > 0 ? "ahead" : "behind"}`;
   return {
     severity: "warning",
-    title: `Clock skew: ${skewedMember.name} is ${skew}.`,
-    detail:
-      "Requests still succeed, but last-write-wins may choose the earlier of two concurrent " +
-      "writes. Synchronize the machine's clock with NTP.",
+    headline: `the clock of ${skewedMember.name} is ${skew}`,
+    effect: "Last-write-wins may choose the earlier of two concurrent writes.",
+    remedy: "Synchronize the machine's clock with NTP.",
   };
 }
 
-function checkRebalancing({ ring }: ClusterState): Summary | undefined {
+function checkMemberCount({ ring }: ClusterState): Condition | undefined {
+  if (!groupIssues(ring).some(({ issue }) => issue.code === "too-few-members")) {
+    return undefined;
+  }
+
+  return {
+    severity: "warning",
+    headline: `it has too few members for ${ring.replicas} replicas`,
+    effect: `Each key has only ${ring.members.length} replicas.`,
+    remedy: "Add a node with `dnd join`.",
+  };
+}
+
+function checkRebalancing({ ring }: ClusterState): Condition | undefined {
   if (ring.pendingPartitions === 0) {
     return undefined;
   }
 
   const catchingUp = ring.members.filter(isCatchingUp);
   const verb = catchingUp.length === 1 ? "is" : "are";
-  const title =
+  const headline =
     catchingUp.length === 0
-      ? "The cluster is rebalancing."
-      : `Rebalancing: ${formatNames(catchingUp)} ${verb} catching up.`;
+      ? "it is rebalancing"
+      : `${formatNames(catchingUp)} ${verb} catching up`;
 
   if (groupIssues(ring).length > 0) {
-    return { severity: "warning", title, detail: "The issues below may delay it." };
+    return { severity: "warning", headline, remedy: "Check the issues below, which may delay it." };
   }
-  return { severity: "ok", title, detail: "No action is needed." };
+  return { severity: "ok", headline, remedy: "Nothing. It finishes by itself." };
 }
 
-function describeHealthyCluster({ cluster }: ClusterState): Summary {
+function describeHealthyCluster({ cluster, ring }: ClusterState): Summary {
   const [member] = cluster.members;
   if (member === undefined || cluster.members.length > 1) {
-    return { severity: "ok", title: "The cluster is healthy." };
+    return {
+      severity: "ok",
+      title: "The cluster is healthy.",
+      facts: { "Failure tolerance": describeTolerance(ring) },
+    };
   }
 
   return {
     severity: "ok",
     title: "This standalone node is healthy.",
-    detail: `Each key has one replica. To add a second, run \`${joinCommand(member)}\``,
+    facts: {
+      "Failure tolerance": "0 members. It takes three nodes to tolerate a failure.",
+      "What to do": `To add a node, run \`${joinCommand(member)}\``,
+    },
   };
-}
-
-function describeOutage(
-  downMembers: readonly Member[],
-  unreachableSince: ClusterState["unreachableSince"],
-): string {
-  const names = formatNames(downMembers);
-  const isSingular = downMembers.length === 1;
-  if (downMembers.every(({ state }) => state === "stopped")) {
-    return `${names} ${isSingular ? "is" : "are"} stopped.`;
-  }
-
-  const startTimes = downMembers.map(({ id }) => unreachableSince.get(id));
-  if (!startTimes.every((time) => time !== undefined)) {
-    return `${names} ${isSingular ? "is" : "are"} unreachable.`;
-  }
-
-  const duration = formatDuration(Date.now() - Math.max(...startTimes));
-  return `${names} ${isSingular ? "has" : "have"} been unreachable for ${duration}.`;
 }
 
 /** Builds the command that starts a second node. On the same machine, it needs its own ports. */
@@ -247,8 +271,4 @@ function joinCommand({ address, httpAddress }: Member): string {
 
 function portOf(address: string): number {
   return Number(address.slice(address.lastIndexOf(":") + 1));
-}
-
-function joinSentences(sentences: readonly (string | undefined)[]): string {
-  return sentences.filter((sentence) => sentence !== undefined).join(" ");
 }

@@ -4,37 +4,53 @@ import { type ClusterState, summarize } from "./summary.ts";
 
 const NAMES = ["a", "b", "c", "d", "e"];
 const REPLICATION_FACTOR = 3;
-const DEAD = { state: "dead" } as const;
+const NOW = Date.now();
+const DEAD = {
+  state: "dead",
+  stateSince: minutesFromNow(-4),
+  replaceAt: minutesFromNow(6),
+} as const;
 const SILENT = { inSync: null, keys: null };
-const DEGRADED = { health: "degraded", underReplicatedPartitions: 3 } as const;
+const DEGRADED = { health: "degraded", underReplicatedPartitions: 3, failureTolerance: 0 } as const;
 const UNAVAILABLE = {
   health: "unavailable",
   underReplicatedPartitions: 5,
   unavailablePartitions: 1,
+  partitionsWithoutQuorum: 3,
+  failureTolerance: 0,
 } as const;
 
 /** How the state differs from a healthy cluster. Members are identified by name. */
 interface Overrides {
+  /** Default: five members. */
+  names?: string[];
   members?: Record<string, Partial<Member>>;
   ringMembers?: Record<string, Partial<RingMember>>;
   ring?: Partial<Ring>;
 }
 
-/** Builds five members and five partitions, each assigned to three consecutive members. */
+function minutesFromNow(minutes: number): string {
+  return new Date(NOW + minutes * 60_000).toISOString();
+}
+
+/** Builds the members and as many partitions, each assigned to three consecutive members. */
 function clusterState(overrides: Overrides = {}): ClusterState {
-  const members = NAMES.map((name): Member => ({
+  const { names = NAMES } = overrides;
+  const members = names.map((name): Member => ({
     id: name,
     name,
     address: "127.0.0.1:5000",
     httpAddress: "127.0.0.1:6000",
     state: "alive",
+    stateSince: null,
+    replaceAt: null,
     self: name === "a",
     stalled: false,
     clockOffsetMs: 0,
     rttMs: 1,
     ...overrides.members?.[name],
   }));
-  const ringMembers = NAMES.map((name): RingMember => ({
+  const ringMembers = names.map((name): RingMember => ({
     id: name,
     name,
     zone: null,
@@ -48,10 +64,11 @@ function clusterState(overrides: Overrides = {}): ClusterState {
     writesPerSecond: 0,
     credentials: null,
     issues: [],
+    ...(overrides.members?.[name]?.state === "dead" ? SILENT : {}),
     ...overrides.ringMembers?.[name],
   }));
-  const preferenceLists = NAMES.map((_, partition) =>
-    Array.from({ length: REPLICATION_FACTOR }, (_, rank) => (partition + rank) % NAMES.length),
+  const preferenceLists = names.map((_, partition) =>
+    Array.from({ length: REPLICATION_FACTOR }, (_, rank) => (partition + rank) % names.length),
   );
 
   return {
@@ -82,62 +99,106 @@ function clusterState(overrides: Overrides = {}): ClusterState {
       ...overrides.ring,
     },
     isDisconnected: false,
-    unreachableSince: new Map(),
+    now: NOW,
   };
 }
 
 describe("summarize()", () => {
-  it("reports a healthy cluster without details", () => {
-    const summary = summarize(clusterState());
-
-    expect(summary).to.deep.equal({ severity: "ok", title: "The cluster is healthy." });
-  });
-
-  it("explains the effect of one dead member, and the remedy", () => {
-    const state = clusterState({ ring: DEGRADED, members: { e: DEAD } });
-    const unreachableSince = new Map([["e", Date.now() - 5 * 60_000]]);
-
-    const { severity, title, detail } = summarize({ ...state, unreachableSince });
-
-    expect(severity).to.equal("warning");
-    expect(title).to.equal("The cluster is degraded: 3 of 5 partitions are under-replicated.");
-    expect(detail).to.match(/e has been unreachable for 5 min.*re-replicated.*`dnd forget e`/);
-  });
-
-  it("does not promise re-replication while it is blocked", () => {
-    const issue = { code: "replacement-blocked", message: "Any wording", member: "e" } as const;
-    const ringMembers = { a: { issues: [issue] } };
-
-    const { detail } = summarize(
-      clusterState({ ring: DEGRADED, members: { e: DEAD }, ringMembers }),
-    );
-
-    expect(detail).to.include("re-replication is blocked").and.not.to.include("--replace-after");
-  });
-
-  it("reports unavailable partitions even if every member is alive", () => {
-    expect(summarize(clusterState({ ring: UNAVAILABLE }))).to.include({
-      severity: "error",
-      title: "The cluster is unavailable: 1 of 5 partitions cannot be read.",
+  it("reports the failure tolerance of a healthy cluster", () => {
+    expect(summarize(clusterState())).to.deep.equal({
+      severity: "ok",
+      title: "The cluster is healthy.",
+      facts: { "Failure tolerance": "1 member can fail without interrupting quorum requests." },
     });
   });
 
-  it("does not conclude from dead members that partitions are unavailable", () => {
-    const state = clusterState({ ring: DEGRADED, members: { c: DEAD, d: DEAD, e: DEAD } });
+  it("says who is down since when, what works, what happens next and what to do", () => {
+    const { severity, title, facts } = summarize(
+      clusterState({ ring: DEGRADED, members: { e: DEAD } }),
+    );
 
-    expect(summarize(state).title).to.include("degraded");
+    expect(severity).to.equal("warning");
+    expect(title).to.equal("The cluster is degraded: e is dead.");
+    expect(facts.Down).to.match(/^e has been dead since .* \(4 min\)/);
+    expect(facts.Requests).to.equal("Plain and quorum requests work.");
+    expect(facts.Next).to.match(/replaced at .* \(in 6 min\)/);
+    expect(facts["What to do"]).to.equal("Restart e. If it is lost for good, run `dnd forget e`.");
+  });
+
+  it("neither promises a replacement nor simply advises to forget one of three members", () => {
+    const state = clusterState({ names: ["a", "b", "c"], ring: DEGRADED, members: { c: DEAD } });
+
+    const { facts } = summarize(state);
+
+    expect(facts.Next).to.match(/^No automatic replacement: 2 reachable members are too few/);
+    expect(facts["What to do"]).to.match(/add a node first.*failure tolerance at 0/);
+  });
+
+  it("does not promise a replacement that is blocked or turned off", () => {
+    const issue = { code: "replacement-blocked", message: "Any wording", member: "e" } as const;
+    const cases: Overrides[] = [
+      { members: { e: DEAD }, ringMembers: { a: { issues: [issue] } } },
+      { members: { e: { ...DEAD, replaceAt: null } } },
+      { members: { e: DEAD }, ring: { ...DEGRADED, replicas: "all" } },
+    ];
+
+    for (const overrides of cases) {
+      const { facts } = summarize(clusterState({ ring: DEGRADED, ...overrides }));
+      expect(facts.Next).to.match(/^No automatic replacement/);
+    }
+  });
+
+  it("reports a lost quorum as an error, and does not advise to forget a member", () => {
+    const ring = { ...DEGRADED, partitionsWithoutQuorum: 2 };
+    const members = { d: { ...DEAD, state: "stopped" }, e: DEAD } as const;
+
+    const { severity, title, facts } = summarize(clusterState({ ring, members }));
+
+    expect(severity).to.equal("error");
+    expect(title).to.equal("The cluster is degraded: d is stopped, e is dead.");
+    expect(facts.Requests).to.match(/^Plain requests work. Quorum requests fail for about 40%/);
+    expect(facts["What to do"]).not.to.include("forget");
+  });
+
+  it("reports unavailable partitions even if every member is alive", () => {
+    const { severity, title, facts } = summarize(clusterState({ ring: UNAVAILABLE }));
+
+    expect(severity).to.equal("error");
+    expect(title).to.equal("The cluster is unavailable.");
+    expect(facts.Requests).to.match(/^Reads fail for about 20%/);
   });
 
   it("advises a restart when forgetting a member would lose keys", () => {
     const state = clusterState({ ring: UNAVAILABLE, members: { c: DEAD, d: DEAD, e: DEAD } });
 
-    expect(summarize(state).detail).to.match(/Restart the missing nodes.*--force/);
+    expect(summarize(state).facts["What to do"]).to.match(/^Restart c, d and e.*would lose/);
+  });
+
+  it("warns about a healthy cluster with too few members", () => {
+    const issues = [{ code: "too-few-members", message: "Any wording" } as const];
+    const overrides = {
+      names: ["a", "b"],
+      ring: { failureTolerance: 0 },
+      ringMembers: { a: { issues } },
+    };
+
+    const { severity, title, facts } = summarize(clusterState(overrides));
+
+    expect(severity).to.equal("warning");
+    expect(title).to.equal("The cluster is healthy, but it has too few members for 3 replicas.");
+    expect(facts["Failure tolerance"]).to.match(/^0 members/);
+  });
+
+  it("does not call a node that has not reached its seeds standalone", () => {
+    const state = clusterState({ names: ["a"], ring: { partitionsWithoutQuorum: 1 } });
+
+    expect(summarize(state).title).to.include("a has not reached any other member");
   });
 
   it("names a member that is alive but does not respond", () => {
-    const { detail } = summarize(clusterState({ ring: DEGRADED, ringMembers: { c: SILENT } }));
+    const { title } = summarize(clusterState({ ring: DEGRADED, ringMembers: { c: SILENT } }));
 
-    expect(detail).to.include("RPCs to c are failing.");
+    expect(title).to.equal("The cluster is degraded: RPCs to c are failing.");
   });
 
   it("warns about a broken connection between two other members", () => {
@@ -145,7 +206,10 @@ describe("summarize()", () => {
 
     const summary = summarize(clusterState({ ringMembers: { b: { issues: [issue] } } }));
 
-    expect(summary).to.include({ severity: "warning", title: "RPCs to c are failing." });
+    expect(summary).to.include({
+      severity: "warning",
+      title: "The cluster is healthy, but RPCs to c are failing.",
+    });
   });
 
   it("recognizes a full disk by its issue code, whatever the message", () => {
@@ -153,7 +217,10 @@ describe("summarize()", () => {
 
     const summary = summarize(clusterState({ ringMembers: { b: { issues: [issue] } } }));
 
-    expect(summary).to.include({ severity: "error", title: "The disk is full on b." });
+    expect(summary).to.include({
+      severity: "error",
+      title: "The cluster is healthy, but the disk is full on b.",
+    });
   });
 
   it("treats rebalancing that makes progress as normal", () => {
@@ -164,7 +231,7 @@ describe("summarize()", () => {
 
     expect(summarize(state)).to.include({
       severity: "ok",
-      title: "Rebalancing: b is catching up.",
+      title: "The cluster is healthy: b is catching up.",
     });
   });
 
@@ -180,7 +247,10 @@ describe("summarize()", () => {
   it("warns about clock skew", () => {
     const summary = summarize(clusterState({ members: { b: { clockOffsetMs: -180_000_000 } } }));
 
-    expect(summary).to.include({ severity: "warning", title: "Clock skew: b is 2 days behind." });
+    expect(summary).to.include({
+      severity: "warning",
+      title: "The cluster is healthy, but the clock of b is 2 days behind.",
+    });
   });
 
   it("reports a lost connection ahead of any other problem", () => {

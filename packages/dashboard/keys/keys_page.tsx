@@ -1,4 +1,4 @@
-import type { Client, Item, Page } from "@dnd/client";
+import { type Client, DndError, type Item, type Page } from "@dnd/client";
 import type { JSX } from "preact";
 import { type Column, TableHead } from "../shared/components.tsx";
 import { formatAge, formatBytes } from "../shared/format.ts";
@@ -25,7 +25,9 @@ export interface KeysPageProps {
 /** A key browser that treats slashes as folder separators, with an editor for the selected key. */
 export function KeysPage({ client, canWrite, route }: KeysPageProps): JSX.Element {
   const { prefix, after, key } = route;
-  const { value: page, error } = useLiveListing(client, route);
+  const { value: lastPage, error } = useLiveListing(client, route);
+  const isForbidden = error instanceof DndError && error.code === "forbidden";
+  const page = isForbidden ? undefined : lastPage;
 
   return (
     <main class="keys">
@@ -61,7 +63,11 @@ export function KeysPage({ client, canWrite, route }: KeysPageProps): JSX.Elemen
             ))}
           </tbody>
         </table>
-        <p class="small muted">{describeListing(page, prefix)}</p>
+        <p class="small muted">
+          {isForbidden
+            ? "This token is limited to a key prefix. Enter it above."
+            : describeListing(page, prefix)}
+        </p>
         <p class="small row">
           {after !== undefined && <a href={hrefOf({ prefix })}>First page</a>}
           {page?.cursor !== undefined && (

@@ -23,6 +23,17 @@ export function formatCount(value: number): string {
   return Math.round(value).toLocaleString("en");
 }
 
+/** Formats a rate, with a decimal if it is low: `0.2`, `1,250`. */
+export function formatRate(perSecond: number): string {
+  return perSecond.toLocaleString("en", { maximumFractionDigits: perSecond < 10 ? 1 : 0 });
+}
+
+/** Formats a latency with two significant digits: `0.42 ms`, `130 ms`, `2.5 s`. */
+export function formatLatency(latencyMs: number): string {
+  const rounded = Number(latencyMs.toPrecision(2));
+  return rounded < 1000 ? `${rounded} ms` : `${rounded / 1000} s`;
+}
+
 /** Formats a replica count: `1 replica`, `3 replicas`. */
 export function formatReplicas(count: number): string {
   return `${count} ${count === 1 ? "replica" : "replicas"}`;

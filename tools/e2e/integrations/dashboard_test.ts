@@ -78,6 +78,23 @@ describe("The dashboard in a browser", function () {
       expect(titles.filter(Boolean)).to.have.length(await row.getByRole("cell").count());
     });
 
+    it("charts the requests from before the page was opened", async () => {
+      await page.goto("about:blank");
+      await first.client.get("cart/1");
+      await waitUntil("the node has completed an interval with a request", async () => {
+        const { traffic } = await first.client.history();
+        return traffic.some(({ requests }) => requests > 0);
+      });
+
+      await page.goto(first.url);
+
+      const peakOf = (name: string) =>
+        page.getByRole("figure", { name }).getByText("Peak:").textContent();
+      expect(await peakOf("Requests")).not.to.equal("Peak: 0");
+      expect(await peakOf("Errors")).to.equal("Peak: 0");
+      expect(await peakOf("Latency")).to.match(/\d m?s$/);
+    });
+
     it("fits a screen of 390 pixels", async () => {
       const folder = `${"long".repeat(40)}/`;
       await first.client.put(`${folder}key`, 1);
@@ -94,12 +111,27 @@ describe("The dashboard in a browser", function () {
 
     it("reports the crash of a node, and its recovery", async () => {
       await third.kill();
-      await heading(/^The cluster is degraded: 1,024 of 1,024 partitions/).waitFor();
-      await page.getByText("shop-3 has been unreachable for").waitFor();
+      await heading("The cluster is degraded: shop-3 is dead.").waitFor();
+      await page.getByText("Plain and quorum requests work.").waitFor();
+
+      // The node remembers what happened before the page was opened.
+      await page.reload();
+      await page.getByText(/shop-3 has been dead since .*\d\d:\d\d:\d\d/).waitFor();
+      await page.getByText("Forgetting it alone leaves the failure tolerance at 0").waitFor();
+      await page.getByRole("row", { name: /^shop-3 .* dead for / }).waitFor();
+      await page.locator(".events").getByText("shop-3 is dead").waitFor();
       await page.getByRole("img", { name: "2 replicas per key" }).waitFor();
+
+      const replacementDelayMs = async () => {
+        const { members } = await first.client.cluster();
+        const { stateSince, replaceAt } = members.find(({ id }) => id === third.id) ?? {};
+        return replaceAt && Date.parse(replaceAt) - Date.parse(stateSince ?? "");
+      };
+      expect(await replacementDelayMs()).to.be.closeTo(600_000, DEADLINE_MS);
 
       await third.start();
       await heading("The cluster is healthy.").waitFor();
+      expect(await replacementDelayMs()).to.equal(null);
     });
   });
 
@@ -187,9 +219,10 @@ describe("The dashboard in a browser", function () {
     let node: DndNode;
 
     before(async () => {
-      await writeFile(tokenFile, "read reader-token\nadmin admin-token\n");
+      await writeFile(tokenFile, "read reader-token\nadmin admin-token\nread app-token app/\n");
       node = await createNode({ http: { webPort: 0 }, tokenFile });
       await node.put("readme", "Hello");
+      await node.put("app/1", 1);
     });
 
     after(async () => {
@@ -214,6 +247,20 @@ describe("The dashboard in a browser", function () {
 
       await signIn("reader-token");
       await valueField().waitFor();
+    });
+
+    it("explains the limits of a token with a prefix, and lets it browse its keys", async () => {
+      await signIn("app-token");
+
+      await page.getByText("This token is limited to a key prefix. Enter it above.").waitFor();
+      await page.getByRole("searchbox").fill("app/");
+      await page.getByRole("link", { name: "app/1" }).waitFor();
+
+      await page.getByRole("link", { name: "Cluster" }).click();
+      await heading("This token is limited to a key prefix.").waitFor();
+      await button("Use another token").click();
+      await signIn("reader-token");
+      await heading("This standalone node is healthy.").waitFor();
     });
 
     it("shows a value to a reader, without any means to change it", async () => {

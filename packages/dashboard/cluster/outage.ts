@@ -1,0 +1,157 @@
+// Answers an operator's questions about members that are down: since when, which requests work,
+// what the cluster will do by itself, and what is left for the operator.
+import type { Member, Ring } from "@dnd/client";
+import { formatDateTime, formatDuration, formatNames } from "../shared/format.ts";
+import { isResponding } from "./cluster_stats.ts";
+
+/** Fewer replicas have no majority once one of them fails. */
+const MIN_FAULT_TOLERANT_REPLICAS = 3;
+
+const MAX_DESCRIBED_MEMBERS = 3;
+
+export interface Outage {
+  /** The members that are not alive. There is at least one. */
+  down: readonly Member[];
+  ring: Ring;
+  /** The time on the connected node, whose clock may differ from the browser's. */
+  now: number;
+}
+
+/** Names the members by state, as in `a and b are dead, c is stopped`. */
+export function describeStates(down: readonly Member[]): string {
+  const states = [...new Set(down.map(({ state }) => state))];
+  const clauses = states.map((state) => {
+    const members = down.filter((member) => member.state === state);
+    return `${formatNames(members)} ${members.length === 1 ? "is" : "are"} ${state}`;
+  });
+  return clauses.join(", ");
+}
+
+/** Says since when each member has been in its state, one per line. */
+export function describeSince({ down, now }: Outage): string {
+  const sentences = down.slice(0, MAX_DESCRIBED_MEMBERS).map(({ name, state, stateSince }) => {
+    if (stateSince === null) {
+      return `${name} was already ${state} when this node started or joined.`;
+    }
+
+    const since = Date.parse(stateSince);
+    const duration = formatDuration(now - since);
+    return `${name} has been ${state} since ${formatDateTime(since)} (${duration}).`;
+  });
+
+  if (down.length > sentences.length) {
+    sentences.push("The member list shows the others.");
+  }
+  return sentences.join("\n");
+}
+
+/** Says whether plain and quorum requests work now. */
+export function describeRequests(ring: Ring): string {
+  const { partitions, partitionsWithoutQuorum, unavailablePartitions } = ring;
+  const keysOf = (count: number) => {
+    const percent = Math.min(99, Math.max(1, Math.round((100 * count) / partitions)));
+    return count === partitions ? "all keys" : `about ${percent}% of the keys`;
+  };
+
+  if (partitionsWithoutQuorum === 0 && unavailablePartitions === 0) {
+    return "Plain and quorum requests work.";
+  }
+
+  const issues = ring.members.flatMap((member) => member.issues);
+  const hasDiskFault = issues.some(({ code }) => code === "disk-full" || code === "disk-stalled");
+  if (hasDiskFault && unavailablePartitions === 0) {
+    return `Quorum writes fail for ${keysOf(partitionsWithoutQuorum)}. Other requests may fail too.`;
+  }
+
+  const quorum = `Quorum requests fail for ${keysOf(partitionsWithoutQuorum)}.`;
+  if (unavailablePartitions > 0) {
+    return `Reads fail for ${keysOf(unavailablePartitions)}. ${quorum} Plain writes work.`;
+  }
+  return `Plain requests work. ${quorum}`;
+}
+
+/** Says what the cluster will do by itself, and when. */
+export function describeNextStep({ down, ring, now }: Outage): string {
+  if (down.every(({ state }) => state === "suspect")) {
+    return "A suspect member is declared dead unless it responds within seconds.";
+  }
+
+  const holders = partitionHolders({ down, ring });
+  if (holders.length === 0) {
+    return "The other members have taken over all partitions.";
+  }
+
+  const obstacle = findReplacementObstacle(ring);
+  if (obstacle !== undefined) {
+    return `No automatic replacement: ${obstacle}.`;
+  }
+
+  const [first] = holders
+    .flatMap(({ name, replaceAt }) =>
+      replaceAt === null ? [] : { name, at: Date.parse(replaceAt) },
+    )
+    .sort((a, b) => a.at - b.at);
+  if (first === undefined) {
+    return "No automatic replacement: `--replace-after` is off.";
+  }
+
+  const { name, at } = first;
+  const when = at > now ? `at ${formatDateTime(at)} (in ${formatDuration(at - now)})` : "now";
+  return `Unless ${name} returns, it is replaced ${when}: its data is copied to the other members.`;
+}
+
+/** Says what the operator should do. It suggests `dnd forget` only where no data is at stake. */
+export function describeRemedy({ down, ring }: Outage): string {
+  const failed = down.filter(({ state }) => state !== "suspect");
+  const [first] = failed;
+  if (first === undefined) {
+    return `Check ${formatNames(down)} and the network.`;
+  }
+
+  const restart = `Restart ${formatNames(failed)}.`;
+  if (ring.health === "unavailable") {
+    return `${restart} Some keys have no other replica, so \`dnd forget --force\` would lose them.`;
+  }
+  if (ring.partitionsWithoutQuorum > 0) {
+    return `${restart} The latest quorum writes may be on no other member. If a node is lost for good, see "Replacing a dead node" in the docs.`;
+  }
+
+  const ifLost = `If ${failed.length === 1 ? "it" : first.name} is lost for good`;
+  const forget = `\`dnd forget ${first.name}\``;
+  const remainingCount = ring.members.length - failed.length;
+  if (remainingCount < MIN_FAULT_TOLERANT_REPLICAS) {
+    return (
+      `${restart} ${ifLost}, add a node first, then run ${forget}. ` +
+      "Forgetting it alone leaves the failure tolerance at 0."
+    );
+  }
+  return `${restart} ${ifLost}, run ${forget}.`;
+}
+
+/** An ephemeral member loses its partitions as soon as it is dead. */
+function partitionHolders({ down, ring }: Pick<Outage, "down" | "ring">): Member[] {
+  const holderIds = new Set(
+    ring.members.filter(({ assigned }) => assigned > 0).map(({ id }) => id),
+  );
+  return down.filter(({ id }) => holderIds.has(id));
+}
+
+/** A node reports `replacement-blocked` only once the delay is over, so this also looks ahead. */
+function findReplacementObstacle(ring: Ring): string | undefined {
+  const { replicas, members, partitionsWithoutQuorum } = ring;
+  const reachableCount = members.filter(isResponding).length;
+
+  if (replicas === "all") {
+    return "every member already has every partition";
+  }
+  if (partitionsWithoutQuorum > 0) {
+    return "it is unsafe without a quorum";
+  }
+  if (reachableCount < replicas) {
+    return `${reachableCount} reachable members are too few for ${replicas} replicas`;
+  }
+  if (members.some(({ issues }) => issues.some(({ code }) => code === "replacement-blocked"))) {
+    return "it is blocked, as the issues below explain";
+  }
+  return undefined;
+}
