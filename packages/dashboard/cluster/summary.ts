@@ -50,6 +50,7 @@ export function summarize(state: ClusterState): Summary {
 
   const { ring } = state;
   const condition =
+    checkClusterKeys(state) ??
     checkDownMembers(state) ??
     checkFullDisks(state) ??
     checkJoin(state) ??
@@ -111,6 +112,20 @@ function describeLostConnection({ cluster, now }: ClusterState): Summary {
           ? "Open the dashboard of another member. The rest of the cluster may be working."
           : "Check that the node is running.",
     },
+  };
+}
+
+/** The failure detector takes a member with another key for dead, but a restart would not help. */
+function checkClusterKeys({ ring }: ClusterState): Condition | undefined {
+  const codes = groupIssues(ring).map(({ issue }) => issue.code);
+  if (!codes.includes("key-mismatch") && !codes.includes("peer-key-mismatch")) {
+    return undefined;
+  }
+
+  return {
+    severity: codes.includes("key-mismatch") ? "error" : "warning",
+    headline: "cluster keys or encryption settings differ between nodes",
+    remedy: "Give the nodes that the issues below name the cluster's key file.",
   };
 }
 

@@ -195,6 +195,17 @@ describe("summarize()", () => {
     expect(summarize(state).title).to.include("a has not reached any other member");
   });
 
+  it("does not call a member with another cluster key dead", () => {
+    const issue = { code: "peer-key-mismatch", message: "Any wording", member: "e" } as const;
+    const overrides = {
+      ring: DEGRADED,
+      members: { e: DEAD },
+      ringMembers: { a: { issues: [issue] } },
+    };
+
+    expect(summarize(clusterState(overrides)).title).to.match(/degraded: cluster keys .* differ/);
+  });
+
   it("names a member that is alive but does not respond", () => {
     const { title } = summarize(clusterState({ ring: DEGRADED, ringMembers: { c: SILENT } }));
 
