@@ -17,8 +17,8 @@ export function keyPath(route: "/kv" | "/increment" | "/explain", key: string): 
 
 /**
  * Checks whether a key has to be sent in a query or a batch, because a path might not arrive
- * intact. Even if they are percent-encoded, `fetch` removes `.` and `..` segments, and proxies merge
- * adjacent slashes and reject NUL.
+ * intact. Even if they are percent-encoded, `fetch` removes `.` and `..` segments, and proxies
+ * merge adjacent slashes and reject NUL.
  */
 export function isUnsafeInPath(key: string): boolean {
   return /(^|\/)\.\.?(\/|$)|(^|\/)\//.test(key) || key.includes("\0");

@@ -218,7 +218,7 @@ describe("Access by route and credential", function () {
         const query = {
           prefix: "app/",
           delimiter,
-          cursor: Buffer.from(position).toString("base64url"),
+          cursor: `_${Buffer.from(position).toString("base64url")}`,
         };
         const { text } = await send(baseUrls.standalone, "GET /kv", { token: "read-app", query });
         expect(text)
