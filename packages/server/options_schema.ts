@@ -65,7 +65,8 @@ export const hostPortSchema: z.ZodString = stringMatching(
 
 /** The number of replicas of each key, or "all" to store every key on every member. */
 export const replicationFactorSchema = z.union(
-  [integerBetween("an integer", { min: 1, max: 255 }), z.literal("all")],
+  // An enum, because clients from openapi-python-client cannot parse a union with a literal.
+  [integerBetween("an integer", { min: 1, max: 255 }), z.enum(["all"])],
   { error: "expected an integer from 1 to 255, or all" },
 );
 

@@ -89,9 +89,9 @@ function renderOperation(operation: Operation): string {
 
   const requestBodies = formatContent(requestBody?.content).map((body) => `Request body: ${body}`);
 
-  // The default response is the problem document, which the "Errors" section covers.
+  // The status ranges have the problem document, which the "Errors" section covers.
   const successResponses = Object.entries(responses)
-    .filter(([status]) => status !== "default")
+    .filter(([status]) => !status.endsWith("XX"))
     .map(([status, response]) => formatResponse(status, response));
 
   return joinBlocks([

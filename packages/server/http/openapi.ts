@@ -34,6 +34,9 @@ const ERROR_RESPONSE: RouteResponse = {
   schema: problemSchema,
 };
 
+/** With `default` instead of ranges, oapi-codegen parses a stored JSON value as an error. */
+const ERROR_RESPONSES = { "4XX": ERROR_RESPONSE, "5XX": ERROR_RESPONSE };
+
 const KEY_DESCRIPTION =
   "The key: up to 2,048 bytes of percent-encoded UTF-8. It may contain slashes, but no `.` or " +
   "`..` segment";
@@ -92,8 +95,8 @@ function buildOperation(route: Route, components: Components): JsonObject {
     description: route.description,
     parameters: [
       ...buildPathParameters(route),
-      ...buildParameters("query", route.query),
-      ...buildParameters("header", route.headers),
+      ...buildParameters("query", route.query, components),
+      ...buildParameters("header", route.headers, components),
     ],
     requestBody: buildRequestBody(route, components),
     responses: buildResponses(route, components),
@@ -132,12 +135,16 @@ function buildPathParameters(route: Route): JsonObject[] {
 }
 
 /** Builds one parameter for each property of an object schema. */
-function buildParameters(location: "query" | "header", objectSchema?: z.ZodType): JsonObject[] {
+function buildParameters(
+  location: "query" | "header",
+  objectSchema: z.ZodType | undefined,
+  components: Components,
+): JsonObject[] {
   if (objectSchema === undefined) {
     return [];
   }
 
-  const { properties = {}, required = [] } = z.toJSONSchema(objectSchema, { io: "input" }) as {
+  const { properties = {}, required = [] } = toJsonSchema(objectSchema, components) as {
     properties?: Record<string, JsonObject>;
     required?: string[];
   };
@@ -173,7 +180,7 @@ function buildResponses(route: Route, components: Components): JsonObject {
   const responses: JsonObject = {};
   for (const [status, response] of Object.entries({
     ...route.responses,
-    default: ERROR_RESPONSE,
+    ...ERROR_RESPONSES,
   })) {
     responses[status] = buildResponse(response, components);
   }

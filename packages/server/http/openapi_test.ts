@@ -113,7 +113,8 @@ describe("the OpenAPI document", () => {
     { operation, label }: { operation: Operation; label: string },
   ): Promise<void> {
     const [contentType = ""] = (response.headers.get("content-type") ?? "").split(";");
-    const { content } = operation.responses[response.status] ?? operation.responses.default ?? {};
+    const range = `${Math.floor(response.status / 100)}XX`;
+    const { content } = operation.responses[response.status] ?? operation.responses[range] ?? {};
     const media = content?.[contentType] ?? content?.["*/*"];
 
     const body = await readFiniteBody(response);
@@ -145,6 +146,8 @@ describe("the OpenAPI document", () => {
 
   it("starts each response with a media type that generators can decode", () => {
     for (const { operationId, responses } of operations) {
+      expect(responses, operationId).to.include.keys("4XX", "5XX").but.not.include.keys("default");
+
       for (const { content } of Object.values(responses).filter((response) => response.content)) {
         const [first, ...others] = Object.keys(content ?? {});
         const decodable = others.length > 0 ? /octet-stream$/ : /^text\/|[/+]json$|octet-stream$/;

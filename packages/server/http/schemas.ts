@@ -52,7 +52,9 @@ const secondsAsMs = z
   .max(MAX_TTL_SECONDS)
   .transform((seconds) => seconds * 1000);
 
-const consistencyLevel = z.union([z.enum(["one", "quorum", "all"]), integerParam(1, 255)], {
+const consistencyName = z.enum(["one", "quorum", "all"]);
+
+const consistencyLevel = z.union([consistencyName, integerParam(1, 255)], {
   error: "expected one, quorum, all or an integer from 1 to 255",
 });
 
@@ -165,4 +167,10 @@ export function nameSchemas(schemasByName: Record<string, z.ZodType>): void {
   }
 }
 
-nameSchemas({ Item: itemSchema, Issue: issueSchema, Ok: okSchema });
+nameSchemas({
+  Item: itemSchema,
+  Issue: issueSchema,
+  Ok: okSchema,
+  Consistency: consistencyName,
+  ConsistencyLevel: consistencyLevel,
+});

@@ -84,7 +84,7 @@ export class HttpServer {
       this.#closeIfShuttingDown(socket);
     });
 
-    this.#server.on("clientError", (error: NodeJS.ErrnoException, socket: Duplex) => {
+    this.#server.on("clientError", (error: ParserError, socket: Duplex) => {
       if (error.code !== "ECONNRESET" && this.#canRespond(socket)) {
         rejectConnection(socket, rawProblemResponse(translateClientError(error), getNodeId()));
       } else if (!socket.writableEnded) {
@@ -251,8 +251,20 @@ function createServer(tls: SecureContextOptions | undefined): http.Server | http
   });
 }
 
+/** `rawPacket` is the last chunk that the parser has received. */
+type ParserError = NodeJS.ErrnoException & { rawPacket?: Buffer };
+
+/** A request line that is longer than any valid key makes it, even with every byte escaped. */
+const LONG_URL = /^[A-Z]+ \S{8192}/;
+
 /** Translates an error from Node's HTTP parser into an API error. */
-function translateClientError({ code }: NodeJS.ErrnoException): DndError {
+function translateClientError({ code, rawPacket }: ParserError): DndError {
+  // The parser counts the URL as part of the headers, but then the key is what needs to change.
+  if (code === "HPE_HEADER_OVERFLOW" && LONG_URL.test(rawPacket?.toString("latin1") ?? "")) {
+    const message = "The URL is too long: a key or a prefix can have at most 2,048 bytes";
+    return new DndError("key-too-large", message);
+  }
+
   switch (code) {
     case "HPE_HEADER_OVERFLOW":
       return new DndError("headers-too-large", `Request headers exceed ${MAX_HEADER_BYTES} bytes`);

@@ -19,6 +19,14 @@ describe("HttpServer", () => {
     expect(response).to.include({ status: 431, code: "headers-too-large" });
   });
 
+  it("blames the key if it is what exceeds the limit for headers", async () => {
+    const key = encodeURIComponent("🔑".repeat(2049));
+
+    for (const path of [`/kv/${key}`, `/explain/${key}`, `/explain?key=${key}`]) {
+      expect(await api.request(`GET ${path}`)).to.include({ status: 400, code: "key-too-large" });
+    }
+  });
+
   it("responds to a malformed request line with a problem document", async () => {
     expect(await api.request("nonsense")).to.include({ status: 400, code: "invalid-argument" });
   });
