@@ -1,5 +1,6 @@
 /**
- * A storage adapter for [Keyv](https://keyv.org).
+ * A storage adapter for [Keyv](https://keyv.org) 6 and 5. It has the interface of Keyv 5, which
+ * Keyv 6 supports through its `KeyvBridgeAdapter`.
  *
  * @module
  */
@@ -9,6 +10,9 @@ import { hashedKey, isHashedKey, storageKey } from "./storage_key.ts";
 
 /** A longer TTL, such as `Infinity`, is not passed on to dnd. */
 const MAX_TTL_MS = 10 * 365 * 86_400_000;
+
+/** The start of a key, as much of it as is certain to be valid and to leave room for a hash. */
+const KEY_START_PATTERN = /^\P{Surrogate}{0,256}/u;
 
 /** Options for {@linkcode KeyvDnd}. */
 export interface KeyvDndOptions {
@@ -29,9 +33,9 @@ export interface KeyvDndOptions {
  * ```
  */
 export default class KeyvDnd extends EventEmitter {
-  /** Keyv enables iteration only for dialects that it knows. This adapter iterates like Redis. */
+  /** Keyv 5 iterates only over dialects that it knows. This adapter iterates like Redis. */
   readonly opts: { dialect: string; url: string } = { dialect: "redis", url: "" };
-  /** Set by Keyv, which also prepends it to every key, unless `useKeyPrefix` is false. */
+  /** Set by Keyv 5, which also prepends it to every key, unless `useKeyPrefix` is false. */
   namespace?: string;
   readonly #client: KeyValue;
   readonly #prefix: string;
@@ -82,7 +86,8 @@ export default class KeyvDnd extends EventEmitter {
 
   /** Maps a key into the namespace. One that lacks Keyv's prefix, or is too long, is hashed. */
   #storageKey(key: string): string {
-    const keyPrefix = keyPrefixOf(this.namespace);
+    // Keyv 6 only prepends the namespace, so a hashed key keeps its start in order to be listed.
+    const keyPrefix = keyPrefixOf(this.namespace) || (KEY_START_PATTERN.exec(key)?.[0] ?? "");
     const prefix = this.#prefix + keyPrefix;
 
     return key.startsWith(keyPrefix)

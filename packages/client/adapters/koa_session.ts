@@ -3,6 +3,8 @@ import { type SessionOptions, SessionStorage } from "./session_storage.ts";
 /** The last argument of each store method. `ctx` is the Koa context of the request. */
 export interface KoaStoreCall {
   ctx?: object;
+  /** Unused. The types of koa-session 6 declare this field, but not `ctx`. */
+  rolling?: boolean;
 }
 
 /** The external store interface of koa-session. */

@@ -1,8 +1,31 @@
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
+import { createRequire } from "node:module";
 import type { AddressInfo } from "node:net";
+import { join, resolve } from "node:path";
+import process from "node:process";
 import { type Client, createClient } from "@dnd/client";
 import { createNode, type DndNode } from "@dnd/server";
+
+/** Has the major versions of the host libraries that the workspace does not have. */
+export const OTHER_HOSTS: string = resolve(import.meta.dirname, "../../../on_demand/adapter_hosts");
+
+let areOtherHostsInstalled = false;
+
+/** Installs {@linkcode OTHER_HOSTS}, unless it is up to date. */
+export function installOtherHosts(): void {
+  if (!areOtherHostsInstalled) {
+    execFileSync(process.execPath, [join(OTHER_HOSTS, "../install.mjs"), "adapter_hosts"]);
+    areOtherHostsInstalled = true;
+  }
+}
+
+/** Loads the other major version of a host library. The caller states the type that it relies on. */
+export function requireOtherHost<T>(name: string): T {
+  installOtherHosts();
+  return createRequire(join(OTHER_HOSTS, "package.json"))(name) as T;
+}
 
 /** A real node, reached through an HTTP server that a test can observe and disrupt. */
 export interface NodeFixture {

@@ -2,13 +2,17 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import KeyvDnd from "@dnd/client/keyv";
 import { expect } from "chai";
 import Keyv, { type KeyvOptions } from "keyv";
-import { useNode } from "./_test_utils.ts";
+import { requireOtherHost, useNode } from "./_test_utils.ts";
 
-const OPTIONS: Record<string, KeyvOptions> = {
+const COMMON_OPTIONS: Record<string, KeyvOptions> = {
   "the default options": {},
-  "useKeyPrefix: false": { useKeyPrefix: false },
   "a default TTL": { ttl: 60_000.5 },
   "a TTL beyond dnd's limit": { ttl: Number.MAX_SAFE_INTEGER },
+};
+
+const KEYV_5_OPTIONS: Record<string, KeyvOptions> = {
+  ...COMMON_OPTIONS,
+  "useKeyPrefix: false": { useKeyPrefix: false },
   "no serializer": { serialize: undefined, deserialize: undefined },
   "a custom serializer": {
     serialize: (data) => btoa(JSON.stringify(data)),
@@ -22,14 +26,44 @@ const OPTIONS: Record<string, KeyvOptions> = {
   },
 };
 
-describe("KeyvDnd", () => {
+describe("KeyvDnd with Keyv 5", () => {
+  testKeyv({
+    load: () => Keyv,
+    separator: ":",
+    emptyKeys: [""],
+    negativeTtl: "expired",
+    variants: KEYV_5_OPTIONS,
+  });
+});
+
+describe("KeyvDnd with Keyv 6", () => {
+  testKeyv({
+    load: () => requireOtherHost<{ Keyv: typeof Keyv }>("keyv").Keyv,
+    separator: "::",
+    emptyKeys: [],
+    negativeTtl: "ignored",
+    variants: { ...COMMON_OPTIONS, "no serializer": { serialization: false } as KeyvOptions },
+  });
+});
+
+interface KeyvVersion {
+  load(): typeof Keyv;
+  /** What Keyv puts between the namespace and the key. */
+  separator: string;
+  /** The empty key, if Keyv allows it. */
+  emptyKeys: string[];
+  negativeTtl: "expired" | "ignored";
+  variants: Record<string, KeyvOptions>;
+}
+
+function testKeyv({ load, separator, emptyKeys, negativeTtl, variants }: KeyvVersion): void {
   const fixture = useNode();
   let pages: Keyv;
   let users: Keyv;
 
   function createKeyv(namespace: string, options: KeyvOptions = {}): Keyv {
     const store = new KeyvDnd(fixture.client);
-    return new Keyv({ store, namespace, throwOnErrors: true, ...options });
+    return new (load())({ store, namespace, throwOnErrors: true, ...options });
   }
 
   beforeEach(() => {
@@ -51,7 +85,7 @@ describe("KeyvDnd", () => {
 
     await pages.set("a", "A", ttlMs);
 
-    const entry = await fixture.client.entry("keyv/pages:a");
+    const entry = await fixture.client.entry(`keyv/pages${separator}a`);
     expect(entry?.expiresAt).to.be.within(startedAt + ttlMs, Date.now() + ttlMs);
   });
 
@@ -62,15 +96,22 @@ describe("KeyvDnd", () => {
     expect(await pages.delete("a")).to.equal(false);
   });
 
-  it("treats a negative TTL as already expired", async () => {
-    await pages.set("a", "A", -1);
+  it("accepts a negative TTL", async () => {
+    expect(await pages.set("a", "A", -1)).to.equal(true);
 
-    expect(await pages.get("a")).to.equal(undefined);
+    expect(await pages.get("a")).to.equal(negativeTtl === "expired" ? undefined : "A");
   });
 
-  for (const [name, options] of Object.entries(OPTIONS)) {
+  for (const [name, options] of Object.entries(variants)) {
     describe(`with ${name}`, () => {
-      const keys = ["a", "", "a:b/../c", "k".repeat(3000), "\ud800", `#${"0".repeat(64)}`];
+      const keys = [
+        "a",
+        ...emptyKeys,
+        "a:b/../c",
+        "k".repeat(3000),
+        "\ud800",
+        `#${"0".repeat(64)}`,
+      ];
       const values = keys.map((_, index) => `value ${index}`);
 
       beforeEach(async () => {
@@ -82,7 +123,8 @@ describe("KeyvDnd", () => {
 
       it("reads and deletes any string key", async () => {
         expect(await pages.getMany(keys)).to.deep.equal(values);
-        expect(await pages.deleteMany(keys)).to.equal(true);
+        // Keyv 5 returns one result for all keys, and Keyv 6 one for each.
+        expect([await pages.deleteMany(keys)].flat()).not.to.include(false);
         expect(await pages.hasMany(keys)).not.to.include(true);
       });
 
@@ -106,4 +148,4 @@ describe("KeyvDnd", () => {
       });
     });
   }
-});
+}

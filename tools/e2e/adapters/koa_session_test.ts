@@ -2,7 +2,7 @@ import { type KoaStore, koaStore } from "@dnd/client/session";
 import { expect } from "chai";
 import Koa from "koa";
 import { createSession, type CreateSessionOptions } from "koa-session";
-import { serveApp, type TestApp, useNode } from "./_test_utils.ts";
+import { requireOtherHost, serveApp, type TestApp, useNode } from "./_test_utils.ts";
 
 const USER = "Jack";
 const HOUR_MS = 3_600_000;
@@ -11,14 +11,30 @@ interface SessionContext {
   session: { user?: string; regenerate?(): Promise<void>; save?(): void } | null;
 }
 
-describe("koaStore()", () => {
+describe("koaStore() with Koa 3 and koa-session 7", () => {
+  testKoaStore(() => ({ Koa, createSession }));
+});
+
+describe("koaStore() with Koa 2 and koa-session 6", () => {
+  testKoaStore(() => ({
+    Koa: requireOtherHost("koa"),
+    createSession: requireOtherHost("koa-session"),
+  }));
+});
+
+function testKoaStore(loadHost: () => { Koa: typeof Koa; createSession: typeof createSession }) {
   const fixture = useNode();
+  let host: ReturnType<typeof loadHost>;
+
+  before(() => {
+    host = loadHost();
+  });
 
   /** Serves `/login` and `/logout`. Every response contains the name of the current user. */
   function startApp(options: CreateSessionOptions = {}): Promise<TestApp> {
-    const app = new Koa<Koa.DefaultState, SessionContext>();
+    const app = new host.Koa<Koa.DefaultState, SessionContext>();
     app.keys = ["secret"];
-    app.use(createSession({ store: koaStore({ client: fixture.client }), ...options }, app));
+    app.use(host.createSession({ store: koaStore({ client: fixture.client }), ...options }, app));
     app.use(async (context) => {
       if (context.path === "/login") {
         context.session = { user: USER };
@@ -177,4 +193,4 @@ describe("koaStore()", () => {
       ]);
     });
   }
-});
+}

@@ -7,11 +7,12 @@ import { createTestCluster, type TestCluster } from "@dnd/server/testing";
 import { expect } from "chai";
 import express from "express";
 import { rateLimit } from "express-rate-limit";
+import { requireOtherHost } from "./_test_utils.ts";
 
 const LIMIT = 10;
 const WINDOW_MS = 600_000;
 
-describe("express-rate-limit on two servers", function () {
+describe("express-rate-limit 8 on Express 5, sharing a limit with version 7 on Express 4", function () {
   this.timeout(TEST_TIMEOUT_MS);
   const stores: DndRateLimitStore[] = [];
   const servers: Server[] = [];
@@ -20,9 +21,16 @@ describe("express-rate-limit on two servers", function () {
   before(async () => {
     cluster = await createTestCluster({ nodes: 2, profile: "wan" });
 
-    for (const client of cluster.nodes) {
+    const current = { express, rateLimit };
+    const previous: typeof current = {
+      express: requireOtherHost("express"),
+      rateLimit: requireOtherHost("express-rate-limit"),
+    };
+
+    for (const [index, client] of cluster.nodes.entries()) {
+      const host = index === 0 ? current : previous;
       const store = new DndRateLimitStore({ client, consistency: "quorum" });
-      const limiter = rateLimit({
+      const limiter = host.rateLimit({
         store,
         limit: LIMIT,
         windowMs: WINDOW_MS,
@@ -30,7 +38,7 @@ describe("express-rate-limit on two servers", function () {
         skipSuccessfulRequests: true,
         requestWasSuccessful: ({ path }) => path === "/free",
       });
-      const app = express().use(limiter, (_request, response) => response.end());
+      const app = host.express().use(limiter, (_request, response) => response.end());
       const server = app.listen(0, "127.0.0.1");
       await once(server, "listening");
       stores.push(store);
