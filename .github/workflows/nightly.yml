@@ -19,6 +19,7 @@ jobs:
           - target: chaos:linearizability
             args: --rounds 5
           - target: chaos:availability
+          - target: e2e:openapi-check
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
@@ -28,7 +29,7 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - run: sudo apt-get update -qq && sudo apt-get install -y -qq iproute2 nftables
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq iproute2 nftables protobuf-compiler
       - run: npm ci
       # Network faults need root, to create network namespaces.
       - run: sudo env "PATH=$PATH" npx nx run ${{ matrix.target }} -- ${{ matrix.args }}

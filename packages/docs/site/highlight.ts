@@ -2,6 +2,7 @@
 // so it needs neither a script nor the inline styles that the content security policy forbids.
 import highlighter from "highlight.js/lib/core";
 import bash from "highlight.js/lib/languages/bash";
+import go from "highlight.js/lib/languages/go";
 import javascript from "highlight.js/lib/languages/javascript";
 import json from "highlight.js/lib/languages/json";
 import python from "highlight.js/lib/languages/python";
@@ -10,7 +11,7 @@ import yaml from "highlight.js/lib/languages/yaml";
 import { unescapeHtml } from "./html.ts";
 
 const CODE_BLOCK_PATTERN = /<pre><code class="language-(\w+)">(.*?)<\/code><\/pre>/gs;
-const LANGUAGES = { bash, javascript, json, python, typescript, yaml };
+const LANGUAGES = { bash, go, javascript, json, python, typescript, yaml };
 
 for (const [name, language] of Object.entries(LANGUAGES)) {
   highlighter.registerLanguage(name, language);

@@ -10,6 +10,7 @@ const PAGE_NAMES = [
   "locks.md",
   "embedding.md",
   "integrations.md",
+  "languages.md",
   "redis.md",
   "deployment.md",
   "proxies.md",

@@ -1,15 +1,17 @@
 // Turns the examples of a documentation page into one shell script, and runs it.
 //
 // - A `sh` block runs as written. A `ts` block is compiled, and runs at its position in the page.
+// - A `python` or `go` block that starts with a file name in a comment is saved under that name.
 // - `<!-- run: command -->` performs a step that the reader does by hand, such as killing a node.
 // - A comment of the form `# prints text` or `// prints text` states expected output.
 // - A `bash` block does not run here. It is for steps that rebuild the repository, which
-//   `npm run release-check` follows in a copy.
+//   `npm run release-check` follows in a copy, or that need the tools of `e2e:openapi-check`.
 // - `~/dnd` is this repository. A page that runs `npm install` starts with nothing installed. The
 //   other pages have the `dnd` command and the workspace's packages.
 import { spawn, spawnSync } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { mkdirSync, symlinkSync, unlinkSync, writeFileSync } from "node:fs";
+import { homedir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import process from "node:process";
 import { text } from "node:stream/consumers";
@@ -21,6 +23,7 @@ const NODE_MODULES = join(REPOSITORY, "node_modules");
 export const PAGE_TIMEOUT_MS = 240_000;
 
 const EXAMPLE_PATTERN = /^(?:```(ts|sh)\n(.*?)^```|<!-- run: (.*?) -->)$/gms;
+const FILE_PATTERN = /^```(?:python|go)\n((?:#|\/\/) (\w+\.\w+)\n.*?)^```$/gms;
 const EXPECTED_OUTPUT_PATTERN = /(?<=(?:#|\/\/) prints ).*$/gm;
 const NODE_COMMAND_PATTERN = /^dnd (?:start|join)\b/gm;
 
@@ -88,6 +91,10 @@ export function extractExamples(markdown: string, directory: string): PageScript
   mkdirSync(directory);
   writeFileSync(join(directory, "package.json"), JSON.stringify({ type: "module" }));
 
+  for (const [, code = "", name = ""] of page.matchAll(FILE_PATTERN)) {
+    writeFileSync(join(directory, name), code);
+  }
+
   let commands = "";
   let source = "";
   for (const match of page.matchAll(EXAMPLE_PATTERN)) {
@@ -139,6 +146,8 @@ function prepareHome({ directory, commands }: PageScript): NodeJS.ProcessEnv {
     PATH: path.join(delimiter),
     npm_config_prefix: join(directory, "global"),
     npm_config_offline: "true",
+    // Go would otherwise compile its standard library again in every new home directory.
+    GOCACHE: process.env["GOCACHE"] ?? join(homedir(), ".cache/go-build"),
   };
 }
 

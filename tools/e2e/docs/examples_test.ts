@@ -18,6 +18,8 @@ const PAGE_NAMES = readdirSync(DOCS_ROOT).filter(
   (name) => name.endsWith(".md") && name !== "reference.md" && name !== "CHANGELOG.md",
 );
 
+const OPTIONAL_PROGRAMS = /\b(?:redis-cli|openssl)\b|^python3\b|^go\b/gm;
+
 /** Leaves a page that has timed out enough time to report its output. */
 const TEST_TIMEOUT_MS = PAGE_TIMEOUT_MS + 10_000;
 
@@ -54,8 +56,7 @@ describe("documentation examples", () => {
   for (const name of PAGE_NAMES) {
     it(`work as described in ${name}`, async function () {
       const script = scripts.get(name) as PageScript;
-      const programs = ["redis-cli", "openssl"].filter((name) => script.commands.includes(name));
-      requirePrograms(this, programs);
+      requirePrograms(this, [...new Set(script.commands.match(OPTIONAL_PROGRAMS))]);
 
       const { exitCode, stdout, stderr } = await runExamples(script);
 
