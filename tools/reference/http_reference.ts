@@ -55,7 +55,7 @@ export function renderHttpApi({ paths, components }: OpenApiDocument): string {
   ]);
 }
 
-/** Returns a copy of a JSON value in which each reference is replaced by the schema that it names. */
+/** Returns a copy of a JSON value in which each reference is replaced by its schema. */
 function inlineReferences<T>(json: T, schemas: Record<string, JsonSchema>): T {
   return JSON.parse(JSON.stringify(json), (_name, value: JsonSchema | null) => {
     if (value?.$ref === undefined) {

@@ -61,7 +61,7 @@ export interface NextCache {
 type StoredEntry = Omit<NextCacheEntry, "value"> & BytesAsText;
 
 /**
- * Creates a cache handler for Next.js 16 or 15.5. Only its `updateTags()` and `expireTags()` reject,
+ * Creates a cache handler for Next.js 16 or 15.5. Only `updateTags()` and `expireTags()` reject,
  * because a lost revalidation would leave outdated pages in the cache.
  *
  * @example

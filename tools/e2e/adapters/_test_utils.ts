@@ -21,7 +21,7 @@ export function installOtherHosts(): void {
   }
 }
 
-/** Loads the other major version of a host library. The caller states the type that it relies on. */
+/** Loads the other major version of a host library. The caller states its type. */
 export function requireOtherHost<T>(name: string): T {
   installOtherHosts();
   return createRequire(join(OTHER_HOSTS, "package.json"))(name) as T;

@@ -47,7 +47,7 @@ describe("KeyvDnd with Keyv 6", () => {
 });
 
 interface KeyvVersion {
-  load(): typeof Keyv;
+  load: () => typeof Keyv;
   /** What Keyv puts between the namespace and the key. */
   separator: string;
   /** The empty key, if Keyv allows it. */
