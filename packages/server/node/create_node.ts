@@ -120,7 +120,7 @@ function logIgnoredReplicationFactor({ replicator, settings, logger }: Core): vo
 function logUnreachableSeeds({ gossip, logger }: Core): void {
   for (const { address, state, reason } of gossip.seeds()) {
     if (state === "silent" || state === "unresolved") {
-      const detail = reason ?? "no response to gossip; diagnose it with `dnd doctor`";
+      const detail = reason ?? "no response; diagnose it with `dnd doctor`";
       logger.warn({ address }, `cannot reach the seed ${address}, still retrying: ${detail}`);
     }
   }

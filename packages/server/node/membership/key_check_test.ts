@@ -18,9 +18,9 @@ const KEY = randomBytes(32).toString("base64");
 const OTHER_KEY = randomBytes(32).toString("base64");
 
 const MISMATCHES = [
-  { name: "other-key", theirs: KEY, ours: OTHER_KEY, message: /another cluster key/ },
-  { name: "extra-key", theirs: undefined, ours: KEY, message: /without encryption/ },
-  { name: "no-key", theirs: KEY, ours: undefined, message: /has no cluster key/ },
+  { title: "another key", theirs: KEY, ours: OTHER_KEY, message: /another cluster key/ },
+  { title: "a key against none", theirs: undefined, ours: KEY, message: /without encryption/ },
+  { title: "no key against one", theirs: KEY, ours: undefined, message: /has no cluster key/ },
 ];
 
 describe("KeyCheck @slow", function () {
@@ -50,16 +50,10 @@ describe("KeyCheck @slow", function () {
     return node;
   }
 
-  async function startCluster(
-    keys: string | undefined,
-    prefix = "db",
-  ): Promise<[DndNode, DndNode, DndNode]> {
-    const a = await start(`${prefix}-a`, keys);
+  async function startCluster(keys: string | undefined): Promise<[DndNode, DndNode, DndNode]> {
+    const a = await start("a", keys);
     const seeds = [a.gossipAddress];
-    const [b, c] = await Promise.all([
-      start(`${prefix}-b`, keys, { seeds }),
-      start(`${prefix}-c`, keys, { seeds }),
-    ]);
+    const [b, c] = await Promise.all([start("b", keys, { seeds }), start("c", keys, { seeds })]);
     await Promise.all([a, b, c].map((node) => node.ready(GENEROUS_TIMEOUT)));
     return [a, b, c];
   }
@@ -86,26 +80,21 @@ describe("KeyCheck @slow", function () {
       ...Array<string>(peerCount).fill("peer-key-mismatch"),
     ]);
 
-  it("blames only the node that restarts or joins with another key or setting", async () => {
-    const check = async ({ name, theirs, ours, message }: (typeof MISMATCHES)[number]) => {
-      const [a, b, c] = await startCluster(theirs, name);
-      const joiner = await start(`${name}-d`, ours, { seeds: [a.gossipAddress] });
+  for (const { title, theirs, ours, message } of MISMATCHES) {
+    it(`blames only a node that restarts or joins with ${title}`, async () => {
+      const [a, b, c] = await startCluster(theirs);
+      const joiner = await start("d", ours, { seeds: [a.gossipAddress] });
       await c.close();
       const { port } = parseHostPort(c.gossipAddress);
-      const restarted = await start(`${name}-c`, ours, { port });
+      const restarted = await start("c", ours, { port });
 
       expect(await expectAtFault(restarted, 2)).to.match(message);
       expect(await expectAtFault(joiner, 1)).to.match(message);
       expect(String(await joiner.ready({ timeoutMs: 100 }).catch(String))).to.match(message);
       await expectState(a, true, ["peer-key-mismatch"]);
       await expectState(b, true, ["peer-key-mismatch"]);
-    };
-
-    // The clusters mostly wait, so they run side by side. All must end before the cleanup.
-    const checks = MISMATCHES.map(check);
-    await Promise.allSettled(checks);
-    await Promise.all(checks);
-  });
+    });
+  }
 
   it("blames the minority while a rotation skips a step, until it has caught up", async () => {
     const [a, b, c] = await startCluster(KEY);
