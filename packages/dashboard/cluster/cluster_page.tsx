@@ -81,5 +81,9 @@ function SummaryBanner({ summary }: { summary: Summary }): JSX.Element {
 
 /** Renders the parts of a text that are enclosed in backticks as code. */
 function withCode(text: string): (JSX.Element | string)[] {
-  return text.split("`").map((part, index) => (index % 2 === 1 ? <code>{part}</code> : part));
+  const toWords = (command: string) =>
+    command.split(/( )/).map((word) => (word === " " ? word : <span>{word}</span>));
+  return text
+    .split("`")
+    .map((part, index) => (index % 2 === 1 ? <code>{toWords(part)}</code> : part));
 }

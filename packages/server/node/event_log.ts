@@ -1,6 +1,7 @@
 // The recent changes in the cluster, as this node has noticed them. They are derived from gossip
 // and from local state, so keeping them costs no traffic.
 import type { ClusterEvent, IssueCode } from "@dnd/api";
+import type { GossipNode } from "@dnd/gossip";
 import type { Replicator } from "@dnd/replication";
 import { createSampler } from "../metrics/instruments.ts";
 import type { Lifecycle } from "./startup/lifecycle.ts";
@@ -32,9 +33,16 @@ export class EventLog {
   }
 }
 
+interface EventSources {
+  name: string;
+  gossip: GossipNode;
+  replicator: Replicator;
+  events: EventLog;
+}
+
 /** Records changes of the replication factor, of this node's backlog and of its issues. */
 export function recordReplicationEvents(
-  { name, replicator, events }: { name: string; replicator: Replicator; events: EventLog },
+  { name, gossip, replicator, events }: EventSources,
   lifecycle: Lifecycle,
 ): void {
   const sampleIssues = createSampler(() => replicator.issues());
@@ -49,7 +57,8 @@ export function recordReplicationEvents(
     }
     lastFactor = replicationFactor;
 
-    const isRebalancing = pendingPartitions > 0;
+    // A standalone node also has pending partitions while it starts.
+    const isRebalancing = pendingPartitions > 0 && gossip.members().length > 1;
     if (isRebalancing !== wasRebalancing) {
       events.record("info", `${name} ${isRebalancing ? "started" : "finished"} rebalancing`);
     }

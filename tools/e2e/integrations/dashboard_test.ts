@@ -119,7 +119,7 @@ describe("The dashboard in a browser", function () {
       await page.getByText(/shop-3 has been dead since .*\d\d:\d\d:\d\d/).waitFor();
       await page.getByText("Forgetting it alone leaves the failure tolerance at 0").waitFor();
       await page.getByRole("row", { name: /^shop-3 .* dead for / }).waitFor();
-      await page.locator(".events").getByText("shop-3 is dead").waitFor();
+      await page.locator(".events").getByText("shop-3 is dead").first().waitFor();
       await page.getByRole("img", { name: "2 replicas per key" }).waitFor();
 
       const replacementDelayMs = async () => {
