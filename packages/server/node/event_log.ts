@@ -52,8 +52,8 @@ export function recordReplicationEvents(
 
   const recordChanges = async () => {
     const { replicationFactor, pendingPartitions } = replicator;
-    if (lastFactor !== undefined && replicationFactor !== lastFactor) {
-      events.record("info", `The replication factor is now ${replicationFactor}`);
+    if (replicationFactor !== undefined && replicationFactor !== lastFactor) {
+      events.record("info", `The replication factor is ${replicationFactor}`);
     }
     lastFactor = replicationFactor;
 

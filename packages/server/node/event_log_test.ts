@@ -29,7 +29,7 @@ describe("EventLog", () => {
     const { name } = await other.cluster();
 
     await other.setRing({ replicas: 1 });
-    await waitForEvent(observer, "The replication factor is now 1");
+    await waitForEvent(observer, "The replication factor is 1");
 
     await other.close();
     await waitForEvent(observer, `${name} has left`);
