@@ -87,6 +87,8 @@ export interface ForgetOptions extends CallOptions {
 export interface ImportResult {
   /** The number of entries that were stored. */
   imported: number;
+  /** The number of entries that had expired, and were not stored. Absent if there are none. */
+  skipped?: number;
   /**
    * The first 1,000 lines that failed, numbered from 1. `outcome` tells whether a line may be
    * stored.

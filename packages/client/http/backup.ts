@@ -82,6 +82,7 @@ export async function importEntries(
   for await (const chunk of splitIntoChunks(lines, new ExportVerifier(total))) {
     const result = await importChunk(transport, chunk, { ...options, bulkWrite });
     total.imported += result.imported;
+    addSkipped(total, result);
     if (result.omittedFailures !== undefined) {
       total.omittedFailures = (total.omittedFailures ?? 0) + result.omittedFailures;
     }
@@ -129,6 +130,7 @@ async function importChunk(
 
     const { retries, supersededCount, final } = classifyFailures(lines, result);
     total.imported += result.imported + supersededCount;
+    addSkipped(total, result);
     total.omittedFailures ??= result.omittedFailures;
     total.failed.push(...final);
 
@@ -183,6 +185,12 @@ function classifyFailures(
     }
   }
   return result;
+}
+
+function addSkipped(total: ImportResult, { skipped }: ImportResult): void {
+  if (skipped !== undefined) {
+    total.skipped = (total.skipped ?? 0) + skipped;
+  }
 }
 
 function isRejected({ code, outcome }: Failure): boolean {

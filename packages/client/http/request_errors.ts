@@ -16,6 +16,9 @@ const CONNECT_ERROR_CODES = new Set([
 ]);
 const CERTIFICATE_ERROR_CODE = /CERT|^UNABLE_TO_VERIFY/;
 
+/** With this type, the port for RPCs between nodes refuses any other request. */
+const PEER_CONTENT_TYPE = "application/protobuf";
+
 /** How much of an unexpected response body an error message quotes. */
 const MAX_EXCERPT_LENGTH = 100;
 
@@ -81,8 +84,13 @@ export async function responseError(
     retryAfterMs: parseRetryAfter(headers.get("retry-after")),
   };
 
+  if (headers.get("content-type") === PEER_CONTENT_TYPE) {
+    const reason = `${url} is the port between nodes. Use the HTTP port (--server-port or --web-port)`;
+    return requestError(request, { code: "unreachable", reason, outcome: "not-applied" });
+  }
   if (problem === undefined) {
-    const excerpt = body.slice(0, MAX_EXCERPT_LENGTH).trim() || "empty body";
+    const text = body.slice(0, MAX_EXCERPT_LENGTH).replace(/[\p{Cc}\s\ufffd]+/gu, " ");
+    const excerpt = text.trim() || "empty body";
     const reason = `${url} returned status ${status} without a dnd error document (${excerpt})`;
     return new DndError("invalid-response", `Cannot ${request.action}: ${reason}`, details);
   }

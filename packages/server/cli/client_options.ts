@@ -48,11 +48,15 @@ export function addClientCommand(parent: Command, usage: string): Command {
     .option("--json", "print machine-readable JSON");
 }
 
-/** Creates a client for the nodes at `--url`. An address without a scheme means HTTP. */
+/** Returns the values of `--url`. An address without a scheme means HTTP. */
+export function toUrls(flags: ClientFlags): string[] {
+  return flags.url.map((url) => (url.includes("://") ? url : `http://${url}`));
+}
+
+/** Creates a client for the nodes at `--url`. */
 export function createClientFromFlags(flags: ClientFlags): Client {
-  const urls = flags.url.map((url) => (url.includes("://") ? url : `http://${url}`));
   return createClient({
-    urls,
+    urls: toUrls(flags),
     token: flags.token,
     timeoutMs: flags.timeout,
     ca: readOptionalFile(flags.tlsCa),
@@ -92,6 +96,6 @@ function parseConsistencyFlag(text: string): ConsistencyLevel {
   return Number(text);
 }
 
-function readOptionalFile(path: string | undefined): Buffer | undefined {
+export function readOptionalFile(path: string | undefined): Buffer | undefined {
   return path === undefined ? undefined : readFileSync(path);
 }

@@ -2,7 +2,9 @@ import { readFileSync } from "node:fs";
 import process from "node:process";
 import { getSystemErrorMap } from "node:util";
 import { Command, CommanderError } from "commander";
+import type { ClientFlags } from "./client_options.ts";
 import { ExitCode, exitCodeOf } from "./exit_code.ts";
+import { print } from "./output.ts";
 
 interface CommandModule {
   /** The names and aliases of the commands that can run with only this module loaded. */
@@ -17,7 +19,20 @@ interface CommandModule {
 const COMMAND_MODULES: CommandModule[] = [
   { names: ["start", "join"], load: () => import("./commands/start.ts") },
   {
-    names: ["get", "put", "set", "incr", "patch", "del", "delete", "rm", "ls", "list", "watch"],
+    names: [
+      "get",
+      "put",
+      "set",
+      "incr",
+      "patch",
+      "touch",
+      "del",
+      "delete",
+      "rm",
+      "ls",
+      "list",
+      "watch",
+    ],
     load: () => import("./commands/key_value.ts"),
   },
   { names: ["lock"], load: () => import("./commands/lock.ts") },
@@ -55,7 +70,7 @@ export async function run(args: readonly string[], options: RunOptions = {}): Pr
 
   try {
     const program = await createProgram(commandLine[0]);
-    await program.parseAsync(commandLine, { from: "user" });
+    await runProgram(program, commandLine);
     return Number(process.exitCode ?? ExitCode.success);
   } catch (error) {
     // Commander also throws after it has printed the help or the version.
@@ -75,6 +90,25 @@ export async function run(args: readonly string[], options: RunOptions = {}): Pr
   }
 }
 
+/** Runs a command. If it cannot reach its node, checks for a wrong port or scheme. */
+async function runProgram(program: Command, commandLine: readonly string[]): Promise<void> {
+  let flags: Partial<ClientFlags> = {};
+  program.hook("preAction", (_program, command) => {
+    flags = command.opts();
+  });
+
+  try {
+    await program.parseAsync(commandLine, { from: "user" });
+  } catch (error) {
+    const isUnreachable = error instanceof Error && "code" in error && error.code === "unreachable";
+    if (!isUnreachable || flags.url === undefined) {
+      throw error;
+    }
+    const { explainUnreachable } = await import("./identify_port.ts");
+    throw await explainUnreachable(error, flags as ClientFlags);
+  }
+}
+
 /**
  * Builds the command tree.
  *
@@ -89,7 +123,7 @@ export async function createProgram(commandName?: string): Promise<Command> {
     .enablePositionalOptions()
     // `run()` reports errors and chooses the exit code.
     .exitOverride()
-    .configureOutput({ outputError: () => undefined });
+    .configureOutput({ writeOut: (text) => void print(text), outputError: () => undefined });
 
   const match = COMMAND_MODULES.find(({ names }) => names.some((name) => name === commandName));
   const modules = match === undefined ? COMMAND_MODULES : [match];

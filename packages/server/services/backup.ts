@@ -5,7 +5,6 @@ import {
   bytesToText,
   type CallOptions,
   DndError,
-  encodeValue,
   type ExportLine,
   ExportVerifier,
   type ImportResult,
@@ -17,26 +16,13 @@ import type { Core } from "../node/core.ts";
 import type { Operation } from "./batch.ts";
 import { type BulkOptions, runBulkBatch } from "./bulk_batch.ts";
 import { toDndError } from "./errors.ts";
-import { decodeBytes, toItem } from "./item.ts";
+import { exportEntrySchema, parseImportLine } from "./import_line.ts";
+import { toItem } from "./item.ts";
 import { scanEntries } from "./list.ts";
-import { checkValueSize, type JsonLimits, parseJson, validate } from "./validation.ts";
 
 /** An import writes a batch as soon as it reaches either of these limits. */
 const MAX_BATCH_LINES = 500;
 const MAX_BATCH_CHARACTERS = 4 * 1024 * 1024;
-
-/** An entry has about a dozen tokens. The margin lets the schema explain ordinary mistakes. */
-const LINE_LIMITS: JsonLimits = { maxTokens: 1_000, remedy: "the value must be a string" };
-
-/** A line of an export that holds an entry. */
-const exportEntrySchema = z.strictObject({
-  key: z.string(),
-  encoding: z.enum(["utf8", "base64"]).default("utf8"),
-  value: z.string(),
-  contentType: z.string().default("application/json"),
-  expires: z.iso.datetime().optional(),
-  etag: z.string().optional(),
-});
 
 /** Any line of an export: an entry, the header or the trailer. */
 export const exportLineSchema = z.union([
@@ -126,13 +112,12 @@ export async function importLines(
     }
 
     try {
-      const operation = parseEntryLine(core, text);
-      const hasExpired = operation.ttlMs !== undefined && operation.ttlMs <= 0;
-      if (hasExpired) {
-        // The entry expired after the export, so there is nothing to store and nothing has failed.
-        result.imported++;
+      const { key, value, expiresAt } = parseImportLine(text, core.settings.maxValueBytes);
+      const ttlMs = expiresAt === undefined ? undefined : expiresAt - core.map.clock.now();
+      if (ttlMs !== undefined && ttlMs <= 0) {
+        result.skipped = (result.skipped ?? 0) + 1;
       } else {
-        batch.push({ ...operation, lineNumber });
+        batch.push({ op: "put", key, value: () => value, ttlMs, lineNumber });
       }
     } catch (error) {
       recordFailure(lineNumber, toDndError(error));
@@ -154,13 +139,4 @@ export async function importLines(
   verifier.end();
   await writeBatch();
   return result;
-}
-
-function parseEntryLine({ settings, map }: Core, text: string): Operation {
-  const line = validate(exportEntrySchema, parseJson(text, LINE_LIMITS));
-  const bytes = decodeBytes(line);
-  checkValueSize(bytes, settings.maxValueBytes);
-  const value = encodeValue(bytes, line.contentType);
-  const ttlMs = line.expires === undefined ? undefined : Date.parse(line.expires) - map.clock.now();
-  return { op: "put", key: line.key, value: () => value, ttlMs };
 }

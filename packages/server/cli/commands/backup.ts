@@ -13,6 +13,7 @@ import type { Command } from "commander";
 import { createFileAtomically } from "../atomic_file.ts";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
 import { ExitCode } from "../exit_code.ts";
+import { expandListPages } from "../list_pages.ts";
 import { formatCount, print, printJson } from "../output.ts";
 import { Progress } from "../progress.ts";
 
@@ -33,7 +34,10 @@ export function register(program: Command): void {
 
   addClientCommand(program, "import [file]")
     .summary("restore entries from an export")
-    .description("restore entries from an export file or standard input, as new writes")
+    .description(
+      "store the entries of an export, or of a list with values, as new writes. Reads a file " +
+        "or standard input",
+    )
     .addHelpText("after", "\nExample: dnd import backup.ndjson")
     .action(importEntries);
 }
@@ -119,10 +123,10 @@ async function importEntries(file: string | undefined, flags: ClientFlags): Prom
   }
 
   const result = await createClientFromFlags(flags)
-    .import(linesWithProgress())
+    .import(expandListPages(linesWithProgress(), warnIfIncomplete))
     .finally(() => progress.clear());
 
-  const { imported, failed, omittedFailures = 0 } = result;
+  const { imported, skipped = 0, failed, omittedFailures = 0 } = result;
   const failedCount = failed.length + omittedFailures;
 
   if (failedCount > 0) {
@@ -137,7 +141,14 @@ async function importEntries(file: string | undefined, flags: ClientFlags): Prom
     process.stderr.write(`line ${line}: ${detail}\n`);
   }
   const failures = failedCount > 0 ? `; ${formatCount(failedCount, "line")} failed` : "";
-  await print(`Imported ${formatCount(imported, "entry", "entries")}${failures}\n`);
+  const expired = skipped > 0 ? `; skipped ${skipped} that had expired` : "";
+  await print(`Imported ${formatCount(imported, "entry", "entries")}${expired}${failures}\n`);
+}
+
+function warnIfIncomplete(isIncomplete: boolean): void {
+  if (isIncomplete) {
+    process.stderr.write("dnd: The list has more pages. To copy all keys, use `dnd export`\n");
+  }
 }
 
 /** Rejects a truncated export before any of it is imported. */

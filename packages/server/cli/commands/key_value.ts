@@ -1,8 +1,17 @@
 import { readFileSync } from "node:fs";
 import process from "node:process";
 import { buffer } from "node:stream/consumers";
-import { type ConsistencyLevel, DndError, isJsonType, isTextType } from "@dnd/api";
-import { type Command, InvalidArgumentError } from "commander";
+import {
+  type ConsistencyLevel,
+  DndError,
+  isJsonType,
+  isTextType,
+  type Item,
+  type Preconditions,
+  readEtag,
+  textToBytes,
+} from "@dnd/api";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import {
   addClientCommand,
   type ClientFlags,
@@ -25,14 +34,19 @@ interface IncrementFlags extends KeyFlags {
   ttl?: number;
 }
 
-interface PutFlags extends KeyFlags {
-  file?: string;
-  type?: string;
+interface WriteFlags extends KeyFlags {
+  ifMatch?: string;
+  ifAbsent?: boolean;
   /** In milliseconds. */
   ttl?: number;
 }
 
-/** Registers `dnd get`, `put`, `incr`, `patch`, `del`, `ls` and `watch`. */
+interface PutFlags extends WriteFlags {
+  file?: string;
+  type?: string;
+}
+
+/** Registers `dnd get`, `put`, `incr`, `patch`, `touch`, `del`, `ls` and `watch`. */
 export function register(program: Command): void {
   addClientCommand(program, "get <key>")
     .description("print the value of a key")
@@ -40,7 +54,7 @@ export function register(program: Command): void {
     .addHelpText("after", "\nExample: dnd get user/1")
     .action(get);
 
-  addClientCommand(program, "put <key> [value]")
+  addConditionalCommand(program, "put <key> [value]")
     .alias("set")
     .description("store a value under a key")
     .option("--file <file>", "read the value from a file (default: standard input)")
@@ -59,7 +73,7 @@ export function register(program: Command): void {
     .addHelpText("after", "\nExample: dnd incr stock/42 -3")
     .action(increment);
 
-  addClientCommand(program, "patch <key> [patch]")
+  addConditionalCommand(program, "patch <key> [patch]")
     .description("atomically apply a JSON Merge Patch, and print the new document")
     .option("--file <file>", "read the patch from a file (default: standard input)")
     .option("--ttl <duration>", "a new time to live (default: keep it)", parseDurationFlag)
@@ -67,19 +81,32 @@ export function register(program: Command): void {
     .addHelpText("after", `\nExample: dnd patch user/1 '{"city": "Oslo", "phone": null}'`)
     .action(patch);
 
-  addClientCommand(program, "del <key>")
+  addConditionalCommand(program, "touch <key>")
+    .description("change the time to live of a key, and keep its value")
+    .option("--ttl <duration>", "the new time to live (default: never expire)", parseDurationFlag)
+    .addOption(consistencyOption())
+    .addHelpText("after", "\nExample: dnd touch session/9f2 --ttl 30m")
+    .action(touch);
+
+  addConditionalCommand(program, "del <key>")
     .aliases(["delete", "rm"])
     .description("delete a key")
-    .option("--prefix", "delete every key that starts with <key>")
+    .addOption(
+      new Option("--prefix", "delete every key that starts with <key>").conflicts([
+        "ifMatch",
+        "ifAbsent",
+      ]),
+    )
     .addOption(consistencyOption())
     .addHelpText("after", "\nExample: dnd del session/ --prefix")
-    .action((key: string, flags: KeyFlags & { prefix?: boolean }) =>
+    .action((key: string, flags: WriteFlags & { prefix?: boolean }) =>
       flags.prefix ? deletePrefix(key, flags) : deleteKey(key, flags),
     );
 
   addClientCommand(program, "ls [prefix]")
     .alias("list")
     .description("list keys")
+    .option("--values", "also print the values; with --json, in a form that `dnd import` reads")
     .addHelpText("after", "\nExample: dnd ls user/")
     .action(list);
 
@@ -87,6 +114,29 @@ export function register(program: Command): void {
     .description("stream changes to keys")
     .addHelpText("after", "\nExample: dnd watch user/")
     .action(watch);
+}
+
+/** Adds a write command that accepts preconditions. */
+function addConditionalCommand(program: Command, usage: string): Command {
+  const ifMatch = "write only if the key has this version (see `dnd get --json`), or any with *";
+  return addClientCommand(program, usage)
+    .option("--if-match <version>", ifMatch, parseVersion)
+    .addOption(
+      new Option("--if-absent", "write only if the key does not exist").conflicts("ifMatch"),
+    );
+}
+
+/** Also accepts an entity tag. An unset shell variable must not make a write unconditional. */
+function parseVersion(text: string): string {
+  const version = /^(?:W\/)?"(.*)"$/.exec(text)?.[1] ?? text;
+  if (!/^[!#-+\--~]+$/.test(version)) {
+    throw new InvalidArgumentError("Expected the version of a key, or *.");
+  }
+  return version;
+}
+
+function toPreconditions({ ifMatch, ifAbsent }: WriteFlags): Preconditions {
+  return { ifMatch, ifNoneMatch: ifAbsent === true ? "*" : undefined };
 }
 
 async function get(key: string, flags: KeyFlags): Promise<void> {
@@ -122,8 +172,21 @@ async function put(
     contentType: flags.type ?? detectContentType(bytes),
     ttlMs: flags.ttl,
     w: flags.consistency,
+    ...toPreconditions(flags),
   });
 
+  if (flags.json) {
+    await printJson(result);
+  }
+}
+
+async function touch(key: string, flags: WriteFlags): Promise<void> {
+  const options = { ttlMs: flags.ttl, w: flags.consistency, ...toPreconditions(flags) };
+  const result = await createClientFromFlags(flags).touch(key, options);
+
+  if (result === undefined) {
+    throw keyNotFound(key);
+  }
   if (flags.json) {
     await printJson(result);
   }
@@ -158,7 +221,7 @@ async function patch(
   command: Command,
 ): Promise<void> {
   const bytes = await readValue(text, command);
-  const options = { raw: true, ttlMs: flags.ttl, w: flags.consistency };
+  const options = { raw: true, ttlMs: flags.ttl, w: flags.consistency, ...toPreconditions(flags) };
   const result = await createClientFromFlags(flags).patch<Uint8Array>(key, bytes, options);
 
   if (flags.json) {
@@ -183,8 +246,9 @@ async function readValue(argument: string | undefined, command: Command): Promis
   return Buffer.from(argument);
 }
 
-async function deleteKey(key: string, flags: KeyFlags): Promise<void> {
-  const result = await createClientFromFlags(flags).delete(key, { w: flags.consistency });
+async function deleteKey(key: string, flags: WriteFlags): Promise<void> {
+  const options = { w: flags.consistency, ...toPreconditions(flags) };
+  const result = await createClientFromFlags(flags).delete(key, options);
 
   if (flags.json) {
     await printJson(result);
@@ -208,7 +272,14 @@ async function deletePrefix(prefix: string, flags: KeyFlags): Promise<void> {
 }
 
 /** Prints a table on a terminal, and bare keys to a pipe. */
-async function list(prefix: string | undefined, flags: ClientFlags): Promise<void> {
+async function list(
+  prefix: string | undefined,
+  flags: ClientFlags & { values?: boolean },
+): Promise<void> {
+  if (flags.values) {
+    return listValues(prefix, flags);
+  }
+
   const isTable = process.stdout.isTTY && !flags.json;
   if (isTable) {
     await print(formatListRow({ size: "SIZE", modified: "MODIFIED", key: "KEY" }));
@@ -224,6 +295,31 @@ async function list(prefix: string | undefined, flags: ClientFlags): Promise<voi
     } else {
       await print(`${key}\n`);
     }
+  }
+}
+
+/** Prints each key and its value on one line. It reads an export, which has the exact bytes. */
+async function listValues(prefix: string | undefined, flags: ClientFlags): Promise<void> {
+  const { versionTime } = await import("@dnd/store/replica");
+
+  for await (const line of createClientFromFlags(flags).export({ prefix })) {
+    const { key, contentType, expires } = line;
+    const bytes = textToBytes(line);
+    const version = readEtag(line.etag);
+    const item: Item = {
+      key,
+      version,
+      contentType,
+      size: bytes.length,
+      modifiedAt: Math.floor(versionTime(version)),
+      expiresAt: expires === undefined ? undefined : Date.parse(expires),
+    };
+
+    const json = storedValueToJson(bytes, contentType);
+    const preview = previewValue(json.encoding === "base64" ? bytes : json.value);
+    await (flags.json
+      ? printJson({ ...item, ...json })
+      : print(`${escapeControls(key)}\t${preview}\n`));
   }
 }
 

@@ -38,6 +38,47 @@ describe("key-value commands", () => {
     expect(result).to.include({ exitCode: 1, stderr: 'dnd: Key "missing" not found\n' });
   });
 
+  it("writes only if --if-match or --if-absent holds", async () => {
+    expect(await dnd("put", "cas", "{}", "--if-absent")).to.include({ exitCode: 0 });
+    const version = String((await node.entry("cas"))?.version);
+    await node.put("cas", { n: 1 });
+
+    const refused = await Promise.all([
+      dnd("put", "cas", "2", "--if-absent"),
+      dnd("patch", "cas", '{"n":2}', "--if-match", version),
+      dnd("touch", "cas", "--ttl", "1h", "--if-match", version),
+      dnd("del", "cas", "--if-match", version),
+      dnd("put", "cas", "2", "--if-match", ""),
+      dnd("del", "cas", "--prefix", "--if-match", version),
+    ]);
+    expect(refused.map(({ exitCode }) => exitCode)).to.deep.equal([1, 1, 1, 1, 2, 2]);
+
+    const entry = await node.entry("cas");
+    expect(entry?.value).to.deep.equal({ n: 1 });
+    expect(await dnd("del", "cas", "--if-match", `"${entry?.version}"`)).to.include({
+      exitCode: 0,
+    });
+  });
+
+  it("touch sets and removes the time to live of an existing key", async () => {
+    await node.put("session", 1);
+
+    await dnd("touch", "session", "--ttl", "1h");
+    expect(await node.entry("session")).to.have.property("expiresAt");
+    await dnd("touch", "session");
+    expect(await node.entry("session")).not.to.have.property("expiresAt");
+    expect(await dnd("touch", "missing")).to.include({ exitCode: 1 });
+  });
+
+  it("ls --values prints each key and its exact value on one line", async () => {
+    await node.put("v/id", "[9007199254740993]", { contentType: "application/json" });
+    await node.put("v/text", "a b");
+
+    const { stdout } = await dnd("ls", "v/", "--values");
+
+    expect(stdout).to.equal("v/id\t[9007199254740993]\nv/text\ta b\n");
+  });
+
   it("incr prints the new number, and accepts a negative amount", async () => {
     expect(await dnd("incr", "stock")).to.include({ exitCode: 0, stdout: "1\n" });
     expect(await dnd("incr", "stock", "-3")).to.include({ stdout: "-2\n" });

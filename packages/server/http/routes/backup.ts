@@ -15,7 +15,8 @@ const COST = { bytes: () => 8 * 1024 * 1024, maxRunning: 4 };
 
 const importResultSchema = z.toZod<ImportResult>()(
   z.strictObject({
-    imported: z.int().describe("Number of entries imported, including any that had expired"),
+    imported: z.int().describe("Number of entries stored"),
+    skipped: z.int().optional().describe("Number of entries that had expired, if any"),
     failed: z.array(
       z.strictObject({
         line: z.int().describe("Line number, starting at 1"),
@@ -77,7 +78,9 @@ function importRoute({ core, access }: ApiContext): Route {
     scope: "operations",
     cost: COST,
     rawBody: {
-      description: "The output of `GET /export`, of any size and with any `Content-Type`",
+      description:
+        "The output of `GET /export`, or the items of a list with values, one per line. It may " +
+        "have any size and any `Content-Type`",
       required: false,
       contentType: BINARY_TYPE,
     },

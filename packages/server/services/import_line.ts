@@ -1,0 +1,95 @@
+// One line of an import. It is an entry of an export, or an item of a list with values: in the form
+// of the HTTP API, or in that of the client and of `dnd ls --values --json`.
+import { DndError, type EncodedValue, encodeValue, isJsonType, scanJson } from "@dnd/api";
+import { z } from "zod";
+import { decodeBytes } from "./item.ts";
+import { checkValueSize, type JsonLimits, parseJson, validate } from "./validation.ts";
+
+/** An entry has about twenty tokens. The margin lets the schema explain ordinary mistakes. */
+const LINE_LIMITS: JsonLimits = { maxTokens: 1_000, remedy: "each line must be one entry" };
+
+/** A line of an export that holds an entry. */
+export const exportEntrySchema = z.strictObject({
+  key: z.string(),
+  encoding: z.enum(["utf8", "base64"]).default("utf8"),
+  value: z.string(),
+  contentType: z.string().default("application/json"),
+  expires: z.iso.datetime().optional(),
+  etag: z.string().optional(),
+});
+
+const importLineSchema = exportEntrySchema.extend({
+  encoding: z.enum(["json", "utf8", "base64"]).optional(),
+  value: z.unknown().optional(),
+  expiresAt: z.int().optional(),
+  // An import is a new write, so it ignores these, as it does `etag`.
+  version: z.string().optional(),
+  size: z.int().optional(),
+  modified: z.string().optional(),
+  modifiedAt: z.number().optional(),
+});
+
+export interface ImportedEntry {
+  key: string;
+  value: EncodedValue;
+  /** In milliseconds since the Unix epoch. */
+  expiresAt: number | undefined;
+}
+
+/** @throws {DndError} if the line is not a valid entry */
+export function parseImportLine(text: string, maxValueBytes: number): ImportedEntry {
+  const { fields, valueText } = cutOutValue(text);
+  const line = validate(importLineSchema, parseJson(fields, LINE_LIMITS));
+  const { key, contentType, expires, version } = line;
+  if (valueText === undefined) {
+    const message = "The entry has no value: list with values=true, or with `dnd ls --values`";
+    throw new DndError("invalid-argument", message);
+  }
+
+  // An item of the client, which has a `version`, holds a JSON value as itself.
+  const { encoding = version !== undefined && isJsonType(contentType) ? "json" : "utf8" } = line;
+  const bytes =
+    encoding === "json"
+      ? Buffer.from(valueText)
+      : decodeBytes({ encoding, value: parseString(valueText, encoding) });
+  checkValueSize(bytes, maxValueBytes);
+
+  const expiresAt = expires === undefined ? line.expiresAt : Date.parse(expires);
+  return { key, value: encodeValue(bytes, contentType), expiresAt };
+}
+
+/** Separates the text of the value from the other fields, because parsing would round numbers. */
+function cutOutValue(text: string): { fields: string; valueText?: string } {
+  let previousToken = "";
+  let valueStart: number | undefined;
+  let span: { start: number; end: number } | undefined;
+
+  scanJson(text, (start, end, depth) => {
+    if (depth !== 1) {
+      return;
+    }
+
+    const token = text.slice(start, end);
+    if (token === ":" && previousToken === '"value"') {
+      valueStart = end;
+    } else if (valueStart !== undefined && (token === "," || token === "}")) {
+      span = { start: valueStart, end: start };
+      valueStart = undefined;
+    }
+    previousToken = token;
+  });
+
+  if (span === undefined) {
+    return { fields: text };
+  }
+  const valueText = text.slice(span.start, span.end).trim();
+  return { fields: `${text.slice(0, span.start)}null${text.slice(span.end)}`, valueText };
+}
+
+function parseString(valueText: string, encoding: string): string {
+  if (!valueText.startsWith('"')) {
+    const message = `Invalid value: expected a string of ${encoding} text, or "encoding": "json"`;
+    throw new DndError("invalid-argument", message);
+  }
+  return parseJson(valueText, LINE_LIMITS) as string;
+}
