@@ -50,7 +50,8 @@ export interface Client extends KeyValue, AdminApi {}
  * URL. Reads are retried. A write is retried only if it is known not to have been applied.
  *
  * @throws {DndError} `invalid-argument` if `urls` is empty, or contains a URL that is malformed or
- * that a browser blocks; or if `ca`, `cert` or `key` is set in a browser or together with `fetch`
+ * that a browser blocks; if `ca`, `cert` or `key` is set in a browser or together with `fetch`; or
+ * if `cert` and `key` are not a pair
  *
  * @example
  * ```ts

@@ -6,6 +6,18 @@ describe("createClient()", () => {
   it("rejects TLS options that a custom fetch would ignore", () => {
     expect(() => createClient({ urls: ["https://node"], ca: "", fetch })).to.throw(/ca, cert/);
   });
+
+  it("refuses a certificate without its key, and the reverse", () => {
+    for (const options of [{ cert: "pem" }, { key: "pem" }]) {
+      expect(() => createClient({ urls: ["https://node"], ...options })).to.throw(/set both/);
+    }
+  });
+
+  it("refuses a certificate and key that TLS cannot use", () => {
+    expect(() => createClient({ urls: ["https://node"], cert: "cert.pem", key: "key.pem" }))
+      .to.throw(/contents of PEM files/)
+      .with.property("code", "invalid-argument");
+  });
 });
 
 describe("Client", () => {

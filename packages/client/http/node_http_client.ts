@@ -4,7 +4,7 @@
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import type { AgentOptions } from "node:https";
 import type { Duplex, Readable } from "node:stream";
-import { DndError } from "@dnd/api";
+import { DndError, invalidArgument } from "@dnd/api";
 import type { HttpClient, HttpResponse } from "./http_client.ts";
 
 /** Shorter than the keep-alive timeout of common proxies, which close without a response. */
@@ -48,6 +48,7 @@ export function createNodeHttpClient(
   { ca, cert, key }: TlsOptions,
   connectTimeoutMs: number = CONNECT_TIMEOUT_MS,
 ): HttpClient {
+  checkClientCertificate({ cert, key });
   const agents = new Map<string, Agent>();
   const agentOptions = { ca, cert, key, keepAlive: true, timeout: IDLE_TIMEOUT_MS } as AgentOptions;
 
@@ -73,6 +74,26 @@ export function createNodeHttpClient(
       agents.forEach((agent) => agent.destroy());
     },
   };
+}
+
+/** An agent would ignore half a pair, and fail each request with OpenSSL's error for a bad one. */
+function checkClientCertificate({ cert, key }: TlsOptions): void {
+  if (cert === undefined && key === undefined) {
+    return;
+  }
+  if (cert === undefined || key === undefined) {
+    throw invalidArgument("Cannot use a client certificate: set both the certificate and its key");
+  }
+
+  try {
+    process.getBuiltinModule("node:tls").createSecureContext({ cert, key } as AgentOptions);
+  } catch (error) {
+    throw invalidArgument(
+      `Cannot use the client certificate and key (${(error as Error).message}). ` +
+        "They must be the contents of PEM files that belong together",
+      error,
+    );
+  }
 }
 
 function limitConnectTime(request: ClientRequest, timeoutMs: number): void {
