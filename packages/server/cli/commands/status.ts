@@ -17,13 +17,11 @@ export function register(program: Command): void {
     .addHelpText("after", "\nExample: dnd status --ready --check")
     .action(async (flags: ClientFlags & { ready?: boolean; check?: boolean }) => {
       const client = createClientFromFlags(flags);
-      if (flags.ready) {
-        await checkReady(client);
-      }
       if (flags.check) {
-        await checkCluster(client);
-      }
-      if (!flags.ready && !flags.check) {
+        await checkCluster(client, flags).catch(failCheck);
+      } else if (flags.ready) {
+        await checkReady(client);
+      } else {
         await showStatus(client, flags);
       }
     });
@@ -37,7 +35,17 @@ async function checkReady(client: Client): Promise<void> {
   }
 }
 
-async function checkCluster(client: Client): Promise<void> {
+/** `--check` has one exit code for every reason not to stop a member, such as no response. */
+function failCheck(error: unknown): never {
+  const isFailure = error instanceof DndError && error.code !== "invalid-argument";
+  throw isFailure ? new CommandError(error, ExitCode.failure) : error;
+}
+
+async function checkCluster(client: Client, { ready }: { ready?: boolean }): Promise<void> {
+  if (ready) {
+    await checkReady(client);
+  }
+
   const ring = await client.ring();
   if (ring.health !== "healthy" || ring.failureTolerance < 1) {
     const message =

@@ -123,6 +123,15 @@ describe("dnd status", () => {
     expect(await check("healthy", 1, "--check --ready")).to.equal(1);
   });
 
+  it("exits with 1 for --check if no node can be reached", async () => {
+    for (const flags of ["--check", "--ready --check"]) {
+      const { exitCode, stderr } = await runInProcess(`status ${flags} --url 127.0.0.1:1`);
+
+      expect(exitCode, flags).to.equal(1);
+      expect(stderr, flags).to.include("unreachable");
+    }
+  });
+
   it("exits with 1 for --ready if the node is not ready", async () => {
     expect(await runInProcess(`status --ready --url ${node.address}`)).to.deep.equal({
       exitCode: 1,
