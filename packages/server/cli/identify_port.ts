@@ -51,7 +51,10 @@ async function findMistake(url: URL, flags: ClientFlags): Promise<string | undef
     return "the port uses TLS. Use https://";
   }
   if (!secure.isConnected && isHttps && reply.startsWith("HTTP/")) {
-    return "the port does not use TLS. Use http://";
+    const response = await ping(net.connect({ host, port }), "GET / HTTP/1.0\r\n\r\n");
+    return /^content-type: application\/protobuf/im.test(response.reply)
+      ? `this is the port between nodes. ${USE_HTTP_PORT}`
+      : "the port does not use TLS. Use http://";
   }
   return undefined;
 }
@@ -63,12 +66,12 @@ interface Probe {
   errorCode?: string;
 }
 
-/** Sends a line that a Redis server answers, and that an HTTP server refuses with a 400. */
-async function ping(socket: Socket): Promise<Probe> {
+/** By default, sends a line that a Redis server answers, and an HTTP server refuses with a 400. */
+async function ping(socket: Socket, request = "PING\r\n"): Promise<Probe> {
   const probe: Probe = { isConnected: false, reply: "" };
   socket.once(socket instanceof tls.TLSSocket ? "secureConnect" : "connect", () => {
     probe.isConnected = true;
-    socket.write("PING\r\n");
+    socket.write(request);
   });
   socket.on("data", (chunk: Buffer) => {
     probe.reply = chunk.toString("latin1");

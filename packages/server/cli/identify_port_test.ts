@@ -31,6 +31,7 @@ describe("a command with the wrong port or scheme @slow", () => {
   const certificate = `--tls-cert ${testdataPath("cert.pem")} --tls-key ${testdataPath("key.pem")}`;
   const cases: [name: string, url: () => string, message: string][] = [
     ["the peer port", () => plain.gossipAddress, "is the port between nodes"],
+    ["https for the peer port", () => `https://${plain.gossipAddress}`, "port between nodes"],
     ["an encrypted peer port", () => secure.gossipAddress, "encrypted port between nodes"],
     ["the Redis port", () => `${plain.redisAddress}`, "Redis port"],
     ["a Redis port with TLS", () => `https://${secure.redisAddress} ${certificate}`, "Redis port"],
