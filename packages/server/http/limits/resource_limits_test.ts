@@ -268,10 +268,15 @@ describe("a node with abusive clients", () => {
     expect(await api.request("POST /batch", batchOf(7_680))).to.include({ status: 200 });
   });
 
-  it("does not parse an import line that is not flat", async () => {
-    const body = `{"key":"a","value":[${"{},".repeat(10_000)}{}]}`;
+  it("does not parse a large structure in an import line", async () => {
+    const structure = `[${"{},".repeat(MIB)}{}]`;
+    const importLine = async (body: string) => (await api.request("POST /import", { body })).body;
 
-    expect((await api.request("POST /import", { body })).body).to.include("body-too-large");
+    expect(await importLine(`{"key":${structure},"value":"1"}`)).to.include("body-too-large");
+    expect(await importLine(`{"key":"a","value":${structure}}`)).to.include("expected a string");
+    expect(await importLine(`{"key":"a","encoding":"json","value":${structure}}`)).to.include(
+      "value-too-large",
+    );
   });
 
   it("checks the size of a value in text form before parsing it", async () => {
