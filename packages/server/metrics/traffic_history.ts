@@ -44,12 +44,16 @@ export class TrafficHistory {
     }
   }
 
-  /** Returns the completed intervals, oldest first. */
-  samples(): TrafficSample[] {
+  /**
+   * Returns the completed intervals, oldest first.
+   *
+   * @param time the current time, in milliseconds since the Unix epoch
+   */
+  samples(time: number): TrafficSample[] {
     this.#completeIntervals();
 
-    // Deriving the times here keeps them in order after a step of the system clock.
-    const lastEnd = Date.now() - (this.#now() - this.#intervalStartedAt);
+    // Deriving the times here keeps them in order after a step of the clock.
+    const lastEnd = time - (this.#now() - this.#intervalStartedAt);
     return this.#completed.map((sample, index, { length }) => ({
       time: new Date(lastEnd - (length - 1 - index) * TRAFFIC_INTERVAL_MS).toISOString(),
       ...sample,

@@ -14,10 +14,10 @@ describe("TrafficHistory", () => {
     for (let durationMs = 1; durationMs <= 100; durationMs++) {
       history.record({ requests: 2, errors: durationMs % 2, durationMs });
     }
-    expect(history.samples()).to.deep.equal([]);
+    expect(history.samples(Date.now())).to.deep.equal([]);
 
     now += TRAFFIC_INTERVAL_MS;
-    const [sample] = history.samples();
+    const [sample] = history.samples(Date.now());
 
     expect(sample).to.include({ requests: 200, errors: 50 });
     expect(sample?.p50Ms).to.be.closeTo(50, 1);
@@ -30,7 +30,7 @@ describe("TrafficHistory", () => {
     history.record({ requests: 3, errors: 3 });
     now += 0.5 * TRAFFIC_INTERVAL_MS;
 
-    const samples = history.samples();
+    const samples = history.samples(Date.now());
 
     expect(samples.map(({ requests }) => requests)).to.deep.equal([1, 0, 3]);
     expect(samples.map(({ p99Ms }) => p99Ms)).to.deep.equal([0.001, null, null]);
@@ -40,7 +40,7 @@ describe("TrafficHistory", () => {
     history.record({ requests: 1, errors: 0, durationMs: 1 });
     now += 365 * 86_400_000;
 
-    const samples = history.samples();
+    const samples = history.samples(Date.now());
 
     expect(samples).to.have.length(600_000 / TRAFFIC_INTERVAL_MS);
     expect(samples.filter(({ requests }) => requests > 0)).to.deep.equal([]);

@@ -3,6 +3,7 @@
 import type { ClusterEvent, IssueCode } from "@dnd/api";
 import type { GossipNode } from "@dnd/gossip";
 import type { Replicator } from "@dnd/replication";
+import type { Clock } from "@dnd/store/replica";
 import { createSampler } from "../metrics/instruments.ts";
 import type { Lifecycle } from "./startup/lifecycle.ts";
 
@@ -18,10 +19,15 @@ const ROUTINE_ISSUES: readonly IssueCode[] = [
 ];
 
 export class EventLog {
+  readonly #clock: Clock;
   readonly #events: ClusterEvent[] = [];
 
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
   record(level: ClusterEvent["level"], message: string): void {
-    this.#events.push({ time: new Date().toISOString(), level, message });
+    this.#events.push({ time: new Date(this.#clock.now()).toISOString(), level, message });
     if (this.#events.length > MAX_EVENTS) {
       this.#events.shift();
     }

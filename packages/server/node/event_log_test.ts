@@ -1,4 +1,5 @@
 import { setTimeout } from "node:timers/promises";
+import { Clock } from "@dnd/store/replica";
 import { expect } from "chai";
 import { createTestCluster } from "../testing.ts";
 import type { DndNode } from "./dnd_node.ts";
@@ -12,7 +13,7 @@ describe("EventLog", () => {
   }
 
   it("keeps the last 100 events", () => {
-    const events = new EventLog();
+    const events = new EventLog(new Clock());
 
     for (let number = 1; number <= 250; number++) {
       events.record("info", String(number));

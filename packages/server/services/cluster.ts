@@ -52,7 +52,7 @@ async function waitBrieflyForDigests(map: VersionedMap): Promise<void> {
   }
 }
 
-function describeMember({ memberLog, replicator }: Core, member: GossipMember): Member {
+function describeMember({ map, memberLog, replicator }: Core, member: GossipMember): Member {
   const dueInMs = replicator.replacementDueInMs(member.id);
 
   return {
@@ -63,7 +63,7 @@ function describeMember({ memberLog, replicator }: Core, member: GossipMember): 
     state: member.state,
     stateSince: memberLog.stateSince(member.id)?.toISOString() ?? null,
     // `toJSON()` returns null for a delay that ends beyond the range of a date.
-    replaceAt: dueInMs === undefined ? null : new Date(Date.now() + dueInMs).toJSON(),
+    replaceAt: dueInMs === undefined ? null : new Date(map.clock.now() + dueInMs).toJSON(),
     self: member.self,
     stalled: member.stalled,
     clockOffsetMs: member.clockOffsetMs ?? null,

@@ -3,11 +3,12 @@ import { TRAFFIC_INTERVAL_MS, type TrafficHistory } from "../metrics/traffic_his
 import type { Core } from "../node/core.ts";
 
 /** Describes the recent traffic of this node, and the cluster events that it has noticed. */
-export function describeHistory({ events }: Core, traffic: TrafficHistory): History {
+export function describeHistory({ map, events }: Core, traffic: TrafficHistory): History {
+  const time = map.clock.now();
   return {
-    time: new Date().toISOString(),
+    time: new Date(time).toISOString(),
     intervalMs: TRAFFIC_INTERVAL_MS,
-    traffic: traffic.samples(),
+    traffic: traffic.samples(time),
     events: events.recent(),
   };
 }

@@ -12,8 +12,11 @@ const MIN_FAULT_MS = 2_500;
 describe("A cluster in which one clock steps an hour ahead and back", function () {
   const { define } = useNodeProcesses(this);
   const wrong = define("wrong");
-  const nodes = [wrong, define("second"), define("third")];
+  const third = define("third");
+  const nodes = [wrong, define("second"), third];
   const keys = generateKeys(20);
+
+  before(() => startCluster(nodes));
 
   it("keeps counting the values that the step would have expired", async () => {
     let count = 0;
@@ -25,7 +28,6 @@ describe("A cluster in which one clock steps an hour ahead and back", function (
         expect(results.map(({ value }) => value)).to.deep.equal(keys.map(() => count));
       }
     };
-    await startCluster(nodes);
     await incrementAll();
 
     await wrong.stepClock(HOUR_MS);
@@ -38,5 +40,26 @@ describe("A cluster in which one clock steps an hour ahead and back", function (
     await eventually(async () => {
       expect(await readinessIssues(wrong)).not.to.include("clock-skew");
     });
+  });
+
+  it("dates the history and the events of that node by its corrected clock", async () => {
+    await wrong.stepClock(HOUR_MS);
+    await eventually(async () => {
+      expect(await readinessIssues(wrong)).to.include("clock-skew");
+    });
+    await third.kill();
+
+    const times = await eventually(async () => {
+      const { time, events, traffic } = await wrong.client.history();
+      const { members } = await wrong.client.cluster();
+      const failure = events.findLast(({ message }) => message.startsWith("third is "));
+      const member = members.find(({ id }) => id === third.id);
+      expect(member?.state).to.equal("dead");
+      return [time, failure?.time, traffic.at(-1)?.time, member?.stateSince, member?.replaceAt];
+    });
+
+    for (const time of times) {
+      expect(Date.parse(time ?? "")).to.be.closeTo(Date.now(), HOUR_MS / 2);
+    }
   });
 });

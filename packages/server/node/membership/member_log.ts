@@ -1,5 +1,6 @@
 import type { ClusterEvent } from "@dnd/api";
 import type { DepartedMember, GossipMember, GossipNode } from "@dnd/gossip";
+import type { Clock } from "@dnd/store/replica";
 import type { Logger } from "../../options.ts";
 import type { EventLog } from "../event_log.ts";
 
@@ -21,11 +22,16 @@ interface Status {
 export class MemberLog {
   readonly #logger: Logger;
   readonly #events: EventLog;
+  readonly #clock: Clock;
   readonly #statusById: Map<string, Status>;
 
-  constructor(gossip: GossipNode, { logger, events }: { logger: Logger; events: EventLog }) {
+  constructor(
+    gossip: GossipNode,
+    { logger, events, clock }: { logger: Logger; events: EventLog; clock: Clock },
+  ) {
     this.#logger = logger;
     this.#events = events;
+    this.#clock = clock;
     this.#statusById = new Map(
       gossip.members().map(({ id, state }) => [id, { state, since: undefined, summary: "" }]),
     );
@@ -48,7 +54,8 @@ export class MemberLog {
 
     // A new node receives the tombstones of all earlier members, which are not news.
     if (state !== "left" && state !== "forgotten") {
-      const since = last === undefined || last.state === state ? last?.since : new Date();
+      const hasChanged = last !== undefined && last.state !== state;
+      const since = hasChanged ? new Date(this.#clock.now()) : last?.since;
       this.#statusById.set(id, { state, since, summary });
     } else if (!this.#statusById.delete(id)) {
       return;

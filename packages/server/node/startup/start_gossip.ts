@@ -75,9 +75,9 @@ export async function startGossip(
     intervalMs: RECORD_PRESENCE_INTERVAL_MS,
   });
 
-  const events = new EventLog();
+  const events = new EventLog(map.clock);
   events.record("info", "This node started");
-  const memberLog = new MemberLog(gossip, { logger, events });
+  const memberLog = new MemberLog(gossip, { logger, events, clock: map.clock });
   gossip.on("foreign", (node) => {
     logger.warn({ ...node }, foreignClusterIssue(node, gossip.clusterId).message);
   });
