@@ -10,48 +10,32 @@ const DECIMAL_PLACES = 17;
 /** Redis does not parse a number of this length. */
 export const FLOAT_BUFFER_BYTES: number = 5 * 1024;
 
-/** The notations of `strtold`. Beyond `maxExponent`, any digits overflow or underflow. */
-const NOTATIONS = [
-  {
-    pattern: /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i,
-    prefix: "",
-    base: 10n,
-    powersPerDigit: 1,
-    maxExponent: 11_000,
-  },
-  {
-    pattern: /^([+-]?)0x(?=\.?[\da-f])([\da-f]*)(?:\.([\da-f]*))?(?:p([+-]?\d+))?$/i,
-    prefix: "0x",
-    base: 2n,
-    powersPerDigit: 4,
-    maxExponent: 40_000,
-  },
-];
+const DECIMAL = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
+
+/** Beyond this exponent, any digits overflow or underflow. */
+const MAX_EXPONENT = 11_000;
 
 export type LongDouble = bigint | "infinite";
 
-/** Parses text as `strtold` does. Returns undefined if it is malformed or out of range. */
+/** Parses decimal text as `strtold` does. Returns undefined if it is malformed or out of range. */
 export function parseLongDouble(text: string): LongDouble | undefined {
   if (/^[+-]?inf(inity)?$/i.test(text)) {
     return "infinite";
   }
 
-  for (const { pattern, prefix, base, powersPerDigit, maxExponent } of NOTATIONS) {
-    const [, sign, whole, fraction = "", exponentText = "0"] = pattern.exec(text) ?? [];
-    if (whole === undefined) {
-      continue;
-    }
-
-    const digits = BigInt(prefix + whole + fraction);
-    const exponent = Number(exponentText) - powersPerDigit * fraction.length;
-    const scale = base ** BigInt(Math.min(Math.abs(exponent), maxExponent));
-    const magnitude = exponent < 0 ? round(digits * ONE, scale) : round(digits * ONE * scale, 1n);
-    if (magnitude >= OVERFLOW || (magnitude === 0n && digits !== 0n)) {
-      return undefined;
-    }
-    return sign === "-" ? -magnitude : magnitude;
+  const [, sign, whole, fraction = "", exponentText = "0"] = DECIMAL.exec(text) ?? [];
+  if (whole === undefined) {
+    return undefined;
   }
-  return undefined;
+
+  const digits = BigInt(whole + fraction);
+  const exponent = Number(exponentText) - fraction.length;
+  const scale = 10n ** BigInt(Math.min(Math.abs(exponent), MAX_EXPONENT));
+  const magnitude = exponent < 0 ? round(digits * ONE, scale) : round(digits * ONE * scale, 1n);
+  if (magnitude >= OVERFLOW || (magnitude === 0n && digits !== 0n)) {
+    return undefined;
+  }
+  return sign === "-" ? -magnitude : magnitude;
 }
 
 /** Returns the sum as Redis prints it, or undefined if it is not finite. */

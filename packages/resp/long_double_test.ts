@@ -9,7 +9,7 @@ describe("long double", () => {
   it("adds and prints as Redis does", () => {
     expect(add("0.1", "0.2")).to.equal("0.3");
     expect(add("1000.1", "0.1")).to.equal("1000.19999999999999996");
-    expect(add("5.0e3", "-0x1p4")).to.equal("4984");
+    expect(add("5.0e3", "-16")).to.equal("4984");
     expect(add("-1e-30", "0")).to.equal("0");
   });
 
@@ -19,7 +19,18 @@ describe("long double", () => {
   });
 
   it("does not parse text that is malformed or out of range", () => {
-    for (const text of ["", ".", " 1", "1 ", "1e", "nan", "0x", "1e4933", "1e-99999999999"]) {
+    for (const text of [
+      "",
+      ".",
+      " 1",
+      "1 ",
+      "1e",
+      "nan",
+      "0x",
+      "0x10",
+      "1e4933",
+      "1e-99999999999",
+    ]) {
       expect(parseLongDouble(text), text).to.equal(undefined);
     }
   });

@@ -23,6 +23,15 @@ describe("Session", () => {
     };
   }
 
+  it("lists the subcommands where the error for an unknown one points", async () => {
+    for (const container of ["CLIENT", "COMMAND", "CONFIG"]) {
+      const [error, help] = await send(`${container} nothing`, `${container} HELP`);
+
+      expect(error).to.include(`Try ${container} HELP.`);
+      expect(help).to.match(new RegExp(`^\\*\\d+ \\+${container} .* \\+HELP `));
+    }
+  });
+
   describe("pipelines and transactions", () => {
     const key = fc.constantFrom("a", "b", "c");
     const command = fc.oneof(

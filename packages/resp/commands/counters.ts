@@ -73,7 +73,7 @@ export const COUNTER_COMMANDS: Command[] = [
   {
     ...COUNTER,
     name: "incrbyfloat",
-    summary: "Adds a number to a floating-point number.",
+    summary: "Adds a number to a floating-point number. Hexadecimal notation is an error.",
     arity: 3,
     plan: ([key, by], client) =>
       onKey(

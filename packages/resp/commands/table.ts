@@ -1,6 +1,6 @@
 // The table of all commands, and COMMAND, which describes it.
 import { type Reply, ReplyError } from "../reply.ts";
-import { arityError, MAX_QUOTED_BYTES, quote, syntaxError, toKeyword } from "./arguments.ts";
+import { arityError, MAX_QUOTED_BYTES, quote, toKeyword } from "./arguments.ts";
 import { CLIENT_COMMANDS } from "./client.ts";
 import { type Command, type CommandSpec, replyWith } from "./command.ts";
 import { COUNTER_COMMANDS } from "./counters.ts";
@@ -70,18 +70,6 @@ const INTROSPECTION_COMMANDS: Command[] = [
   },
   {
     ...INTROSPECTION,
-    name: "command|list",
-    summary: "Returns the names of all commands.",
-    arity: -2,
-    plan(args) {
-      if (args.length > 0) {
-        throw syntaxError();
-      }
-      return replyWith([...COMMANDS.keys()]);
-    },
-  },
-  {
-    ...INTROSPECTION,
     name: "command|info",
     summary: "Describes the named commands.",
     arity: -2,
@@ -100,6 +88,17 @@ const INTROSPECTION_COMMANDS: Command[] = [
     },
   },
 ];
+
+const WITH_SUBCOMMANDS = ["client", "config", "command"];
+
+const HELP_COMMANDS = WITH_SUBCOMMANDS.map((container): Command => ({
+  ...INTROSPECTION,
+  name: `${container}|help`,
+  group: container === "client" ? "connection" : "server",
+  summary: "Lists the supported subcommands.",
+  arity: 2,
+  plan: () => replyWith(help(container)),
+}));
 
 /** The commands that only select a subcommand. */
 const CONTAINERS: CommandSpec[] = [
@@ -131,10 +130,10 @@ export const SUPPORTED_COMMANDS: readonly CommandSpec[] = [
   ...SESSION_COMMANDS,
   ...CLIENT_COMMANDS,
   ...INTROSPECTION_COMMANDS,
+  ...HELP_COMMANDS,
 ];
 
 const COMMANDS = new Map([...SUPPORTED_COMMANDS, ...CONTAINERS].map((spec) => [spec.name, spec]));
-const WITH_SUBCOMMANDS = ["client", "config", "command"];
 
 export interface Lookup {
   name: string;
@@ -180,6 +179,19 @@ function topLevelCommands(): CommandSpec[] {
   return [...COMMANDS.values()].filter(({ name }) => !name.includes("|"));
 }
 
+function subcommandsOf(container: string): CommandSpec[] {
+  return SUPPORTED_COMMANDS.filter(({ name }) => name.startsWith(`${container}|`));
+}
+
+function help(container: string): Reply {
+  const heading = `${container.toUpperCase()} <subcommand> [<arg> ...]. Subcommands are:`;
+  const lines = subcommandsOf(container).flatMap(({ name, summary }) => [
+    name.slice(container.length + 1).toUpperCase(),
+    `    ${summary}`,
+  ]);
+  return [heading, ...lines].map((simple) => ({ simple }));
+}
+
 /** Returns the commands with the given names, or all of them if there are no names. */
 function named(names: readonly Buffer[], commandName: string): (CommandSpec | null)[] {
   if (names.length > MAX_DESCRIBED_COMMANDS) {
@@ -195,8 +207,8 @@ function describe({ name, arity, access, keys }: CommandSpec): Reply {
   const flag = { public: "no_auth", read: keys && "readonly", write: "write" }[access];
   const flags = new Set(flag === undefined ? [] : [{ simple: flag }]);
   const [categories, tips, keySpecs] = [new Set<Reply>(), new Set<Reply>(), new Set<Reply>()];
-  const subcommands = SUPPORTED_COMMANDS.filter((other) => other.name.startsWith(`${name}|`));
+  const subcommands = subcommandsOf(name).map(describe);
 
   const positions = keys ?? [0, 0, 0];
-  return [name, arity, flags, ...positions, categories, tips, keySpecs, subcommands.map(describe)];
+  return [name, arity, flags, ...positions, categories, tips, keySpecs, subcommands];
 }

@@ -50,7 +50,7 @@ const float = fc.oneof(
   fc.integer({ min: -99_999, max: 99_999 }).map((hundredths) => String(hundredths / 100)),
   fc.double().map(String),
   oneOf("0.1", "-0.1", ".5", "5.", "5.0e3", "1E-20", "-0.0", "1e", ".", "inf", "-inf", "nan"),
-  oneOf("0x10", "0x1.8p1", "1e400", "1e4932", "1e5000", "1e-5000", "1\0"),
+  oneOf("1e400", "1e4932", "1e5000", "1e-5000", "1\0"),
 );
 const value = fc.oneof(integer, integer, float, notInteger, bytes);
 
