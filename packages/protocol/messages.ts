@@ -74,59 +74,34 @@ export type EntryHeader = Omit<Entry, "value" | "contentType" | "size"> & {
   size: number | undefined;
 };
 
-// entry.proto
-export type Update = Messages["Update"];
+// Short names for the messages that other packages pass around.
 
 // gossip.proto
 export type Packet = Messages["Packet"];
 export type Ping = Messages["Ping"];
 export type Ack = Messages["Ack"];
 export type PingRequest = Messages["PingRequest"];
-export type Nack = Messages["Nack"];
 export type Invitation = Messages["Invitation"];
 export type SyncRequest = Messages["SyncRequest"];
 export type MemberUpdate = Messages["MemberUpdate"];
 
 // peer.proto
-export type RpcError = Messages["RpcError"];
 export type ReplicaStatus = Messages["ReplicaStatus"];
 export type RoutingTable = Messages["RoutingTable"];
-export type Registration = Messages["Registration"];
-export type SyncRoutingTableRequest = Messages["SyncRoutingTableRequest"];
-export type SyncRoutingTableResponse = Messages["SyncRoutingTableResponse"];
-export type ReplicateRequest = Messages["ReplicateRequest"];
-export type ReplicateResponse = Messages["ReplicateResponse"];
-export type RepairRequest = Messages["RepairRequest"];
-export type RepairResponse = Messages["RepairResponse"];
-export type ReadRequest = Messages["ReadRequest"];
-export type ReadResponse = Messages["ReadResponse"];
-export type FetchPartitionsRequest = Messages["FetchPartitionsRequest"];
-export type FetchPartitionsResponse = Messages["FetchPartitionsResponse"];
-export type ListRequest = Messages["ListRequest"];
-export type ListResponse = Messages["ListResponse"];
 export type ListedEntry = Messages["ListedEntry"];
 export type PollChangesRequest = Messages["PollChangesRequest"];
 export type PollChangesResponse = Messages["PollChangesResponse"];
 export type Change = Messages["Change"];
-export type ModifyRequest = Messages["ModifyRequest"];
-export type ModifyResponse = Messages["ModifyResponse"];
 export type ReadModifyWrite = Messages["ReadModifyWrite"];
-export type Replace = Messages["Replace"];
-export type Touch = Messages["Touch"];
 export type ModifyResult = Messages["ModifyResult"];
-export type PaxosRequest = Messages["PaxosRequest"];
 export type PaxosResponse = Messages["PaxosResponse"];
 export type PaxosMessage = Messages["PaxosMessage"];
 export type Proposal = Messages["Proposal"];
 export type Attempt = Messages["Attempt"];
 export type Vote = Messages["Vote"];
-export type GetDigestsRequest = Messages["GetDigestsRequest"];
-export type GetDigestsResponse = Messages["GetDigestsResponse"];
 export type ListVersionsRequest = Messages["ListVersionsRequest"];
 export type ListVersionsResponse = Messages["ListVersionsResponse"];
 export type KeyVersion = Messages["KeyVersion"];
-export type GetStatusRequest = Messages["GetStatusRequest"];
-export type GetStatusResponse = Messages["GetStatusResponse"];
 
 // storage.proto
 export type PlacementSnapshot = Messages["PlacementSnapshot"];
