@@ -60,7 +60,7 @@ export type ChildMessage =
   { type: "started"; address: string } | { type: "change"; name: string; state: string };
 
 /** Runs a node in a child process, which sends {@linkcode ChildMessage}s. */
-export function forkMember(options: GossipOptions): ChildProcess {
+function forkMember(options: GossipOptions): ChildProcess {
   const script = new URL("../testdata/member.mjs", import.meta.url);
   const packageUrl = new URL("./mod.js", import.meta.url).href;
   return fork(script, [packageUrl, JSON.stringify(options)]);

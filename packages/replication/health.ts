@@ -1,12 +1,7 @@
+import type { Health } from "@dnd/api";
 import { hasJoined, majorityOf } from "./coordinator/quorum.ts";
 import { ALL_PARTITIONS, type PartitionSet } from "./placement/partition_set.ts";
 import type { Placement } from "./placement/placement.ts";
-
-/**
- * `healthy`: every partition has all its replicas. `degraded`: some have too few. `unavailable`:
- * some have none, so their keys cannot be read.
- */
-export type Health = "healthy" | "degraded" | "unavailable";
 
 /** Only replicas that are reachable and in sync count towards the health of a cluster. */
 export interface ClusterHealth {

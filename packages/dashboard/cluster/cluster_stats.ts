@@ -13,7 +13,7 @@ export interface IssueGroup {
 }
 
 /** Sums a metric over the members that reported it. */
-export function sumMetric(members: readonly RingMember[], metric: Metric): number {
+function sumMetric(members: readonly RingMember[], metric: Metric): number {
   return members.reduce((sum, member) => sum + (member[metric] ?? 0), 0);
 }
 

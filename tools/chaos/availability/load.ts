@@ -10,8 +10,6 @@ const CONVERGENCE_TIMEOUT_MS = 60_000;
 /** One plain PUT. Its value is its key. */
 export interface Put {
   key: string;
-  /** When the request was sent, measured from the start of the load. */
-  sentAtMs: number;
   latencyMs: number;
   /** Absent if the write was acknowledged. */
   error?: string;
@@ -30,7 +28,7 @@ export async function sendPuts(
   const put = async (key: string): Promise<Put> => {
     const sentAt = performance.now();
     const error = await findError(`${node.url}/kv/${key}`, { method: "PUT", body: key });
-    return { key, sentAtMs: sentAt - startedAt, latencyMs: performance.now() - sentAt, error };
+    return { key, latencyMs: performance.now() - sentAt, error };
   };
 
   const puts: Promise<Put>[] = [];

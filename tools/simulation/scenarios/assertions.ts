@@ -1,7 +1,6 @@
 // The checks that the scenarios share. Each throws an `InvariantViolation` if it fails.
-import { DndError, type DndErrorCode } from "@dnd/api";
+import { DndError, type DndErrorCode, type Health } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
-import type { Health } from "@dnd/replication";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
