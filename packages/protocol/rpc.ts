@@ -1,4 +1,4 @@
-// The HTTP mapping of `PeerService`. README.md describes it for other implementations.
+// The HTTP mapping of `PeerService`. SPEC.md describes it for other implementations.
 import type { MessageInput, Messages } from "./messages.ts";
 import { PROTOCOL_VERSION } from "./protocol_version.ts";
 

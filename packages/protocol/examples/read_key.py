@@ -4,7 +4,7 @@
     pip install grpcio-tools
     python3 read_key.py localhost:5000 user1
 
-The program uses only the published .proto files and the transport described in README.md. It reads
+The program uses only the published .proto files and the transport described in SPEC.md. It reads
 the local replica of a single node, over an unencrypted connection. Applications should use the HTTP
 API instead, which routes each key to its replicas.
 

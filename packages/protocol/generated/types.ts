@@ -861,7 +861,7 @@ export declare namespace dnd {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** A stable identifier such as "wrong-node". README.md lists the codes. */
+            /** A stable identifier such as "wrong-node". SPEC.md lists the codes. */
             code: string;
 
             /** A description for people. Programs must not parse it. */
@@ -879,7 +879,7 @@ export declare namespace dnd {
             /** Properties of a RpcError. */
             interface $Properties {
 
-                /** A stable identifier such as "wrong-node". README.md lists the codes. */
+                /** A stable identifier such as "wrong-node". SPEC.md lists the codes. */
                 code?: string;
 
                 /** A description for people. Programs must not parse it. */
