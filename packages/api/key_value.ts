@@ -157,7 +157,7 @@ interface BatchDelete extends Preconditions {
   key: string;
 }
 
-interface BatchIncrement extends Pick<IncrementOptions, "by" | "ttlMs"> {
+interface BatchIncrement extends Preconditions, Pick<IncrementOptions, "by" | "ttlMs"> {
   op: "increment";
   key: string;
 }

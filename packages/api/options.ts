@@ -60,7 +60,7 @@ export interface TouchOptions extends WriteOptions {
 }
 
 /** Options for `increment()`. */
-export interface IncrementOptions extends CallOptions, Pick<WriteOptions, "w"> {
+export interface IncrementOptions extends WriteOptions {
   /** The amount to add: a safe integer, which may be negative. Default: 1. */
   by?: number;
   /** Time to live in milliseconds. It applies only if the increment creates the key. */

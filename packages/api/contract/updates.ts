@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { KeyValue } from "../key_value.ts";
+import type { Preconditions } from "../options.ts";
 import { assertRejectsWith } from "./assertions.ts";
 
 const JSON_TEXT = { contentType: "application/json" };
@@ -23,7 +24,36 @@ export function describeIncrement(subject: () => KeyValue): void {
         assert.equal(typeof first.expiresAt, "number");
         assert.equal(second.expiresAt, first.expiresAt);
       });
+
+      it(`adds to ${key} only if its preconditions hold`, async () => {
+        const increment = (options: Preconditions) => subject().increment(`${key}/if`, options);
+
+        await assertRejectsWith(increment({ ifMatch: "*" }), "precondition-failed");
+        const { version } = await increment({ ifNoneMatch: "*" });
+        await assertRejectsWith(increment({ ifNoneMatch: "*" }), "precondition-failed");
+        assert.equal((await increment({ ifMatch: version })).value, 2);
+        await assertRejectsWith(increment({ ifMatch: version }), "precondition-failed");
+      });
     }
+
+    it("checks the preconditions of each increment in a batch", async () => {
+      const operation = { op: "increment", key: "count/once", ifNoneMatch: "*" } as const;
+      const results = await subject().batch([operation, operation]);
+
+      const outcomes = results.map(({ value, error }) => error?.code ?? value);
+      assert.deepEqual(outcomes, [1, "precondition-failed"]);
+    });
+
+    it("gives each of several concurrent increments the result of its own precondition", async () => {
+      const results = await Promise.allSettled(
+        [{ ifMatch: "0" }, {}].map((options) => subject().increment("count/mixed", options)),
+      );
+
+      assert.deepEqual(
+        results.map(({ status }) => status),
+        ["rejected", "fulfilled"],
+      );
+    });
 
     it("starts again once the key has expired", async () => {
       await subject().increment("count/expired", { by: 7, ttlMs: 1 });

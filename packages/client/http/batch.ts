@@ -138,14 +138,13 @@ export function encodeOperation(operation: BatchOperation): WireOperation {
 
   const ttlMs = operation.op === "delete" ? undefined : operation.ttlMs;
   const ttl = ttlMs === undefined ? undefined : formatDuration(ttlMs);
+  const { ifMatch, ifNoneMatch } = operation;
+  const write = { op, key, ifMatch, ifNoneMatch, ttl };
   if (operation.op === "increment") {
     // JSON would turn NaN into null.
     checkAmount(operation.by);
-    return { op, key, by: operation.by, ttl };
+    return { ...write, by: operation.by };
   }
-
-  const { ifMatch, ifNoneMatch } = operation;
-  const write = { op, key, ifMatch, ifNoneMatch, ttl };
   if (operation.op === "patch") {
     return { ...write, ...bytesToText(encodePatch(operation.value)) };
   }

@@ -144,31 +144,22 @@ export function deleteCall(key: string, options: Options): KeyCall<WireWriteResu
 
 export function incrementCall(
   key: string,
-  { by, ttlMs, w, signal, timeoutMs }: IncrementOptions & Options,
+  options: IncrementOptions & Options,
 ): KeyCall<UpdateResult<number>> {
-  const options = { w, signal, timeoutMs };
-  const operation = encodeOperation({ op: "increment", key, by, ttlMs });
+  const operation = encodeOperation({ ...options, op: "increment", key });
   const decodeResult = (result: WireResult) => decodeUpdateResult<number>(result);
   if (isUnsafeInPath(key)) {
     return operationCall(operation, options, decodeResult);
   }
 
-  const query = { by, ttl: operation.ttl, ...consistencyQuery(options, timeoutMs) };
   return {
     key,
-    level: w,
+    level: options.w,
     sizeBytes: key.length,
-    request: {
-      action: `increment ${JSON.stringify(key)}`,
-      method: "POST",
-      path: withQuery(keyPath("/increment", key), query),
-      isWrite: true,
-      signal,
-      timeoutMs,
-    },
+    request: keyRequest("POST", key, options),
     decodeResponse: (response) => decodeUpdateResponse(response),
     isReadModifyWrite: true,
-    toOperation: () => operation,
+    toOperation: isPlainWrite(options) ? () => operation : undefined,
     decodeResult,
   };
 }
@@ -239,18 +230,21 @@ export function operationCall<T>(
   };
 }
 
+/** Describes a request for a key in the path. `POST` stands for an increment. */
 function keyRequest(
-  method: "GET" | "PUT" | "PATCH" | "DELETE",
+  method: "GET" | "PUT" | "PATCH" | "DELETE" | "POST",
   key: string,
-  options: Options,
+  options: Options & IncrementOptions,
 ): ApiRequest & { headers: Record<string, string> } {
   const { signal, timeoutMs } = options;
-  const query = { ttl: formatTtl(options), ...consistencyQuery(options, timeoutMs) };
+  const isIncrement = method === "POST";
+  const by = isIncrement ? options.by : undefined;
+  const query = { by, ttl: formatTtl(options), ...consistencyQuery(options, timeoutMs) };
 
   return {
-    action: `${method} ${JSON.stringify(key)}`,
+    action: `${isIncrement ? "increment" : method} ${JSON.stringify(key)}`,
     method,
-    path: withQuery(keyPath("/kv", key), query),
+    path: withQuery(keyPath(isIncrement ? "/increment" : "/kv", key), query),
     headers: preconditionHeaders(options),
     body: undefined,
     isWrite: method !== "GET",

@@ -35,6 +35,8 @@ const CALLS: Record<string, Call> = {
   deleteIfPresent: (client, key, w) => client.delete(key, { w, ifMatch: "*" }),
   touch: (client, key, w) => client.touch(key, { w, ttlMs: 3_600_000 }),
   increment: (client, key, w) => client.increment(key, { w, by: 2 }),
+  incrementIfAbsent: (client, key, w) => client.increment(key, { w, by: 2, ifNoneMatch: "*" }),
+  incrementIfStale: (client, key, w) => client.increment(key, { w, by: 2, ifMatch: "0" }),
   patch: (client, key, w) => client.patch(key, { b: 1 }, { w }),
 };
 

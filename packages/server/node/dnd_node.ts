@@ -173,10 +173,10 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   ): Promise<client.UpdateResult<number>> {
     checkKeyType(key);
     checkIncrementOptions(options);
-    const { by = 1, ttlMs, w } = options;
+    const { by = 1 } = options;
     checkAmount(by);
     const result = await withDeadline(
-      (signal) => this.#core.replicator.increment({ key, by }, { ttlMs, w, signal }),
+      (signal) => this.#core.replicator.increment({ key, by }, { ...options, signal }),
       options,
     );
     return toUpdateResult(result);

@@ -222,8 +222,12 @@ export function batchWorkingBytes(operations: readonly OperationKind[]): number 
 }
 
 /** Whether an operation loads the stored value. A plain put or delete needs only its version. */
-export function readsValue({ op, ifMatch, ifNoneMatch }: OperationKind): boolean {
-  return (op !== "put" && op !== "delete") || ifMatch !== undefined || ifNoneMatch !== undefined;
+export function readsValue(operation: OperationKind): boolean {
+  return (operation.op !== "put" && operation.op !== "delete") || isConditional(operation);
+}
+
+export function isConditional({ ifMatch, ifNoneMatch }: OperationKind): boolean {
+  return ifMatch !== undefined || ifNoneMatch !== undefined;
 }
 
 /** Whether an operation is a write that depends on the stored value. */
@@ -249,7 +253,7 @@ async function runOperation(
   }
 
   const { key, ttlMs, ifMatch, ifNoneMatch } = operation;
-  const options = { r, w, signal, ttlMs, ifMatch, ifNoneMatch, pipeline };
+  const options = { r, w, signal, ttlMs, ifMatch, ifNoneMatch, pipeline, awaitTurn };
   // Embedded callers are not validated by a request schema.
   checkKey(key);
   authorize?.(operation);
@@ -274,10 +278,7 @@ async function runOperation(
     case "increment": {
       const { by = 1 } = operation;
       checkAmount(by);
-      return {
-        status: 200,
-        write: await replicator.increment({ key, by }, { ttlMs, w, signal, awaitTurn }),
-      };
+      return { status: 200, write: await replicator.increment({ key, by }, options) };
     }
     case "patch": {
       const patch = operation.patch();

@@ -6,6 +6,7 @@ import type { Entry } from "@dnd/protocol";
 import {
   type BatchOptions,
   type IncrementOperation,
+  isConditional,
   type Operation,
   type OperationResult,
   type Predecessor,
@@ -22,9 +23,9 @@ export type StreamResult = OperationResult | "declined";
 
 /**
  * Runs the first operation on a key together with those after it that may overlap it: gets with
- * gets, increments with increments, and unconditional writes with each other. A get between such
- * writes returns what the previous one wrote. It was requested before that write took effect, so
- * no caller can tell.
+ * gets, increments with increments, and puts and deletes with each other, unless they have
+ * preconditions. A get between such writes returns what the previous one wrote. It was requested
+ * before that write took effect, so no caller can tell.
  *
  * @returns the results of as many operations as it has run
  */
@@ -50,7 +51,7 @@ export async function runRound(
     } else if (operation.op === "get" && mayReadBack && lastWrite !== undefined) {
       const entry = previous;
       started.push(lastWrite.then((result) => readBack(operation, { result, entry }, start)));
-    } else if (operation.op === "increment" && first.op === "increment") {
+    } else if (isPlainIncrement(operation) && first.op === "increment") {
       lastWrite = inTurn((awaitTurn) => start(operation, { awaitTurn }));
       started.push(lastWrite);
     } else if (!readsValue(operation) && !readsValue(first)) {
@@ -99,7 +100,11 @@ function createTurns() {
 }
 
 function isPipelined(operation: Operation): boolean {
-  return operation.op === "increment" || !readsValue(operation);
+  return isPlainIncrement(operation) || !readsValue(operation);
+}
+
+function isPlainIncrement(operation: Operation): boolean {
+  return operation.op === "increment" && !isConditional(operation);
 }
 
 /** Answers a get from the write before it. The result of an unconditional write lacks `entry`. */

@@ -7,9 +7,9 @@ import {
   isJsonType,
   isTextType,
   type Item,
-  type Preconditions,
   readEtag,
   textToBytes,
+  type TouchOptions,
 } from "@dnd/api";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import {
@@ -26,12 +26,6 @@ import { detectContentType, previewValue, storedValueToJson, valueToJson } from 
 
 interface KeyFlags extends ClientFlags {
   consistency?: ConsistencyLevel;
-}
-
-interface IncrementFlags extends KeyFlags {
-  by?: number;
-  /** In milliseconds. */
-  ttl?: number;
 }
 
 interface WriteFlags extends KeyFlags {
@@ -64,7 +58,7 @@ export function register(program: Command): void {
     .addHelpText("after", `\nExample: dnd put user/1 '{"name": "Jack"}' --ttl 1h`)
     .action(put);
 
-  addClientCommand(program, "incr <key>")
+  addConditionalCommand(program, "incr <key>")
     .description("atomically add to a counter, and print the new number")
     .argument("[by]", "the amount to add, which may be negative (default: 1)", parseAmount)
     .option("--by <amount>", "the same as the argument [by]", parseAmount)
@@ -135,8 +129,8 @@ function parseVersion(text: string): string {
   return version;
 }
 
-function toPreconditions({ ifMatch, ifAbsent }: WriteFlags): Preconditions {
-  return { ifMatch, ifNoneMatch: ifAbsent === true ? "*" : undefined };
+function toWriteOptions({ ttl, consistency, ifMatch, ifAbsent }: WriteFlags): TouchOptions {
+  return { ttlMs: ttl, w: consistency, ifMatch, ifNoneMatch: ifAbsent === true ? "*" : undefined };
 }
 
 async function get(key: string, flags: KeyFlags): Promise<void> {
@@ -170,9 +164,7 @@ async function put(
   const bytes = await readValue(value, command);
   const result = await createClientFromFlags(flags).put(key, bytes, {
     contentType: flags.type ?? detectContentType(bytes),
-    ttlMs: flags.ttl,
-    w: flags.consistency,
-    ...toPreconditions(flags),
+    ...toWriteOptions(flags),
   });
 
   if (flags.json) {
@@ -181,8 +173,7 @@ async function put(
 }
 
 async function touch(key: string, flags: WriteFlags): Promise<void> {
-  const options = { ttlMs: flags.ttl, w: flags.consistency, ...toPreconditions(flags) };
-  const result = await createClientFromFlags(flags).touch(key, options);
+  const result = await createClientFromFlags(flags).touch(key, toWriteOptions(flags));
 
   if (result === undefined) {
     throw keyNotFound(key);
@@ -195,14 +186,14 @@ async function touch(key: string, flags: WriteFlags): Promise<void> {
 async function increment(
   key: string,
   by: number | undefined,
-  flags: IncrementFlags,
+  flags: WriteFlags & { by?: number },
   command: Command,
 ): Promise<void> {
   if (by !== undefined && flags.by !== undefined) {
     command.error("Pass either an amount or --by, not both", { exitCode: ExitCode.usage });
   }
 
-  const options = { by: by ?? flags.by, ttlMs: flags.ttl, w: flags.consistency };
+  const options = { by: by ?? flags.by, ...toWriteOptions(flags) };
   const result = await createClientFromFlags(flags).increment(key, options);
   await (flags.json ? printJson(result) : print(`${result.value}\n`));
 }
@@ -221,7 +212,7 @@ async function patch(
   command: Command,
 ): Promise<void> {
   const bytes = await readValue(text, command);
-  const options = { raw: true, ttlMs: flags.ttl, w: flags.consistency, ...toPreconditions(flags) };
+  const options = { raw: true, ...toWriteOptions(flags) };
   const result = await createClientFromFlags(flags).patch<Uint8Array>(key, bytes, options);
 
   if (flags.json) {
@@ -247,8 +238,7 @@ async function readValue(argument: string | undefined, command: Command): Promis
 }
 
 async function deleteKey(key: string, flags: WriteFlags): Promise<void> {
-  const options = { w: flags.consistency, ...toPreconditions(flags) };
-  const result = await createClientFromFlags(flags).delete(key, options);
+  const result = await createClientFromFlags(flags).delete(key, toWriteOptions(flags));
 
   if (flags.json) {
     await printJson(result);

@@ -46,12 +46,13 @@ describe("key-value commands", () => {
     const refused = await Promise.all([
       dnd("put", "cas", "2", "--if-absent"),
       dnd("patch", "cas", '{"n":2}', "--if-match", version),
+      dnd("incr", "absent", "--if-match", version),
       dnd("touch", "cas", "--ttl", "1h", "--if-match", version),
       dnd("del", "cas", "--if-match", version),
       dnd("put", "cas", "2", "--if-match", ""),
       dnd("del", "cas", "--prefix", "--if-match", version),
     ]);
-    expect(refused.map(({ exitCode }) => exitCode)).to.deep.equal([1, 1, 1, 1, 2, 2]);
+    expect(refused.map(({ exitCode }) => exitCode)).to.deep.equal([1, 1, 1, 1, 1, 2, 2]);
 
     const entry = await node.entry("cas");
     expect(entry?.value).to.deep.equal({ n: 1 });

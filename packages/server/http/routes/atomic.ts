@@ -56,15 +56,16 @@ function incrementRoute(core: Core): Route {
       w: writeConsistencyParam,
       timeout: timeoutParam,
     }),
+    headers: preconditionsSchema,
     responses: { 200: { ...jsonResponse("The new number", z.int()), headers: UPDATE_HEADERS } },
-    async handle(ctx, { query, bytes }) {
+    async handle(ctx, { query, headers, bytes }) {
       const key = keyFromPath(ctx);
       // Ignoring a body such as {"by": 5} would silently add the wrong amount.
       if (bytes.length > 0) {
         throw new DndError("invalid-argument", "An increment has no body: pass the amount as ?by=");
       }
 
-      const options = { ttlMs: query.ttl, w: query.w };
+      const options = { ttlMs: query.ttl, w: query.w, ...toPreconditions(headers) };
       const result = await withDeadline(
         (signal) => core.replicator.increment({ key, by: query.by ?? 1 }, { signal, ...options }),
         { timeoutMs: query.timeout },

@@ -101,6 +101,7 @@ const incrementSchema = z.strictObject({
   key: z.string(),
   by: amountField.optional().describe("The amount to add, which may be negative. Default: 1"),
   ttl: ttlField.describe("Time to live, if the increment creates the key. Default: no expiry"),
+  ...preconditionFields,
 });
 
 const getSchema = z.strictObject({
