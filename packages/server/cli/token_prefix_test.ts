@@ -40,6 +40,13 @@ describe("dnd with a token that has a prefix @slow", function () {
     expect(await dnd("import", file).result).to.include({ exitCode: 0 });
   });
 
+  it("refuses an entry outside the prefix, even if it has expired", async () => {
+    const { child, result } = dnd("import", "--json");
+    child.stdin.end('{"key":"other/b","value":"1","expires":"2020-01-01T00:00:00Z"}');
+
+    expect((await result).stdout).to.include('"code":"forbidden"');
+  });
+
   it("names the prefix when a command asks for more", async () => {
     const { exitCode, stderr } = await dnd("export").result;
 

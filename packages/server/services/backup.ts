@@ -114,10 +114,12 @@ export async function importLines(
     try {
       const { key, value, expiresAt } = parseImportLine(text, core.settings.maxValueBytes);
       const ttlMs = expiresAt === undefined ? undefined : expiresAt - core.map.clock.now();
+      const operation: Operation = { op: "put", key, value: () => value, ttlMs };
       if (ttlMs !== undefined && ttlMs <= 0) {
+        options?.authorize?.(operation);
         result.skipped = (result.skipped ?? 0) + 1;
       } else {
-        batch.push({ op: "put", key, value: () => value, ttlMs, lineNumber });
+        batch.push({ ...operation, lineNumber });
       }
     } catch (error) {
       recordFailure(lineNumber, toDndError(error));
