@@ -6,22 +6,18 @@ import {
   ExportVerifier,
   invalidArgument,
   serializeExport,
-  splitLines,
 } from "@dnd/api";
 import type { Client } from "@dnd/client";
 import type { Command } from "commander";
 import { createFileAtomically } from "../atomic_file.ts";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
 import { ExitCode } from "../exit_code.ts";
-import { expandListPages } from "../list_pages.ts";
+import { readImportLines } from "../import_input.ts";
 import { formatCount, print, printJson } from "../output.ts";
 import { Progress } from "../progress.ts";
 
 /** `--json` reports up to 1,000 failed lines; the text output stops after this many. */
 const MAX_PRINTED_FAILURES = 20;
-
-/** A node rejects a line of this length, so the rest of such a line need not be kept. */
-const LINE_LIMIT = { maxLength: 24 * 1024 * 1024 + 1 };
 
 /** Registers `dnd export` and `dnd import`. */
 export function register(program: Command): void {
@@ -109,11 +105,11 @@ async function importEntries(file: string | undefined, flags: ClientFlags): Prom
 
   const progress = new Progress("bytes", isPath(file) ? statSync(file).size : undefined);
 
-  async function* linesWithProgress(): AsyncGenerator<string> {
+  async function* chunksWithProgress(): AsyncGenerator<string> {
     const input = isPath(file) ? createReadStream(file) : process.stdin;
-    for await (const line of splitLines(input.setEncoding("utf8"), LINE_LIMIT)) {
-      progress.add(Buffer.byteLength(line) + "\n".length);
-      yield line;
+    for await (const chunk of input.setEncoding("utf8") as AsyncIterable<string>) {
+      progress.add(Buffer.byteLength(chunk));
+      yield chunk;
     }
 
     // Even the export of an empty cluster has a header and a trailer.
@@ -123,7 +119,7 @@ async function importEntries(file: string | undefined, flags: ClientFlags): Prom
   }
 
   const result = await createClientFromFlags(flags)
-    .import(expandListPages(linesWithProgress(), warnIfIncomplete))
+    .import(readImportLines(chunksWithProgress(), { onIncomplete: warnOfMorePages }))
     .finally(() => progress.clear());
 
   const { imported, skipped = 0, failed, omittedFailures = 0 } = result;
@@ -145,16 +141,14 @@ async function importEntries(file: string | undefined, flags: ClientFlags): Prom
   await print(`Imported ${formatCount(imported, "entry", "entries")}${expired}${failures}\n`);
 }
 
-function warnIfIncomplete(isIncomplete: boolean): void {
-  if (isIncomplete) {
-    process.stderr.write("dnd: The list has more pages. To copy all keys, use `dnd export`\n");
-  }
+function warnOfMorePages(): void {
+  process.stderr.write("dnd: The list has more pages. To copy all keys, use `dnd export`\n");
 }
 
 /** Rejects a truncated export before any of it is imported. */
 async function verifyExportFile(file: string): Promise<void> {
   const verifier = new ExportVerifier();
-  for await (const line of splitLines(createReadStream(file, "utf8"), LINE_LIMIT)) {
+  for await (const line of readImportLines(createReadStream(file, "utf8"))) {
     verifier.read(line);
   }
   verifier.end();

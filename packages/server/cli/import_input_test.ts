@@ -1,7 +1,9 @@
+import assert from "node:assert/strict";
 import { expect } from "chai";
 import { createNode } from "../node/create_node.ts";
 import type { DndNode } from "../node/dnd_node.ts";
 import { type CommandResult, runDnd, spawnDnd } from "./_test_utils.ts";
+import { readImportLines } from "./import_input.ts";
 
 const VALUES: [value: string | Uint8Array, contentType: string][] = [
   ['"a string"', "application/json"],
@@ -13,6 +15,59 @@ const VALUES: [value: string | Uint8Array, contentType: string][] = [
   ["", "text/plain"],
   [Uint8Array.of(0, 255, 10), "image/png"],
 ];
+
+describe("readImportLines", () => {
+  const items = [
+    { key: 'a"]},\\', value: { items: [1, {}] } },
+    { key: "items", value: [] },
+  ];
+  const itemLines = items.map((item) => JSON.stringify(item));
+  const pages = items.map((item) => ({ prefixes: [], items: [item], watchCursor: "1" }));
+
+  async function read(chunks: Iterable<string>): Promise<string[]> {
+    const lines = [];
+    for await (const line of readImportLines(chunks)) {
+      lines.push(line);
+    }
+    return lines;
+  }
+
+  const forms = { items, pages, "an array": [items], "an array of pages": [pages] };
+  for (const [name, documents] of Object.entries(forms)) {
+    it(`finds the entries in ${name}, however the text is indented and chunked`, async () => {
+      for (const indent of [0, 2]) {
+        const text = documents.map((each) => JSON.stringify(each, undefined, indent)).join("\n");
+
+        expect(await read([text])).to.deep.equal(itemLines);
+        const windowsLines = await read([...`\uFEFF${text}\n`.replaceAll("\n", "\r\n")]);
+        expect(windowsLines.map((line) => line.trim())).to.deep.equal(itemLines);
+      }
+    });
+  }
+
+  it("reads pages without a line feed between them, as curl prints them", async () => {
+    expect(await read(pages.map((page) => JSON.stringify(page)))).to.deep.equal(itemLines);
+  });
+
+  it("keeps numbers exactly, and repairs no mistake", async () => {
+    const lines = await read(['[{\n "value": 9007199254740993\n},7, {"value":[1\n2]}]']);
+
+    expect(lines).to.deep.equal(['{"value":9007199254740993}', "7", '{"value":[1\t2]}']);
+  });
+
+  it("passes blank and malformed lines on, so that errors have their line numbers", async () => {
+    const lines = ['{"key":"a', "", '{"value": [1, 2]} x', "}", '{"key":'];
+
+    expect(await read([lines.join("\n")])).to.deep.equal(lines);
+  });
+
+  it("yields an entry before its array ends, and rejects an array that never does", async () => {
+    const lines = readImportLines([`[${itemLines[0]}`]);
+
+    expect((await lines.next()).value).to.equal(itemLines[0]);
+    await assert.rejects(lines.next(), /ends inside a JSON document/);
+  });
+});
 
 describe("dnd import of a list with values @slow", () => {
   let source: DndNode;
@@ -49,8 +104,7 @@ describe("dnd import of a list with values @slow", () => {
 
   const forms: Record<string, () => Promise<string>> = {
     "a page": async () => JSON.stringify(await fetchPage()),
-    "an indented page": async () => JSON.stringify(await fetchPage(), undefined, 2),
-    "its items": async () => (await fetchPage()).items.map((i) => JSON.stringify(i)).join("\n"),
+    "an indented array": async () => JSON.stringify((await fetchPage()).items, undefined, 2),
     "the output of dnd ls": async () =>
       (await runDnd("ls", "--values", "--json", "--url", String(source.httpAddress))).stdout,
   };
