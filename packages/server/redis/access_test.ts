@@ -1,5 +1,7 @@
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { readFileSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import type { Server, Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import tls from "node:tls";
@@ -49,6 +51,28 @@ describe("Access to the Redis port", function () {
     expect(await client.call("SET", "a", "1")).to.match(/^-NOPERM/);
     expect(await client.call("AUTH", "write-token")).to.equal("+OK");
     expect(await client.call("SET", "a", "1")).to.equal("+OK");
+  });
+
+  it("drops a connection beyond its limit, and makes room by closing those without a token", async () => {
+    await writeFile(file, "write write-token");
+    const { connect } = await start({ tokenFile: file });
+    let server: Server | undefined;
+    const onAccept = (message: unknown) => {
+      server = (message as { socket: Socket & { server: Server } }).socket.server;
+    };
+    subscribe("net.server.socket", onAccept);
+    const [member, stranger] = [connect(), connect()];
+    await Promise.all([member.call("AUTH", "write-token"), stranger.call("PING")]);
+    unsubscribe("net.server.socket", onAccept);
+
+    // Reaching the real limit would take more file descriptors than a test can count on.
+    expect(server?.maxConnections).to.equal(16_384);
+    Object.assign(server ?? {}, { maxConnections: 2 });
+
+    expect(await connect().call("AUTH", "write-token")).to.equal(undefined);
+    expect(await stranger.read()).to.equal(undefined);
+    expect(await member.call("PING")).to.equal("+PONG");
+    expect(await connect().call("AUTH", "write-token")).to.equal("+OK");
   });
 
   it("confines a token to its prefixes, and pages through all of them", async () => {
