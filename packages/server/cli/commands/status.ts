@@ -1,51 +1,68 @@
-import { DndError, type Member, type Readiness, type Ring, type RingMember } from "@dnd/api";
+import {
+  describeMemberState,
+  DndError,
+  type Readiness,
+  type Ring,
+  type RingMember,
+} from "@dnd/api";
 import type { Client } from "@dnd/client";
 import type { Command } from "commander";
-import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
+import {
+  addClientCommand,
+  type ClientFlags,
+  createClientFromFlags,
+  toUrls,
+} from "../client_options.ts";
 import { describeClockSkew, MAX_CLOCK_SKEW_MS } from "../clock_skew.ts";
 import { describeCredentials } from "../credentials.ts";
 import { CommandError, ExitCode } from "../exit_code.ts";
 import { describeHealth, describeIssues, describeTolerance } from "../health.ts";
 import { printFields, printJson } from "../output.ts";
 
+interface StatusFlags extends ClientFlags {
+  ready?: boolean;
+  check?: boolean;
+}
+
 /** Registers `dnd status`. */
 export function register(program: Command): void {
   addClientCommand(program, "status")
     .description("show the status of a node and its cluster")
-    .option("--ready", "health check: exit with 0 if the node is ready, else 1")
+    .option("--ready", "exit with 0 if every node at --url is ready, else 1")
     .option("--check", "exit with 0 if the cluster is healthy and can lose a member, else 1")
     .addHelpText("after", "\nExample: dnd status --ready --check")
-    .action(async (flags: ClientFlags & { ready?: boolean; check?: boolean }) => {
-      const client = createClientFromFlags(flags);
-      if (flags.check) {
-        await checkCluster(client, flags).catch(failCheck);
-      } else if (flags.ready) {
-        await checkReady(client);
-      } else {
-        await showStatus(client, flags);
-      }
-    });
+    .action((flags: StatusFlags) =>
+      flags.ready || flags.check
+        ? runChecks(flags).catch(failCheck)
+        : showStatus(createClientFromFlags(flags), flags),
+    );
 }
 
-async function checkReady(client: Client): Promise<void> {
-  const { ready, issues = [] } = await client.readiness();
-  if (!ready) {
-    const reasons = issues.map(({ message }) => message).join("; ") || "no reason given";
-    throw new DndError("not-ready", `The node is not ready: ${reasons}`, { status: 503 });
+/** Readiness belongs to each node, so there is no failover. Any node can speak for the cluster. */
+async function runChecks(flags: StatusFlags): Promise<void> {
+  for (const url of flags.ready ? toUrls(flags) : []) {
+    await checkReady(url, flags);
+  }
+  if (flags.check) {
+    await checkCluster(createClientFromFlags(flags));
   }
 }
 
-/** `--check` has one exit code for every reason not to stop a member, such as no response. */
+/** A check has one exit code for every reason not to proceed, such as no response. */
 function failCheck(error: unknown): never {
   const isFailure = error instanceof DndError && error.code !== "invalid-argument";
   throw isFailure ? new CommandError(error, ExitCode.failure) : error;
 }
 
-async function checkCluster(client: Client, { ready }: { ready?: boolean }): Promise<void> {
-  if (ready) {
-    await checkReady(client);
+async function checkReady(url: string, flags: ClientFlags): Promise<void> {
+  const { ready, issues = [] } = await createClientFromFlags({ ...flags, url: [url] }).readiness();
+  if (!ready) {
+    const reasons = issues.map(({ message }) => message).join("; ") || "no reason given";
+    throw new DndError("not-ready", `${url} is not ready: ${reasons}`);
   }
+}
 
+async function checkCluster(client: Client): Promise<void> {
   const ring = await client.ring();
   if (ring.health !== "healthy" || ring.failureTolerance < 1) {
     const message =

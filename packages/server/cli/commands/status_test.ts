@@ -123,8 +123,8 @@ describe("dnd status", () => {
     expect(await check("healthy", 1, "--check --ready")).to.equal(1);
   });
 
-  it("exits with 1 for --check if no node can be reached", async () => {
-    for (const flags of ["--check", "--ready --check"]) {
+  it("exits with 1 for --ready and --check if no node can be reached", async () => {
+    for (const flags of ["--ready", "--check", "--ready --check"]) {
       const { exitCode, stderr } = await runInProcess(`status ${flags} --url 127.0.0.1:1`);
 
       expect(exitCode, flags).to.equal(1);
@@ -132,10 +132,18 @@ describe("dnd status", () => {
     }
   });
 
-  it("exits with 1 for --ready if the node is not ready", async () => {
-    expect(await runInProcess(`status --ready --url ${node.address}`)).to.deep.equal({
+  it("passes --ready only if every node is ready, and --check if any node confirms it", async () => {
+    const ring = { ...RESPONSES["/ring"], health: "healthy", failureTolerance: 1 };
+    await using ready = await startStubNode({ "/health/ready": { ready: true }, "/ring": ring });
+    const status = (flags: string, other: string) =>
+      runInProcess(`status ${flags} --url ${ready.address},${other}`);
+
+    expect(await status("--ready", node.address)).to.deep.equal({
       exitCode: 1,
-      stderr: "dnd: The node is not ready: Catching up; The disk is stalled\n",
+      stderr: `dnd: http://${node.address} is not ready: Catching up; The disk is stalled\n`,
     });
+    expect(await status("--ready --check", "127.0.0.1:1")).to.include({ exitCode: 1 });
+    expect(await status("--ready --check", ready.address)).to.include({ exitCode: 0 });
+    expect(await status("--check", "127.0.0.1:1")).to.include({ exitCode: 0 });
   });
 });
