@@ -56,7 +56,7 @@ export interface AdminApi {
    * @throws {DndError} `invalid-argument` if the client has several URLs, because failover could
    * decommission the wrong node
    */
-  leave(options?: CallOptions): Promise<void>;
+  leave(options?: CallOptions): Promise<RemovalResult>;
 
   /**
    * Removes a dead or stopped member, given its id, and reassigns its partitions. If the member
@@ -65,7 +65,7 @@ export interface AdminApi {
    * @throws {DndError} `last-replica` if one of its partitions has no live replica and `force` is
    * not set; `not-found` for an unknown id; `invalid-argument` if the member is running
    */
-  forget(node: string, options?: ForgetOptions): Promise<void>;
+  forget(node: string, options?: ForgetOptions): Promise<RemovalResult>;
 
   /** Returns the node's metrics in the Prometheus text format. */
   metrics(options?: CallOptions): Promise<string>;
@@ -81,6 +81,12 @@ export interface ExportOptions extends CallOptions {
 export interface ForgetOptions extends CallOptions {
   /** Removes the member even if keys may be lost with it. Default: false. */
   force?: boolean | undefined;
+}
+
+/** The result of {@linkcode AdminApi.leave} and {@linkcode AdminApi.forget}. */
+export interface RemovalResult {
+  /** A sentence for display, if the remaining members will tolerate no failure. */
+  warning?: string;
 }
 
 /** The result of {@linkcode AdminApi.import}. */

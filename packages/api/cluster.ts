@@ -46,10 +46,21 @@ export interface Member {
   self: boolean;
   /** Whether the member's main thread is blocked. */
   stalled: boolean;
+  /** Whether the member is running, but with another key or encryption setting than this node. */
+  keyMismatch: boolean;
   /** How far the member's clock is ahead of the responding node's, or null if unknown. */
   clockOffsetMs: number | null;
   /** The round-trip time to the member, or null if it has not been measured. */
   rttMs: number | null;
+}
+
+/** Names the state of a member, in the words that the command line and the dashboard share. */
+export function describeMemberState({ state, stalled, keyMismatch }: Member): string {
+  // The failure detector cannot tell a member with another key from one that is down.
+  if (keyMismatch) {
+    return "key mismatch";
+  }
+  return stalled ? `${state}, stalled` : state;
 }
 
 /**

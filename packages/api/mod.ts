@@ -21,7 +21,13 @@
  */
 
 // The interfaces, and the rules that all their implementations follow.
-export type { AdminApi, ExportOptions, ForgetOptions, ImportResult } from "./admin.ts";
+export type {
+  AdminApi,
+  ExportOptions,
+  ForgetOptions,
+  ImportResult,
+  RemovalResult,
+} from "./admin.ts";
 export type {
   ClusterInfo,
   CredentialStatus,
@@ -35,6 +41,7 @@ export type {
   Ring,
   RingMember,
 } from "./cluster.ts";
+export { describeMemberState } from "./cluster.ts";
 export type { ClusterEvent, History, TrafficSample } from "./history.ts";
 export type { BatchOperation, KeyValue, Updater } from "./key_value.ts";
 export type {

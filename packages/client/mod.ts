@@ -59,6 +59,7 @@ export type {
   PutOptions,
   ReadOptions,
   Readiness,
+  RemovalResult,
   ReplicaVersion,
   Ring,
   RingMember,

@@ -4,19 +4,20 @@ import {
   DndError,
   invalidArgument,
   type Readiness,
+  type RemovalResult,
 } from "@dnd/api";
 import { exportEntries, importEntries } from "./backup.ts";
 import { decodeJson } from "./decode.ts";
 import { isUnsafeInPath, keyPath, withQuery } from "./paths.ts";
-import type { ApiRequest } from "./request.ts";
+import type { ApiRequest, ApiResponse } from "./request.ts";
 import type { Transport } from "./transport.ts";
 
 const READINESS_POLL_INTERVAL_MS = 100;
 
 /** Implements {@linkcode AdminApi} over HTTP. */
 export function createAdminApi(transport: Transport): AdminApi {
-  async function sendJson(request: ApiRequest, body: object): Promise<void> {
-    await transport.send({
+  function sendJson(request: ApiRequest, body: object): Promise<ApiResponse> {
+    return transport.send({
       ...request,
       headers: { "content-type": "application/json" },
       body: JSON.stringify(body),
@@ -62,13 +63,14 @@ export function createAdminApi(transport: Transport): AdminApi {
         );
       }
 
-      await sendJson({ action, method: "POST", path: "/cluster/leave", ...options }, {});
+      const request = { action, method: "POST", path: "/cluster/leave", ...options };
+      return decodeRemoval(await sendJson(request, {}));
     },
 
     async forget(node, { force, ...options } = {}) {
       const action = `forget member ${JSON.stringify(node)}`;
       const request = { action, method: "POST", path: "/cluster/forget", ...options };
-      await sendJson(request, { node, force });
+      return decodeRemoval(await sendJson(request, { node, force }));
     },
   };
 }
@@ -93,6 +95,11 @@ export async function waitUntilReady(
     }
     await transport.sleep(READINESS_POLL_INTERVAL_MS, signal);
   }
+}
+
+function decodeRemoval(response: ApiResponse): RemovalResult {
+  const { warning } = decodeJson<RemovalResult>(response);
+  return warning === undefined ? {} : { warning };
 }
 
 function getReadiness(transport: Transport, options?: CallOptions): Promise<Readiness> {

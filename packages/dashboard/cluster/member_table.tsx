@@ -1,3 +1,4 @@
+import { describeMemberState } from "@dnd/api";
 import type { Member, Ring, RingMember } from "@dnd/client";
 import type { ComponentChildren, JSX } from "preact";
 import { type Column, MemberSwatch, TableHead } from "../shared/components.tsx";
@@ -121,10 +122,12 @@ function DiskUse({ stats }: { stats: RingMember | undefined }): JSX.Element {
 
 /** Shows the state in the words of `dnd members`, and below it what else is known. */
 function MemberState({ member, stats, now }: MemberCellsProps): JSX.Element {
-  const { state, stalled, stateSince } = member;
+  const { state, stateSince, keyMismatch } = member;
 
   let detail: string | undefined;
-  if (state !== "alive") {
+  if (keyMismatch) {
+    detail = "running";
+  } else if (state !== "alive") {
     detail =
       stateSince === null ? undefined : `for ${formatDuration(now - Date.parse(stateSince))}`;
   } else if (stats !== undefined && !isResponding(stats)) {
@@ -135,16 +138,14 @@ function MemberState({ member, stats, now }: MemberCellsProps): JSX.Element {
 
   return (
     <>
-      <span class={isHealthy(member, stats) ? "ok" : "warning"}>
-        {stalled ? `${state}, stalled` : state}
-      </span>
+      <span class={isHealthy(member, stats) ? "ok" : "warning"}>{describeMemberState(member)}</span>
       {detail !== undefined && <div class="detail">{detail}</div>}
     </>
   );
 }
 
-function isHealthy({ state, stalled }: Member, stats: RingMember | undefined): boolean {
-  return state === "alive" && !stalled && (stats === undefined || isResponding(stats));
+function isHealthy(member: Member, stats: RingMember | undefined): boolean {
+  return describeMemberState(member) === "alive" && (stats === undefined || isResponding(stats));
 }
 
 /** Formats a member's clock offset with a sign, which is `+` if its clock is ahead. */

@@ -124,7 +124,8 @@ function checkClusterKeys({ ring }: ClusterState): Condition | undefined {
 
   return {
     severity: codes.includes("key-mismatch") ? "error" : "warning",
-    headline: "cluster keys or encryption settings differ between nodes",
+    headline: "there is a key mismatch between nodes",
+    effect: "Nodes whose cluster keys or encryption settings differ cannot communicate.",
     remedy: "Give the nodes that the issues below name the cluster's key file.",
   };
 }

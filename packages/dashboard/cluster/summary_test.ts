@@ -46,6 +46,7 @@ function clusterState(overrides: Overrides = {}): ClusterState {
     replaceAt: null,
     self: name === "a",
     stalled: false,
+    keyMismatch: false,
     clockOffsetMs: 0,
     rttMs: 1,
     ...overrides.members?.[name],
@@ -203,7 +204,7 @@ describe("summarize()", () => {
       ringMembers: { a: { issues: [issue] } },
     };
 
-    expect(summarize(clusterState(overrides)).title).to.match(/degraded: cluster keys .* differ/);
+    expect(summarize(clusterState(overrides)).title).to.match(/degraded: there is a key mismatch/);
   });
 
   it("names a member that is alive but does not respond", () => {

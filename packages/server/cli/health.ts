@@ -5,9 +5,6 @@ import { formatCount } from "./output.ts";
 /** With more reporters than this, only the first is named. */
 const MAX_NAMED_REPORTERS = 2;
 
-/** The fewest replicas of which one can fail and leave a majority. */
-const MIN_TOLERANT_REPLICAS = 3;
-
 /** A member's name, and the issues that it reports. */
 interface Reporter {
   name: string;
@@ -39,34 +36,6 @@ export function describeTolerance(ring: Ring): string {
     return "0 (quorum requests may fail if one more member stops)";
   }
   return `${failureTolerance} (quorums survive ${formatCount(failureTolerance, "more failure")})`;
-}
-
-/**
- * Returns a warning if the cluster will tolerate no failure once it has rebalanced without a
- * member. The current figure cannot tell: it is 0 during many transfers that restore it.
- */
-export function warnOfRemoval(ring: Ring, memberId: string): string | undefined {
-  const remaining = ring.members.filter(({ id }) => id !== memberId);
-  const unreachable = remaining.filter(({ inSync }) => inSync === null);
-  const replicaCount = Math.min(
-    remaining.length,
-    ring.replicas === "all" ? Infinity : ring.replicas,
-  );
-  const toleratedCount = Math.floor((replicaCount - 1) / 2);
-  if (remaining.length === 0 || toleratedCount > unreachable.length) {
-    return undefined;
-  }
-
-  let remedy = `Restart or replace ${listNames(unreachable.map(({ name }) => name))}`;
-  if (ring.replicas !== "all" && ring.replicas < MIN_TOLERANT_REPLICAS) {
-    remedy = `Tolerating a failure takes ${MIN_TOLERANT_REPLICAS} members and as many replicas`;
-  } else if (remaining.length < MIN_TOLERANT_REPLICAS) {
-    remedy = `Add ${formatCount(MIN_TOLERANT_REPLICAS - remaining.length, "node")}`;
-  }
-  return (
-    `With ${formatCount(remaining.length, "member")} left, the failure tolerance is 0: ` +
-    `quorum requests may fail if one more stops, even for a restart. ${remedy}`
-  );
 }
 
 /** Returns one line for each distinct issue, which begins with the members that report it. */

@@ -1,3 +1,4 @@
+import type { RemovalResult } from "@dnd/api";
 import type { Core } from "../node/core.ts";
 import type { ChangeLog } from "../services/watch/change_log.ts";
 import type { Metrics } from "../metrics/metrics.ts";
@@ -12,5 +13,5 @@ export interface ApiContext {
   limits: ResourceLimits;
   access: AccessControl;
   /** Decommissions the node. Resolves once its partitions are handed off; the node then closes. */
-  leave: () => Promise<void>;
+  leave: () => Promise<RemovalResult>;
 }

@@ -6,6 +6,7 @@ import type { Credentials } from "../access/credentials.ts";
 import type { Logger, NodeSettings } from "../options.ts";
 import type { EventLog } from "./event_log.ts";
 import type { FailureLog } from "./failure_log.ts";
+import type { KeyCheck } from "./membership/key_check.ts";
 import type { MemberLog } from "./membership/member_log.ts";
 
 /** A running node without its client APIs: storage, replication and membership. */
@@ -26,6 +27,7 @@ export interface Core {
   readonly credentials: Credentials;
   readonly events: EventLog;
   readonly memberLog: MemberLog;
+  readonly keyCheck: KeyCheck;
   /** How often the store has found corrupted data, including while it was being opened. */
   corruptionCount(): number;
   /** Reports whether this node has caught up and its storage works, and lists its issues. */

@@ -3,6 +3,7 @@ import { HttpApi } from "../http/http_api.ts";
 import { ResourceLimits } from "../http/limits/resource_limits.ts";
 import { type Logger, type NodeOptions, resolveNodeOptions } from "../options.ts";
 import { RedisServer } from "../redis/server.ts";
+import { leaveCluster } from "../services/cluster.ts";
 import { ChangeLog } from "../services/watch/change_log.ts";
 import { Metrics } from "../metrics/metrics.ts";
 import { reachableAddress } from "./addresses.ts";
@@ -78,9 +79,10 @@ async function serve(
   const node = new DndNode({ core, changes, metrics, credentials, http, redis });
 
   const leave = async () => {
-    await core.decommission();
+    const result = await leaveCluster(core);
     // Awaiting this would deadlock: closing waits for open requests, including the leave request.
     void node.close();
+    return result;
   };
   http.serve({ core, changes, metrics, limits, leave });
   redis.serve({

@@ -17,7 +17,7 @@ import type { RedisServer } from "../redis/server.ts";
 import { exportLines, importLines } from "../services/backup.ts";
 import { runBatch } from "../services/batch.ts";
 import type { ChangeLog } from "../services/watch/change_log.ts";
-import { describeCluster, forgetMember, joinCluster } from "../services/cluster.ts";
+import { describeCluster, forgetMember, joinCluster, leaveCluster } from "../services/cluster.ts";
 import { DEFAULT_TIMEOUT_MS, withDeadline } from "../services/deadline.ts";
 import { explainKey } from "../services/explain.ts";
 import { describeHistory } from "../services/history.ts";
@@ -314,7 +314,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     return joinCluster(this.#core, seeds);
   }
 
-  forget(memberId: string, options?: client.ForgetOptions): Promise<void> {
+  forget(memberId: string, options?: client.ForgetOptions): Promise<client.RemovalResult> {
     return forgetMember(this.#core, memberId, options);
   }
 
@@ -322,9 +322,10 @@ export class DndNode implements client.KeyValue, client.AdminApi {
    * Decommissions the node: hands off its partitions, leaves the cluster, and closes. Its data
    * directory can then be used again only with the `rejoin` option.
    */
-  async leave(): Promise<void> {
-    await this.#core.decommission();
+  async leave(): Promise<client.RemovalResult> {
+    const result = await leaveCluster(this.#core);
     await this.close();
+    return result;
   }
 
   /**

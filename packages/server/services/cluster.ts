@@ -1,6 +1,13 @@
 // Administrative operations on the membership of the cluster.
 import { createHash } from "node:crypto";
-import { type ClusterInfo, DndError, type ForgetOptions, hasCode, type Member } from "@dnd/api";
+import {
+  type ClusterInfo,
+  DndError,
+  type ForgetOptions,
+  hasCode,
+  type Member,
+  type RemovalResult,
+} from "@dnd/api";
 import { withTimeout } from "@dnd/async";
 import type { GossipMember } from "@dnd/gossip";
 import { PARTITION_COUNT } from "@dnd/protocol";
@@ -9,6 +16,7 @@ import type { Core } from "../node/core.ts";
 import { checkSeeds } from "../node/membership/check_seeds.ts";
 import { readMetadata } from "../node/membership/metadata.ts";
 import { VERSION } from "../version.ts";
+import { removeMember } from "./removal.ts";
 
 const DIGESTS_TIMEOUT_MS = 500;
 
@@ -52,7 +60,8 @@ async function waitBrieflyForDigests(map: VersionedMap): Promise<void> {
   }
 }
 
-function describeMember({ map, memberLog, replicator }: Core, member: GossipMember): Member {
+function describeMember(core: Core, member: GossipMember): Member {
+  const { keyCheck, map, memberLog, replicator } = core;
   const dueInMs = replicator.replacementDueInMs(member.id);
 
   return {
@@ -66,6 +75,7 @@ function describeMember({ map, memberLog, replicator }: Core, member: GossipMemb
     replaceAt: dueInMs === undefined ? null : new Date(map.clock.now() + dueInMs).toJSON(),
     self: member.self,
     stalled: member.stalled,
+    keyMismatch: keyCheck.differs(member.id),
     clockOffsetMs: member.clockOffsetMs ?? null,
     rttMs: member.rttMs ?? null,
   };
@@ -100,10 +110,23 @@ export async function joinCluster(
  * @throws {DndError} `not-found` for an unknown id; `invalid-argument` if the member is running;
  *   `last-replica` if the member may be the last replica of a partition and `force` is not set
  */
-export async function forgetMember(
-  { gossip, replicator }: Core,
+export function forgetMember(
+  core: Core,
   id: string,
   { force }: Pick<ForgetOptions, "force"> = {},
+): Promise<RemovalResult> {
+  return removeMember(core, id, () => forgetIfSafe(core, id, { force }));
+}
+
+/** Hands off this node's partitions, and removes it from the cluster. */
+export function leaveCluster(core: Core): Promise<RemovalResult> {
+  return removeMember(core, core.id, () => core.decommission());
+}
+
+async function forgetIfSafe(
+  { gossip, replicator }: Core,
+  id: string,
+  { force }: Pick<ForgetOptions, "force">,
 ): Promise<void> {
   const member = gossip.members().find((candidate) => candidate.id === id);
   if (member === undefined) {

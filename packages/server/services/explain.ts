@@ -9,7 +9,7 @@ import type { Core } from "../node/core.ts";
  * @throws {DndError} `invalid-key` if the key is empty
  */
 export async function explainKey(
-  { replicator, gossip }: Core,
+  { replicator, gossip, keyCheck }: Core,
   key: string,
 ): Promise<KeyDiagnostics> {
   if (key === "") {
@@ -26,7 +26,11 @@ export async function explainKey(
     partition,
     preferenceList: [...replicator.preferenceList(partition)],
     replicas: reports.filter(({ isInSync }) => isInSync).map(({ id }) => id),
-    versions: reports.map((report) => describeReplica(report, nameById.get(report.id))),
+    versions: reports.map((report) => {
+      const replica = describeReplica(report, nameById.get(report.id));
+      const hasOtherKey = replica.error !== undefined && keyCheck.differs(report.id);
+      return hasOtherKey ? { ...replica, error: "The member has a key mismatch" } : replica;
+    }),
     reason: summarize(winner, reports),
   };
   if (winner !== undefined) {

@@ -35,6 +35,8 @@ describe("Forgetting one of three members", function () {
 
     expect(exitCode).to.equal(0);
     expect(stderr).to.include("the failure tolerance is 0");
+    const { events } = await a.client.history();
+    expect(events.map(({ message }) => message).join()).to.include("the failure tolerance is 0");
     await eventually(async () => {
       expect(await a.client.ring()).to.include({ health: "healthy", failureTolerance: 0 });
     });

@@ -1,8 +1,7 @@
 import process from "node:process";
-import { DndError, type Member, type Ring } from "@dnd/api";
+import { describeMemberState, DndError, type Member, type RemovalResult } from "@dnd/api";
 import type { Command } from "commander";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
-import { warnOfRemoval } from "../health.ts";
 import { type Cell, escapeControls, printJson, printTable } from "../output.ts";
 import { Progress } from "../progress.ts";
 
@@ -51,7 +50,7 @@ function memberRow(member: Member): Cell[] {
   return [
     member.self ? `${member.name} *` : member.name,
     member.id.slice(0, SHORT_ID_LENGTH),
-    member.stalled ? `${member.state}, stalled` : member.state,
+    describeMemberState(member),
     member.address,
     member.httpAddress,
     member.rttMs === null ? null : `${member.rttMs.toFixed(1)} ms`,
@@ -61,9 +60,7 @@ function memberRow(member: Member): Cell[] {
 
 async function leave(flags: ClientFlags): Promise<void> {
   const client = createClientFromFlags(flags);
-  const { node } = await client.cluster();
-  const ring = await client.ring();
-  const { partitions } = ring;
+  const { partitions } = await client.ring();
   const progress = new Progress("partitions handed off", partitions);
 
   const pollTimer = setInterval(() => {
@@ -74,27 +71,23 @@ async function leave(flags: ClientFlags): Promise<void> {
     );
   }, PROGRESS_POLL_INTERVAL_MS);
 
-  try {
-    await client.leave({ timeoutMs: flags.timeout ?? DEFAULT_LEAVE_TIMEOUT_MS });
-  } finally {
-    clearInterval(pollTimer);
-    progress.clear();
-  }
-  printRemovalWarning(ring, node);
+  const result = await client
+    .leave({ timeoutMs: flags.timeout ?? DEFAULT_LEAVE_TIMEOUT_MS })
+    .finally(() => {
+      clearInterval(pollTimer);
+      progress.clear();
+    });
+  printWarning(result);
 }
 
 async function forget(nameOrId: string, flags: ClientFlags & { force?: boolean }): Promise<void> {
   const client = createClientFromFlags(flags);
   const { members } = await client.cluster();
   const member = findMember(members, nameOrId);
-  const ring = await client.ring();
-  await client.forget(member.id, { force: flags.force });
-  printRemovalWarning(ring, member.id);
+  printWarning(await client.forget(member.id, { force: flags.force }));
 }
 
-/** @param ring the ring before the member was removed */
-function printRemovalWarning(ring: Ring, memberId: string): void {
-  const warning = warnOfRemoval(ring, memberId);
+function printWarning({ warning }: RemovalResult): void {
   if (warning !== undefined) {
     process.stderr.write(`dnd: Warning: ${escapeControls(warning)}\n`);
   }

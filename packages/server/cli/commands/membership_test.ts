@@ -15,13 +15,13 @@ async function forget(query: string) {
   const forgottenIds: string[] = [];
   await using server = await startStubServer((request, response) => {
     if (request.url !== "/cluster/forget") {
-      response.end(JSON.stringify({ members: MEMBERS, replicas: 3 }));
+      response.end(JSON.stringify({ members: MEMBERS }));
       return;
     }
 
     void json(request).then((body) => {
       forgottenIds.push((body as { node: string }).node);
-      response.end();
+      response.end('{"ok":true}');
     });
   });
 

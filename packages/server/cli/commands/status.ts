@@ -57,7 +57,7 @@ function failCheck(error: unknown): never {
 async function checkReady(url: string, flags: ClientFlags): Promise<void> {
   const { ready, issues = [] } = await createClientFromFlags({ ...flags, url: [url] }).readiness();
   if (!ready) {
-    const reasons = issues.map(({ message }) => message).join("; ") || "no reason given";
+    const reasons = issues.map(({ message }) => message).join("; ") || "it may still be starting";
     throw new DndError("not-ready", `${url} is not ready: ${reasons}`);
   }
 }
@@ -96,7 +96,7 @@ async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
     return;
   }
 
-  const notAlive = members.filter(({ state }) => state !== "alive");
+  const notAlive = members.filter(({ state, keyMismatch }) => state !== "alive" || keyMismatch);
   const aliveCount = members.length - notAlive.length;
 
   await printFields([
@@ -107,7 +107,7 @@ async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
     [
       "Cluster",
       `${info.cluster} (${aliveCount} of ${members.length} members alive)`,
-      ...notAlive.map((member) => describeAbsence(member, readiness)),
+      ...notAlive.map((member) => `${member.name}: ${describeMemberState(member)}`),
     ],
     ["Cluster id", info.clusterId ?? "none until this node meets a peer"],
     ["Health", describeHealth(ring)],
@@ -129,14 +129,6 @@ function withReadinessIssues(
   return ring.members.map((member) =>
     member.id === nodeId ? { ...member, issues: readiness.issues ?? member.issues } : member,
   );
-}
-
-/** Gossip cannot tell a member with another key from one that is down. */
-function describeAbsence({ id, name, state }: Member, { issues = [] }: Readiness): string {
-  const hasOtherKey = issues.some(
-    ({ code, member }) => code === "peer-key-mismatch" && member === id,
-  );
-  return hasOtherKey ? `${name} has another key or encryption setting` : `${name} is ${state}`;
 }
 
 function describeReadiness({ ready, alone }: Readiness): string {

@@ -73,7 +73,7 @@ describe("dnd status", () => {
       "State       not ready",
       "Local keys  7",
       "Cluster     dnd (1 of 2 members alive)",
-      "            db2 is suspect",
+      "            db2: suspect",
       "Cluster id  9b71ff01a73b3793",
       "Health      unavailable (61 of 1024 partitions without a reachable replica)",
       "Tolerance   0 (500 of 1024 partitions without a quorum)",

@@ -26,6 +26,11 @@ const memberSchema = z.strictObject({
     .describe("When this node will replace the member, if that is safe (RFC 3339); null if never"),
   self: z.boolean().describe("Whether the member is this node"),
   stalled: z.boolean().describe("Whether the member's event loop is blocked"),
+  keyMismatch: z
+    .boolean()
+    .describe(
+      "Whether the member is running with another key or encryption setting, despite `state`",
+    ),
   clockOffsetMs: z
     .number()
     .nullable()
@@ -87,11 +92,16 @@ const forgetSchema = z.strictObject({
     .describe("Remove the member even if that may lose data. Default: false"),
 });
 
+const removalSchema = okSchema.extend({
+  warning: z.string().optional().describe("Present if the remaining members tolerate no failure"),
+});
+
 nameSchemas({
   ClusterEvent: eventSchema,
   ClusterInfo: clusterInfoSchema,
   History: historySchema,
   Member: memberSchema,
+  Removal: removalSchema,
   TrafficSample: trafficSampleSchema,
 });
 
@@ -157,10 +167,9 @@ export function clusterRoutes({ core, metrics, leave }: ApiContext): Route[] {
       role: "admin",
       scope: "cluster",
       body: forgetSchema,
-      responses: { 200: jsonResponse("The member was removed", okSchema) },
+      responses: { 200: jsonResponse("The member was removed", removalSchema) },
       async handle(ctx, { body }) {
-        await forgetMember(core, body.node, { force: body.force === true });
-        ctx.body = { ok: true };
+        ctx.body = { ok: true, ...(await forgetMember(core, body.node, body)) };
       },
     }),
 
@@ -175,10 +184,9 @@ export function clusterRoutes({ core, metrics, leave }: ApiContext): Route[] {
       role: "admin",
       scope: "cluster",
       body: z.strictObject({}).optional(),
-      responses: { 200: jsonResponse("The node has left the cluster", okSchema) },
+      responses: { 200: jsonResponse("The node has left the cluster", removalSchema) },
       async handle(ctx) {
-        await leave();
-        ctx.body = { ok: true };
+        ctx.body = { ok: true, ...(await leave()) };
       },
     }),
   ];

@@ -4,9 +4,11 @@
 // only evidence is the outcome of connections that this node opens to its own members and seeds.
 //
 // A mismatch looks the same from both sides, yet only one side should become unready. This node
-// takes the fault if no peer has accepted its keys since it loaded them, because then it is the one
-// that has changed, or if more than half of the members differ, because then it was left behind.
+// takes the fault if no more nodes have accepted its keys, since it loaded them, than now differ,
+// because then it is on the side that has changed. It also does if more than half of the members
+// differ, because then it was left behind.
 import { lookup } from "node:dns/promises";
+import { EventEmitter } from "node:events";
 import type { Issue } from "@dnd/api";
 import { sleep, withTimeout } from "@dnd/async";
 import { formatHostPort, type GossipMember, type GossipNode, parseHostPort } from "@dnd/gossip";
@@ -19,9 +21,11 @@ const ROUND_INTERVAL_MS = 1_000;
 const PROBE_TIMEOUT_MS = 2_000;
 
 const DESCRIPTIONS: Record<KeyMismatch, string> = {
-  "other-key": "is running, but with another cluster key than this node",
-  unencrypted: "is running, but without encryption, while this node has a cluster key",
-  encrypted: "is running, but with encryption, while this node has no cluster key",
+  "other-key": "has a key mismatch: it is running with another cluster key than this node",
+  unencrypted:
+    "has a key mismatch: it is running without encryption, while this node has a cluster key",
+  encrypted:
+    "has a key mismatch: it is running with encryption, while this node has no cluster key",
 };
 
 interface KeyCheckOptions {
@@ -40,17 +44,21 @@ interface Finding {
   verdict: Verdict;
 }
 
-/** Compares this node's keys with those of its members and seeds, in the background. */
-export class KeyCheck {
+/**
+ * Compares this node's keys with those of its members and seeds, in the background. Emits `silent`
+ * when a member that differed has stopped responding altogether.
+ */
+export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
   readonly #options: KeyCheckOptions;
   readonly #shutdown = new AbortController();
   #keyring: Keyring | undefined;
-  /** Whether some member has matched since the keys last changed. */
-  #isConfirmed = false;
+  /** The members that have matched since the keys last changed. */
+  readonly #confirmedIds = new Set<string>();
   #issues: Issue[] = [];
   #round = 0;
 
   constructor(options: KeyCheckOptions) {
+    super();
     this.#options = options;
     this.#keyring = options.keyring;
   }
@@ -60,10 +68,15 @@ export class KeyCheck {
     return this.#issues;
   }
 
+  /** Whether a member is running with another key or encryption setting. */
+  differs(memberId: string): boolean {
+    return this.#issues.some(({ member }) => member === memberId);
+  }
+
   start(gossip: GossipNode, replicator: Replicator): void {
     // A peer may restart with the wrong key before the next round has seen it match.
     gossip.on("change", (member) => {
-      if (!this.#isConfirmed && !member.self && member.state === "alive") {
+      if (!this.#confirmedIds.has(member.id) && !member.self && member.state === "alive") {
         void this.#checkMember(member);
       }
     });
@@ -74,7 +87,7 @@ export class KeyCheck {
   setKeys(keyring: Keyring): void {
     if (keyring.fingerprints.join() !== this.#keyring?.fingerprints.join()) {
       this.#keyring = keyring;
-      this.#isConfirmed = false;
+      this.#confirmedIds.clear();
     }
   }
 
@@ -99,10 +112,17 @@ export class KeyCheck {
     const members = gossip.members();
     const peers = members.filter(({ self }) => !self);
 
+    // Former members stop counting, except for one as proof that the keys have worked.
+    for (const id of this.#confirmedIds) {
+      if (this.#confirmedIds.size > 1 && !peers.some((peer) => peer.id === id)) {
+        this.#confirmedIds.delete(id);
+      }
+    }
+
     // Healthy peers take turns, because one that this node can call may be unable to call back.
     const turn = this.#round++ % peers.length;
     const needsCheck = ({ id, state }: GossipMember, index: number) =>
-      !this.#isConfirmed ||
+      !this.#confirmedIds.has(id) ||
       index === turn ||
       state !== "alive" ||
       issues.some(({ member }) => member === id);
@@ -128,7 +148,9 @@ export class KeyCheck {
       );
       const [primary] = decode("GetStatusResponse", body).credentials?.keyFingerprints ?? [];
       const canDecrypt = primary === undefined || keyring?.fingerprints.includes(primary) === true;
-      this.#isConfirmed ||= canDecrypt && keyring === this.#keyring;
+      if (canDecrypt && keyring === this.#keyring) {
+        this.#confirmedIds.add(id);
+      }
       return { address, member, verdict: canDecrypt ? "match" : "other-key" };
     } catch {
       // The probe finds out whether the key is the reason.
@@ -179,7 +201,10 @@ export class KeyCheck {
   #conclude(findings: readonly Finding[], clusterSize: number): void {
     const issues = findings.flatMap((finding) => peerIssue(finding) ?? []);
     const differingMembers = issues.filter(({ member }) => member !== undefined).length;
-    if (issues.length > 0 && (!this.#isConfirmed || differingMembers > clusterSize / 2)) {
+    const confirmedPeers = this.#confirmedIds.size;
+    // This node is on its own side. A seed counts only while no member has matched.
+    const hasChanged = confirmedPeers === 0 || confirmedPeers + 1 <= differingMembers;
+    if (issues.length > 0 && (hasChanged || differingMembers > clusterSize / 2)) {
       issues.unshift(ownIssue(this.#keyring));
     }
 
@@ -188,7 +213,12 @@ export class KeyCheck {
         this.#options.logger.warn({ code, member }, message);
       }
     }
+
+    const silentIds = findings.flatMap(({ member, verdict }) =>
+      member !== undefined && verdict === "unknown" && this.differs(member.id) ? member.id : [],
+    );
     this.#issues = issues;
+    silentIds.forEach((id) => this.emit("silent", id));
   }
 }
 

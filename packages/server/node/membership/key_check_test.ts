@@ -5,6 +5,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { describeMemberState } from "@dnd/api";
 import { parseHostPort } from "@dnd/gossip";
 import { encodeDatagram, Keyring, PacketCipher } from "@dnd/protocol";
 import { expect } from "chai";
@@ -96,6 +97,26 @@ describe("KeyCheck @slow", function () {
     });
   }
 
+  it("reports a peer with another key as dead only once it has stopped", async () => {
+    const [a, b, c] = await startCluster(KEY);
+    await c.close();
+    const restarted = await start("c", OTHER_KEY, { port: parseHostPort(c.gossipAddress).port });
+    const deaths = async () =>
+      (await restarted.history()).events.filter(({ message }) => message.endsWith("is dead"));
+
+    await eventually(async () => {
+      const peers = (await restarted.cluster()).members.filter(({ self }) => !self);
+      expect(peers.map(({ state }) => state)).to.deep.equal(["dead", "dead"]);
+      expect(peers.map(describeMemberState)).to.deep.equal(["key mismatch", "key mismatch"]);
+    });
+    expect(await deaths()).to.deep.equal([]);
+    expect(JSON.stringify(await restarted.explain("a"))).not.to.include("is down");
+
+    await b.close();
+    await eventually(async () => expect(await deaths()).to.have.length(1));
+    await expectState(a, true, ["peer-key-mismatch", "peer-unreachable"]);
+  });
+
   it("blames the minority while a rotation skips a step, until it has caught up", async () => {
     const [a, b, c] = await startCluster(KEY);
     const rotated = `${OTHER_KEY}\n${KEY}`;
@@ -110,6 +131,16 @@ describe("KeyCheck @slow", function () {
 
     await reload(c, rotated);
     await Promise.all([a, b, c].map((node) => expectState(node, true, [])));
+  });
+
+  it("blames the half of a cluster whose keys have changed", async () => {
+    const [a, b, c] = await startCluster(KEY);
+    const d = await start("d", KEY, { seeds: [a.gossipAddress] });
+    await d.ready(GENEROUS_TIMEOUT);
+
+    await Promise.all([reload(c, OTHER_KEY), reload(d, OTHER_KEY)]);
+    await Promise.all([expectAtFault(c, 2), expectAtFault(d, 2)]);
+    await expectState(b, true, ["peer-key-mismatch", "peer-key-mismatch"]);
   });
 
   it("stays ready without peers, whatever strangers send or run at their addresses", async () => {

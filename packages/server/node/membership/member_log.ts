@@ -3,6 +3,7 @@ import type { DepartedMember, GossipMember, GossipNode } from "@dnd/gossip";
 import type { Clock } from "@dnd/store/replica";
 import type { Logger } from "../../options.ts";
 import type { EventLog } from "../event_log.ts";
+import type { KeyCheck } from "./key_check.ts";
 
 const CLOCK_SKEW_WARNING_MS = 1_000;
 
@@ -15,6 +16,13 @@ interface Status {
   summary: string;
 }
 
+interface MemberLogOptions {
+  logger: Logger;
+  events: EventLog;
+  clock: Clock;
+  keyCheck: KeyCheck;
+}
+
 /**
  * Reports when a peer changes its state, stalls or has a skewed clock, both in the log and as an
  * event. Ignores metadata changes.
@@ -23,19 +31,24 @@ export class MemberLog {
   readonly #logger: Logger;
   readonly #events: EventLog;
   readonly #clock: Clock;
+  readonly #keyCheck: KeyCheck;
   readonly #statusById: Map<string, Status>;
 
-  constructor(
-    gossip: GossipNode,
-    { logger, events, clock }: { logger: Logger; events: EventLog; clock: Clock },
-  ) {
+  constructor(gossip: GossipNode, { logger, events, clock, keyCheck }: MemberLogOptions) {
     this.#logger = logger;
     this.#events = events;
     this.#clock = clock;
+    this.#keyCheck = keyCheck;
     this.#statusById = new Map(
       gossip.members().map(({ id, state }) => [id, { state, since: undefined, summary: "" }]),
     );
     gossip.on("change", (member) => this.#memberChanged(member));
+    keyCheck.on("silent", (id) => {
+      const member = gossip.members().find((each) => each.id === id);
+      if (member !== undefined) {
+        this.#memberChanged(member);
+      }
+    });
   }
 
   /** When this node saw a member enter its current state, if it did. */
@@ -46,7 +59,8 @@ export class MemberLog {
   #memberChanged(member: GossipMember | DepartedMember): void {
     const { id, name, address, state, stalled, self, clockOffsetMs = 0 } = member;
     const hasClockSkew = Math.abs(clockOffsetMs) > CLOCK_SKEW_WARNING_MS;
-    const summary = JSON.stringify({ state, stalled, hasClockSkew });
+    const hasOtherKey = this.#keyCheck.differs(id);
+    const summary = JSON.stringify({ state, stalled, hasClockSkew, hasOtherKey });
     const last = this.#statusById.get(id);
     if (self || last?.summary === summary) {
       return;
@@ -63,7 +77,10 @@ export class MemberLog {
 
     const fields = { id, name, address };
     if (state === "suspect" || state === "dead") {
-      this.#report("warn", fields, `${name} is ${state}`);
+      // The key check has reported why such a member only seems to be down.
+      if (!hasOtherKey) {
+        this.#report("warn", fields, `${name} is ${state}`);
+      }
     } else if (stalled) {
       this.#report("warn", fields, `${name} is stalled: its main thread is blocked`);
     } else {

@@ -114,6 +114,7 @@ function createCore(
     credentials,
     events: components.events,
     memberLog: components.memberLog,
+    keyCheck,
     corruptionCount: components.corruptionCount,
     readiness: () => checkReadiness(components),
     advertiseHttpAddress: (address) => metadata.publish({ http: address }),

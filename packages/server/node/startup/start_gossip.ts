@@ -77,7 +77,7 @@ export async function startGossip(
 
   const events = new EventLog(map.clock);
   events.record("info", "This node started");
-  const memberLog = new MemberLog(gossip, { logger, events, clock: map.clock });
+  const memberLog = new MemberLog(gossip, { logger, events, clock: map.clock, keyCheck });
   gossip.on("foreign", (node) => {
     logger.warn({ ...node }, foreignClusterIssue(node, gossip.clusterId).message);
   });

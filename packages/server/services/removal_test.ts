@@ -1,6 +1,6 @@
 import type { Ring } from "@dnd/api";
 import { expect } from "chai";
-import { warnOfRemoval } from "./health.ts";
+import { warnOfRemoval } from "./removal.ts";
 
 /** Removes db0 from a cluster whose first `down` members are unreachable. */
 function warningFor(replicas: Ring["replicas"], { size, down }: { size: number; down: number }) {

@@ -1,0 +1,53 @@
+// Removing a member can leave a cluster that is healthy, but that the next restart takes down.
+import type { RemovalResult, Ring } from "@dnd/api";
+import type { Core } from "../node/core.ts";
+import { describeRing } from "./ring.ts";
+
+/** The fewest replicas of which one can fail and leave a majority. */
+const MIN_TOLERANT_REPLICAS = 3;
+
+/** Runs a removal. Any warning goes to the log, to the events and to the caller. */
+export async function removeMember(
+  core: Core,
+  memberId: string,
+  remove: () => Promise<void>,
+): Promise<RemovalResult> {
+  const warning = warnOfRemoval(await describeRing(core), memberId);
+  await remove();
+  if (warning === undefined) {
+    return {};
+  }
+
+  core.logger.warn({ member: memberId }, warning);
+  core.events.record("warn", warning);
+  return { warning };
+}
+
+/**
+ * Returns a warning if the cluster will tolerate no failure once it has rebalanced without a
+ * member. The current figure cannot tell: it is 0 during many transfers that restore it.
+ */
+export function warnOfRemoval(ring: Ring, memberId: string): string | undefined {
+  const remaining = ring.members.filter(({ id }) => id !== memberId);
+  const unreachable = remaining.filter(({ inSync }) => inSync === null);
+  const replicaCount = Math.min(
+    remaining.length,
+    ring.replicas === "all" ? Infinity : ring.replicas,
+  );
+  const toleratedCount = Math.floor((replicaCount - 1) / 2);
+  if (remaining.length === 0 || toleratedCount > unreachable.length) {
+    return undefined;
+  }
+
+  let remedy = `Restart or replace ${unreachable.map(({ name }) => name).join(", ")}`;
+  if (ring.replicas !== "all" && ring.replicas < MIN_TOLERANT_REPLICAS) {
+    remedy = `Tolerating a failure takes ${MIN_TOLERANT_REPLICAS} members and as many replicas`;
+  } else if (remaining.length < MIN_TOLERANT_REPLICAS) {
+    remedy = remaining.length === 1 ? "Add 2 nodes" : "Add 1 node";
+  }
+  const members = remaining.length === 1 ? "1 member" : `${remaining.length} members`;
+  return (
+    `With ${members} left, the failure tolerance is 0: ` +
+    `quorum requests may fail if one more stops, even for a restart. ${remedy}`
+  );
+}
