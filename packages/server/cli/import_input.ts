@@ -21,7 +21,7 @@ const CURSOR_FIELD = /"cursor"\s*:\s*"/;
  * Yields the items of each page and array as lines, and any other line as it is.
  *
  * @param options.onIncomplete is called at the end if the last page had a cursor
- * @throws {DndError} `invalid-argument` if the input ends inside a page, an array or an indented entry
+ * @throws {DndError} `invalid-argument` if the input ends inside a JSON document
  */
 export async function* readImportLines(
   chunks: AsyncIterable<string> | Iterable<string>,

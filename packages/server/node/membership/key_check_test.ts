@@ -100,7 +100,9 @@ describe("KeyCheck @slow", function () {
   it("reports a peer with another key as dead only once it has stopped", async () => {
     const [a, b, c] = await startCluster(KEY);
     await c.close();
-    const restarted = await start("c", OTHER_KEY, { port: parseHostPort(c.gossipAddress).port });
+    const { port } = parseHostPort(c.gossipAddress);
+    // With the local profile, a peer can be declared dead before its key has been checked.
+    const restarted = await start("c", OTHER_KEY, { port, profile: "lan" });
     const deaths = async () =>
       (await restarted.history()).events.filter(({ message }) => message.endsWith("is dead"));
 
