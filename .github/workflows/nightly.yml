@@ -39,3 +39,12 @@ jobs:
           name: reports-${{ strategy.job-index }}
           path: .reports
           include-hidden-files: true
+  compat-check:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: "20.20.2"
+      - run: npm ci && npm run compat-check

@@ -1,7 +1,7 @@
 // Checks what the integrations page says about esbuild, Next.js, Deno and Bun, with the settings
-// from that page. The latest version of each tool is installed into a temporary project.
+// from that page. Each tool is installed in turn into a temporary project.
 //
-//     npm run compat-check [-- esbuild next deno bun]
+//     npm run compat-check [-- esbuild next16 next15 deno bun]
 import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,6 +11,8 @@ import { buildOrExit } from "./build.mjs";
 import {
   compilePrograms,
   createProject,
+  EXAMPLE_URL,
+  install,
   readReadmeExample,
   runScript,
   startNode,
@@ -35,32 +37,52 @@ await second.close();
 await first.close();
 `;
 
-const NEXT_ROUTE = `
+/** A comment in the documented configuration, and the two lines that it replaces. */
+const NEXT_15_NOTE = /\/\/ In Next\.js 15.*`(.*)`\n.*\n.*/;
+
+/** The application that next_servers.mjs sends requests to. */
+const NEXT_APP = {
+  "app/embedded/route.js": `
 import { createClient } from "@dnd/client";
 import { partitionOf } from "@dnd/protocol";
+import { connection } from "next/server";
 ${CLUSTER_PROGRAM}
-export const dynamic = "force-dynamic";
-
 export async function GET() {
+  await connection();
   const client = createClient({ urls: [process.env.DND_URL] });
   await client.put("partition", partitionOf("user1"));
   return Response.json([greeting, await client.get("partition")]);
+}`,
+
+  "app/layout.js": `
+import { Suspense } from "react";
+
+export default ({ children }) => <html><body><Suspense>{children}</Suspense></body></html>;`,
+
+  "app/page.js": `
+import { unstable_cacheTag as cacheTag } from "next/cache";
+import { connection } from "next/server";
+
+async function cachedId() {
+  "use cache";
+  cacheTag("id");
+  return crypto.randomUUID();
 }
-`;
 
-/** Serves the built application, as `next start` does, and prints the route's response. */
-const NEXT_REQUEST = `
-import { once } from "node:events";
-import { createServer } from "node:http";
-import next from "next";
+export default async function Page() {
+  await connection();
+  return <output>{await cachedId()}</output>;
+}`,
 
-const app = next({ dev: false });
-await app.prepare();
-const server = createServer(app.getRequestHandler()).listen(0, "127.0.0.1");
-await once(server, "listening");
-console.log(await (await fetch("http://127.0.0.1:" + server.address().port)).text());
-process.exit();
-`;
+  "app/revalidate/route.js": `
+import { revalidatePath, revalidateTag } from "next/cache";
+
+export async function POST(request) {
+  const { tag, path } = await request.json();
+  tag ? revalidateTag(tag, "max") : revalidatePath(path);
+  return new Response();
+}`,
+};
 
 function writeProjectFile({ projectDir }, name, contents) {
   const path = join(projectDir, name);
@@ -90,23 +112,35 @@ function checkEsbuild(project) {
   }
 }
 
-function checkNext(project) {
-  writeProjectFile(
-    project,
-    "next.config.mjs",
-    readDocumentedBlock("integrations.md", "serverExternalPackages"),
-  );
-  writeProjectFile(project, "app/route.js", NEXT_ROUTE);
-  const requestScript = writeProjectFile(project, "request.mjs", NEXT_REQUEST);
-  rmSync(join(project.projectDir, "tsconfig.json"));
+function checkNext(project, { major, bundlerFlags }) {
+  const config = readDocumentedBlock("integrations.md", "serverExternalPackages");
+  const handler = readDocumentedBlock("integrations.md", "nextCache");
+  const files = {
+    ...NEXT_APP,
+    "next.config.mjs": major === 15 ? config.replace(NEXT_15_NOTE, "$1") : config,
+    "cache.mjs": handler.replace(EXAMPLE_URL, project.nodeUrl),
+  };
+  for (const [name, contents] of Object.entries(files)) {
+    writeProjectFile(project, name, contents);
+  }
+  rmSync(join(project.projectDir, "tsconfig.json"), { force: true });
 
-  for (const bundler of ["--turbopack", "--webpack"]) {
-    report(`next build ${bundler}`, () => {
-      const env = { NEXT_TELEMETRY_DISABLED: "1" };
-      run("npx", ["next", "build", bundler], { cwd: project.projectDir, env });
-      assert.match(runScript(requestScript, project), /\["hello",561\]/);
+  const env = { NEXT_TELEMETRY_DISABLED: "1", DND_URL: project.nodeUrl };
+  const options = { cwd: project.projectDir, env };
+  for (const [bundler, flags] of Object.entries(bundlerFlags)) {
+    report(`Next.js ${major} with ${bundler}`, () => {
+      rmSync(join(project.projectDir, ".next"), { recursive: true, force: true });
+      run("npx", ["next", "build", ...flags], options);
+      run(process.execPath, [join(import.meta.dirname, "next_servers.mjs")], options);
     });
   }
+}
+
+function nextTool(major, bundlerFlags) {
+  return {
+    packages: [`next@${major}`, "react", "react-dom"],
+    check: (project) => checkNext(project, { major, bundlerFlags }),
+  };
 }
 
 function checkRuntime(project, [name, ...args]) {
@@ -129,7 +163,8 @@ function checkRuntime(project, [name, ...args]) {
 
 const TOOLS = {
   esbuild: { packages: ["esbuild"], check: checkEsbuild },
-  next: { packages: ["next", "react", "react-dom"], check: checkNext },
+  next16: nextTool(16, { Turbopack: [], webpack: ["--webpack"] }),
+  next15: nextTool(15, { Turbopack: ["--turbopack"], webpack: [] }),
   deno: { packages: ["deno"], check: (project) => checkRuntime(project, ["deno", "run", "-A"]) },
   bun: { packages: ["bun"], check: (project) => checkRuntime(project, ["bun"]) },
 };
@@ -144,7 +179,7 @@ const tempDir = mkdtempSync(join(tmpdir(), "dnd-compat-"));
 try {
   const tarballs = [...pack([...publicPackages.keys()], tempDir).values()].map(({ path }) => path);
   const project = { projectDir: join(tempDir, "project"), nodeUrl: node.url };
-  createProject(project.projectDir, [...tarballs, ...tools.flatMap((tool) => tool.packages)]);
+  createProject(project.projectDir, tarballs);
 
   const programs = [...publicPackages].map(([name, pkg]) => [
     name,
@@ -157,7 +192,8 @@ try {
   );
   const scripts = programs.map(([name], index) => [name, paths[index]]);
 
-  for (const { check } of tools) {
+  for (const { packages, check } of tools) {
+    install(project.projectDir, packages);
     check({ ...project, programs, scripts });
   }
 } finally {

@@ -10,7 +10,7 @@ const DND_SCRIPT = join(ROOT, "packages/server/bin/dnd.js");
 const EXAMPLE_TIMEOUT_MS = 60_000;
 
 /** The node URL that examples use. It is replaced with the URL of the node started here. */
-const EXAMPLE_URL = "http://127.0.0.1:6080";
+export const EXAMPLE_URL = "http://127.0.0.1:6080";
 
 /** The configuration of a strict project that depends on a package. */
 const CONSUMER_TSCONFIG = {

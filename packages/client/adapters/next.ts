@@ -66,7 +66,7 @@ type StoredEntry = Omit<NextCacheEntry, "value"> & BytesAsText;
  *
  * @example
  * ```ts
- * // cache.mjs; in next.config.js: cacheHandlers: { default: require.resolve("./cache.mjs") }
+ * // cache.mjs, whose absolute path is `cacheHandlers.default` in the configuration of Next.js
  * export default nextCache({ client: createClient({ urls: ["http://10.0.0.7:6080"] }) });
  * ```
  */
