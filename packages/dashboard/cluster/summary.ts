@@ -277,8 +277,11 @@ function describeHealthyCluster({ cluster, ring }: ClusterState): Summary {
 
 /** Builds the command that starts a second node. On the same machine, it needs its own ports. */
 function joinCommand({ address, httpAddress }: Member): string {
-  const command = `dnd join ${address}`;
-  if (!address.startsWith("127.") || httpAddress === null) {
+  // A shell would take the brackets of an IPv6 address for a pattern.
+  const seed = address.startsWith("[") ? `'${address}'` : address;
+  const command = `dnd join ${seed}`;
+  const isLoopback = address.startsWith("127.") || address.startsWith("[::1]");
+  if (!isLoopback || httpAddress === null) {
     return command;
   }
 

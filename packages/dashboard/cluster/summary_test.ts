@@ -113,6 +113,21 @@ describe("summarize()", () => {
     });
   });
 
+  for (const [host, command] of [
+    ["10.0.0.7", "dnd join 10.0.0.7:5000"],
+    ["127.0.0.1", "dnd join 127.0.0.1:5000 --port 5001 --server-port 6001"],
+    ["[fd00::7]", "dnd join '[fd00::7]:5000'"],
+    ["[::1]", "dnd join '[::1]:5000' --port 5001 --server-port 6001"],
+  ]) {
+    it(`gives the command that adds a node to a standalone node at ${host}`, () => {
+      const members = { a: { address: `${host}:5000`, httpAddress: `${host}:6000` } };
+
+      const { facts } = summarize(clusterState({ names: ["a"], members }));
+
+      expect(facts["What to do"]).to.equal(`To add a node, run \`${command}\``);
+    });
+  }
+
   it("says who is down since when, what works, what happens next and what to do", () => {
     const { severity, title, facts } = summarize(
       clusterState({ ring: DEGRADED, members: { e: DEAD } }),
