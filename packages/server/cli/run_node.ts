@@ -115,8 +115,8 @@ function reloadOnSignal(startup: Promise<DndNode>, logger: Logger): void {
     startup
       .then((node) => node.reload())
       .then(() => logger.info({}, "reloaded keys, tokens and certificates"))
-      .catch((error: unknown) => {
-        logger.error({ err: error }, "could not reload keys, tokens and certificates");
+      .catch((error: Error) => {
+        logger.error({}, `could not reload keys, tokens and certificates: ${error.message}`);
       });
   });
 }

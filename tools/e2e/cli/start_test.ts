@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { cp, readdir, rm, stat } from "node:fs/promises";
+import { cp, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { eventually, type NodeProcess, runDnd } from "@dnd/harness";
@@ -20,6 +20,24 @@ describe("dnd start and dnd join", function () {
   function runJoin({ dataDir }: NodeProcess, seed: NodeProcess) {
     return runDnd("join", seed.gossipAddress, "--data-dir", dataDir, ...FREE_PORTS);
   }
+
+  describe("on SIGHUP", () => {
+    const tokenFile = temporaryPath();
+    const node = define("reloading", { flags: ["--token-file", tokenFile] });
+
+    after(() => rm(tokenFile, { force: true }));
+
+    it("logs once why it cannot load a file, without a stack trace", async () => {
+      await writeFile(tokenFile, "admin first-token");
+      await node.start();
+
+      await writeFile(tokenFile, "nonsense");
+      process.kill(node.pid, "SIGHUP");
+
+      await eventually(() => expect(node.log.join()).to.include(tokenFile));
+      expect(node.log.join().match(/line 1 is invalid/g)).to.have.lengthOf(1);
+    });
+  });
 
   describe("with a seed that has data", () => {
     const seed = define("seed");
