@@ -167,7 +167,11 @@ groups:
           runbook_url: http://dnd:6080/docs/monitoring.md#dnddiskspacelow
 
       - alert: DndDataCorruption
-        expr: increase(dnd_store_corruptions_total{job="dnd"}[1h]) > 0
+        # Damage found at startup is counted before the first scrape, so it may show no increase.
+        expr: |
+          increase(dnd_store_corruptions_total{job="dnd"}[1h]) > 0
+            or (dnd_store_corruptions_total{job="dnd"} > 0
+              and time() - process_start_time_seconds{job="dnd"} < 3600)
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has found corrupted data"

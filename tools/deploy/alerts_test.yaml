@@ -147,6 +147,22 @@ tests:
           - { labels: '{alertname="DndDataCorruption"}', value: 1 }
           - { labels: '{alertname="DndBackgroundTaskFailing"}', value: 1 }
 
+  - name: Damage that a node finds when it starts, so that its counter never rises
+    interval: 1m
+    input_series:
+      - series: dnd_store_corruptions_total{job="dnd", instance="a"}
+        values: 1x90
+      - series: process_start_time_seconds{job="dnd", instance="a"}
+        values: 0x90
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 45m
+        exp_samples:
+          - { labels: '{alertname="DndDataCorruption"}', value: 1 }
+      - expr: ALERTS
+        eval_time: 90m
+        exp_samples: []
+
   - name: A disk that other files have filled
     interval: 1m
     input_series:

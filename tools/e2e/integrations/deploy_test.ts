@@ -129,10 +129,8 @@ describe("Monitoring with Prometheus", function () {
     expect(used.filter((name) => !exported.includes(name))).to.deep.equal([]);
   });
 
-  it("has data for the queries of the Grafana dashboard", async () => {
-    // Nothing has failed or needed a repair, so the series that count this may not exist yet.
-    const needsFault = /5\.\.|_(errors|failures|repaired_entries)_total/;
-    const expressions = (await readGrafanaQueries()).filter((text) => !needsFault.test(text));
+  it("has data for every query of the Grafana dashboard, although nothing has failed", async () => {
+    const expressions = await readGrafanaQueries();
     expect(expressions).not.to.be.empty;
 
     for (const expression of expressions) {
