@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { setImmediate, setTimeout } from "node:timers/promises";
-import { DndError } from "@dnd/api";
+import { DndError } from "@dnd/client";
 import { type Peer, Replicator } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
 
