@@ -202,7 +202,8 @@ function buildResponse(response: RouteResponse, components: Components): JsonObj
 
 /** Returns the schema that allows every body of a media type. */
 function anyBodySchema(contentType: string): JsonObject {
-  if (isJsonType(contentType) || contentType === "*/*") {
+  // Validators apply the schema of an event stream to each parsed event, which is not a string.
+  if (isJsonType(contentType) || ["*/*", "text/event-stream"].includes(contentType)) {
     return {};
   }
   return contentType.startsWith("text/") ? { type: "string" } : BINARY_SCHEMA;

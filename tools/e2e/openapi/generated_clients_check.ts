@@ -86,11 +86,13 @@ describe("Tools that read the OpenAPI document", function () {
 
   it("openapi-python-client generates a working client, without warnings", async () => {
     await run(`${documentedCommand("openapi-python-client")} --fail-on-warning`);
-    await run(`bin/python3 client.py ${url}`);
 
     const [example = ""] = /^# generated\.py$.*?(?=^```)/ms.exec(page) ?? [];
     await writeFile(join(directory, "generated.py"), example);
     expect(await run("bin/python3 generated.py")).to.equal("{'name': 'Jill'}\nnot-found\n");
+
+    // This script ends by making the node leave.
+    await run(`bin/python3 client.py ${url}`);
   });
 
   it("oapi-codegen and protoc generate working Go packages", async () => {
