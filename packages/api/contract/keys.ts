@@ -53,6 +53,7 @@ export function describeKeys(subject: () => KeyValue): void {
 
     for (const { description, key, code } of [
       { description: "an empty key", key: "", code: "invalid-key" },
+      { description: "a key with a lone surrogate", key: "a\ud800", code: "invalid-key" },
       { description: "a key over 2,048 bytes", key: "é".repeat(1025), code: "key-too-large" },
     ] as const) {
       it(`rejects ${description}`, async () => {

@@ -1,12 +1,13 @@
-import { DndError, invalidArgument } from "@dnd/api";
+import { DndError, invalidArgument, isWellFormed } from "@dnd/api";
 
 /** Query parameters. Those that are undefined are omitted. */
 export type Query = Record<string, string | number | boolean | undefined>;
 
 /** Builds the path for a key, percent-encoding everything except its slashes. */
 export function keyPath(route: "/kv" | "/increment" | "/explain", key: string): string {
-  if (key === "") {
-    throw new DndError("invalid-key", "A key must not be empty");
+  if (key === "" || !isWellFormed(key)) {
+    const message = `Invalid key ${JSON.stringify(key)}: expected well-formed text that is not empty`;
+    throw new DndError("invalid-key", message);
   }
   if (isUnsafeInPath(key)) {
     throw invalidArgument(`Cannot use the key ${JSON.stringify(key)} in the path of a URL`);
