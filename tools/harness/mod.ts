@@ -31,6 +31,7 @@ export {
   canCreateNamespaces,
   canFilterPackets,
   type Host,
+  type IpFamily,
   isIsolated,
   localHost,
   NamespaceNetwork,

@@ -13,13 +13,19 @@ import process from "node:process";
 import { promisify } from "node:util";
 
 const ISOLATED_VARIABLE = "HARNESS_ISOLATED";
-const SUBNET = "10.0.0";
+const SUBNETS = {
+  IPv4: { prefix: "10.0.0.", length: 24, flags: "" },
+  // Duplicate address detection would delay the use of a new address.
+  IPv6: { prefix: "fd00::", length: 64, flags: "nodad" },
+};
 const UNUSED_MAC_ADDRESS = "02:00:00:00:00:01";
 const STANDARD_MTU = 1500;
 const JUMBO_MTU = 9000;
 /** The interface group of the bridge's ports, by which one command configures them all. */
 const PORT_GROUP = 1;
 const SETUP_TIMEOUT_MS = 30_000;
+
+export type IpFamily = keyof typeof SUBNETS;
 
 /** Where a node runs. */
 export interface Host {
@@ -85,36 +91,54 @@ export async function rerunIsolated(): Promise<number> {
 
 /** Hosts whose links can be cut. The calling process can always reach all of them. */
 export class NamespaceNetwork {
-  readonly #bridge = localHost(`${SUBNET}.254`);
+  readonly #family: IpFamily;
+  readonly #bridge: Host;
   readonly #namespaceOwners: ChildProcess[] = [];
   readonly #hosts: Host[] = [];
 
-  /** @throws {Error} unless the process {@linkcode isIsolated} */
-  static async create(): Promise<NamespaceNetwork> {
+  private constructor(family: IpFamily) {
+    this.#family = family;
+    this.#bridge = localHost(`${SUBNETS[family].prefix}254`);
+  }
+
+  /**
+   * With IPv6, the hosts have no IPv4 address, not even 127.0.0.1.
+   *
+   * @throws {Error} unless the process {@linkcode isIsolated}
+   */
+  static async create(family: IpFamily = "IPv4"): Promise<NamespaceNetwork> {
     if (!isIsolated()) {
       throw new Error("Cannot create a bridge in the machine's network: use rerunIsolated() first");
     }
 
-    const network = new NamespaceNetwork();
+    const network = new NamespaceNetwork(family);
+    const { prefix, length, flags } = SUBNETS[family];
     await ip(network.#bridge, [
       "link add name bridge0 address 02:00:00:00:00:fe type bridge",
-      `address add ${network.#bridge.address}/24 dev bridge0`,
+      `address add ${network.address}/${length} dev bridge0 noprefixroute ${flags}`,
       "link set dev bridge0 up",
+      "link set dev lo up",
       // Clients never use jumbo frames.
-      `route replace ${SUBNET}.0/24 dev bridge0 mtu ${STANDARD_MTU}`,
+      `route replace ${prefix}0/${length} dev bridge0 mtu ${STANDARD_MTU}`,
     ]);
 
     return network;
   }
 
+  /** The address of the calling process. */
+  get address(): string {
+    return this.#bridge.address;
+  }
+
   async addHost(): Promise<Host> {
+    const { prefix, length, flags } = SUBNETS[this.#family];
     // This process keeps the namespace alive while its node is down, and exits with its input.
     const owner = spawn("unshare", ["--net", "sh", "-c", "echo created; exec cat"]);
     const number = this.#namespaceOwners.push(owner);
     await once(owner.stdout, "data", { signal: AbortSignal.timeout(SETUP_TIMEOUT_MS) });
 
     const host: Host = {
-      address: `${SUBNET}.${number}`,
+      address: `${prefix}${number}`,
       command: (program, args) => ["nsenter", [`--target=${owner.pid}`, "--net", program, ...args]],
     };
     await ip(this.#bridge, [
@@ -122,10 +146,11 @@ export class NamespaceNetwork {
       `link set dev veth${number} master bridge0 group ${PORT_GROUP} mtu ${JUMBO_MTU} up`,
     ]);
     await ip(host, [
-      `address add ${host.address}/24 dev eth0`,
+      `address add ${host.address}/${length} dev eth0 ${flags}`,
       // Segmentation offload would let oversized packets bypass the MTU of the bridge.
       `link set dev eth0 mtu ${JUMBO_MTU} gso_max_segs 1 up`,
       "link set dev lo up",
+      ...(this.#family === "IPv6" ? ["address delete 127.0.0.1/8 dev lo"] : []),
     ]);
 
     this.#hosts.push(host);
@@ -149,7 +174,7 @@ export class NamespaceNetwork {
     await Promise.all(this.#hosts.map((host) => ip(host, commands)));
   }
 
-  /** Silently drops a host's TCP packets, but not UDP, until {@linkcode unblockTcp} is called. */
+  /** Silently drops a host's TCP packets (IPv4 only), until {@linkcode unblockTcp} is called. */
   async blockTcp(host: Host, { port, direction }: TcpBlock): Promise<void> {
     const client = this.#bridge.address;
     const commands = [

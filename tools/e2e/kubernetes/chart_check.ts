@@ -1,16 +1,22 @@
 // Installs the Helm chart on a real control plane, and runs its pods as local processes. The tests
-// are the steps of one scenario. Run them with `npx nx run e2e:chart-check`.
-import { spawnSync } from "node:child_process";
+// are the steps of one scenario, which runs on an IPv4-only and on an IPv6-only cluster. Run them
+// with `npx nx run e2e:chart-check`, which provides an empty network namespace.
 import { readdir, rm, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { type Client, createClient } from "@dnd/client";
-import { eventually, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "@dnd/harness";
+import {
+  eventually,
+  GENEROUS_TIMEOUT,
+  type IpFamily,
+  NamespaceNetwork,
+  TEST_TIMEOUT_MS,
+} from "@dnd/harness";
 import { expect } from "chai";
-import { requirePrograms, skip } from "../support/prerequisites.ts";
-import { CONTROL_PLANE_PROGRAMS, ControlPlane } from "./control_plane.ts";
+import { requirePrograms } from "../support/prerequisites.ts";
+import { authority, CONTROL_PLANE_PROGRAMS, ControlPlane } from "./control_plane.ts";
 import { type Pod, PodRunner, type RunningPod } from "./pod_runner.ts";
 
 const CHART = fileURLToPath(new URL("../../../deploy/helm/dnd", import.meta.url));
@@ -63,32 +69,39 @@ const SERVICE_MONITOR_DEFINITION = {
   },
 };
 
-describe("The Helm chart on a control plane", function () {
+for (const family of ["IPv4", "IPv6"] as const) {
+  describe(`The Helm chart on an ${family} cluster`, function () {
+    defineScenario.call(this, family);
+  });
+}
+
+function defineScenario(this: Mocha.Suite, family: IpFamily): void {
   this.timeout(TEST_TIMEOUT_MS);
   this.bail(true);
   const kubernetes = new ControlPlane();
-  const runner = new PodRunner(kubernetes);
   const running = new Map<string, RunningPod>();
+  let network: NamespaceNetwork | undefined;
+  let runner: PodRunner;
   let secret: Record<string, string>;
   let client: Client;
 
   before(async function () {
     requirePrograms(this, CONTROL_PLANE_PROGRAMS);
-    if (spawnSync("unshare", ["--mount", "true"]).status !== 0) {
-      skip(this, "this test needs root on Linux, to create mount namespaces");
-    }
 
-    await kubernetes.start();
+    network = await NamespaceNetwork.create(family);
+    runner = new PodRunner(kubernetes, network);
+    await kubernetes.start(network.address);
     await kubernetes.run(
       "kubectl label namespace default pod-security.kubernetes.io/enforce=restricted",
     );
     await kubernetes.create([...MACHINES, ...VOLUMES]);
-    await runner.prepare("db-dnd", POD_NAMES);
+    await runner.prepare();
   });
 
   after(async () => {
-    await runner.stop();
+    await runner?.stop();
     await kubernetes.stop();
+    await network?.close();
   });
 
   function upgrade(values: string): Promise<string> {
@@ -113,6 +126,21 @@ describe("The Helm chart on a control plane", function () {
     return runner.start(await kubernetes.get<Pod>(`pod/${name}`), command);
   }
 
+  /** Runs a command in a pod, like `kubectl exec`, and returns its output if it succeeds. */
+  async function exec(name: string, command: string): Promise<string> {
+    const { exitCode, output } = await (await startPod(name, command.split(" "))).exited;
+    expect(exitCode, output).to.equal(0);
+    return output;
+  }
+
+  function urlOf(podName: string): string {
+    return `http://${authority(runner.addressOf(podName), 6080)}`;
+  }
+
+  function connectClient(): void {
+    client = createClient({ urls: [urlOf("db-dnd-0")], token: secret["write-token"] });
+  }
+
   async function waitUntilHealthy(memberCount: number): Promise<void> {
     await eventually(async () => {
       const { members } = await client.cluster();
@@ -128,7 +156,9 @@ describe("The Helm chart on a control plane", function () {
 
   /** Reports a pod's readiness, as its kubelet would. */
   async function setReady(name: string, status: "True" | "False"): Promise<void> {
-    const patch = JSON.stringify({ status: { conditions: [{ type: "Ready", status }] } });
+    const conditions = [{ type: "Ready", status, lastTransitionTime: new Date() }];
+    const podIP = runner.addressOf(name);
+    const patch = JSON.stringify({ status: { phase: "Running", podIP, conditions } });
     await kubernetes.run(`kubectl patch pod ${name} --subresource=status -p '${patch}'`);
   }
 
@@ -202,8 +232,7 @@ describe("The Helm chart on a control plane", function () {
     for (const name of POD_NAMES) {
       running.set(name, await startPod(name));
     }
-    const url = `http://${runner.addressOf("db-dnd-0")}:6080`;
-    client = createClient({ urls: [url], token: secret["write-token"] });
+    connectClient();
 
     await waitUntilHealthy(4);
 
@@ -211,13 +240,29 @@ describe("The Helm chart on a control plane", function () {
     expect([...new Set(members.map(({ zone }) => zone))]).to.have.members(["a", "b", "c"]);
     const [container] = (await kubernetes.get<Pod>("pod/db-dnd-0")).spec.containers;
     for (const probe of [container.livenessProbe, container.readinessProbe]) {
-      expect((await fetch(`${url}${probe?.httpGet.path}`)).status).to.equal(200);
+      expect((await fetch(`${urlOf("db-dnd-0")}${probe?.httpGet.path}`)).status).to.equal(200);
     }
     await client.put("user/1", "Jack", { w: "all", ...GENEROUS_TIMEOUT });
   });
 
+  it("publishes the ready pods in both Services", async () => {
+    for (const name of POD_NAMES) {
+      await setReady(name, "True");
+    }
+
+    for (const service of ["db-dnd", "db-dnd-nodes"]) {
+      await eventually(async () => {
+        const addresses = await kubernetes.run(`kubectl get endpointslices \\
+          -l kubernetes.io/service-name=${service} -o jsonpath={..addresses[*]}`);
+        expect(addresses.split(" ")).to.have.members(POD_NAMES.map((n) => runner.addressOf(n)));
+      });
+    }
+  });
+
   it("serves Redis clients, whose password is a token", async () => {
-    const socket = connect(6379, runner.addressOf("db-dnd-0"));
+    const port = await kubernetes.run(`kubectl get endpointslices \\
+      -l kubernetes.io/service-name=db-dnd -o jsonpath='{..ports[?(@.name=="redis")].port}'`);
+    const socket = connect(Number(port), runner.addressOf("db-dnd-0"));
 
     socket.end(`AUTH ${secret["write-token"]}\r\nINCR visits\r\n`);
 
@@ -252,16 +297,44 @@ describe("The Helm chart on a control plane", function () {
     expect(budget.status).to.include({ expectedPods: 4, desiredHealthy: 3 });
   });
 
-  it("refuses to remove a node that has not been decommissioned", async () => {
-    await setReady("db-dnd-3", "True");
+  it("restarts one pod at a time, each at a new address", async () => {
+    await eventually(() => exec("db-dnd-0", "dnd status --check"));
 
+    await kubernetes.run("kubectl rollout restart statefulset/db-dnd");
+
+    for (const name of [...POD_NAMES].reverse()) {
+      await eventually(async () => {
+        const pods = await waitForPods(
+          "app.kubernetes.io/instance=db,app.kubernetes.io/component=node",
+          4,
+        );
+        const terminating = pods.filter(({ metadata }) => metadata.deletionTimestamp !== undefined);
+        expect(terminating.map(({ metadata }) => metadata.name)).to.deep.equal([name]);
+      });
+      running.get(name)?.kill("SIGTERM");
+      expect(await running.get(name)?.exited).to.include({ exitCode: 0 });
+      const survivor = name === "db-dnd-0" ? "db-dnd-1" : "db-dnd-0";
+      await exec(survivor, `dnd put restarted/${name} yes --consistency quorum`);
+
+      await kubernetes.run(`kubectl delete pod ${name} --force`);
+      await waitForPods(`statefulset.kubernetes.io/pod-name=${name}`, 1);
+      running.set(name, await startPod(name));
+      await eventually(() => exec(name, "dnd status --ready"));
+      await setReady(name, "True");
+    }
+
+    await kubernetes.run("kubectl rollout status statefulset/db-dnd");
+    connectClient();
+    await waitUntilHealthy(4);
+    await eventually(() => exec("db-dnd-0", "dnd status --check"));
+  });
+
+  it("refuses to remove a node that has not been decommissioned", async () => {
     expect(await errorOf(upgrade("replicaCount=3"))).to.include("db-dnd-3 is still a member");
   });
 
   it("scales down after a decommission", async () => {
-    const command = ["dnd", "leave", "--url", "http://db-dnd-3.db-dnd-nodes:6080"];
-    const { exitCode, output } = await (await startPod("db-dnd-0", command)).exited;
-    expect(exitCode, output).to.equal(0);
+    await exec("db-dnd-0", "dnd leave --url http://db-dnd-3.db-dnd-nodes:6080");
     expect(await running.get("db-dnd-3")?.exited).to.include({ exitCode: 0 });
     expect(await (await startPod("db-dnd-3")).exited).to.include({ exitCode: 2 });
     await setReady("db-dnd-3", "False");
@@ -275,7 +348,7 @@ describe("The Helm chart on a control plane", function () {
   it("replaces a node that has lost its volume", async () => {
     const readIds = async () => (await client.ring()).members.map(({ id }) => id);
     const formerIds = await readIds();
-    running.get("db-dnd-2")?.kill();
+    running.get("db-dnd-2")?.kill("SIGKILL");
     await running.get("db-dnd-2")?.exited;
     await rm(runner.volumePath("data-db-dnd-2"), { recursive: true });
 
@@ -307,4 +380,4 @@ describe("The Helm chart on a control plane", function () {
     const pod = await eventually(() => kubernetes.get<Pod>("pod/own-dnd-0"));
     expect(pod.spec.volumes.map(({ secret }) => secret?.secretName)).to.include("db-dnd");
   });
-});
+}

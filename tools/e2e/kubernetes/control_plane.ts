@@ -1,13 +1,14 @@
-// A Kubernetes control plane on loopback: etcd, the API server, the controllers and the scheduler.
+// A Kubernetes control plane: etcd, the API server, the controllers and the scheduler.
 // There is no kubelet, so pods are created and scheduled, but never started.
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { generateKeyPairSync, randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { mkdir, rm, writeFile } from "node:fs/promises";
+import { isIPv6 } from "node:net";
 import { join } from "node:path";
 import process from "node:process";
 import { promisify } from "node:util";
-import { eventually, randomLoopbackAddress } from "@dnd/harness";
+import { eventually } from "@dnd/harness";
 import { temporaryPath } from "../support/fixtures.ts";
 
 export const CONTROL_PLANE_PROGRAMS: readonly string[] = [
@@ -19,30 +20,35 @@ export const CONTROL_PLANE_PROGRAMS: readonly string[] = [
   "kube-scheduler",
 ];
 
+/** Returns the host and port of a URL. */
+export function authority(address: string, port: number): string {
+  return isIPv6(address) ? `[${address}]:${port}` : `${address}:${port}`;
+}
+
 export class ControlPlane {
   readonly #directory = temporaryPath();
   readonly #kubeconfig = join(this.#directory, "kubeconfig");
-  readonly #host = randomLoopbackAddress();
   readonly #children: ChildProcess[] = [];
 
-  async start(): Promise<void> {
-    await this.#writeCredentials();
+  /** Starts a single-stack cluster of the address's IP family, on the default ports. */
+  async start(address: string): Promise<void> {
+    await this.#writeCredentials(address);
 
-    const etcdUrl = `http://${this.#host}:12379`;
+    const etcdUrl = `http://${authority(address, 2379)}`;
     this.#spawn("etcd", [
       `--listen-client-urls=${etcdUrl}`,
       `--advertise-client-urls=${etcdUrl}`,
-      `--listen-peer-urls=http://${this.#host}:12380`,
+      `--listen-peer-urls=http://${authority(address, 2380)}`,
     ]);
     this.#spawn("kube-apiserver", [
       `--etcd-servers=${etcdUrl}`,
-      `--bind-address=${this.#host}`,
-      `--advertise-address=${this.#host}`,
+      `--bind-address=${address}`,
+      `--advertise-address=${address}`,
       "--endpoint-reconciler-type=none",
       "--cert-dir=certificates",
       "--token-auth-file=tokens.csv",
       "--authorization-mode=RBAC",
-      "--service-cluster-ip-range=10.96.0.0/24",
+      `--service-cluster-ip-range=${isIPv6(address) ? "fd96::/112" : "10.96.0.0/24"}`,
       "--service-account-issuer=https://kubernetes.default.svc",
       "--service-account-key-file=key.pem",
       "--service-account-signing-key-file=key.pem",
@@ -88,10 +94,13 @@ export class ControlPlane {
     this.#children.push(spawn(program, args, { cwd: this.#directory, stdio: "ignore" }));
   }
 
-  async #writeCredentials(): Promise<void> {
+  async #writeCredentials(address: string): Promise<void> {
     const token = randomUUID();
     const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
-    const cluster = { server: `https://${this.#host}:6443`, "insecure-skip-tls-verify": true };
+    const cluster = {
+      server: `https://${authority(address, 6443)}`,
+      "insecure-skip-tls-verify": true,
+    };
     const kubeconfig = {
       apiVersion: "v1",
       kind: "Config",

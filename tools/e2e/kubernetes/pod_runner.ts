@@ -1,12 +1,13 @@
 // Runs the container of a pod as a local process, in place of a kubelet. A volume is a directory, a
-// pod's address is a loopback address, and cluster DNS is a hosts file in a mount namespace.
+// pod has its own network namespace, and cluster DNS is a hosts file in a mount namespace.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import process from "node:process";
 import { text } from "node:stream/consumers";
-import { DND_BIN, randomLoopbackAddress } from "@dnd/harness";
+import { DND_BIN, type Host, type NamespaceNetwork } from "@dnd/harness";
+import { expect } from "chai";
 import { temporaryPath } from "../support/fixtures.ts";
 import type { ControlPlane } from "./control_plane.ts";
 
@@ -33,41 +34,43 @@ interface Volume {
 }
 
 export interface Pod {
-  metadata: { name: string; labels: Record<string, string> };
-  spec: { containers: [Container]; volumes: Volume[] };
+  metadata: {
+    name: string;
+    uid: string;
+    labels: Record<string, string>;
+    deletionTimestamp?: string;
+  };
+  spec: { containers: [Container]; volumes: Volume[]; subdomain?: string };
 }
 
 export interface RunningPod {
   /** Resolves when the process has exited. The output includes standard error. */
   exited: Promise<{ exitCode: number | null; output: string }>;
-  kill(): void;
+  kill(signal: NodeJS.Signals): void;
 }
 
 export class PodRunner {
   readonly #controlPlane: ControlPlane;
+  readonly #network: NamespaceNetwork;
   readonly #directory = temporaryPath();
-  readonly #addresses = new Map<string, string>();
+  /** The latest pod of each name. One that has been recreated has a new address. */
+  readonly #pods = new Map<string, { pod: Pod; host: Host }>();
   readonly #children: ChildProcess[] = [];
 
-  constructor(controlPlane: ControlPlane) {
+  constructor(controlPlane: ControlPlane, network: NamespaceNetwork) {
     this.#controlPlane = controlPlane;
+    this.#network = network;
   }
 
-  /** Prepares the `dnd` command, and DNS records for a StatefulSet and its two Services. */
-  async prepare(name: string, podNames: readonly string[]): Promise<void> {
-    const records = podNames.map((pod) => {
-      return `${this.addressOf(pod)} ${pod}.${name}-nodes ${name}-nodes ${name}\n`;
-    });
-
+  /** Prepares the `dnd` command. */
+  async prepare(): Promise<void> {
     await mkdir(join(this.#directory, "bin"), { recursive: true });
     await symlink(DND_BIN, join(this.#directory, "bin/dnd"));
-    await writeFile(join(this.#directory, "hosts"), records.join(""));
   }
 
+  /** Returns the address of a pod that has been started. */
   addressOf(podName: string): string {
-    const address = this.#addresses.get(podName) ?? randomLoopbackAddress();
-    this.#addresses.set(podName, address);
-    return address;
+    return this.#pods.get(podName)?.host.address ?? expect.fail(`${podName} was never started`);
   }
 
   /** Returns the directory that stands in for a volume claim. */
@@ -78,33 +81,28 @@ export class PodRunner {
   /** Starts a pod's container. With a command, acts like `kubectl exec` instead. */
   async start(pod: Pod, command?: readonly string[]): Promise<RunningPod> {
     const [container] = pod.spec.containers;
+    const host = await this.#connect(pod);
     const toLocalPath = await this.#mountVolumes(pod);
 
     const env: NodeJS.ProcessEnv = { PATH: `${this.#directory}/bin:${process.env["PATH"]}` };
     for (const variable of container.env) {
       env[variable.name] = toLocalPath(await this.#resolve(variable, pod));
     }
-    // The pods share one network stack, so each binds its own address instead of all of them. On
-    // loopback, a node accepts only the host names that it has been given.
-    const { name } = pod.metadata;
-    const statefulSet = name.replace(/-\d+$/, "");
-    env["DND_ADDRESS"] = this.addressOf(name);
-    env["DND_ALLOW_HOST"] = `${statefulSet},${name}.${statefulSet}-nodes`;
-    env["DND_URL"] ??= `http://${this.addressOf(name)}:6080`;
 
     const argv = command ?? [...(container.command ?? ["dnd"]), ...(container.args ?? [])];
     const script = 'mount --bind "$0" /etc/hosts && exec "$@" 2>&1';
-    const child = spawn(
-      "unshare",
-      ["--mount", "sh", "-c", script, join(this.#directory, "hosts"), ...argv],
-      { env, cwd: toLocalPath(container.workingDir ?? "/"), stdio: ["ignore", "pipe", "inherit"] },
-    );
+    const args = ["--mount", "sh", "-c", script, join(this.#directory, "hosts"), ...argv];
+    const child = spawn(...host.command("unshare", args), {
+      env,
+      cwd: toLocalPath(container.workingDir ?? "/"),
+      stdio: ["ignore", "pipe", "inherit"],
+    });
     this.#children.push(child);
 
     const exited = Promise.all([text(child.stdout), once(child, "exit")]);
     return {
       exited: exited.then(([output]) => ({ exitCode: child.exitCode, output })),
-      kill: () => child.kill("SIGKILL"),
+      kill: (signal) => child.kill(signal),
     };
   }
 
@@ -122,6 +120,28 @@ export class PodRunner {
       `secret/${name}`,
     );
     return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, atob(value)]));
+  }
+
+  /** Gives a new pod an address, and publishes it under the names of its Services. */
+  async #connect(pod: Pod): Promise<Host> {
+    const known = this.#pods.get(pod.metadata.name);
+    if (known?.pod.metadata.uid === pod.metadata.uid) {
+      return known.host;
+    }
+
+    const host = await this.#network.addHost();
+    this.#pods.set(pod.metadata.name, { pod, host });
+
+    const records = ["127.0.0.1 localhost", "::1 localhost"];
+    for (const [name, { pod, host }] of this.#pods) {
+      const headless = pod.spec.subdomain;
+      if (headless !== undefined) {
+        const service = headless.replace(/-nodes$/, "");
+        records.push(`${host.address} ${name}.${headless} ${headless} ${service}`);
+      }
+    }
+    await writeFile(join(this.#directory, "hosts"), `${records.join("\n")}\n`);
+    return host;
   }
 
   /** Creates the volumes, and returns a function that translates the paths within them. */
