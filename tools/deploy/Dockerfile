@@ -1,6 +1,9 @@
 # The image of a dnd node. Build it from the repository root:
 #
 #     docker build -f tools/deploy/Dockerfile -t dnd .
+#
+# On a host without IPv4, add --network host. Docker's default network has no IPv6, so npm could not
+# reach its registry.
 
 FROM node:24-slim AS build
 WORKDIR /dnd

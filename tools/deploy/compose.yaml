@@ -5,7 +5,9 @@
 #     curl localhost:6002/kv/user1
 #     redis-cli -p 6381 incr visits
 #
-# On a host without IPv4, set LOOPBACK=[::1] and IPV6=true.
+# On a host without IPv4, build the image as the Dockerfile describes, and omit --build. If the host
+# lacks even 127.0.0.1, set LOOPBACK=[::1], and use `redis-cli -h ::1`. The containers reach each
+# other on Docker's private network, which needs no IPv4 address on the host.
 
 name: dnd
 
@@ -56,10 +58,6 @@ services:
         "${LOOPBACK:-127.0.0.1}:6383:6379",
       ]
     volumes: ["node3:/data"]
-
-networks:
-  default:
-    enable_ipv6: ${IPV6:-false}
 
 volumes:
   node1:
