@@ -90,7 +90,8 @@ export async function waitUntilReady(
     }
 
     if (remainingMs < READINESS_POLL_INTERVAL_MS) {
-      const details = issues?.map(({ message }) => message).join("; ") ?? "no issues reported";
+      const details =
+        issues?.map(({ message }) => message).join("; ") ?? "it is starting or stopping";
       throw new DndError("not-ready", `The node is not ready: ${details}`, { status: 503 });
     }
     await transport.sleep(READINESS_POLL_INTERVAL_MS, signal);
@@ -102,9 +103,12 @@ function decodeRemoval(response: ApiResponse): RemovalResult {
   return warning === undefined ? {} : { warning };
 }
 
-function getReadiness(transport: Transport, options?: CallOptions): Promise<Readiness> {
-  // A node that is not ready responds with 503 and lists its issues in the body.
-  return getJson(transport, "/health/ready", { ...options, acceptedStatus: 503 });
+async function getReadiness(transport: Transport, options?: CallOptions): Promise<Readiness> {
+  // A node that is not ready responds with 503 and lists its issues in the body. While it starts
+  // or stops, it responds to every request with a problem document instead.
+  const request = { ...options, acceptedStatus: 503 };
+  const body = await getJson<Readiness | { code: string }>(transport, "/health/ready", request);
+  return "ready" in body ? body : { ready: false };
 }
 
 async function getJson<T>(
