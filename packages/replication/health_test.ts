@@ -3,10 +3,11 @@ import { expect } from "chai";
 import { briefly, StaticCluster, type TestNode, textEntry } from "./_test_utils.ts";
 import { write } from "./coordinator/write.ts";
 import { collectClusterStatus, localIssues } from "./diagnostics.ts";
-import type { ClusterHealth } from "./health.ts";
+import { assessHealth, type ClusterHealth } from "./health.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import type { Transition } from "./placement/partition_state.ts";
+import { Placement } from "./placement/placement.ts";
 
 const KEYS = Array.from({ length: 1_000 }, (_, index) => `user/${index}`);
 
@@ -180,6 +181,24 @@ describe("failureTolerance", () => {
     for (const code of ["disk-full", "disk-stalled"]) {
       expect(await healthSeenBy(cluster.node(0), [code])).to.include({ failureTolerance: 0 });
     }
+  });
+
+  it("reports no quorum on a node that has not reached its seeds", () => {
+    const placement = new Placement({
+      self: { id: "alone" },
+      peers: () => [],
+      hasSeeds: () => true,
+      saveSnapshot: async () => {},
+    });
+    placement.setReplicationFactor(3, Date.now());
+    placement.transition("startBootstrap", ALL_PARTITIONS);
+    placement.transition("finishBootstrap", ALL_PARTITIONS);
+    const reachable = new Map([["alone", { inSync: placement.states.inSync, isWritable: true }]]);
+
+    expect(assessHealth(placement, reachable)).to.include({
+      health: "healthy",
+      partitionsWithoutQuorum: 1024,
+    });
   });
 
   it("stays at 0 once quorums are lost", async () => {

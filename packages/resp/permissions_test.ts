@@ -106,12 +106,21 @@ describe("Permissions", () => {
 
   it("discards a transaction whose password has lost a key since MULTI", async () => {
     const send = await signIn("mixed");
-    await send("multi", "del own:a", "get shared:a", "select 1");
+    host.passwords?.set("mixed", { read: [OWN, "redis/1/"], write: [OWN] });
+    await send("multi", "del own:a", "select 1", "get secret");
     host.passwords?.set("mixed", { read: [OWN], write: [OWN] });
 
     const replies = await send("exec", "get own:a");
 
     expect(replies.join()).to.match(/^-EXECABORT .*NOPERM.*,\$1 1$/);
+  });
+
+  it("refuses a queued flush whose password can no longer write", async () => {
+    const send = await signIn("writer");
+    await send("multi", "flushdb");
+    host.passwords?.set("writer", { read: [OWN], write: [] });
+
+    expect((await send("exec"))[0]).to.match(/^-EXECABORT .*NOPERM/);
   });
 
   it("stops a flush whose password loses a prefix", async () => {

@@ -17,6 +17,11 @@ describe("resolveSettings", () => {
     expect(resolveSettings({ address: "[::1]" }).serverAddress).to.equal("::1");
   });
 
+  it("accepts an advertised IPv6 address with or without brackets", () => {
+    expect(resolveSettings({ advertise: "::1" }).advertise).to.equal("[::1]");
+    expect(resolveSettings({ advertise: "[::1]:5000" }).advertise).to.equal("[::1]:5000");
+  });
+
   it("allows an unprotected public address if insecure is set", () => {
     expect(() => resolveSettings({ address: "0.0.0.0", insecure: true })).not.to.throw();
   });

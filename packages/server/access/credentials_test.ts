@@ -61,4 +61,24 @@ describe("the status of a node's credentials", () => {
     await node.reload();
     expect(await node.metrics()).to.include("dnd_last_reload_failed 0");
   });
+
+  it("reports only the new key and certificate after they are replaced", async () => {
+    const keyFile = join(directory(), "keys");
+    const tlsCert = join(directory(), "cert.pem");
+    await writeFile(keyFile, KEY);
+    await copyFile(testdataPath("cert.pem"), tlsCert);
+    await using node = await createNode({ keyFile, tlsCert, tlsKey: testdataPath("key.pem") });
+    expect(await node.metrics()).to.include(FINGERPRINT);
+
+    // A node does not verify its own certificate, so editing the date can stand in for a renewal.
+    const { raw } = new X509Certificate(await readFile(tlsCert));
+    raw.write("491231", raw.indexOf("490101"));
+    await writeFile(tlsCert, new X509Certificate(raw).toString());
+    await writeFile(keyFile, randomBytes(32).toString("base64"));
+    await node.reload();
+
+    expect(await node.metrics())
+      .to.include(`expiry_timestamp_seconds ${Date.parse("2049-12-31") / 1000}`)
+      .and.not.to.include(FINGERPRINT);
+  });
 });

@@ -124,10 +124,10 @@ describe("dnd import of a list with values @slow", () => {
   });
 
   it("reports expired entries as skipped", async () => {
-    const { stdout } = await importText(
-      '{"key":"k/0","value":"1","expires":"2020-01-01T00:00:00Z"}',
-    );
+    // The client needs two requests for this many lines.
+    const line = '{"key":"k/0","value":"1","expires":"2020-01-01T00:00:00Z"}\n';
+    const { stdout } = await importText(line.repeat(1001));
 
-    expect(stdout).to.equal("Imported 0 entries; skipped 1 that had expired\n");
+    expect(stdout).to.equal("Imported 0 entries; skipped 1001 that had expired\n");
   });
 });

@@ -8,8 +8,9 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { createClient } from "@dnd/client";
 import { expect } from "chai";
-import { waitUntil } from "../_test_utils.ts";
+import { GENEROUS_TIMEOUT, waitUntil } from "../_test_utils.ts";
 import { createNode } from "../node/create_node.ts";
 import type { DndNode } from "../node/dnd_node.ts";
 import { httpAddressOf, testdataPath } from "./_test_utils.ts";
@@ -69,6 +70,13 @@ describe("client certificates", () => {
     await writeFile(tlsClientCa, ca);
     await node.reload();
   }
+
+  it("are presented by a client with the options ca, cert and key", async () => {
+    const urls = [`https://${address}`];
+    await using client = createClient({ urls, ca: CA, ...CLIENT, ...GENEROUS_TIMEOUT });
+
+    expect(await client.get("a")).to.equal(undefined);
+  });
 
   for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
     it(`are required in new and resumed ${maxVersion} sessions`, async () => {

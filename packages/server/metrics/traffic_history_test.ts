@@ -1,5 +1,11 @@
 import { expect } from "chai";
-import { TRAFFIC_INTERVAL_MS, TrafficHistory } from "./traffic_history.ts";
+import { isServerFailure, TRAFFIC_INTERVAL_MS, TrafficHistory } from "./traffic_history.ts";
+
+describe("isServerFailure", () => {
+  it("blames the node for overload and for its own errors", () => {
+    expect([200, 403, 412, 429, 500, 503].filter(isServerFailure)).to.deep.equal([429, 500, 503]);
+  });
+});
 
 describe("TrafficHistory", () => {
   let now: number;

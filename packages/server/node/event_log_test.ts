@@ -1,15 +1,15 @@
-import { setTimeout } from "node:timers/promises";
 import { Clock } from "@dnd/store/replica";
 import { expect } from "chai";
+import { TEST_TIMEOUT_MS, waitUntil } from "../_test_utils.ts";
 import { createTestCluster } from "../testing.ts";
 import type { DndNode } from "./dnd_node.ts";
 import { EventLog } from "./event_log.ts";
 
 describe("EventLog", () => {
   async function waitForEvent(node: DndNode, text: string): Promise<void> {
-    while (!(await node.history()).events.some(({ message }) => message === text)) {
-      await setTimeout(20);
-    }
+    await waitUntil(`"${text}" is recorded`, async () =>
+      (await node.history()).events.some(({ message }) => message.startsWith(text)),
+    );
   }
 
   it("keeps the last 100 events", () => {
@@ -23,14 +23,16 @@ describe("EventLog", () => {
     expect(events.recent()[0]).to.include({ message: "151" });
   });
 
-  it("records a new replication factor and a departure on another node @slow", async function () {
-    this.timeout(60_000);
-    await using cluster = await createTestCluster({ nodes: 2, replicas: 2 });
+  it("records an issue, its end, a new replication factor and a departure @slow", async function () {
+    this.timeout(TEST_TIMEOUT_MS);
+    await using cluster = await createTestCluster({ nodes: 2, replicas: 3 });
     const [observer, other] = cluster.nodes as [DndNode, DndNode];
     const { name } = await other.cluster();
+    await waitForEvent(observer, "The cluster has only 2 members");
 
     await other.setRing({ replicas: 1 });
     await waitForEvent(observer, "The replication factor is 1");
+    await waitForEvent(observer, "Resolved: The cluster has only 2 members");
 
     await other.close();
     await waitForEvent(observer, `${name} has left`);

@@ -130,6 +130,20 @@ describe("Access to the Redis port", function () {
     expect(await demoted.call("GET", "a")).to.equal("$-1");
   });
 
+  it("applies a narrower prefix to an open connection", async () => {
+    await writeFile(file, "write app-token redis/0/");
+    const { node, connect } = await start({ tokenFile: file });
+    const client = connect();
+    await client.call("AUTH", "app-token");
+    await client.call("MSET", "a:1", "1", "b:1", "1");
+
+    await writeFile(file, "write app-token redis/0/a:");
+    await node.reload();
+
+    expect(await client.call("GET", "b:1")).to.match(/^-NOPERM/);
+    expect(await client.call("DBSIZE")).to.equal(":1");
+  });
+
   it("speaks only TLS if the node has a certificate", async () => {
     const fixture = await start(SERVER_FILES);
     const client = connectTls(fixture);

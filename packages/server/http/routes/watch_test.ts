@@ -42,6 +42,14 @@ describe("GET /watch", () => {
     expect(preamble).to.have.property("id");
   });
 
+  it("tells proxies not to buffer or compress the stream", async () => {
+    const { headers, body } = await fetch(`http://${api.address}/watch`);
+    await body?.cancel();
+
+    expect(headers.get("x-accel-buffering")).to.equal("no");
+    expect(headers.get("cache-control")).to.include("no-transform");
+  });
+
   it("reports a put under the prefix, with its version and value", async () => {
     const events = await startWatch("prefix=users/&values=true");
 
