@@ -75,7 +75,7 @@ async function waitForLock(
       }
     } catch (error) {
       // Waiting would hide a wrong URL forever.
-      const isMisconfigured = attempt === 1 && hasCode(error, "unreachable") && !record.mayBeOwned;
+      const isMisconfigured = attempt === 1 && suggestsWrongUrl(error) && !record.mayBeOwned;
       if (isMisconfigured || !isTransient(error)) {
         throw error;
       }
@@ -92,6 +92,13 @@ async function waitForLock(
       throw failure ?? new DndError("lock-held", message);
     }
   }
+}
+
+/** A 5xx response of unknown origin may come from a proxy whose node is restarting. */
+function suggestsWrongUrl(error: unknown): boolean {
+  const isForeign =
+    error instanceof DndError && error.code === "invalid-response" && error.status < 500;
+  return isForeign || hasCode(error, "unreachable");
 }
 
 /**

@@ -88,4 +88,36 @@ describe("Client", () => {
     expect(await rejectionOf(client.get("k"))).to.include({ code: "invalid-response" });
     expect(await rejectionOf(client.list())).to.include({ code: "invalid-response" });
   });
+
+  for (const body of ['{"status":"UP"}', '"ok"', "null"]) {
+    it(`rejects ${body} from another JSON service, whatever the call`, async () => {
+      const fetch = () => Promise.resolve(new Response(body));
+      const client = createClient({ urls: ["http://other"], fetch });
+      const calls = [
+        () => client.cluster(),
+        () => client.history(),
+        () => client.ring(),
+        () => client.readiness(),
+        () => client.explain("k"),
+        () => client.setRing({ replicas: 3 }),
+        () => client.join(["seed:5000"]),
+        () => client.leave(),
+        () => client.forget("id"),
+        () => client.import(['{"key":"k","value":"v"}']),
+        () => client.list(),
+        () => client.batch([{ op: "get", key: "k" }]),
+        () => client.get(".."),
+        () =>
+          client
+            .watch({ signal: AbortSignal.timeout(500) })
+            [Symbol.asyncIterator]()
+            .next(),
+        () => client.lock("k", { waitMs: 500 }),
+      ];
+
+      for (const call of calls) {
+        expect(await rejectionOf(call()), String(call)).to.include({ code: "invalid-response" });
+      }
+    });
+  }
 });

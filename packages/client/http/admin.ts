@@ -7,35 +7,38 @@ import {
   type RemovalResult,
 } from "@dnd/api";
 import { exportEntries, importEntries } from "./backup.ts";
-import { decodeJson } from "./decode.ts";
+import { decodeObject } from "./decode.ts";
 import { isUnsafeInPath, keyPath, withQuery } from "./paths.ts";
-import type { ApiRequest, ApiResponse } from "./request.ts";
+import type { ApiRequest } from "./request.ts";
 import type { Transport } from "./transport.ts";
 
 const READINESS_POLL_INTERVAL_MS = 100;
 
 /** Implements {@linkcode AdminApi} over HTTP. */
 export function createAdminApi(transport: Transport): AdminApi {
-  function sendJson(request: ApiRequest, body: object): Promise<ApiResponse> {
-    return transport.send({
+  async function sendJson(request: ApiRequest, body: object): Promise<RemovalResult> {
+    const response = await transport.send({
       ...request,
       headers: { "content-type": "application/json" },
       body: JSON.stringify(body),
       isWrite: true,
     });
+    const { warning } = decodeObject<RemovalResult>(response, "ok");
+    return warning === undefined ? {} : { warning };
   }
 
   return {
-    cluster: (options) => getJson(transport, "/cluster", options),
-    history: (options) => getJson(transport, "/cluster/history", options),
-    ring: (options) => getJson(transport, "/ring", options),
+    cluster: (options) => getJson(transport, { path: "/cluster", fields: ["members"] }, options),
+    history: (options) =>
+      getJson(transport, { path: "/cluster/history", fields: ["traffic"] }, options),
+    ring: (options) => getJson(transport, { path: "/ring", fields: ["members"] }, options),
     readiness: (options) => getReadiness(transport, options),
     export: (options = {}) => exportEntries(transport, options),
     import: (lines, options) => importEntries(transport, lines, options),
 
     async explain(key, options) {
       const path = isUnsafeInPath(key) ? withQuery("/explain", { key }) : keyPath("/explain", key);
-      return getJson(transport, path, options);
+      return getJson(transport, { path, fields: ["versions"] }, options);
     },
 
     async metrics(options) {
@@ -64,13 +67,13 @@ export function createAdminApi(transport: Transport): AdminApi {
       }
 
       const request = { action, method: "POST", path: "/cluster/leave", ...options };
-      return decodeRemoval(await sendJson(request, {}));
+      return sendJson(request, {});
     },
 
     async forget(node, { force, ...options } = {}) {
       const action = `forget member ${JSON.stringify(node)}`;
       const request = { action, method: "POST", path: "/cluster/forget", ...options };
-      return decodeRemoval(await sendJson(request, { node, force }));
+      return sendJson(request, { node, force });
     },
   };
 }
@@ -98,24 +101,20 @@ export async function waitUntilReady(
   }
 }
 
-function decodeRemoval(response: ApiResponse): RemovalResult {
-  const { warning } = decodeJson<RemovalResult>(response);
-  return warning === undefined ? {} : { warning };
-}
-
 async function getReadiness(transport: Transport, options?: CallOptions): Promise<Readiness> {
   // A node that is not ready responds with 503 and lists its issues in the body. While it starts
   // or stops, it responds to every request with a problem document instead.
   const request = { ...options, acceptedStatus: 503 };
-  const body = await getJson<Readiness | { code: string }>(transport, "/health/ready", request);
+  const resource = { path: "/health/ready", fields: ["ready", "code"] };
+  const body = await getJson<Readiness | { code: string }>(transport, resource, request);
   return "ready" in body ? body : { ready: false };
 }
 
 async function getJson<T>(
   transport: Transport,
-  path: string,
+  { path, fields }: { path: string; fields: string[] },
   options?: CallOptions & Pick<ApiRequest, "acceptedStatus">,
 ): Promise<T> {
   const request = { action: `read ${path}`, method: "GET", path, ...options };
-  return decodeJson<T>(await transport.send(request));
+  return decodeObject<T>(await transport.send(request), ...fields);
 }

@@ -9,16 +9,10 @@
 // Each key has a queue, in which a call keeps its place until it settles, even between attempts.
 // Adjacent calls may share a batch, because the node runs them in order and stops at one that has
 // to be retried. Adjacent reads never wait for each other.
-import {
-  type ConsistencyLevel,
-  DndError,
-  isJsonType,
-  type StreamedResult,
-  type WireResult,
-} from "@dnd/api";
+import { type ConsistencyLevel, DndError, isJsonType, type StreamedResult } from "@dnd/api";
 import { Deadline } from "@dnd/async";
 import { consistencyQuery } from "./consistency.ts";
-import { decodeJson } from "./decode.ts";
+import { decodeResults, foreignResponseError } from "./decode.ts";
 import type { HttpResponse } from "./http_client.ts";
 import { type KeyCall, sendAlone } from "./key_call.ts";
 import { withQuery } from "./paths.ts";
@@ -390,7 +384,7 @@ async function readResults(
   // A gateway that replaces the Accept header gets all results in one document.
   if (isJsonType(response.headers.get("content-type") ?? "")) {
     const body = await response.bytes();
-    const { results } = decodeJson<{ results: WireResult[] }>({ headers: response.headers, body });
+    const results = decodeResults({ headers: response.headers, body });
     results.forEach((result, index) => onResult({ ...result, index }));
     return;
   }
@@ -411,7 +405,6 @@ function parseResult(line: string): StreamedResult {
   try {
     return JSON.parse(line) as StreamedResult;
   } catch (cause) {
-    const message = "Invalid response: a result is not JSON. Check that the URL is a dnd node's";
-    throw new DndError("invalid-response", message, { cause });
+    throw foreignResponseError("a result is not JSON", cause);
   }
 }

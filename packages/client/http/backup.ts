@@ -10,7 +10,7 @@ import {
   splitLines,
 } from "@dnd/api";
 import { Backoff } from "@dnd/async";
-import { decodeJson } from "./decode.ts";
+import { decodeObject } from "./decode.ts";
 import { withQuery } from "./paths.ts";
 import { bulkOptions } from "./request.ts";
 import type { Transport } from "./transport.ts";
@@ -125,7 +125,7 @@ async function importChunk(
     const response = await transport.send(request).catch((error: unknown) => {
       throw bulkWrite.wrapError(error);
     });
-    const result = decodeJson<ImportResult>(response);
+    const result = decodeObject<ImportResult>(response, "imported");
     bulkWrite.record(result.failed, result.imported);
 
     const { retries, supersededCount, final } = classifyFailures(lines, result);

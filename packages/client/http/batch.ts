@@ -13,7 +13,7 @@ import {
 } from "@dnd/api";
 import { Backoff } from "@dnd/async";
 import { consistencyQuery } from "./consistency.ts";
-import { decodeJson } from "./decode.ts";
+import { decodeResults } from "./decode.ts";
 import { withQuery } from "./paths.ts";
 import type { ApiRequest, BulkOptions } from "./request.ts";
 import type { Transport } from "./transport.ts";
@@ -100,7 +100,7 @@ async function postBatch(
   options: BatchOptions,
 ): Promise<WireResult[]> {
   const request = batchRequest(operations, options, transport.defaultTimeoutMs);
-  return decodeJson<{ results: WireResult[] }>(await transport.send(request)).results;
+  return decodeResults(await transport.send(request));
 }
 
 /** Builds a `POST /batch` whose response has all results in one document. */

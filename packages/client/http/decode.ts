@@ -26,13 +26,32 @@ export type WireWriteResult = Pick<
 >;
 
 /** Parses a JSON body. The result is not validated against `T`. */
-export function decodeJson<T>({ body }: ApiResponse): T {
+function decodeJson<T>({ body }: ApiResponse): T {
   try {
     return JSON.parse(new TextDecoder().decode(body)) as T;
   } catch (cause) {
-    const message = "Invalid response: the body is not JSON. Check that the URL is a dnd node's";
-    throw new DndError("invalid-response", message, { cause });
+    throw foreignResponseError("the body is not JSON", cause);
   }
+}
+
+/** Parses a JSON object. It must have one of `fields`, which tells a node from another service. */
+export function decodeObject<T>(response: ApiResponse, ...fields: string[]): T {
+  const body = decodeJson<unknown>(response);
+  if (typeof body !== "object" || body === null || !fields.some((field) => field in body)) {
+    throw foreignResponseError(`the body has no field "${fields[0]}"`);
+  }
+  return body as T;
+}
+
+/** Creates the error for a successful response that no node would send. */
+export function foreignResponseError(reason: string, cause?: unknown): DndError {
+  const message = `Invalid response: ${reason}. Check that the URL is a dnd node's`;
+  return new DndError("invalid-response", message, { cause });
+}
+
+/** Decodes the response to `POST /batch`. */
+export function decodeResults(response: ApiResponse): WireResult[] {
+  return decodeObject<{ results: WireResult[] }>(response, "results").results;
 }
 
 /** Decodes the response to `GET /kv/{key}`, which carries the metadata in headers. */
@@ -81,7 +100,10 @@ export function decodeRawResult<T>(
 
 /** Decodes the response to `GET /kv`. */
 export function decodePage<T>(response: ApiResponse): Page<T> {
-  const body = decodeJson<{ items: WireItem[]; prefixes?: string[]; cursor?: string }>(response);
+  const body = decodeObject<{ items: WireItem[]; prefixes?: string[]; cursor?: string }>(
+    response,
+    "items",
+  );
   const page: Page<T> = {
     items: body.items.map((item) => decodeItem<T>(item)),
     prefixes: body.prefixes ?? [],

@@ -26,8 +26,8 @@ import { batchRequest, encodeOperation } from "./batch.ts";
 import { consistencyQuery } from "./consistency.ts";
 import {
   decodeEntry,
-  decodeJson,
   decodeRawResult,
+  decodeResults,
   decodeUpdateResponse,
   decodeUpdateResult,
   parseWriteHeaders,
@@ -216,7 +216,7 @@ export function operationCall<T>(
     isReadModifyWrite: isConditional(options) || !["get", "put", "delete"].includes(operation.op),
     request,
     decodeResponse(response) {
-      const [result] = decodeJson<{ results: WireResult[] }>(response).results;
+      const [result] = decodeResults(response);
       if (result === undefined) {
         throw new DndError("invalid-response", "Invalid response: the batch returned no result");
       }

@@ -6,7 +6,7 @@ import {
   type WatchOptions,
   type WireItem,
 } from "@dnd/api";
-import { decodeItem } from "./decode.ts";
+import { decodeItem, foreignResponseError } from "./decode.ts";
 import { withQuery } from "./paths.ts";
 import type { ApiRequest } from "./request.ts";
 import { parseEventStream, type ServerSentEvent } from "./sse.ts";
@@ -58,6 +58,9 @@ export async function* watchChanges<T>(
         if (change !== undefined) {
           yield change;
         }
+      }
+      if (!hasConnected) {
+        throw foreignResponseError("the body is not an event stream");
       }
     } catch (error) {
       if (isStopped()) {
