@@ -25,6 +25,15 @@ groups:
             re-replicates their partitions after `--replace-after`, if that is safe.
           runbook_url: http://dnd:6080/docs/monitoring.md#dndnodedead
 
+      - alert: DndKeyMismatch
+        expr: max(dnd_members{job="dnd", state="key mismatch"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "dnd nodes differ in their cluster key or encryption setting"
+          description: "Run `dnd status` to identify the nodes, and give them the cluster's key file."
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndkeymismatch
+
       - alert: DndNodeNotScraped
         expr: up{job="dnd"} == 0
         for: 5m

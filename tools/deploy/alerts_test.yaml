@@ -75,6 +75,17 @@ tests:
           - { labels: '{alertname="DndQuorumFailures"}', value: 1 }
           - { labels: '{alertname="DndRequestsFail"}', value: 1 }
 
+  - name: A member is running with another key
+    interval: 1m
+    input_series:
+      - series: dnd_members{job="dnd", instance="a", state="key mismatch"}
+        values: 1x5
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="DndKeyMismatch"}', value: 1 }
+
   - name: One of three members is down, and is then forgotten
     interval: 1m
     input_series:

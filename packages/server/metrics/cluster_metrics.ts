@@ -11,7 +11,7 @@ export function registerClusterMetrics(registry: Registry, core: Core): void {
   registerHealthMetrics(registry, core);
 }
 
-function registerMemberMetrics(registry: Registry, { gossip, replicator }: Core): void {
+function registerMemberMetrics(registry: Registry, { gossip, keyCheck, replicator }: Core): void {
   new Gauge({
     name: "dnd_members",
     help: "Number of cluster members by state, as seen by this node",
@@ -19,8 +19,8 @@ function registerMemberMetrics(registry: Registry, { gossip, replicator }: Core)
     registers: [registry],
     collect() {
       this.reset();
-      for (const { state } of gossip.members()) {
-        this.inc({ state });
+      for (const { id, state } of gossip.members()) {
+        this.inc({ state: keyCheck.differs(id) ? "key mismatch" : state });
       }
     },
   });

@@ -112,6 +112,7 @@ describe("KeyCheck @slow", function () {
       expect(peers.map(describeMemberState)).to.deep.equal(["key mismatch", "key mismatch"]);
     });
     expect(await deaths()).to.deep.equal([]);
+    expect(await restarted.metrics()).to.include('dnd_members{state="key mismatch"} 2');
     expect(JSON.stringify(await restarted.explain("a"))).not.to.include("is down");
 
     await b.close();
