@@ -116,15 +116,19 @@ function describeLostConnection({ cluster, now }: ClusterState): Summary {
 }
 
 /** The failure detector takes a member with another key for dead, but a restart would not help. */
-function checkClusterKeys({ ring }: ClusterState): Condition | undefined {
+function checkClusterKeys({ cluster, ring, now }: ClusterState): Condition | undefined {
   const codes = groupIssues(ring).map(({ issue }) => issue.code);
   if (!codes.includes("key-mismatch") && !codes.includes("peer-key-mismatch")) {
     return undefined;
   }
 
+  const down = cluster.members.filter(
+    ({ state, keyMismatch }) => state !== "alive" && !keyMismatch,
+  );
   return {
     severity: codes.includes("key-mismatch") ? "error" : "warning",
     headline: "there is a key mismatch between nodes",
+    down: down.length === 0 ? undefined : describeSince({ down, ring, now }),
     effect: "Nodes whose cluster keys or encryption settings differ cannot communicate.",
     remedy: "Give the nodes that the issues below name the cluster's key file.",
   };

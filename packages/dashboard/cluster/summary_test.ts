@@ -222,6 +222,19 @@ describe("summarize()", () => {
     expect(summarize(clusterState(overrides)).title).to.match(/degraded: there is a key mismatch/);
   });
 
+  it("says who is down during a key mismatch", () => {
+    const issue = { code: "peer-key-mismatch", message: "Any wording", member: "e" } as const;
+    const overrides = {
+      ring: DEGRADED,
+      members: { d: DEAD, e: { ...DEAD, keyMismatch: true } },
+      ringMembers: { a: { issues: [issue] } },
+    };
+
+    const { facts } = summarize(clusterState(overrides));
+
+    expect(facts.Down).to.match(/^d has been dead since [^\n]+$/);
+  });
+
   it("names a member that is alive but does not respond", () => {
     const { title } = summarize(clusterState({ ring: DEGRADED, ringMembers: { c: SILENT } }));
 
