@@ -55,6 +55,8 @@ class EntrySplitter {
   readonly #arrays: { page?: Value }[] = [];
   #value: Value | undefined;
   #isLineBlank = true;
+  /** After an entry on a line of its own, a line that opens a document is taken as damaged. */
+  #isExport = false;
   readonly #lines: string[] = [];
 
   write(chunk: string): string[] {
@@ -85,7 +87,7 @@ class EntrySplitter {
     if (piece === "\n" && this.#isLineBlank && !isInArray) {
       // Blank lines count towards the line numbers of errors.
       this.#lines.push("");
-    } else if (piece === "[" && this.#arrays.length < MAX_OPEN_ARRAYS) {
+    } else if (piece === "[" && !this.#isExport && this.#arrays.length < MAX_OPEN_ARRAYS) {
       this.#arrays.push({});
     } else if (piece === "]" && isInArray) {
       this.#value = this.#arrays.pop()?.page;
@@ -98,7 +100,7 @@ class EntrySplitter {
   #readValue(value: Value, piece: string): void {
     if (piece === "\n") {
       value.quoting = "none";
-      if (value.kind === "line" && value.text.trim() !== "{") {
+      if (value.kind === "line" && (this.#isExport || value.text.trim() !== "{")) {
         this.#finish(value);
         return;
       }
@@ -136,6 +138,7 @@ class EntrySplitter {
 
   #finish({ kind, text }: Value): void {
     this.#value = undefined;
+    this.#isExport ||= kind === "line" && text.startsWith("{");
     if (kind === "page") {
       this.hasMorePages = CURSOR_FIELD.test(text);
     } else {

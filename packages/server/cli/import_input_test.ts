@@ -61,6 +61,13 @@ describe("readImportLines", () => {
     expect(await read([lines.join("\n")])).to.deep.equal(lines);
   });
 
+  it("does not let a damaged line of an export swallow the lines after it", async () => {
+    const entry = '{"key":"a","value":1}';
+    const lines = [entry, "{", entry, "[1,2", entry, "[INFO] done", entry];
+
+    expect(await read([lines.join("\n")])).to.deep.equal(lines);
+  });
+
   it("yields an entry before its array ends, and rejects an array that never does", async () => {
     const lines = readImportLines([`[${itemLines[0]}`]);
 
