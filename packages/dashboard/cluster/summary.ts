@@ -125,9 +125,11 @@ function checkClusterKeys({ cluster, ring, now }: ClusterState): Condition | und
   const down = cluster.members.filter(
     ({ state, keyMismatch }) => state !== "alive" && !keyMismatch,
   );
+  const differing = cluster.members.filter(({ keyMismatch }) => keyMismatch);
+  const parties = differing.length === 0 ? "between nodes" : `with ${formatNames(differing)}`;
   return {
     severity: codes.includes("key-mismatch") ? "error" : "warning",
-    headline: "there is a key mismatch between nodes",
+    headline: `there is a key mismatch ${parties}`,
     down: down.length === 0 ? undefined : describeSince({ down, ring, now }),
     effect: "Nodes whose cluster keys or encryption settings differ cannot communicate.",
     remedy: "Give the nodes that the issues below name the cluster's key file.",

@@ -215,11 +215,11 @@ describe("summarize()", () => {
     const issue = { code: "peer-key-mismatch", message: "Any wording", member: "e" } as const;
     const overrides = {
       ring: DEGRADED,
-      members: { e: DEAD },
+      members: { e: { ...DEAD, keyMismatch: true } },
       ringMembers: { a: { issues: [issue] } },
     };
 
-    expect(summarize(clusterState(overrides)).title).to.match(/degraded: there is a key mismatch/);
+    expect(summarize(clusterState(overrides)).title).to.include("there is a key mismatch with e.");
   });
 
   it("says who is down during a key mismatch", () => {
