@@ -60,7 +60,8 @@ export interface AdminApi {
 
   /**
    * Removes a dead or stopped member, given its id, and reassigns its partitions. If the member
-   * returns within the tombstone grace period of a week, it rejoins and merges its data.
+   * returns within the tombstone grace period of a week, it rejoins and merges its data. A member
+   * with a key mismatch counts as dead.
    *
    * @throws {DndError} `last-replica` if one of its partitions has no live replica and `force` is
    * not set; `not-found` for an unknown id; `invalid-argument` if the member is running
