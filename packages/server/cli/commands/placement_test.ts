@@ -88,7 +88,7 @@ describe("dnd ring set", () => {
     await using server = await startStubServer((request, response) => {
       void text(request).then((body) => {
         requests.push(`${request.url} ${body}`);
-        response.end();
+        response.end(JSON.stringify({ ok: true }));
       });
     });
 
