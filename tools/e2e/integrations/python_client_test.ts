@@ -83,7 +83,7 @@ describe("The peer port of a live node", () => {
     });
   });
 
-  describe("read by the curl recipe in the protocol's README", () => {
+  describe("read by the curl recipe in the protocol's specification", () => {
     before(function () {
       requirePrograms(this, ["curl", "protoc"]);
     });
@@ -112,12 +112,15 @@ function canCompileSchema(python: string): boolean {
 }
 
 async function readCurlRecipe(): Promise<string> {
-  const readme = await readFile(new URL("README.md", PROTOCOL_PACKAGE), "utf8");
-  const scripts = Array.from(readme.matchAll(/^```sh\n(.*?)^```/gms), ([, script = ""]) => script);
+  const specification = await readFile(new URL("SPEC.md", PROTOCOL_PACKAGE), "utf8");
+  const scripts = Array.from(
+    specification.matchAll(/^```sh\n(.*?)^```/gms),
+    ([, script = ""]) => script,
+  );
 
   const recipe = scripts.find((script) => script.includes(DOCUMENTED_ADDRESS));
   if (recipe === undefined) {
-    throw new Error(`The protocol's README has no shell example for ${DOCUMENTED_ADDRESS}`);
+    throw new Error(`The protocol's SPEC.md has no shell example for ${DOCUMENTED_ADDRESS}`);
   }
   return recipe;
 }
