@@ -5,6 +5,11 @@
 // dates its ballot ahead, by more each time. Until that time has come, the Prepares of the
 // others are refused without disturbing it, and they wait. The ballot acts as a short reservation,
 // and the proposer that has lost most often gets the longest.
+//
+// Reservations and the random backoff have limits, but a round has none: values may be large, disks
+// slow and replicas distant. Proposers that retry sooner than a round takes outbid each other
+// forever (Lamport, "Paxos Made Simple", section 2.4). A proposer whose Accept is refused therefore
+// also waits for as long as a round takes, which leaves the higher ballot the time to finish.
 import { sleep } from "@dnd/async";
 import type { Vote } from "@dnd/protocol";
 import { type Clock, latestStamp, nextVersion, versionTime } from "@dnd/store/replica";
@@ -20,19 +25,25 @@ const MAX_BACKOFF_MS = 500;
 /** The ballots of one proposer for one batch. */
 export class Ballots {
   readonly #clock: Clock;
+  readonly #signal: AbortSignal;
   #current = "";
   #highestSeen: string | undefined;
   /** How far ahead of the time the next ballot is dated. */
   #leadMs = 0;
   #conflicts = 0;
   #startedAt = 0;
+  /** How long the Prepare of the current ballot took, or 0 until it has succeeded. */
+  #prepareMs = 0;
 
-  constructor(clock: Clock) {
+  /** @param signal ends a backoff early */
+  constructor(clock: Clock, signal: AbortSignal) {
     this.#clock = clock;
+    this.#signal = signal;
   }
 
   next(): string {
     this.#startedAt = performance.now();
+    this.#prepareMs = 0;
     this.#current = nextVersion(this.#clock.median() + this.#leadMs, this.#highestSeen);
     return this.#current;
   }
@@ -46,12 +57,13 @@ export class Ballots {
       latestStamp(accepted?.entry?.version ?? ""),
     ]);
     const highest = stamps.reduce((a, b) => (a > b ? a : b));
+    const roundMs = Math.max(1, performance.now() - this.#startedAt);
     if (highest <= this.#current) {
+      this.#prepareMs = roundMs;
       return false;
     }
 
     this.#highestSeen = highest;
-    const roundMs = Math.max(1, performance.now() - this.#startedAt);
     const conflicts = ++this.#conflicts;
     const reservedRounds = Math.max(0, conflicts - CONFLICTS_BEFORE_RESERVING) / 2;
     const reservationMs = Math.min(reservedRounds * roundMs, MAX_RESERVATION_MS);
@@ -64,7 +76,11 @@ export class Ballots {
     // A stamp that is too far ahead to be a reservation comes from a wrong clock, and is followed.
     const isReservation = aheadMs <= MAX_RESERVATION_MS;
     this.#leadMs = isReservation ? reservationMs : aheadMs;
-    await sleep((isReservation ? aheadMs : 0) + Math.random() * windowMs);
+
+    // The slower of a round's two phases may only have waited for the end of an outage.
+    const phaseMs = Math.min(this.#prepareMs, roundMs - this.#prepareMs);
+    const competitorMs = Math.max(isReservation ? aheadMs : 0, 2 * phaseMs);
+    await sleep(competitorMs + Math.random() * windowMs, this.#signal);
     return true;
   }
 }

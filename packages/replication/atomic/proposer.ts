@@ -91,7 +91,7 @@ export async function propose(
   const required = await requiredResponses(placement, "quorum", partitionOf(key), signal);
   const poll = (message: PaxosMessage) => pollQuorum(context, message, required, signal);
 
-  const ballots = new Ballots(map.clock);
+  const ballots = new Ballots(map.clock, signal);
   /** The results of each attempt whose Accept was sent, by ballot, the oldest first. */
   const ownAttempts = new Map<string, Evaluated["results"]>();
 

@@ -1,6 +1,6 @@
 import { Deadline, sleep } from "@dnd/async";
 import { decode, type Entry, partitionOf } from "@dnd/protocol";
-import { Clock } from "@dnd/store/replica";
+import { Clock, nextVersion } from "@dnd/store/replica";
 import { expect } from "chai";
 import {
   blackhole,
@@ -16,6 +16,8 @@ import {
 import { list } from "../coordinator/list.ts";
 import { read } from "../coordinator/read.ts";
 import { type CoordinatorWriteOptions, write } from "../coordinator/write.ts";
+import { voteOnAll } from "./acceptor.ts";
+import { propose } from "./proposer.ts";
 import { readModifyWrite } from "./read_modify_write.ts";
 import { RegisterSweeper } from "./register_sweeper.ts";
 import { BALLOT_LIFETIME_MS, proposalIn, proposalKey } from "./registers.ts";
@@ -109,6 +111,47 @@ describe("A read-modify-write at quorum", () => {
       isContended = false;
       await Promise.all(competitors);
     }
+  });
+
+  it("ends a duel within a few rounds, even if a round takes seconds", async () => {
+    const { first, second, third } = roles;
+    const [duels, delayMs] = [20, 3_000];
+    cluster.network.intercept = () => sleep(delayMs * (0.5 + Math.random()));
+    const startedAt = performance.now();
+
+    for (let duel = 0; duel < duels; duel++) {
+      const { signal } = new Deadline({ timeoutMs: 200 * delayMs });
+      await Promise.all([first, second, third].map((node) => increment(node, { signal })));
+    }
+
+    // Without any conflict, three increments in a row would take nine delays.
+    expect((performance.now() - startedAt) / duels / delayMs).to.be.below(18);
+  });
+
+  for (const phase of ["Prepare", "Accept"]) {
+    it(`retries promptly after its ${phase} has stalled`, async () => {
+      const { first, outsider } = roles;
+      const stall = sleep(4_000);
+      cluster.network.intercept = (rpc) =>
+        rpc.from === outsider.id && (phase === "Prepare" || isAccept(rpc)) ? stall : undefined;
+
+      const stalled = increment(outsider, { signal: new Deadline({ timeoutMs: 5_000 }).signal });
+      await sleep(3_900);
+
+      expect([await increment(first), await stalled]).to.deep.equal([1, 2]);
+    });
+  }
+
+  it("stops backing off when its request times out", async () => {
+    const { first, second } = roles;
+    const ballot = nextVersion(Date.now() + 900);
+    await Promise.all([first, second].map((node) => voteOnAll(node, [{ key: "k", ballot }])));
+
+    const startedAt = performance.now();
+    const error = await failureOf(propose(first, "k", [], new Deadline({ timeoutMs: 100 }).signal));
+
+    expect(error).to.include({ code: "timeout" });
+    expect(performance.now() - startedAt).to.be.below(200);
   });
 
   it("has one winner while two replicas cannot reach each other", async () => {
