@@ -104,6 +104,7 @@ const RETRY_AFTER_MS = 1000;
 
 /** Messages quote their input, which may be as large as a request body. */
 const MAX_MESSAGE_LENGTH = 2048;
+const ELLIPSIS = "...";
 
 /**
  * The details of a {@linkcode DndError}. Each one is described on the property of that name.
@@ -193,11 +194,14 @@ function impliedBy(code: DndErrorCode): DndErrorOptions {
   };
 }
 
+/** Cuts out the middle, because the reason and the remedy follow the quoted input. */
 function shorten(message: string): string {
   if (message.length <= MAX_MESSAGE_LENGTH) {
     return message;
   }
+
+  const keptLength = Math.floor((MAX_MESSAGE_LENGTH - ELLIPSIS.length) / 2);
+  const shortened = message.slice(0, keptLength) + ELLIPSIS + message.slice(-keptLength);
   // The text is copied, because a slice would keep the whole message in memory.
-  const start = new TextEncoder().encode(message.slice(0, MAX_MESSAGE_LENGTH));
-  return `${new TextDecoder().decode(start)}...`;
+  return new TextDecoder().decode(new TextEncoder().encode(shortened));
 }

@@ -17,6 +17,13 @@ describe("DndError", () => {
     );
   });
 
+  it("keeps the reason when it shortens a message that quotes a long input", () => {
+    const { message } = new DndError("timeout", `Cannot read "${"k".repeat(5_000)}": b is down`);
+
+    expect(message).to.match(/^Cannot read "k+\.{3}k+": b is down$/);
+    expect(message).to.have.length.at.most(2048);
+  });
+
   it("adds nothing to the details of a response", () => {
     const error = new DndError("not-ready", "Starting", { status: 503 });
 
