@@ -1,9 +1,12 @@
 import { execFile } from "node:child_process";
+import { readFile } from "node:fs/promises";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import type { Mutant } from "./mutant.ts";
+import { applyMutant } from "./mutation_loader.ts";
 
+const PROJECTS_DIRECTORY = new URL("../../../../node_modules/@dnd/", import.meta.url);
 const CHILD_SCRIPT = fileURLToPath(new URL("mutant_process.js", import.meta.url));
 
 export type MutantResult =
@@ -20,6 +23,9 @@ export type MutantResult =
  */
 export async function runMutant(mutant: Mutant): Promise<MutantResult> {
   try {
+    // The loader would never see a file that has moved, and its mutant would seem to survive.
+    applyMutant(await readFile(new URL(mutant.file, PROJECTS_DIRECTORY), "utf8"), mutant);
+
     const args = [CHILD_SCRIPT, JSON.stringify(mutant)];
     const { stdout } = await promisify(execFile)(process.execPath, args);
     return JSON.parse(stdout) as MutantResult;

@@ -27,6 +27,12 @@ describe("runMutant", () => {
     expect(result).to.have.property("message").that.includes("occurs 0 times");
   });
 
+  it("refuses a mutant whose file no longer exists", async () => {
+    const result = await runMutant({ ...mutant, file: "replication/removed.ts" });
+
+    expect(result.status).to.equal("crashed");
+  });
+
   it("refuses a mutant that matches in several places", async () => {
     const result = await runMutant({ ...mutant, original: "const " });
 
