@@ -56,7 +56,7 @@ export async function compact(level: ClassicLevel, options: CompactionOptions): 
   if (!(await mayContinue())) {
     return false;
   }
-  await flush(level);
+  await flushWriteBuffer(level);
 
   for (const { start, end, tables } of splitIntoChunks(listTables(level))) {
     if (rewriteAll) {
@@ -73,13 +73,13 @@ export async function compact(level: ClassicLevel, options: CompactionOptions): 
   // LevelDB does not delete the tables that a scan has kept when that scan ends.
   await waitForOpenScans();
   if (await mayContinue()) {
-    await flush(level);
+    await flushWriteBuffer(level);
   }
   return true;
 }
 
 /** Makes LevelDB write its log to a table, and delete the files that it no longer needs. */
-async function flush(level: ClassicLevel): Promise<void> {
+export async function flushWriteBuffer(level: ClassicLevel): Promise<void> {
   await level.compactRange(AFTER_ALL_ROWS, AFTER_ALL_ROWS);
   await assertWritable(level);
 }

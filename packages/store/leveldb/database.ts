@@ -84,7 +84,7 @@ export class Database {
     if (location.type === "directory" && level instanceof ClassicLevel) {
       this.#directory = location.directory;
       this.#diskSpace = new DiskSpace(location.directory.path);
-      this.#logTracker = new LogTracker(location.directory);
+      this.#logTracker = new LogTracker(location.directory, level as ClassicLevel);
     }
 
     this.witness = new Witness(
@@ -163,8 +163,8 @@ export class Database {
       }
 
       const rows = [...rowWrites, ...this.witness.nextCommitRows()];
-      const write = () => writeBatch(this.#level, rows, { sync: this.#sync, rowOptions });
-      await (this.#sync && this.#logTracker ? this.#logTracker.track(rows, write) : write());
+      await writeBatch(this.#level, rows, { sync: this.#sync, rowOptions });
+      await this.#logTracker?.verify(rows);
       await this.witness.recordCommit();
       this.#lastWriteAt = performance.now();
     } catch (error) {
@@ -182,9 +182,17 @@ export class Database {
   async recoverIfNeeded(): Promise<boolean> {
     this.#assertOpen();
     if (!this.recovery.isNeeded) {
+      // Whatever has damaged the log may have damaged other files, which reopening checks.
+      await this.#logTracker?.verify([]).catch((cause: unknown) => {
+        this.recovery.recordWriteFailure();
+        this.#report(cause);
+      });
+    }
+    if (!this.recovery.isNeeded) {
       return false;
     }
 
+    await this.#logTracker?.release();
     await this.recovery.recover().catch((error: unknown) => this.#fail(error));
     return true;
   }
@@ -276,6 +284,7 @@ export class Database {
     const isHealthy = !this.recovery.isNeeded && !this.recovery.isUnrecoverable;
     this.#isClosed = true;
     await this.#level.close();
+    await this.#logTracker?.release();
 
     await this.#recordCleanShutdown(isHealthy ? checkpoint : undefined);
     await this.#directory?.close();
@@ -351,7 +360,6 @@ export class Database {
     }
   }
 
-  /** These errors reach remote clients, so file paths appear only in the `cause`. */
   #fail(cause: unknown): never {
     if (cause instanceof DndError) {
       throw cause;
@@ -361,8 +369,13 @@ export class Database {
     if (isCorruptionError(cause)) {
       this.recovery.recordCorruption();
     }
+    throw this.#report(cause);
+  }
+
+  /** These errors reach remote clients, so file paths appear only in the `cause`. */
+  #report(cause: unknown): DndError {
     const error = new DndError("storage-failed", "Cannot access the store: I/O error", { cause });
     this.onError?.(error);
-    throw error;
+    return error;
   }
 }

@@ -1,35 +1,72 @@
-// LevelDB starts a new log file whenever its write buffer is full, but flushes only the file and
-// not its directory. A power failure could then lose the file with the commits that it holds.
+// A commit is durable only if its log file can be found again, and LevelDB does not ensure that:
+//
+// - It starts a new log whenever its write buffer is full, but flushes only the file and not its
+//   directory. A power failure could then lose the file with the commits that it holds.
+// - It keeps writing to a log that a cleanup job has deleted, renamed or truncated. The rows of
+//   that log are still in its write buffer, so moving them to a table saves all of them.
+//
+// In both cases, the known log does not grow with a commit. The exception is a truncation just
+// before a commit: LevelDB then writes at its old offset, which leaves zeros at the start of the
+// file.
 import { statSync } from "node:fs";
+import { type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
+import type { ClassicLevel } from "classic-level";
 import { syncDirectory, syncFile } from "../directory/durable_files.ts";
 import type { StoreDirectory } from "../directory/store_directory.ts";
 import { listByNumber } from "../recovery/file_check.ts";
+import { flushWriteBuffer } from "./compactor.ts";
 import type { RowWrite } from "./level.ts";
+
+/** A log starts with the header of a record, whose last byte is a type other than 0. */
+const RECORD_TYPE_OFFSET = 6;
+
+interface Log {
+  file: string;
+  handle: FileHandle;
+  /** The size after the last commit. */
+  bytes: number;
+}
 
 /** Keeps the logs of a database durable, without a second flush for most commits. */
 export class LogTracker {
   readonly #directory: StoreDirectory;
+  readonly #level: ClassicLevel;
   /** The newest log at the time when the directory was last flushed. */
-  #syncedLog: string | undefined;
+  #known: Log | undefined;
 
-  constructor(directory: StoreDirectory) {
+  constructor(directory: StoreDirectory, level: ClassicLevel) {
     this.#directory = directory;
+    this.#level = level;
   }
 
-  /** Runs a write, and flushes the directory unless the rows went to a log that is known. */
-  async track(rows: RowWrite[], write: () => Promise<void>): Promise<void> {
-    const bytesBefore = this.#measureSyncedLog();
-    await write();
-
+  /**
+   * Ensures that the next open finds all commits so far. No write may be in flight.
+   *
+   * @param rows what has been written since the last call
+   * @throws {Error} after saving the commits, if another program has interfered with the log
+   */
+  async verify(rows: readonly RowWrite[]): Promise<void> {
     // A compaction may also have added a few bytes, just before it started a new log.
     const minBytes = rows.reduce((sum, { name }) => sum + name.length, 0);
-    if (this.#measureSyncedLog() - bytesBefore < minBytes) {
-      // Without a list, as when no file descriptor is free, the next commit flushes again.
-      const logs = await this.#listLogs().catch(() => []);
-      await syncDirectory(this.#directory.handle);
-      this.#syncedLog = logs.at(-1);
+    if (this.#known !== undefined && (await hasGrown(this.#known, minBytes))) {
+      return;
     }
+
+    await this.#followNewestLog(minBytes).catch((error: NodeJS.ErrnoException) => {
+      // Commits go on while no file descriptor is free, and each of them flushes the directory.
+      if (error.code !== "EMFILE" && error.code !== "ENFILE") {
+        throw error;
+      }
+    });
+    await syncDirectory(this.#directory.handle);
+  }
+
+  /** Lets go of the known log. Call this when the database is closed or reopened. */
+  async release(): Promise<void> {
+    const known = this.#known;
+    this.#known = undefined;
+    await known?.handle.close();
   }
 
   /** Flushes the commits that a closed database has made without `sync`. */
@@ -40,10 +77,27 @@ export class LogTracker {
     await syncDirectory(this.#directory.handle);
   }
 
-  /** LevelDB has the file open, so its size is in memory and this does not wait for the disk. */
-  #measureSyncedLog(): number {
-    const file = this.#syncedLog;
-    return file === undefined ? 0 : (statSync(file, { throwIfNoEntry: false })?.size ?? 0);
+  /** Switches to the newest log, which should contain at least `minBytes`. */
+  async #followNewestLog(minBytes: number): Promise<void> {
+    const file = (await this.#listLogs()).at(-1);
+    if (file === undefined || file === this.#known?.file) {
+      await flushWriteBuffer(this.#level);
+      throw new Error(
+        `Another program has deleted or changed the write-ahead log in ${this.#directory.path}. ` +
+          "Its *.log files contain data: exclude them from cleanup jobs and log rotation",
+      );
+    }
+
+    await this.release();
+    const handle = await open(file, "r").catch((error: NodeJS.ErrnoException) => {
+      // A compaction may have replaced the log again since it was listed.
+      return error.code === "ENOENT" ? undefined : Promise.reject(error);
+    });
+    this.#known = handle && { file, handle, bytes: 0 };
+    if (this.#known === undefined || !(await hasGrown(this.#known, minBytes))) {
+      // Either a compaction has started this log after the commit, or the file is a replacement.
+      await flushWriteBuffer(this.#level);
+    }
   }
 
   /** Returns the paths of the logs, oldest first. */
@@ -51,4 +105,20 @@ export class LogTracker {
     const { path } = this.#directory;
     return (await listByNumber(path, ".log")).map((name) => join(path, name));
   }
+}
+
+/** Returns whether a log has kept its contents and gained `minBytes`, and records its size. */
+async function hasGrown(log: Log, minBytes: number): Promise<boolean> {
+  // LevelDB has the file open, so its size is in memory and this does not wait for the disk.
+  const bytes = statSync(log.file, { throwIfNoEntry: false })?.size;
+  if (bytes === undefined || bytes < log.bytes + minBytes) {
+    return false;
+  }
+  if (bytes === log.bytes) {
+    return true;
+  }
+
+  log.bytes = bytes;
+  const { buffer } = await log.handle.read(Buffer.alloc(1), 0, 1, RECORD_TYPE_OFFSET);
+  return buffer[0] !== 0;
 }

@@ -1,8 +1,11 @@
+import { rejects } from "node:assert/strict";
 import { spawnSync } from "node:child_process";
+import { cpSync, readdirSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { expect } from "chai";
 import { createDirectory, MODULE_URL } from "../_test_utils.ts";
+import { VersionedMap } from "../versioned_map.ts";
 
 const COMMIT_COUNT = 40;
 
@@ -73,5 +76,83 @@ describe("A store in a process without free file descriptors", () => {
     const { status, stderr } = spawnSync("sh", ["-c", 'ulimit -n 256; exec "$@"', "-", ...command]);
 
     expect(status, stderr.toString()).to.equal(0);
+  });
+});
+
+const CLEANUP_JOBS: Record<string, (file: string) => void> = {
+  deleted: (file) => rmSync(file),
+  truncated: (file) => truncateSync(file),
+  rotated(file) {
+    renameSync(file, `${file}.1`);
+    writeFileSync(file, "");
+  },
+};
+
+for (const [action, cleanUp] of Object.entries(CLEANUP_JOBS)) {
+  describe(`A store whose log is ${action} while it is open`, () => {
+    function cleanUpLogs(directory: string): void {
+      const logs = readdirSync(directory).filter((name) => name.endsWith(".log"));
+      logs.forEach((name) => cleanUp(join(directory, name)));
+    }
+
+    async function openAndCleanUp(directory: string, sync: boolean): Promise<VersionedMap> {
+      const map = await VersionedMap.open(directory, { sync });
+      await map.set("before", 1);
+      cleanUpLogs(directory);
+      return map;
+    }
+
+    for (const sync of [true, false]) {
+      it(`reports that, and loses nothing in a crash after the next write (sync: ${sync})`, async () => {
+        const [directory, crashImage] = [createDirectory(), createDirectory()];
+        await using map = await openAndCleanUp(directory, sync);
+        const errors: Error[] = [];
+        map.on("storageError", (error) => errors.push(error));
+
+        await map.set("after", 2);
+        cpSync(directory, crashImage, { recursive: true });
+
+        await using restarted = await VersionedMap.open(crashImage);
+        expect([restarted.get("before"), restarted.get("after")]).to.deep.equal([1, 2]);
+        expect(errors).to.have.lengthOf(1);
+      });
+    }
+
+    it("loses nothing if that happens in the middle of a commit", async () => {
+      const directory = createDirectory();
+      const map = await VersionedMap.open(directory);
+      await map.set("before", 1);
+      const interfere = () => {
+        cleanUpLogs(directory);
+        return true;
+      };
+
+      await map.set("after", 2, { if: interfere });
+      await map.close();
+
+      await using restarted = await VersionedMap.open(directory);
+      expect([restarted.get("before"), restarted.get("after")]).to.deep.equal([1, 2]);
+    });
+
+    it("loses nothing if it is closed without another write", async () => {
+      const directory = createDirectory();
+      await (await openAndCleanUp(directory, true)).close();
+
+      await using restarted = await VersionedMap.open(directory);
+      expect(restarted.get("before")).to.equal(1);
+      expect(restarted.dataLoss).to.equal(undefined);
+    });
+  });
+}
+
+describe("A store whose directory is deleted while it is open", () => {
+  it("refuses writes", async () => {
+    const directory = createDirectory();
+    await using map = await VersionedMap.open(directory);
+    await map.set("before", 1);
+
+    rmSync(directory, { recursive: true });
+
+    await rejects(map.set("after", 2), { code: "storage-failed" });
   });
 });
