@@ -9,12 +9,22 @@ import {
   parseDurationFlag,
 } from "../client_options.ts";
 import { CommandError, ExitCode } from "../exit_code.ts";
-import { exitCodeOfSignal, ProcessGroup } from "../process_group.ts";
+import { exitCodeOfSignal, ProcessSession } from "../process_session.ts";
 
 /** A lost lock is reported a third of its TTL early. The command gets half of that to exit. */
 const GRACE_SHARE = 1 / 6;
 
-const FORWARDED_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2"] as const;
+/** These end the wait for the lock. Afterwards, they are forwarded to the command. */
+const TERMINATION_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const;
+
+/** These mean something only to the command, so they are ignored until it runs. */
+const COMMAND_SIGNALS = ["SIGUSR1", "SIGUSR2", "SIGWINCH"] as const;
+
+/** These would suspend the renewals, but not the command. */
+const JOB_CONTROL_SIGNALS = ["SIGTSTP", "SIGTTIN", "SIGTTOU"] as const;
+
+/** A greater exit code means that a signal has ended the command. */
+const MAX_ORDINARY_EXIT_CODE = 128;
 
 interface LockFlags extends ClientFlags {
   /** In milliseconds. */
@@ -49,29 +59,35 @@ export function register(program: Command): void {
 async function runLocked(key: string, argv: string[], flags: LockFlags): Promise<void> {
   const { ttl: ttlMs = DEFAULT_LOCK_TTL_MS, wait: waitMs } = flags;
   const interruption = new AbortController();
-  onSignals((name) => interruption.abort(name));
+  onSignals(TERMINATION_SIGNALS, (name) => interruption.abort(name));
+  onSignals(COMMAND_SIGNALS, () => {});
 
   const { signal } = interruption;
   const acquisition = createClientFromFlags(flags).lock(key, { ttlMs, waitMs, signal });
   await using lock = await acquisition.catch((error) => failToAcquire(error, signal));
-  // Ctrl-Z would suspend the renewals, but not the command.
-  process.on("SIGTSTP", () => {});
 
   using command = await startCommand(argv, lock);
-  onSignals((name) => command.kill(name));
+  onSignals(JOB_CONTROL_SIGNALS, () => {});
+  onSignals([...TERMINATION_SIGNALS, ...COMMAND_SIGNALS], (name) => command.kill(name));
   // The wait fails only if the lock is lost, which is reported once the command has stopped.
   await withTimeout(command.exited, { signal: lock.signal }).catch(() => {});
 
   // An interrupted shell exits without its background jobs, which must not run on unprotected.
-  if (lock.signal.aborted || signal.aborted) {
+  if (lock.signal.aborted || signal.aborted || (await command.exited) > MAX_ORDINARY_EXIT_CODE) {
     await command.stop(ttlMs * GRACE_SHARE);
   }
+
+  // With `stty tostop`, a background job that catches SIGTTOU would retry its output forever.
+  process.removeAllListeners("SIGTTOU");
   lock.signal.throwIfAborted();
   process.exitCode = await command.exited;
 }
 
-function onSignals(listener: (name: NodeJS.Signals) => void): void {
-  for (const name of FORWARDED_SIGNALS) {
+function onSignals(
+  names: readonly NodeJS.Signals[],
+  listener: (name: NodeJS.Signals) => void,
+): void {
+  for (const name of names) {
     process.on(name, listener);
   }
 }
@@ -88,9 +104,9 @@ function failToAcquire(error: unknown, interruption: AbortSignal): never {
   throw isFailure ? new CommandError(error, ExitCode.failure) : error;
 }
 
-async function startCommand(argv: string[], { token }: Lock): Promise<ProcessGroup> {
+async function startCommand(argv: string[], { token }: Lock): Promise<ProcessSession> {
   try {
-    return await ProcessGroup.start(argv, { ...process.env, DND_LOCK_TOKEN: token });
+    return await ProcessSession.start(argv, { ...process.env, DND_LOCK_TOKEN: token });
   } catch (error) {
     const { code = "" } = error as NodeJS.ErrnoException;
     const isMissing = code === "ENOENT";

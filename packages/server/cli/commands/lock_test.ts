@@ -1,12 +1,17 @@
 import { once } from "node:events";
+import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
 import { createNode } from "../../node/create_node.ts";
 import type { DndNode } from "../../node/dnd_node.ts";
 import { type DndProcess, spawnDnd } from "../_test_utils.ts";
 
-/** The background job keeps standard output open, so `result` also waits until it has ended. */
-const ENDLESS_SCRIPT = "sleep 1000 & echo started; wait";
+/** `timeout` moves to a process group of its own, which only Linux can find. */
+const WRAPPER = process.platform === "linux" ? "timeout 100" : "";
+
+/** The job keeps standard output open, so `result` also waits until it has ended. */
+const JOB = `${WRAPPER} sh -c 'trap "" INT; echo started; exec sleep 100'`;
+const ENDLESS_SCRIPT = `${JOB} & wait`;
 
 describe("dnd lock @slow", () => {
   let node: DndNode;
@@ -80,6 +85,27 @@ describe("dnd lock @slow", () => {
     expect(await node.get("job")).to.equal(undefined);
   });
 
+  it("stops the remaining jobs if the command is killed", async () => {
+    const { child, result } = await startScript(`${JOB} & read -r line; kill -s KILL $$`);
+
+    child.stdin.end("\n");
+
+    expect(await result).to.include({ exitCode: 137 });
+  });
+
+  it("is not suspended by job control while the command runs", async () => {
+    const script = `trap "echo watched" INT; ${ENDLESS_SCRIPT}; wait`;
+    const { child, result } = await startScript(script);
+    child.kill("SIGINT");
+    await once(child.stdout, "data");
+
+    for (const signal of ["SIGTSTP", "SIGTTIN", "SIGTTOU", "SIGTERM"] as const) {
+      child.kill(signal);
+    }
+
+    expect(await result).to.include({ exitCode: 143 });
+  });
+
   it("stops waiting for the lock on a signal", async () => {
     await node.lock("job", { ttlMs: 600_000 });
     const { child, result } = lock("--", "echo", "ran");
@@ -104,7 +130,7 @@ describe("dnd lock @slow", () => {
 
   it("takes the command with it if it is killed", async () => {
     // Signals are forwarded only once the command is being watched.
-    const script = 'sleep 1000 & trap "echo watched" INT; echo started; wait; wait';
+    const script = `trap "echo watched" INT; ${ENDLESS_SCRIPT}; wait`;
     const { child, result } = await startScript(script);
     child.kill("SIGINT");
     await once(child.stdout, "data");
