@@ -13,7 +13,7 @@ RUN npm ci && npx nx run docs:api && npx nx run server:build && npm prune --omit
 
 FROM node:24-slim
 COPY --from=build /dnd /dnd
-RUN ln -s /dnd/packages/server/bin/dnd.js /usr/local/bin/dnd && install -d -o 1000 /data
+RUN ln -s /dnd/packages/server/bin/dnd.js /usr/local/bin/dnd && install -d -o 1000 -m 700 /data
 # The container's IP address is not known in advance, so the node listens on all IPv4 and IPv6
 # interfaces. That requires encryption keys and API tokens, or DND_INSECURE=1 on a trusted network.
 ENV DND_ADDRESS=:: DND_DATA_DIR=/data

@@ -4,12 +4,13 @@ import { link, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import process from "node:process";
 import { pipeline } from "node:stream/promises";
-import { syncDirectory } from "@dnd/store/directory";
+import { PRIVATE_FILE_MODE, syncDirectory } from "@dnd/store/directory";
 
 const TERMINATION_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /**
  * Creates a file that appears under its final name only once it is complete and flushed to disk.
+ * Other users cannot read it.
  *
  * The content goes to `<file>.<random>.partial` first. That file is removed after an error or a
  * termination signal, so only a crash leaves it behind.
@@ -30,7 +31,7 @@ export async function createFileAtomically(
 
   try {
     // Created synchronously, so that the cleanup cannot run before the file exists.
-    closeSync(openSync(temporaryFile, "wx"));
+    closeSync(openSync(temporaryFile, "wx", PRIVATE_FILE_MODE));
     await pipeline(content, createWriteStream(temporaryFile, { flags: "r+", flush: true }));
     await linkOrRename(temporaryFile, file);
   } finally {

@@ -1,7 +1,7 @@
 import { open, rename } from "node:fs/promises";
 import { dirname } from "node:path";
 import { batched } from "@dnd/async";
-import { syncDirectory } from "@dnd/store/directory";
+import { PRIVATE_FILE_MODE, syncDirectory } from "@dnd/store/directory";
 
 type Content = string | Uint8Array;
 
@@ -25,7 +25,7 @@ export function createAtomicWriter(path: string): (content: Content) => Promise<
 
 async function replaceFile(path: string, content: Content): Promise<void> {
   const temporaryPath = `${path}.new`;
-  const file = await open(temporaryPath, "w");
+  const file = await open(temporaryPath, "w", PRIVATE_FILE_MODE);
   try {
     await file.writeFile(content);
     await file.sync();

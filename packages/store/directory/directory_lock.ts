@@ -13,7 +13,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import process from "node:process";
 import { inUseError, openFailedError } from "../store_error.ts";
-import { createDirectories } from "./durable_files.ts";
+import { createDirectories, PRIVATE_FILE_MODE } from "./durable_files.ts";
 
 /** The empty file that carries the lock. It stays in the directory after the lock is released. */
 export const LOCK_FILE = "dnd.lock";
@@ -93,7 +93,7 @@ function loadFileLocks(): FileLocks | undefined {
 function tryFileLock(directory: string, fileLocks: FileLocks): DirectoryLock | undefined {
   const file = join(directory, LOCK_FILE);
   // Unlike a FileHandle, a plain descriptor is never closed by the garbage collector.
-  const descriptor = openSync(file, "a");
+  const descriptor = openSync(file, "a", PRIVATE_FILE_MODE);
 
   let isHeld = false;
   try {

@@ -3,6 +3,14 @@ import { dirname, resolve } from "node:path";
 import process from "node:process";
 
 /**
+ * Only the owner may use the directory. That also protects the files that LevelDB creates in it.
+ */
+export const PRIVATE_DIRECTORY_MODE = 0o700;
+
+/** Only the owner may read or write the file. */
+export const PRIVATE_FILE_MODE = 0o600;
+
+/**
  * Flushes a directory. Until then, a power failure can undo the creation or renaming of a file in
  * it, even if the file itself was flushed (see fsync(2)). Does nothing where that is unsupported.
  *
@@ -56,12 +64,12 @@ export function readIfExists(file: string): Promise<Buffer | undefined> {
 }
 
 /**
- * Creates a directory and its missing parents, and flushes the entry of each.
+ * Creates a directory and its missing parents for this user only, and flushes the entry of each.
  *
  * @returns the outermost directory that was created, or undefined if the directory existed
  */
 export async function createDirectories(path: string): Promise<string | undefined> {
-  const outermost = await mkdir(resolve(path), { recursive: true });
+  const outermost = await mkdir(resolve(path), { recursive: true, mode: PRIVATE_DIRECTORY_MODE });
   if (outermost !== undefined) {
     for (let created = resolve(path); created.startsWith(outermost); created = dirname(created)) {
       await syncDirectory(dirname(created));

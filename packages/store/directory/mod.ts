@@ -14,4 +14,9 @@
  * @module
  */
 export { type DirectoryLock, LOCK_FILE, lockDirectory } from "./directory_lock.ts";
-export { createDirectories, readIfExists, syncDirectory } from "./durable_files.ts";
+export {
+  createDirectories,
+  PRIVATE_FILE_MODE,
+  readIfExists,
+  syncDirectory,
+} from "./durable_files.ts";

@@ -7,10 +7,11 @@
 //     reserve     space to give up on a full disk     ../leveldb/disk_space.ts
 //     *.log.held  the logs, while it is being opened  ../recovery/held_logs.ts
 //     lost/       the originals of damaged files      ../recovery/file_check.ts
-import { type FileHandle, open } from "node:fs/promises";
+import { chmod, type FileHandle, open } from "node:fs/promises";
 import { DndError } from "@dnd/api";
 import { openFailedError } from "../store_error.ts";
 import { type DirectoryLock, lockDirectory } from "./directory_lock.ts";
+import { PRIVATE_DIRECTORY_MODE } from "./durable_files.ts";
 import { checkFormat, writeFormatFile } from "./format_version.ts";
 import { WitnessFile } from "./witness_file.ts";
 
@@ -48,6 +49,9 @@ export class StoreDirectory {
       // Another process may have initialized the directory before the lock was acquired.
       const { isNew } = await checkFormat(lock.directory);
       if (isNew) {
+        // The caller may have created the directory. If it belongs to another user, as the root of
+        // a volume does, its mode is that user's decision.
+        await chmod(lock.directory, PRIVATE_DIRECTORY_MODE).catch(() => undefined);
         await writeFormatFile(lock.directory);
       }
       handle = await open(lock.directory, "r");

@@ -1,7 +1,7 @@
-import { copyFile, mkdir, readdir, rename, rm } from "node:fs/promises";
+import { copyFile, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { LOCK_FILE } from "../directory/directory_lock.ts";
-import { syncDirectory } from "../directory/durable_files.ts";
+import { createDirectories, syncDirectory } from "../directory/durable_files.ts";
 import { FORMAT_FILE } from "../directory/format_version.ts";
 import { WITNESS_FILE } from "../directory/witness_file.ts";
 
@@ -17,7 +17,7 @@ const STAYING_FILES = [LOCK_FILE, FORMAT_FILE, WITNESS_FILE];
 export async function setAsideDatabase(directory: string): Promise<void> {
   const destination = `${directory}-corrupted`;
   await rm(destination, { recursive: true, force: true });
-  await mkdir(destination);
+  await createDirectories(destination);
 
   const names = await readdir(directory);
   const databaseFiles = names.filter((name) => !STAYING_FILES.includes(name));
