@@ -63,6 +63,8 @@ export const RPC_ERROR_STATUS = {
   overloaded: 429,
   /** The node cannot serve RPCs at the moment, for example while it starts. */
   unavailable: 503,
+  /** The node's disk is full. */
+  "storage-full": 507,
   /** The node failed while it handled the request. */
   internal: 500,
 } as const;

@@ -97,8 +97,8 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
   },
   {
     name: "ReplicateResponse",
-    message: { status, drainingPartitions: [0, 1023] },
-    hex: "0a0c0a02018010ffffffffffff3f120300ff07",
+    message: { status, drainingPartitions: [0, 1023], refusedEntries: [2] },
+    hex: "0a0c0a02018010ffffffffffff3f120300ff071a0102",
   },
   {
     name: "RepairRequest",

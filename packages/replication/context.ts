@@ -1,6 +1,7 @@
 import { hasCode } from "@dnd/api";
-import { type Entry, isInternalKey, partitionOf } from "@dnd/protocol";
+import { type Entry, isInternalKey } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
+import { diskFullError } from "@dnd/store/replica";
 import type { ChangeFeed } from "./change_feed.ts";
 import { withoutObsoleteRegisters } from "./atomic/registers.ts";
 import type { Reservations } from "./atomic/reservations.ts";
@@ -24,25 +25,40 @@ export interface NodeContext {
 }
 
 /**
- * Stores entries that other replicas already have. If the disk rejects them, this node is no longer
- * in sync for their partitions.
+ * Stores entries that other replicas may have. This node has missed those that its disk rejects.
  *
- * @returns the entries that were newer than the local ones
- * @throws {DndError} if the entries are invalid or cannot be stored
+ * @returns the entries that were newer than the local ones, by whether the disk had space for them
+ * @throws {DndError} if the entries are invalid, or the store fails
  */
-export async function mergeReplicated(
+export async function mergeWhatFits(
   { map, placement }: NodeContext,
   entries: readonly Entry[],
-): Promise<Entry[]> {
+): Promise<{ stored: Entry[]; refused: Entry[] }> {
+  const refused: Entry[] = [];
   try {
     const hasRegisters = entries.some(({ key }) => isInternalKey(key));
-    return await map.merge(hasRegisters ? await withoutObsoleteRegisters(map, entries) : entries);
+    const needed = hasRegisters ? await withoutObsoleteRegisters(map, entries) : entries;
+    const stored = await map.merge(needed, { onRefused: (entry) => refused.push(entry) });
+    placement.markMissed(refused);
+    return { stored, refused };
   } catch (error) {
     if (isDiskError(error)) {
-      await placement.markOutOfSync(entries.map(({ key }) => partitionOf(key)));
+      placement.markMissed(entries);
     }
     throw error;
   }
+}
+
+/** Like {@linkcode mergeWhatFits}, but fails with `storage-full` unless all entries fit. */
+export async function mergeReplicated(
+  context: NodeContext,
+  entries: readonly Entry[],
+): Promise<Entry[]> {
+  const { stored, refused } = await mergeWhatFits(context, entries);
+  if (refused.length > 0) {
+    throw diskFullError();
+  }
+  return stored;
 }
 
 /** Whether the local disk is full or has failed. */

@@ -7,7 +7,12 @@ import type { NodeContext } from "./context.ts";
 import { toClientEntry } from "./coordinator/client_entry.ts";
 import { readLocal } from "./coordinator/read.ts";
 import type { DiskSample } from "./disk_sampler.ts";
-import { assessHealth, type ClusterHealth, type MemberReplicas } from "./health.ts";
+import {
+  assessHealth,
+  type ClusterHealth,
+  type MemberReplicas,
+  unreachableMembers,
+} from "./health.ts";
 import { displayName, type Peer } from "./peer.ts";
 import { PartitionSet } from "./placement/partition_set.ts";
 import { inSyncPartitionsOf } from "./rpc/peer_channel.ts";
@@ -116,14 +121,18 @@ export async function collectClusterStatus(
   return { ...assessHealth(placement, reachable), members };
 }
 
-/** Returns the partitions for which a peer confirms that it is in sync: none if it is silent. */
-export async function fetchInSyncPartitions(
+/**
+ * Returns the partitions for which a peer can take the place of another copy. Those are its in-sync
+ * partitions, unless it is silent, or its disk keeps it from storing what it has missed.
+ */
+export async function fetchReliablePartitions(
   context: NodeContext,
   peer: Peer,
   options: { timeoutMs?: number } = {},
 ): Promise<PartitionSet> {
   const status = await fetchStatus(context, peer, options);
-  return PartitionSet.fromBytes(status?.inSyncPartitions);
+  const replicas = status && toMemberReplicas(status);
+  return replicas?.isWritable === true ? replicas.inSync : PartitionSet.of([]);
 }
 
 /** Reads a key's version from each member that its partition is assigned to or registered on. */
@@ -186,6 +195,7 @@ function toMemberReplicas({ inSyncPartitions, issues }: StatusResponse): MemberR
   return {
     inSync: PartitionSet.fromBytes(inSyncPartitions),
     isWritable: !issues.some(({ code }) => code === "disk-full" || code === "disk-stalled"),
+    unreachableIds: unreachableMembers(issues as Issue[]),
   };
 }
 

@@ -1,4 +1,4 @@
-import type { Health } from "@dnd/api";
+import type { Health, Issue, IssueCode } from "@dnd/api";
 import { hasJoined, majorityOf } from "./coordinator/quorum.ts";
 import { ALL_PARTITIONS, type PartitionSet } from "./placement/partition_set.ts";
 import type { Placement } from "./placement/placement.ts";
@@ -15,7 +15,7 @@ export interface ClusterHealth {
   unavailablePartitions: number;
   /** The number of partitions for which a quorum write would fail now. */
   partitionsWithoutQuorum: number;
-  /** How many more members can fail, in the worst case, before some partition has no quorum. */
+  /** How many more members can fail, in the worst case, before some member lacks a quorum. */
   failureTolerance: number;
 }
 
@@ -24,6 +24,21 @@ export interface MemberReplicas {
   inSync: PartitionSet;
   /** False if the member's disk is full or stalled, so that it cannot acknowledge writes. */
   isWritable: boolean;
+  /** The members that it cannot reach itself. */
+  unreachableIds: readonly string[];
+}
+
+const UNREACHABLE_CODES: readonly IssueCode[] = [
+  "peer-unreachable",
+  "peer-key-mismatch",
+  "peer-unknown",
+];
+
+/** Returns the ids of the members that a node cannot reach, according to its issues. */
+export function unreachableMembers(issues: readonly Issue[]): string[] {
+  return issues
+    .filter(({ code }) => UNREACHABLE_CODES.includes(code))
+    .flatMap(({ member }) => member ?? []);
 }
 
 /** @param reachable the members that have responded, by id */
@@ -36,11 +51,13 @@ export function assessHealth(
   let unavailablePartitions = 0;
 
   for (const partition of ALL_PARTITIONS) {
-    const replicaCount = members.filter(({ inSync }) => inSync.has(partition)).length;
-    if (replicaCount < placement.preferenceList(partition).length) {
+    const replicas = members.filter(({ inSync }) => inSync.has(partition));
+    // A replica that cannot write stays in sync, but has no copy of the newer values.
+    const writable = replicas.filter(({ isWritable }) => isWritable);
+    if (writable.length < placement.preferenceList(partition).length) {
       underReplicatedPartitions++;
     }
-    if (replicaCount === 0) {
+    if (replicas.length === 0) {
       unavailablePartitions++;
     }
   }
@@ -57,12 +74,23 @@ export function assessHealth(
   const sparesWithQuorum = hasJoined(placement) ? spares.filter((count) => count >= 0) : [];
   const partitionsWithoutQuorum = spares.length - sparesWithQuorum.length;
 
+  // Every member coordinates requests, and can use only the replicas that it reaches itself.
+  const sparesOfOthers = members
+    .filter(({ unreachableIds }) => unreachableIds.some((id) => reachable.has(id)))
+    .map(({ unreachableIds }) => {
+      const view = new Map([...reachable].filter(([id]) => !unreachableIds.includes(id)));
+      return Math.min(
+        ...ALL_PARTITIONS.map((partition) => spareReplicas(placement, partition, view)),
+      );
+    });
+  const fewestSpares = Math.min(...spares, ...sparesOfOthers);
+
   return {
     health,
     underReplicatedPartitions,
     unavailablePartitions,
     partitionsWithoutQuorum,
-    failureTolerance: partitionsWithoutQuorum > 0 ? 0 : Math.min(...spares),
+    failureTolerance: partitionsWithoutQuorum > 0 ? 0 : Math.max(0, fewestSpares),
   };
 }
 

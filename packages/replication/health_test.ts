@@ -183,6 +183,24 @@ describe("failureTolerance", () => {
     }
   });
 
+  it("counts what each member can reach", async () => {
+    for (const [members, replicas, expected] of [
+      [3, 3, 0],
+      [6, 3, 0],
+      [6, 5, 1],
+    ] as const) {
+      await using cluster = await StaticCluster.create(members, replicas);
+      const reports = cluster.nodes.map(({ id, placement }) => {
+        const unreachableIds = id === "node1" ? ["node2"] : [];
+        return [id, { inSync: placement.states.inSync, isWritable: true, unreachableIds }] as const;
+      });
+
+      const health = assessHealth(cluster.node(0).placement, new Map(reports));
+
+      expect(health).to.include({ failureTolerance: expected, partitionsWithoutQuorum: 0 });
+    }
+  });
+
   it("reports no quorum on a node that has not reached its seeds", () => {
     const placement = new Placement({
       self: { id: "alone" },
@@ -193,7 +211,9 @@ describe("failureTolerance", () => {
     placement.setReplicationFactor(3, Date.now());
     placement.transition("startBootstrap", ALL_PARTITIONS);
     placement.transition("finishBootstrap", ALL_PARTITIONS);
-    const reachable = new Map([["alone", { inSync: placement.states.inSync, isWritable: true }]]);
+    const reachable = new Map([
+      ["alone", { inSync: placement.states.inSync, isWritable: true, unreachableIds: [] }],
+    ]);
 
     expect(assessHealth(placement, reachable)).to.include({
       health: "healthy",

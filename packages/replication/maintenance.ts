@@ -20,6 +20,7 @@ import { Discovery } from "./rebalance/discovery.ts";
 import { Rebalancer, type RebalancerOptions } from "./rebalance/rebalancer.ts";
 import { type ReplacementOptions, ReplacementMonitor } from "./rebalance/replacement.ts";
 import { needsTransfer } from "./rebalance/transfer.ts";
+import { publicReason } from "./rpc/transport.ts";
 
 const ROUND_INTERVAL_MS = 1_000;
 
@@ -110,7 +111,7 @@ export class MaintenanceLoop {
     const issues = [...peerIds].flatMap((id) => this.#peerIssue(id) ?? []);
     issues.push(...this.#replacement.issues);
     if (this.#lastRoundError !== undefined) {
-      const message = `Anti-entropy failed: ${this.#lastRoundError.message}`;
+      const message = `Anti-entropy failed: ${publicReason(this.#lastRoundError)}`;
       issues.unshift({ code: "sync-failed", message });
     }
     return issues;
@@ -197,7 +198,7 @@ export class MaintenanceLoop {
     });
 
     if (this.#discovery.isComplete) {
-      this.#serveIsolatedPartitions();
+      this.#serveIsolatedPartitions({ isDiskFull: !canPull });
     }
 
     const hasHeardFromAllPeers =
@@ -220,13 +221,18 @@ export class MaintenanceLoop {
     return hasBacklog ? BACKLOG_INTERVAL_MS : ROUND_INTERVAL_MS;
   }
 
-  /** A stale replica with no live peer to catch up from serves what it has, to stay available. */
-  #serveIsolatedPartitions(): void {
+  /**
+   * A stale replica with no live peer to catch up from serves what it has, to stay available. One
+   * with a full disk may have refused writes for days, so it does that only if it is the sole
+   * replica.
+   */
+  #serveIsolatedPartitions({ isDiskFull }: { isDiskFull: boolean }): void {
     const { placement } = this.#context;
     const isolated = ALL_PARTITIONS.filter(
       (partition) =>
         placement.states.stateOf(partition) === "stale" &&
-        placement.liveReplicas(partition).length === 0,
+        placement.liveReplicas(partition).length === 0 &&
+        (!isDiskFull || placement.routingTable.replicasOf(partition).length === 1),
     );
     placement.transition("catchUp", isolated);
   }
@@ -251,7 +257,7 @@ export class MaintenanceLoop {
     if (error === undefined) {
       return undefined;
     }
-    const message = `Cannot sync with ${displayName(peer)}: ${error.message}`;
+    const message = `Cannot sync with ${displayName(peer)}: ${publicReason(error)}`;
     return { code: "sync-failed", message, member: id };
   }
 

@@ -65,7 +65,7 @@ export type { ScanRequest } from "./coordinator/scan_page.ts";
 export type { NewEntry, CoordinatorWriteOptions, WriteResult } from "./coordinator/write.ts";
 export type { ClusterStatus, MemberStatus, ReplicaReport } from "./diagnostics.ts";
 export { REJECTION_REASONS, type RejectionReason, type ReplicationEvents } from "./events.ts";
-export type { ClusterHealth } from "./health.ts";
+export { type ClusterHealth, unreachableMembers } from "./health.ts";
 export type { Peer } from "./peer.ts";
 export type { SnapshotProblem } from "./placement/snapshot_seal.ts";
 export {

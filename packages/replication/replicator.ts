@@ -338,7 +338,7 @@ export class Replicator {
    */
   list(request: ListRequest, signal?: AbortSignal): Promise<ListResult> {
     this.#readRate.record();
-    return this.#coordinate(() => list(this.#context, request), { signal });
+    return this.#coordinate((deadline) => list(this.#context, request, deadline), { signal });
   }
 
   /** Call this once gossip is running, so that a slow start is not mistaken for silent seeds. */

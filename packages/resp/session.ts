@@ -1,4 +1,4 @@
-import { DndError } from "@dnd/api";
+import { DndError, hasCode } from "@dnd/api";
 import { arityError } from "./commands/arguments.ts";
 import {
   type Args,
@@ -301,7 +301,8 @@ function toErrorReply(
   { message, cause, mayHaveApplied }: StoreFailure,
   { isPipelined }: { isPipelined: boolean },
 ): ReplyError {
-  const reason = toText(Buffer.from(message));
+  const label = hasCode(cause, "storage-full") ? "storage-full: " : "";
+  const reason = label + toText(Buffer.from(message));
   if (mayHaveApplied) {
     return new ReplyError(`ERR outcome unknown, the command may have been applied: ${reason}`);
   }

@@ -1,4 +1,5 @@
 // The options and argument types of `VersionedMap`.
+import type { Entry } from "@dnd/protocol";
 import type { Clock } from "./model/clock.ts";
 import type { WitnessStorage } from "./recovery/witness.ts";
 
@@ -52,6 +53,12 @@ export interface EntriesOptions {
   after?: string;
   /** The maximum number of entries. Default: unlimited. */
   limit?: number;
+}
+
+/** Options for `VersionedMap.merge`. */
+export interface MergeOptions {
+  /** Receives each entry that a full disk refuses. Default: the merge fails with `storage-full`. */
+  onRefused?: ((entry: Entry) => void) | undefined;
 }
 
 /** Options for `VersionedMap.readModifyWrite`. */

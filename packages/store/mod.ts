@@ -25,6 +25,7 @@ export type { Level } from "./leveldb/level.ts";
 export type {
   EntriesOptions,
   MapOptions,
+  MergeOptions,
   Modification,
   ReadModifyWriteOptions,
   SetOptions,

@@ -25,7 +25,7 @@
 export { prependChecksum, verifyChecksum } from "./checksum.ts";
 export { Clock, type ClockEvents, type ClockOptions } from "./model/clock.ts";
 export { createEntry, type NewEntryOptions, supersedes } from "./model/entry.ts";
-export { hasValue, headerOf, type RecordForm, type Records } from "./model/header.ts";
+export { hasValue, headerOf, isCounted, type RecordForm, type Records } from "./model/header.ts";
 export {
   applyExpiry,
   isDueForGc,
@@ -45,3 +45,4 @@ export {
   withoutBallot,
 } from "./model/version.ts";
 export { isSameOrLaterId, type StorePosition } from "./recovery/witness.ts";
+export { diskFullError } from "./store_error.ts";

@@ -5,6 +5,11 @@ export function closedError(): DndError {
   return new DndError("closed", "The store is closed");
 }
 
+/** The error for a write that needs space. It may fail a whole batch, so it names no key. */
+export function diskFullError(): DndError {
+  return new DndError("storage-full", "The disk is full. Delete keys or free some space");
+}
+
 /** The error for a directory that is locked by another store. */
 export function inUseError(path: string): DndError {
   return new DndError(

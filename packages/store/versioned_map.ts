@@ -1,5 +1,5 @@
 import { EventEmitter } from "node:events";
-import { contentTypeOf, decodeValue, DndError, isWellFormed } from "@dnd/api";
+import { contentTypeOf, decodeValue, DndError, hasCode, isWellFormed } from "@dnd/api";
 import { type Entry, type EntryHeader, isInternalKey, type KeyVersion } from "@dnd/protocol";
 import type { Database } from "./leveldb/database.ts";
 import type { Level } from "./leveldb/level.ts";
@@ -8,6 +8,7 @@ import type {
   ConditionOptions,
   EntriesOptions,
   MapOptions,
+  MergeOptions,
   Modification,
   ReadModifyWriteOptions,
   SetOptions,
@@ -232,7 +233,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    *   entry is invalid, in which case none is merged; `storage-full` or `too-many-requests`, in
    *   which case some may be
    */
-  async merge(entries: readonly Entry[]): Promise<Entry[]> {
+  async merge(entries: readonly Entry[], { onRefused }: MergeOptions = {}): Promise<Entry[]> {
     for (const entry of entries) {
       checkEntry(entry);
     }
@@ -243,7 +244,14 @@ export class VersionedMap extends EventEmitter<MapEvents> {
         return entry === undefined ? { action: "skip" } : { action: "put", entry };
       };
       const { key, value } = incoming;
-      return this.#engine.writer.apply({ key, valueBytes: value?.length, decide });
+      const merged = this.#engine.writer.apply({ key, valueBytes: value?.length, decide });
+      return merged.catch((error: unknown) => {
+        if (onRefused === undefined || !hasCode(error, "storage-full")) {
+          throw error;
+        }
+        onRefused(incoming);
+        return undefined;
+      });
     });
     return (await Promise.all(merges)).filter((entry) => entry !== undefined);
   }

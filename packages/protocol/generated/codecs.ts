@@ -3400,6 +3400,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             const ReplicateResponse = function (properties) {
                 this.drainingPartitions = [];
+                this.refusedEntries = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -3408,6 +3409,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             ReplicateResponse.prototype.status = null;
             ReplicateResponse.prototype.drainingPartitions = $util.emptyArray;
+            ReplicateResponse.prototype.refusedEntries = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -3428,6 +3430,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     $root.dnd.v1.ReplicaStatus.encode(message.status, writer.uint32(10).fork(), _depth + 1).ldelim();
                 if (message.drainingPartitions != null && message.drainingPartitions.length)
                     writer.uint32(18).uint32s(message.drainingPartitions);
+                if (message.refusedEntries != null && message.refusedEntries.length)
+                    writer.uint32(26).uint32s(message.refusedEntries);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3482,6 +3486,20 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.drainingPartitions.push(reader.uint32());
                             continue;
                         }
+                    case 3: {
+                            if (wireType === 2) {
+                                if (!(message.refusedEntries && message.refusedEntries.length))
+                                    message.refusedEntries = [];
+                                reader.uint32s(message.refusedEntries);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.refusedEntries && message.refusedEntries.length))
+                                message.refusedEntries = [];
+                            message.refusedEntries.push(reader.uint32());
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -3521,6 +3539,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let i = 0; i < object.drainingPartitions.length; ++i)
                         message.drainingPartitions[i] = object.drainingPartitions[i] >>> 0;
                 }
+                if (object.refusedEntries) {
+                    if (!$Array.isArray(object.refusedEntries))
+                        throw $TypeError(".dnd.v1.ReplicateResponse.refusedEntries: array expected");
+                    message.refusedEntries = $Array(object.refusedEntries.length);
+                    for (let i = 0; i < object.refusedEntries.length; ++i)
+                        message.refusedEntries[i] = object.refusedEntries[i] >>> 0;
+                }
                 return message;
             };
 
@@ -3532,14 +3557,21 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
-                if (options.arrays || options.defaults)
+                if (options.arrays || options.defaults) {
                     object.drainingPartitions = [];
+                    object.refusedEntries = [];
+                }
                 if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
                     object.status = $root.dnd.v1.ReplicaStatus.toObject(message.status, options, _depth + 1);
                 if (message.drainingPartitions && message.drainingPartitions.length) {
                     object.drainingPartitions = $Array(message.drainingPartitions.length);
                     for (let j = 0; j < message.drainingPartitions.length; ++j)
                         object.drainingPartitions[j] = message.drainingPartitions[j];
+                }
+                if (message.refusedEntries && message.refusedEntries.length) {
+                    object.refusedEntries = $Array(message.refusedEntries.length);
+                    for (let j = 0; j < message.refusedEntries.length; ++j)
+                        object.refusedEntries[j] = message.refusedEntries[j];
                 }
                 return object;
             };
@@ -4528,12 +4560,19 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ListRequest.prototype.partitions = $util.newBuffer([]);
             ListRequest.prototype.includeValues = false;
             ListRequest.prototype.upTo = null;
+            ListRequest.prototype.allowStale = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ListRequest.prototype, "_upTo", {
                 get: $util.oneOfGetter($oneOfFields = ["upTo"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ListRequest.prototype, "_allowStale", {
+                get: $util.oneOfGetter($oneOfFields = ["allowStale"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -4556,6 +4595,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(40).bool(message.includeValues);
                 if (message.upTo != null && $Object.hasOwnProperty.call(message, "upTo"))
                     writer.uint32(50).string(message.upTo);
+                if (message.allowStale != null && $Object.hasOwnProperty.call(message, "allowStale"))
+                    writer.uint32(56).bool(message.allowStale);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4641,6 +4682,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._upTo = "upTo";
                             continue;
                         }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            message.allowStale = reader.bool();
+                            message._allowStale = "allowStale";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -4688,6 +4736,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.includeValues = $Boolean(object.includeValues);
                 if (object.upTo != null)
                     message.upTo = $String(object.upTo);
+                if (object.allowStale != null)
+                    message.allowStale = $Boolean(object.allowStale);
                 return message;
             };
 
@@ -4724,6 +4774,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.includeValues = message.includeValues;
                 if (message.upTo != null && $Object.hasOwnProperty.call(message, "upTo"))
                     object.upTo = message.upTo;
+                if (message.allowStale != null && $Object.hasOwnProperty.call(message, "allowStale"))
+                    object.allowStale = message.allowStale;
                 return object;
             };
 
@@ -8381,6 +8433,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             Vote.prototype.entry = null;
             Vote.prototype.abstention = null;
             Vote.prototype.isDeferred = false;
+            Vote.prototype.isDiskFull = null;
 
             let $oneOfFields;
 
@@ -8399,6 +8452,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(Vote.prototype, "_abstention", {
                 get: $util.oneOfGetter($oneOfFields = ["abstention"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Vote.prototype, "_isDiskFull", {
+                get: $util.oneOfGetter($oneOfFields = ["isDiskFull"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -8421,6 +8480,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(42).string(message.abstention);
                 if (message.isDeferred != null && $Object.hasOwnProperty.call(message, "isDeferred") && message.isDeferred !== false)
                     writer.uint32(48).bool(message.isDeferred);
+                if (message.isDiskFull != null && $Object.hasOwnProperty.call(message, "isDiskFull"))
+                    writer.uint32(56).bool(message.isDiskFull);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -8502,6 +8563,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.isDeferred;
                             continue;
                         }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            message.isDiskFull = reader.bool();
+                            message._isDiskFull = "isDiskFull";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -8550,6 +8618,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (object.isDeferred != null)
                     if (object.isDeferred)
                         message.isDeferred = $Boolean(object.isDeferred);
+                if (object.isDiskFull != null)
+                    message.isDiskFull = $Boolean(object.isDiskFull);
                 return message;
             };
 
@@ -8578,6 +8648,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.abstention = message.abstention;
                 if (message.isDeferred != null && $Object.hasOwnProperty.call(message, "isDeferred"))
                     object.isDeferred = message.isDeferred;
+                if (message.isDiskFull != null && $Object.hasOwnProperty.call(message, "isDiskFull"))
+                    object.isDiskFull = message.isDiskFull;
                 return object;
             };
 

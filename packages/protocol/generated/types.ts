@@ -864,7 +864,10 @@ export declare namespace dnd {
             /** A stable identifier such as "wrong-node". SPEC.md lists the codes. */
             code: string;
 
-            /** A description for people. Programs must not parse it. */
+            /**
+             * A description for people. Programs must not parse it. It names no key and no path, because
+             * the caller may pass it on to every client that had a part in the request.
+             */
             message: string;
 
             /** The name of the responding node's cluster. */
@@ -882,7 +885,10 @@ export declare namespace dnd {
                 /** A stable identifier such as "wrong-node". SPEC.md lists the codes. */
                 code?: string;
 
-                /** A description for people. Programs must not parse it. */
+                /**
+                 * A description for people. Programs must not parse it. It names no key and no path, because
+                 * the caller may pass it on to every client that had a part in the request.
+                 */
                 message?: string;
 
                 /** The name of the responding node's cluster. */
@@ -1224,6 +1230,9 @@ export declare namespace dnd {
              * them, so the response does not acknowledge those entries.
              */
             drainingPartitions: number[];
+
+            /** The positions in the request, from 0, of the entries that the receiver's full disk has refused. */
+            refusedEntries: number[];
         }
 
         namespace ReplicateResponse {
@@ -1239,6 +1248,9 @@ export declare namespace dnd {
                  * them, so the response does not acknowledge those entries.
                  */
                 drainingPartitions?: number[];
+
+                /** The positions in the request, from 0, of the entries that the receiver's full disk has refused. */
+                refusedEntries?: number[];
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1595,6 +1607,9 @@ export declare namespace dnd {
 
             /** Selects keys less than or equal to this one. */
             upTo: (string|null);
+
+            /** Also covers the partitions for which the receiver is stale. */
+            allowStale: (boolean|null);
         }
 
         namespace ListRequest {
@@ -1622,6 +1637,9 @@ export declare namespace dnd {
 
                 /** Selects keys less than or equal to this one. */
                 upTo?: (string|null);
+
+                /** Also covers the partitions for which the receiver is stale. */
+                allowStale?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2882,6 +2900,9 @@ export declare namespace dnd {
 
             /** Set instead of the other fields if the response is full. Send the message again. */
             isDeferred: boolean;
+
+            /** Set instead of the other fields if the acceptor has no space for the proposed value. */
+            isDiskFull: (boolean|null);
         }
 
         namespace Vote {
@@ -2906,6 +2927,9 @@ export declare namespace dnd {
 
                 /** Set instead of the other fields if the response is full. Send the message again. */
                 isDeferred?: boolean;
+
+                /** Set instead of the other fields if the acceptor has no space for the proposed value. */
+                isDiskFull?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

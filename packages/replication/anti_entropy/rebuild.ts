@@ -1,5 +1,5 @@
 import { isDiskError, type NodeContext } from "../context.ts";
-import { fetchInSyncPartitions } from "../diagnostics.ts";
+import { fetchReliablePartitions } from "../diagnostics.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { syncWithPeer, type SyncOptions } from "./sync.ts";
 
@@ -25,7 +25,10 @@ export async function rebuildFromReplicas(
   // This node may have the only copy of writes that it accepted during a network partition.
   for (const peer of placement.livePeers) {
     try {
-      await syncWithPeer(context, peer, { ...PUSH_EVERYTHING, signal });
+      const { refused } = await syncWithPeer(context, peer, { ...PUSH_EVERYTHING, signal });
+      if (refused.size > 0) {
+        return;
+      }
     } catch (error) {
       // Entries that cannot be read any more cannot be saved either.
       if (!isDiskError(error)) {
@@ -45,7 +48,7 @@ export async function rebuildFromReplicas(
 
 async function peersHaveAllPartitions(context: NodeContext): Promise<boolean> {
   const inSyncSets = await Promise.all(
-    context.placement.livePeers.map((peer) => fetchInSyncPartitions(context, peer)),
+    context.placement.livePeers.map((peer) => fetchReliablePartitions(context, peer)),
   );
   return ALL_PARTITIONS.every((partition) => inSyncSets.some((inSync) => inSync.has(partition)));
 }

@@ -35,6 +35,8 @@ interface PeerSyncState {
    * once, because writes in flight make digests differ for a moment.
    */
   readonly repairDueAt: Map<number, number>;
+  /** The partitions whose last repair the peer's full disk has refused. */
+  readonly refused: Set<number>;
 }
 
 export interface RoundPlan {
@@ -144,9 +146,11 @@ export class AntiEntropyScheduler {
       (state.repairDueAt.get(partition) ?? Infinity) <= startedAt;
     const shouldPull = (partition: number) => round.canPull && placement.shouldReplicate(partition);
     const shouldRepair = (partition: number) => {
+      // Retrying refused handoffs in every round would leave no turn for those that can finish.
+      const isBlocked = state.refused.has(partition) && !shouldPull(partition);
       const isUrgent =
         !state.hasSynced ||
-        round.transfers.has(partition) ||
+        (round.transfers.has(partition) && !isBlocked) ||
         (this.#isStale(partition) && shouldPull(partition));
       if (!isUrgent && !isDue(partition)) {
         return false;
@@ -177,7 +181,11 @@ export class AntiEntropyScheduler {
       return;
     }
 
-    const caughtUp = [...result.identical, ...result.reconciled].filter(shouldPull);
+    // A session that has waited for a stalled disk did not see the writes that were missed
+    // meanwhile.
+    const caughtUp = [...result.identical, ...result.reconciled].filter(
+      (partition) => shouldPull(partition) && !placement.hasMissedSince(partition, startedAt),
+    );
     placement.transition("catchUp", caughtUp);
 
     state.hasResponded = true;
@@ -231,6 +239,7 @@ export class AntiEntropyScheduler {
         hasSynced: false,
         isPinging: false,
         repairDueAt: new Map(),
+        refused: new Set(),
       };
       this.#peerStates.set(id, state);
     }
@@ -238,7 +247,11 @@ export class AntiEntropyScheduler {
   }
 }
 
-function scheduleRepairs({ lastStartedAt, repairDueAt }: PeerSyncState, result: SyncResult): void {
+function scheduleRepairs(state: PeerSyncState, result: SyncResult): void {
+  const { lastStartedAt, repairDueAt, refused } = state;
+  [...result.identical, ...result.reconciled].forEach((partition) => refused.delete(partition));
+  result.refused.forEach((partition) => refused.add(partition));
+
   for (const partition of result.identical) {
     // A backoff outlasts a match, or a busy partition would be scanned again and again.
     const isBackingOff = (repairDueAt.get(partition) ?? 0) > lastStartedAt;

@@ -6,6 +6,7 @@
 // It therefore scans only the buckets that differ, and only once hints have had their chance. Each
 // page is repaired before the next is requested, so a session that fails keeps its progress. The
 // same session serves bootstrap and handoff, which are only larger differences.
+import { hasCode } from "@dnd/api";
 import { sleep, withTimeout } from "@dnd/async";
 import {
   bucketOf,
@@ -14,6 +15,7 @@ import {
   partitionOf,
   type RpcResponse,
 } from "@dnd/protocol";
+import { isCounted } from "@dnd/store/replica";
 import { mergeReplicated, type NodeContext } from "../context.ts";
 import { displayName, type Peer } from "../peer.ts";
 import { ALL_PARTITIONS, type PartitionSet } from "../placement/partition_set.ts";
@@ -59,6 +61,8 @@ export interface SyncResult {
   merged: number[];
   /** The reconciled partitions in which either store was changed. */
   repaired: Set<number>;
+  /** The reconciled partitions in which the peer still lacks values, because its disk is full. */
+  refused: Set<number>;
   /** Partitions that differ and are left to a later session. */
   deferred: number[];
   /** The partitions for which the peer was in sync when the session began. */
@@ -100,6 +104,7 @@ export async function syncWithPeer(
     reconciled: [],
     merged: [],
     repaired: new Set(),
+    refused: new Set(),
     deferred: [],
     peerInSync,
   };
@@ -273,13 +278,19 @@ async function repairPage(
   const keysToPush: string[] = [];
 
   // This node may have far more keys in the range than the peer, so they are pushed as they come.
-  for await (const { key, version } of scanBuckets(map, request.buckets, range)) {
+  for await (const header of scanBuckets(map, request.buckets, range)) {
+    const { key, version } = header;
     const peerVersion = newerOnPeer.get(key) ?? "";
     if (version >= peerVersion) {
       newerOnPeer.delete(key);
     }
     if (version > peerVersion && result.peerInSync.has(partitionOf(key))) {
-      keysToPush.push(key);
+      // A peer that has refused one value would refuse the rest, but tombstones free its space.
+      if (result.refused.size > 0 && isCounted(header)) {
+        result.refused.add(partitionOf(key));
+      } else {
+        keysToPush.push(key);
+      }
     }
     if (keysToPush.length === MAX_MESSAGE_ENTRIES) {
       await pushEntries(session, keysToPush.splice(0));
@@ -318,8 +329,16 @@ async function pushEntries(session: Session, keys: string[]): Promise<void> {
 
   while (remaining.length > 0) {
     const { entries, remainingKeys } = await readBatch(map, remaining);
-    const { storedCount } = await rpc.to(peer).call("Repair", { update: { entries } }, signal);
-    recordRepair(session, "pushed", entries, storedCount);
+    try {
+      const { storedCount } = await rpc.to(peer).call("Repair", { update: { entries } }, signal);
+      recordRepair(session, "pushed", entries, storedCount);
+    } catch (error) {
+      // The session goes on, or a new node could never bootstrap from replicas that are full.
+      if (!hasCode(error, "storage-full")) {
+        throw error;
+      }
+      entries.forEach(({ key }) => session.result.refused.add(partitionOf(key)));
+    }
     remaining = remainingKeys;
   }
 }

@@ -42,7 +42,7 @@ async function vote(
   const { reader, clock } = map;
   const needsSpace = message.proposal?.entry?.value !== undefined;
   if (needsSpace && (await map.disk.availableBytes({ allowsRecent: true })) === 0) {
-    return { ...EMPTY_VOTE, abstention: "the disk is full" };
+    return { ...EMPTY_VOTE, isDiskFull: true };
   }
   if (placement.states.isDraining(partitionOf(key))) {
     return { ...EMPTY_VOTE, abstention: "the partition is draining" };
@@ -94,7 +94,7 @@ function checkMessage({ key, proposal }: PaxosMessage): void {
   }
 
   if (proposal.entry?.key !== key) {
-    throw new DndError("invalid-request", `The proposal for "${key}" lacks an entry of that key`);
+    throw new DndError("invalid-request", "A proposal lacks an entry of its key");
   }
   checkEntry(proposal.entry);
 }

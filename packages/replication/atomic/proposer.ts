@@ -33,10 +33,16 @@
 // Why a failed precondition is final: if the proposer has sent any Accept, or the current state is
 // only a proposal, it commits that state under its own ballot first. Versions include the ballot,
 // so this supersedes whatever earlier attempts have left on a minority.
-import { DndError } from "@dnd/api";
+import { DndError, hasCode } from "@dnd/api";
 import { type Attempt, type Entry, partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { applyExpiry, isDueForGc, supersedes, versionTime } from "@dnd/store/replica";
+import {
+  applyExpiry,
+  diskFullError,
+  isDueForGc,
+  supersedes,
+  versionTime,
+} from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { awaitQuorum, requiredResponses } from "../coordinator/quorum.ts";
 import { newestRecord } from "../coordinator/read.ts";
@@ -118,8 +124,9 @@ export async function propose(
     // entry that a proposal has been built on is safe to build on again.
     const isBuiltOn = isUnfinished || proposed?.version === committed?.version;
     const partialWrite = isUnanimous ? undefined : committed;
+    let refusal: Error | undefined;
     if (partialWrite !== undefined && !isBuiltOn) {
-      await readRepair(context, partialWrite, signal);
+      await readRepair(context, partialWrite, signal).catch((error: Error) => (refusal = error));
     }
 
     // 2. Evaluate. Nothing is awaited between this and the Accept, or a client could give up on a
@@ -129,6 +136,12 @@ export async function propose(
     const pending = earlierResults === undefined ? commands : [];
     const { entry, results } = evaluateAll(key, current, pending, ballot, map.clock);
     const hasChanges = results.some(isApplied);
+
+    // Full disks refuse the write-back of a value, but must still allow its deletion.
+    const isDelete = hasChanges && entry.value === undefined;
+    if (refusal !== undefined && !(isDelete && hasCode(refusal, "storage-full"))) {
+      throw refusal;
+    }
 
     if (!hasChanges && !isUnfinished && ownAttempts.size === 0) {
       if (partialWrite !== undefined && isBuiltOn) {
@@ -148,6 +161,10 @@ export async function propose(
     const isBaseStored = !isBuiltOn || (hasStoredBase && !isOrphaned);
     const proposal = { entry, attempts: included, hasStoredBase: isBaseStored };
     if (await ballots.backOffIfOutbid(await poll({ key, ballot, proposal }))) {
+      // A retry could miss the value that was not written back, and so not supersede this attempt.
+      if (refusal !== undefined) {
+        throw refusal;
+      }
       continue;
     }
 
@@ -171,7 +188,7 @@ async function pollQuorum(
   const partition = partitionOf(message.key);
   hints.addForDownReplicas(registerKey(message));
 
-  const { responses, reachedQuorum, shortfall } = await awaitQuorum(context, {
+  const { responses, reachedQuorum, shortfall, errorCode } = await awaitQuorum(context, {
     partition,
     required,
     signal,
@@ -186,12 +203,15 @@ async function pollQuorum(
   if (!reachedQuorum) {
     const reason = `fewer than ${required} replicas voted (${shortfall})`;
     const text = `No quorum for ${JSON.stringify(message.key)}: ${reason}`;
-    throw new DndError("quorum-unavailable", text);
+    throw new DndError(errorCode, text);
   }
   return responses.map(({ vote }) => vote);
 }
 
 function unlessAbstained(response: VoteResponse): VoteResponse {
+  if (response.vote.isDiskFull === true) {
+    throw diskFullError();
+  }
   if (response.vote.abstention !== undefined) {
     throw new DndError("unavailable", response.vote.abstention);
   }

@@ -270,12 +270,16 @@ describe("A read-modify-write at quorum", () => {
     await increment(first, { w: "all" });
     const [register = ""] = await registersOf(first);
 
-    const { entries } = await list(first, {
-      prefix: "",
-      after: "",
-      limit: 9,
-      includeValues: false,
-    });
+    const { entries } = await list(
+      first,
+      {
+        prefix: "",
+        after: "",
+        limit: 9,
+        includeValues: false,
+      },
+      patiently().signal,
+    );
 
     expect(entries.map(({ key }) => key)).to.deep.equal(["k"]);
     expect([first.map.size, first.map.get(register)]).to.deep.equal([1, undefined]);
@@ -326,7 +330,7 @@ describe("A read-modify-write at quorum", () => {
       { w: "quorum", ifMatch: "*", ...patiently() },
     );
 
-    expect(error.message).to.include("the disk is full");
+    expect(error.code).to.equal("storage-full");
     expect(await quorumRead(roles.second)).to.equal(undefined);
   });
 

@@ -3,12 +3,15 @@
 import { DndError } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type ListedEntry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
+import { isLive } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import { inSyncPartitionsOf } from "../rpc/peer_channel.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { toClientEntry } from "./client_entry.ts";
+import { isCoveredByQuorum, MIN_STALE_REPLICAS } from "./quorum.ts";
+import { queryQuorum } from "./read.ts";
 
 export const MAX_PAGE_ENTRIES = 1000;
 
@@ -52,7 +55,11 @@ interface PartialList extends ListResult {
  *
  * @throws {DndError} `not-ready` if some partition has no reachable in-sync replica
  */
-export async function list(context: NodeContext, request: ListRequest): Promise<ListResult> {
+export async function list(
+  context: NodeContext,
+  request: ListRequest,
+  signal: AbortSignal,
+): Promise<ListResult> {
   const { placement } = context;
   const entries: ListedEntry[] = [];
   let uncovered = ALL_PARTITIONS;
@@ -92,20 +99,72 @@ export async function list(context: NodeContext, request: ListRequest): Promise<
     await Promise.allSettled(requests);
   }
   if (uncovered.length > 0) {
+    merge(await listStale(context, { ...request, upTo }, uncovered, signal));
+  }
+  if (uncovered.length > 0) {
     const count = `${uncovered.length} of ${PARTITION_COUNT} partitions`;
     throw new DndError("not-ready", `Cannot list: ${count} have no reachable replica`);
   }
   return toPage(entries, upTo, request.limit);
 }
 
+/** Lists partitions that have no caught-up replica, by merging a quorum of stale ones. */
+async function listStale(
+  context: NodeContext,
+  request: ListRequest,
+  partitions: readonly number[],
+  signal: AbortSignal,
+): Promise<PartialList> {
+  const { map, placement, rpc } = context;
+  const staleRequest = { ...request, allowStale: true };
+  const requested = PartitionSet.of(partitions);
+  const pages = new Map<string, PartialList>();
+
+  // A member that fails is missing from the quorums below.
+  const peers = placement.livePeers.filter((peer) => rpc.to(peer).isResponsive);
+  await Promise.allSettled(
+    [placement.self, ...peers].map(async (member) => {
+      const page = placement.isPeer(member)
+        ? await listRemote(context, member, staleRequest, requested)
+        : await listLocal(context, staleRequest, requested);
+      pages.set(member.id, page);
+    }),
+  );
+  if (
+    !partitions.every((partition) =>
+      isCoveredByQuorum(placement, pages, partition, MIN_STALE_REPLICAS),
+    )
+  ) {
+    return { entries: [], covered: PartitionSet.of([]) };
+  }
+
+  const parts = [...pages.values()];
+  const oldestFirst = parts
+    .flatMap(({ entries }) => entries)
+    .sort((a, b) => (a.version < b.version ? -1 : 1));
+  const newestByKey = new Map(oldestFirst.map((entry) => [entry.key, entry]));
+  const [upTo] = parts.flatMap(({ nextCursor }) => nextCursor ?? []).sort(compareKeys);
+  const page = toPage([...newestByKey.values()], upTo, request.limit);
+
+  // Pages have no tombstones, so a replica that has missed a delete still lists the key.
+  const unlessDeleted = async (entry: ListedEntry) => {
+    const { newest } = await queryQuorum(context, entry.key, "header", MIN_STALE_REPLICAS, signal);
+    const isNewer = newest !== undefined && toClientEntry(newest).version > entry.version;
+    return isNewer && !isLive(newest, map.clock.now()) ? [] : [entry];
+  };
+  const entries = (await Promise.all(page.entries.map(unlessDeleted))).flat();
+  return { entries, nextCursor: page.nextCursor, covered: requested };
+}
+
 /** Lists the local entries of those of the given partitions that this node can serve. */
 export async function listLocal(
   { map, placement }: NodeContext,
-  request: ListRequest,
+  request: ListRequest & { allowStale?: boolean | undefined },
   requested: PartitionSet,
 ): Promise<PartialList> {
   const { prefix, after, includeValues, upTo } = request;
-  const partitions = requested.intersection(placement.states.caughtUp);
+  const { inSync, caughtUp } = placement.states;
+  const partitions = requested.intersection(request.allowStale === true ? inSync : caughtUp);
   const maxEntries = Math.min(request.limit, MAX_PAGE_ENTRIES);
   const maxBytes = includeValues ? MAX_MESSAGE_BYTES : Infinity;
   if (partitions.size === 0) {

@@ -27,7 +27,7 @@ describe("list", () => {
     const listed: string[] = [];
     let after: string | undefined = "";
     while (after !== undefined && listed.length <= keys.length) {
-      const page = await list(cluster.node(0), { ...request, after, limit: 7 });
+      const page = await list(cluster.node(0), { ...request, after, limit: 7 }, patiently().signal);
       listed.push(...page.entries.map(({ key }) => key));
       after = page.nextCursor;
     }
@@ -35,7 +35,7 @@ describe("list", () => {
   });
 
   it("reports the sizes of omitted values", async () => {
-    const { entries } = await list(cluster.node(0), request);
+    const { entries } = await list(cluster.node(0), request, patiently().signal);
     expect(entries.map(({ size }) => size)).to.deep.equal(keys.map(() => "value".length));
   });
 
@@ -44,7 +44,7 @@ describe("list", () => {
     cluster.network.update(stalled.id, { isStalled: true });
     cluster.network.rpcs.length = 0;
 
-    await list(cluster.node(0), request);
+    await list(cluster.node(0), request, patiently().signal);
     expect(cluster.network.rpcs.map(({ to }) => to)).not.to.include(stalled.id);
   });
 
@@ -62,13 +62,15 @@ describe("list", () => {
       hadTimedOut ??= unanswered.signal.aborted;
     };
 
-    const { entries } = await list(cluster.node(0), request);
+    const { entries } = await list(cluster.node(0), request, patiently().signal);
     expect(entries.map(({ key }) => key)).to.deep.equal(keys);
     expect(hadTimedOut).to.equal(false);
   });
 
   it("fails rather than omit the keys of unreachable partitions", async () => {
     cluster.stop(cluster.node(1), cluster.node(2), cluster.node(3));
-    expect(await failureOf(list(cluster.node(0), request))).to.include({ code: "not-ready" });
+    expect(await failureOf(list(cluster.node(0), request, patiently().signal))).to.include({
+      code: "not-ready",
+    });
   });
 });

@@ -7,10 +7,11 @@
 //
 // A coordinator waits only while a quorum may still form: for a response, for a transfer, or to
 // learn the state of a member. Once too many replicas are known to have failed, it gives up.
-import { type ConsistencyLevel, DndError } from "@dnd/api";
+import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
 import { offAbort, onAbort, sleep } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
 import { displayName, type Peer } from "../peer.ts";
+import type { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { ReplicaResponse } from "../rpc/peer_channel.ts";
 import { isOverload, isRpcError } from "../rpc/transport.ts";
@@ -20,6 +21,8 @@ export interface QuorumResult<T = ReplicaResponse> {
   reachedQuorum: boolean;
   /** Names the replicas that did not count, each with the reason. Empty if there is a quorum. */
   shortfall: string;
+  /** The code with which to report a missed quorum. */
+  errorCode: "quorum-unavailable" | "storage-full";
 }
 
 /** What has become of the request on each replica, by member id. */
@@ -48,6 +51,12 @@ interface Hedging {
   delayMs: number;
   isResponsive: (peer: Peer) => boolean;
 }
+
+/**
+ * If no replica is caught up, as when all disks are full, a quorum of stale ones answers a plain
+ * read. One alone may not, because a fallback member may have accepted writes in its absence.
+ */
+export const MIN_STALE_REPLICAS = 2;
 
 const RETRY_DELAY_MS = 200;
 const JOIN_POLL_INTERVAL_MS = 20;
@@ -189,13 +198,17 @@ export async function awaitQuorum<T extends ReplicaResponse>(
 
   clearInterval(recheckTimer);
   offAbort(signal, recheck);
-  const result = {
+  const result: QuorumResult<T> = {
     responses: [...responses.values()],
     reachedQuorum: reachedQuorum(),
     shortfall: "",
+    errorCode: "quorum-unavailable",
   };
   if (!result.reachedQuorum) {
     result.shortfall = describeShortfall(context, partition, tally);
+    if ([...errors.values()].some((error) => hasCode(error, "storage-full"))) {
+      result.errorCode = "storage-full";
+    }
   }
 
   // A request to a slow replica outlives this call, and must not keep the values in memory.
@@ -276,6 +289,19 @@ export function isQuorum(
   return inSync >= required && inSync > possiblyInSync / 2;
 }
 
+/** Like {@linkcode isQuorum}, for the pages of a list or a scan, which cover many partitions. */
+export function isCoveredByQuorum(
+  { routingTable }: Placement,
+  pages: ReadonlyMap<string, { covered: PartitionSet }>,
+  partition: number,
+  required: number,
+): boolean {
+  const responses = new Map(
+    [...pages].map(([id, { covered }]) => [id, { isInSync: covered.has(partition) }]),
+  );
+  return isQuorum(responses, routingTable.replicasOf(partition), required);
+}
+
 /**
  * Whether there can be no quorum, even if all replicas respond that have not failed. A bootstrap
  * cannot help if half of the replicas that may be in sync have failed, as it needs a majority too.
@@ -316,7 +342,7 @@ function hasFailed({ placement, rpc }: NodeContext, id: string, tally: Tally): b
 
   const error = tally.errors.get(id);
   if (isRpcError(error)) {
-    return error.code === "internal";
+    return error.code === "internal" || error.code === "storage-full";
   }
   return id === placement.self.id && error !== undefined && !isOverload(error);
 }

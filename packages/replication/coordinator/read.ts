@@ -1,15 +1,29 @@
 // The read path (Dynamo, section 4.5). A plain read uses one replica, the local one if possible. A
 // quorum read compares several, and returns the newest version.
-import { type ConsistencyLevel, DndError } from "@dnd/api";
+import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
 import { resultWithin, withTimeout } from "@dnd/async";
 import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
-import { checkKey, isLive, type RecordForm, type Records, supersedes } from "@dnd/store/replica";
+import {
+  checkKey,
+  hasValue,
+  isLive,
+  type RecordForm,
+  type Records,
+  supersedes,
+} from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { gatherResponses } from "../gather_responses.ts";
 import type { Peer } from "../peer.ts";
 import type { ReadResponse } from "../rpc/peer_channel.ts";
 import { toClientEntry } from "./client_entry.ts";
-import { awaitQuorum, countInSync, needsQuorum, requiredResponses } from "./quorum.ts";
+import {
+  awaitQuorum,
+  countInSync,
+  isQuorum,
+  MIN_STALE_REPLICAS,
+  needsQuorum,
+  requiredResponses,
+} from "./quorum.ts";
 import { readRepair } from "./read_repair.ts";
 
 /** How long the coordinator waits for its preferred replica before it also uses the others. */
@@ -36,45 +50,110 @@ export async function read(
   { r = "one", signal }: CoordinatorReadOptions & { signal: AbortSignal },
 ): Promise<Entry | undefined> {
   checkKey(key);
-  const { clock } = context.map;
-  const partition = partitionOf(key);
+  const record = needsQuorum(r)
+    ? await readQuorum(context, key, r, signal)
+    : await readOne(context, key, signal);
+  return isLive(record, context.map.clock.now()) ? record && toClientEntry(record) : undefined;
+}
 
-  if (needsQuorum(r)) {
-    const required = await requiredResponses(context.placement, r, partition, signal);
-    const { newest, isUnanimous } = await queryQuorum(context, key, "entry", required, signal);
-    if (newest !== undefined && !isUnanimous) {
-      await readRepair(context, newest, signal);
+/** Returns the newest record of a quorum, once a majority has it. */
+async function readQuorum(
+  context: NodeContext,
+  key: string,
+  r: ConsistencyLevel,
+  signal: AbortSignal,
+): Promise<Entry | undefined> {
+  const required = await requiredResponses(context.placement, r, partitionOf(key), signal);
+  let refusedVersion: string | undefined;
+
+  while (true) {
+    const { newest, isUnanimous } = await queryQuorum(
+      context,
+      key,
+      "entry",
+      required,
+      signal,
+      refusedVersion,
+    );
+    if (newest === undefined || isUnanimous) {
+      return newest;
     }
-    return isLive(newest, clock.now()) ? newest && toClientEntry(newest) : undefined;
+
+    try {
+      await readRepair(context, newest, signal);
+      return newest;
+    } catch (error) {
+      if (!hasCode(error, "storage-full")) {
+        throw error;
+      }
+      // Full disks keep this version from reaching a majority. Any quorum may answer a read, so the
+      // next attempt looks for one without it. Each attempt can only find an older version.
+      refusedVersion = newest.version;
+    }
+  }
+}
+
+/**
+ * Returns a key's record at the consistency level `one`.
+ *
+ * @throws {DndError} `not-ready` if no value is found, and its absence cannot be confirmed
+ */
+async function readOne(
+  context: NodeContext,
+  key: string,
+  signal: AbortSignal,
+): Promise<Entry | undefined> {
+  const { map, placement, rpc } = context;
+  const { record, isInSync } = await queryOne(context, key, "entry", { signal });
+  if (isInSync || isLive(record, map.clock.now())) {
+    return record;
   }
 
-  // Any replica's value can be returned, but only an in-sync one can confirm that there is none.
-  const { record, isInSync } = await queryOne(context, key, "entry", { signal });
-  const live = isLive(record, clock.now()) ? record : undefined;
-  if (!isInSync && live === undefined) {
+  // No replica is caught up, so only a quorum of stale ones can confirm that there is no value.
+  const partition = partitionOf(key);
+  const responses = new Map<string, ReadResponse<Entry>>();
+  const hasQuorum = () =>
+    isQuorum(responses, placement.routingTable.replicasOf(partition), MIN_STALE_REPLICAS);
+  const peers = placement.liveReplicas(partition).filter((peer) => rpc.to(peer).isResponsive);
+  const requests = [placement.self, ...peers].map(async (member) => {
+    const response = placement.isPeer(member)
+      ? await rpc.to(member).read(key, "entry", { signal })
+      : await readLocal(context, key, "entry", signal);
+    responses.set(member.id, response);
+  });
+  await gatherResponses(requests, { isSufficient: hasQuorum, signal });
+
+  if (!hasQuorum()) {
     const reason = `no in-sync replica of partition ${partition} is reachable`;
     throw new DndError("not-ready", `Cannot read ${JSON.stringify(key)}: ${reason}`);
   }
-  return live && toClientEntry(live);
+  return newestRecord([{ record }, ...responses.values()]);
 }
 
-/** The first phase of every quorum operation: finds the newest record in a quorum. */
+/**
+ * The first phase of every quorum operation: finds the newest record in a quorum.
+ *
+ * @param refusedVersion leaves out the replicas that have a value with at least this version
+ */
 export async function queryQuorum<F extends RecordForm>(
   context: NodeContext,
   key: string,
   form: F,
   required: number,
   signal: AbortSignal,
+  refusedVersion?: string,
 ): Promise<{ newest: Records[F] | undefined; isUnanimous: boolean }> {
   // The reads that are still queued for a slow replica are dropped once the quorum is decided.
   let isDecided = false;
   const readOptions = { signal, isNeeded: () => !isDecided };
+  const unlessRefused = (response: Promise<ReadResponse<Records[F]>>) =>
+    refusedVersion === undefined ? response : requireOlder(response, refusedVersion);
   const result = await awaitQuorum(context, {
     partition: partitionOf(key),
     required,
     signal,
-    local: () => readLocal(context, key, form, signal),
-    remote: (peer) => context.rpc.to(peer).read(key, form, readOptions),
+    local: () => unlessRefused(readLocal(context, key, form, signal)),
+    remote: (peer) => unlessRefused(context.rpc.to(peer).read(key, form, readOptions)),
     hedging: { delayMs: HEDGE_DELAY_MS, isResponsive: (peer) => context.rpc.to(peer).isResponsive },
   });
   isDecided = true;
@@ -90,6 +169,18 @@ export async function queryQuorum<F extends RecordForm>(
   const isUnanimous =
     newest === undefined || !responses.some(({ record }) => supersedes(newest, record));
   return { newest, isUnanimous };
+}
+
+async function requireOlder<T extends ReadResponse>(
+  request: Promise<T>,
+  version: string,
+): Promise<T> {
+  const response = await request;
+  const { record } = response;
+  if (record !== undefined && hasValue(record) && record.version >= version) {
+    throw new DndError("storage-full", "has a value for which the other disks are too full");
+  }
+  return response;
 }
 
 /**

@@ -14,7 +14,7 @@ import { replicateToQuorum } from "./replicate.ts";
 /**
  * Writes the newest entry or tombstone of a quorum read back to a majority of the replicas.
  *
- * @throws {DndError} `quorum-unavailable`
+ * @throws {DndError} `quorum-unavailable` or `storage-full`
  */
 export async function readRepair(
   context: NodeContext,
@@ -25,10 +25,15 @@ export async function readRepair(
   const required = await requiredResponses(context.placement, "quorum", partition, signal);
 
   context.events.emit("readRepair");
-  const { reachedQuorum, shortfall } = await replicateToQuorum(context, newest, required, signal);
+  const { reachedQuorum, shortfall, errorCode } = await replicateToQuorum(
+    context,
+    newest,
+    required,
+    signal,
+  );
   if (!reachedQuorum) {
     const reason = `read repair did not reach a majority of replicas (${shortfall})`;
     const message = `Cannot read ${JSON.stringify(newest.key)}: ${reason}`;
-    throw new DndError("quorum-unavailable", message);
+    throw new DndError(errorCode, message);
   }
 }

@@ -11,7 +11,7 @@ export function replicateToQuorum(
   required: number,
   signal: AbortSignal,
 ): Promise<QuorumResult> {
-  const { map, placement, rpc, hints, changeFeed } = context;
+  const { placement, rpc, hints, changeFeed } = context;
   const partition = partitionOf(entry.key);
   hints.addForDownReplicas(entry.key);
 
@@ -24,7 +24,7 @@ export function replicateToQuorum(
       if (placement.states.isDraining(partition)) {
         throw drainingError(partition);
       }
-      changeFeed.publish(await map.merge([entry]));
+      changeFeed.publish(await mergeReplicated(context, [entry]));
       return { isInSync: placement.states.isInSync(partition) };
     },
   });

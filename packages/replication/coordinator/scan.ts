@@ -13,7 +13,13 @@ import type { NodeContext } from "../context.ts";
 import { gatherResponses } from "../gather_responses.ts";
 import type { Peer } from "../peer.ts";
 import { inSyncPartitionsOf } from "../rpc/peer_channel.ts";
-import { awaitQuorum, isQuorum, needsQuorum, requiredResponses } from "./quorum.ts";
+import {
+  awaitQuorum,
+  isCoveredByQuorum,
+  MIN_STALE_REPLICAS,
+  needsQuorum,
+  requiredResponses,
+} from "./quorum.ts";
 import { type CoordinatorReadOptions, queryQuorum } from "./read.ts";
 import {
   END_POSITION,
@@ -67,10 +73,20 @@ export async function scan(
   const limit = pageLimit(count);
   const request = { prefix, position: start, count: limit, requireCaughtUp: !needsQuorum(r) };
   const required = await requiredResponses(context.placement, r, partitionAt(start), signal);
-  const query = { request, r, required, signal };
+  let query: Query = { request, r, required, signal };
 
   let coverage = await queryAllNodes(context, query);
+  if (coverage.end <= start && !needsQuorum(r)) {
+    // No replica of the first partition is caught up, so a quorum of stale ones has to answer.
+    const staleRequest = { ...request, requireCaughtUp: false };
+    query = { request: staleRequest, r: "quorum", required: MIN_STALE_REPLICAS, signal };
+    coverage = await queryAllNodes(context, query);
+  }
   if (coverage.end <= start) {
+    if (!needsQuorum(r)) {
+      const reason = `no in-sync replica of partition ${partitionAt(start)} is reachable`;
+      throw new DndError("not-ready", `Cannot scan: ${reason}`);
+    }
     coverage = await awaitFirstPartition(context, query);
   }
 
@@ -119,13 +135,9 @@ function coverageOf(
 
   for (let partition = partitionAt(request.position); startOf(partition) < end; partition++) {
     const covering = [...pages.values()].filter(({ covered }) => covered.has(partition));
-    let isDecided = covering.length > 0;
-    if (needsQuorum(r)) {
-      const responses = new Map(
-        [...pages].map(([id, { covered }]) => [id, { isInSync: covered.has(partition) }]),
-      );
-      isDecided = isQuorum(responses, placement.routingTable.replicasOf(partition), required);
-    }
+    const isDecided = needsQuorum(r)
+      ? isCoveredByQuorum(placement, pages, partition, required)
+      : covering.length > 0;
     if (!isDecided) {
       return { pagesByPartition, end: startOf(partition), isCutShort: true };
     }
@@ -139,12 +151,8 @@ function coverageOf(
 
 /** Waits for a quorum of one partition as a read does, for example while it is being moved. */
 async function awaitFirstPartition(context: NodeContext, query: Query): Promise<Coverage> {
-  const { request, r, required, signal } = query;
+  const { request, required, signal } = query;
   const partition = partitionAt(request.position);
-  if (!needsQuorum(r)) {
-    const reason = `no in-sync replica of partition ${partition} is reachable`;
-    throw new DndError("not-ready", `Cannot scan: ${reason}`);
-  }
 
   const toResponse = (page: ReplicaPage) => ({ ...page, isInSync: page.covered.has(partition) });
   const { responses, reachedQuorum, shortfall } = await awaitQuorum(context, {

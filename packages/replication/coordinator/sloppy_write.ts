@@ -79,8 +79,8 @@ export async function sloppyWrite(
     }
   }
 
-  // Another replica has a write that this node lacks. A stalled disk must not delay the response.
-  await resultWithin(placement.markOutOfSync([partition]), HEDGE_DELAY_MS);
+  // Another replica has a write that this node lacks.
+  placement.markMissed([entry]);
 }
 
 /**

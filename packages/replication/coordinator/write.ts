@@ -109,10 +109,10 @@ export async function write(
 /**
  * Returns the number of replicas that have acknowledged a write.
  *
- * @throws {DndError} `quorum-unavailable` unless they are a quorum
+ * @throws {DndError} `quorum-unavailable` or `storage-full` unless they are a quorum
  */
 export function countAcks(key: string, result: QuorumResult, required: number): number {
-  const { responses, reachedQuorum, shortfall } = result;
+  const { responses, reachedQuorum, shortfall, errorCode } = result;
   const acked = countInSync(responses);
   if (reachedQuorum) {
     return acked;
@@ -122,5 +122,5 @@ export function countAcks(key: string, result: QuorumResult, required: number): 
   const message =
     `No quorum for ${JSON.stringify(key)}: ${acked} of ${required} required replicas ` +
     `acknowledged the write (${shortfall}). It is not rolled back`;
-  throw new DndError("quorum-unavailable", message, { outcome, acked, required });
+  throw new DndError(errorCode, message, { outcome, acked, required });
 }

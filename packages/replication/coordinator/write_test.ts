@@ -77,7 +77,7 @@ describe("write", () => {
       await write(first, entry, patiently());
 
       expect(nodesWithKey()).not.to.have.length(0);
-      expect(first.placement.states.isInSync(partitionOf("k"))).to.equal(false);
+      expect(first.placement.states.stateOf(partitionOf("k"))).to.equal("stale");
     });
 
     it("fails with an unknown outcome if no node accepts it", async () => {

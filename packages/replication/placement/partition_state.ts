@@ -14,8 +14,9 @@
 //     stale           yes              yes                          no
 //     caught-up       yes              yes                          yes
 //
-// A stale replica was restarted or paused, so it may have missed recent writes. It still counts in
-// quorums, because it has every write that it acknowledged, and that is all a quorum relies on.
+// A stale replica was restarted or paused, or its disk has refused a write, so it may have missed
+// recent writes. It still counts in quorums, because it has every write that it acknowledged, and
+// that is all a quorum relies on.
 //
 // In any state a partition can also be *draining*, between `startDraining` and `stopDraining`. It
 // then refuses writes, so that its contents stay fixed during the final handoff, and so no longer
@@ -34,11 +35,11 @@ const TRANSITIONS: Record<Transition, { from: PartitionState[]; to: PartitionSta
   startBootstrap: { from: ["absent"], to: "bootstrapping" },
   // This node has synced it with a majority of its replicas.
   finishBootstrap: { from: ["bootstrapping"], to: "caught-up" },
-  // This process was paused.
+  // This process was paused, or could not store a write.
   markStale: { from: ["caught-up"], to: "stale" },
   // This node has synced it with another replica, or no other replica is alive.
   catchUp: { from: ["stale"], to: "caught-up" },
-  // This node has lost some of its entries, or failed to store them.
+  // This node has lost some of its entries.
   markOutOfSync: { from: ["stale", "caught-up"], to: "bootstrapping" },
   // This node has handed it off, or the cluster has removed this node.
   release: { from: ["bootstrapping", "stale", "caught-up"], to: "absent" },

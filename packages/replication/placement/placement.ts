@@ -7,7 +7,13 @@
 // The routing table and the states are persisted before a response relies on them, so a restart
 // needs no recovery protocol of its own.
 import { isDeepStrictEqual } from "node:util";
-import { decode, encode, type RoutingTable as RoutingTableMessage } from "@dnd/protocol";
+import { DndError } from "@dnd/api";
+import {
+  decode,
+  encode,
+  partitionOf,
+  type RoutingTable as RoutingTableMessage,
+} from "@dnd/protocol";
 import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS, PartitionSet } from "./partition_set.ts";
 import { PartitionStates, type Transition } from "./partition_state.ts";
@@ -46,6 +52,7 @@ export class Placement {
   readonly #options: PlacementOptions;
   readonly #routingTable: RoutingTable;
   readonly #states = new PartitionStates();
+  readonly #lastMissedAt = new Map<number, number>();
   #provisionalReplicationFactor: ReplicationFactor | undefined;
   #isLeaving = false;
   /** Set when a graceful shutdown begins. This node then stops acting as a primary replica. */
@@ -203,7 +210,26 @@ export class Placement {
     return hasChanged;
   }
 
-  /** Records that other replicas have entries of these partitions which this node lacks. */
+  /**
+   * Records that this node could not store some writes. It has not acknowledged them, so it still
+   * counts in quorums, but it leaves plain reads to the other replicas if any of them is alive.
+   */
+  markMissed(writes: readonly { key: string }[]): void {
+    const partitions = writes
+      .map(({ key }) => partitionOf(key))
+      .filter((partition) => this.liveReplicas(partition).length > 0);
+    this.#states.apply("markStale", partitions);
+    partitions.forEach((partition) => this.#lastMissedAt.set(partition, performance.now()));
+  }
+
+  /** Whether {@linkcode markMissed} has named a partition since a time on the monotonic clock. */
+  hasMissedSince(partition: number, time: number): boolean {
+    return (this.#lastMissedAt.get(partition) ?? -Infinity) >= time;
+  }
+
+  /**
+   * Records that this node has lost entries of these partitions, which it may have acknowledged.
+   */
   async markOutOfSync(partitions: readonly number[]): Promise<void> {
     if (this.transition("markOutOfSync", partitions)) {
       // The disk may be too full even for the snapshot. The maintenance loop then saves it later.
@@ -289,9 +315,10 @@ export class Placement {
     try {
       await this.#options.saveSnapshot(snapshot);
       this.#hasUnsavedChanges = false;
-    } catch (error) {
+    } catch (cause) {
       this.#hasUnsavedChanges = true;
-      throw error;
+      // Any RPC can cause a save, so clients see this error. Only its cause names the file.
+      throw new DndError("storage-failed", "Cannot save the placement: I/O error", { cause });
     }
   }
 

@@ -3,7 +3,7 @@
 import { DndError } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import type { NodeContext } from "../context.ts";
-import { fetchInSyncPartitions } from "../diagnostics.ts";
+import { fetchReliablePartitions } from "../diagnostics.ts";
 import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { preferenceList } from "../placement/consistent_hashing.ts";
@@ -31,7 +31,7 @@ export async function handoffShares(context: NodeContext): Promise<Map<string, n
   }));
 
   const shareOf = async (peer: Peer): Promise<[string, number]> => {
-    const alreadyInSync = await fetchInSyncPartitions(context, peer);
+    const alreadyInSync = await fetchReliablePartitions(context, peer);
     const incoming = handoffs.filter(
       ({ partition, targets }) =>
         targets.some(({ id }) => id === peer.id) && !alreadyInSync.has(partition),

@@ -5,20 +5,21 @@
 // preventing that would take consensus. A live member cannot be forgotten, so this check gives the
 // same result whatever the order of the removals and whichever nodes coordinate them.
 import type { NodeContext } from "../context.ts";
-import { fetchInSyncPartitions } from "../diagnostics.ts";
+import { fetchReliablePartitions } from "../diagnostics.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { RPC_TIMEOUT_MS } from "../rpc/peer_channel.ts";
 
 /** Returns the partitions of a member for which no other node confirms that it is in sync. */
 export async function partitionsAtRisk(context: NodeContext, memberId: string): Promise<number[]> {
-  const { placement } = context;
+  const { map, placement } = context;
   const remainingPeers = placement.livePeers.filter(({ id }) => id !== memberId);
   const peersInSync = await Promise.all(
     remainingPeers.map((peer) =>
-      fetchInSyncPartitions(context, peer, { timeoutMs: RPC_TIMEOUT_MS }),
+      fetchReliablePartitions(context, peer, { timeoutMs: RPC_TIMEOUT_MS }),
     ),
   );
-  const inSyncSets = [placement.states.inSync, ...peersInSync];
+  const isWritable = !map.writer.isStalled && (await map.disk.availableBytes()) > 0;
+  const inSyncSets = isWritable ? [placement.states.inSync, ...peersInSync] : peersInSync;
   const registered = placement.routingTable.partitionsOf(memberId);
 
   return ALL_PARTITIONS.filter((partition) => {

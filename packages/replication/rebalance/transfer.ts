@@ -19,6 +19,8 @@ export interface PartitionTransfer {
   readonly partners: ReadonlySet<string>;
   /** The partners that are in sync and were reconciled with this node in this round. */
   readonly synced: Set<string>;
+  /** The synced partners that lack some of this node's values, because their disks are full. */
+  readonly full: Set<string>;
   /** The partners that reported that they are not in sync. A silent partner may still be. */
   readonly notInSync: Set<string>;
   /** The partners that are not in sync, and whose entries this node had after this round. */
@@ -54,6 +56,7 @@ export function beginTransfer(
     preferenceList: placement.preferenceList(partition),
     partners: partnersOf(placement, partition),
     synced: new Set(),
+    full: new Set(),
     notInSync: new Set(),
     merged: new Set(),
   };
@@ -64,9 +67,12 @@ export function recordSessions(
   transfers: Transfers,
   sessions: ReadonlyMap<string, SyncResult>,
 ): void {
-  for (const [peerId, { identical, reconciled, merged, peerInSync }] of sessions) {
+  for (const [peerId, { identical, reconciled, refused, merged, peerInSync }] of sessions) {
     for (const partition of [...identical, ...reconciled]) {
       transfers.get(partition)?.synced.add(peerId);
+    }
+    for (const partition of refused) {
+      transfers.get(partition)?.full.add(peerId);
     }
     for (const partition of merged) {
       transfers.get(partition)?.merged.add(peerId);
@@ -119,7 +125,8 @@ export function hasMergedSurvivors(placement: Placement, transfer: PartitionTran
  * majority of the in-sync replicas, a majority of the assigned members, and every live one of them.
  */
 export function canRelease(placement: Placement, transfer: PartitionTransfer): boolean {
-  const { preferenceList, synced } = transfer;
+  const delivered = withoutFullPartners(transfer);
+  const { preferenceList, synced } = delivered;
   const isLive = (id: string) => placement.findPeer(id)?.isAlive === true;
 
   const syncedCount = preferenceList.filter((id) => synced.has(id)).length;
@@ -127,8 +134,14 @@ export function canRelease(placement: Placement, transfer: PartitionTransfer): b
   const reachedAllLiveAssigned = preferenceList.every((id) => synced.has(id) || !isLive(id));
 
   return (
-    reachedMostAssigned && reachedAllLiveAssigned && hasSyncedWithMajority(placement, transfer)
+    reachedMostAssigned && reachedAllLiveAssigned && hasSyncedWithMajority(placement, delivered)
   );
+}
+
+/** A full partner can supply a bootstrap, but no copy may be given up in reliance on it. */
+export function withoutFullPartners(transfer: PartitionTransfer): PartitionTransfer {
+  const synced = new Set([...transfer.synced].filter((id) => !transfer.full.has(id)));
+  return { ...transfer, synced };
 }
 
 /** The peers that accept writes for a partition and, for a handoff, those it is assigned to. */

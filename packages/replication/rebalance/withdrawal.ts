@@ -9,7 +9,7 @@ import { withTimeout } from "@dnd/async";
 import { EMPTY_DIGEST } from "../anti_entropy/digests.ts";
 import { type SyncResult, syncWithPeer } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
-import { fetchInSyncPartitions } from "../diagnostics.ts";
+import { fetchReliablePartitions } from "../diagnostics.ts";
 import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
@@ -19,6 +19,7 @@ import {
   type PartitionTransfer,
   recordSessions,
   type Transfers,
+  withoutFullPartners,
 } from "./transfer.ts";
 
 const PUSH_TIMEOUT_MS = 3_000;
@@ -53,7 +54,7 @@ export async function withdraw(
     partitions.map((partition) => [partition, beginTransfer(context, partition)]),
   );
   const [peersInSync, sessions] = await Promise.all([
-    Promise.all(livePeers.map((peer) => fetchInSyncPartitions(context, peer))),
+    Promise.all(livePeers.map((peer) => fetchReliablePartitions(context, peer))),
     pushToPartners(context, transfers),
   ]);
   recordSessions(transfers, sessions);
@@ -61,7 +62,7 @@ export async function withdraw(
   // No quorum has counted on a bootstrapping replica, so one in-sync peer is enough to give it up.
   const isDispensable = (transfer: PartitionTransfer) =>
     states.isInSync(transfer.partition)
-      ? canUndoBootstrap(placement, transfer)
+      ? canUndoBootstrap(placement, withoutFullPartners(transfer))
       : peersInSync.some((inSync) => inSync.has(transfer.partition));
   const withdrawn = [...transfers.values()].filter(isDispensable).map(({ partition }) => partition);
 

@@ -14,7 +14,7 @@ import { encodeDigests } from "../anti_entropy/digests.ts";
 import { listVersions } from "../anti_entropy/version_pages.ts";
 import { voteOnAll } from "../atomic/acceptor.ts";
 import { applyOnPrimary } from "../atomic/primary.ts";
-import { mergeReplicated, type NodeContext } from "../context.ts";
+import { mergeReplicated, mergeWhatFits, type NodeContext } from "../context.ts";
 import { listLocal } from "../coordinator/list.ts";
 import { replicateAsync } from "../coordinator/replicate.ts";
 import { scanLocal } from "../coordinator/scan_page.ts";
@@ -50,9 +50,9 @@ const handlers: Handlers = {
     const { placement, changeFeed } = context;
     const entries = update?.entries ?? [];
     // The response must name these even if they stop draining before it is sent.
-    const refused = placement.states.draining;
+    const wereDraining = placement.states.draining;
     const accepted = entries.filter(({ key }) => !placement.states.isDraining(partitionOf(key)));
-    const stored = await mergeReplicated(context, accepted);
+    const { stored, refused } = await mergeWhatFits(context, accepted);
     changeFeed.publish(stored);
 
     for (const entry of stored) {
@@ -62,8 +62,9 @@ const handlers: Handlers = {
       }
     }
 
-    const drainingPartitions = [...new Set([...refused, ...placement.states.draining])];
-    return { drainingPartitions, status: replicaStatus(placement) };
+    const drainingPartitions = [...new Set([...wereDraining, ...placement.states.draining])];
+    const refusedEntries = refused.map((entry) => entries.indexOf(entry));
+    return { drainingPartitions, refusedEntries, status: replicaStatus(placement) };
   },
 
   async Repair(context, { update }) {

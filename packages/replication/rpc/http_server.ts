@@ -27,7 +27,7 @@ import {
 } from "./connection_table.ts";
 import { type PeerIdentity, TLS_OPTIONS } from "./http.ts";
 import { maxRequestBytes } from "./request_limits.ts";
-import { isRpcError, type RpcHandler } from "./transport.ts";
+import { isRpcError, publicReason, type RpcHandler } from "./transport.ts";
 
 /** A small request for one of these can take megabytes to answer, so only a few of each run. */
 const EXPENSIVE_RPCS: readonly RpcName[] = [
@@ -159,7 +159,7 @@ export class PeerServer {
     } catch (error) {
       const { cluster, id: nodeId } = this.#identity;
       const code = isRpcError(error) ? error.code : "internal";
-      const body = encode("RpcError", { code, message: (error as Error).message, cluster, nodeId });
+      const body = encode("RpcError", { code, message: publicReason(error), cluster, nodeId });
 
       if (code === "internal") {
         this.#onError(error);

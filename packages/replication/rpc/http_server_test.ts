@@ -64,6 +64,16 @@ describe("PeerServer", () => {
       expect(errors).to.deep.equal([error]);
     });
 
+    it("does not send the message of a failure, which may name a key or a path", async () => {
+      handle = () => {
+        throw Object.assign(new Error("Cannot open /secret"), { code: "ENOSPC" });
+      };
+
+      const { message } = decode("RpcError", await readResponseBody(await post({})));
+
+      expect(message).to.include("ENOSPC").and.not.to.include("secret");
+    });
+
     const refusals = [
       { code: "browser-request", status: 403, headers: { Origin: "http://evil.example" } },
       { code: "wrong-cluster", status: 421, headers: { "Dnd-Cluster": "other" } },

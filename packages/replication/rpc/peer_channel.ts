@@ -14,7 +14,7 @@ import {
   type RpcResponse,
   type Vote,
 } from "@dnd/protocol";
-import { headerOf, type RecordForm, type Records } from "@dnd/store/replica";
+import { diskFullError, headerOf, type RecordForm, type Records } from "@dnd/store/replica";
 import { registerKey } from "../atomic/registers.ts";
 import type { ReplicationEmitter } from "../events.ts";
 import type { HintStore } from "../hints/hint_store.ts";
@@ -216,8 +216,9 @@ export class PeerChannel {
 
   /**
    * Sends a write, and resolves once the peer has it on disk. A queued write is never dropped. One
-   * that does not fit into the queue, or whose RPC fails, leaves a hint.
+   * that does not fit into the queue or onto the disk, or whose RPC fails, leaves a hint.
    *
+   * @throws {DndError} `storage-full`
    * @throws {Error} if the RPC fails, the partition is draining on the peer, or the queue is full
    */
   async replicate(entry: Entry): Promise<ReplicaResponse> {
@@ -319,11 +320,16 @@ export class PeerChannel {
 
     const inSync = inSyncPartitionsOf(response);
     const draining = new Set(response.drainingPartitions);
+    const refused = new Set(response.refusedEntries);
 
-    return entries.map(({ key }) => {
+    return entries.map(({ key }, position) => {
       const partition = partitionOf(key);
       if (draining.has(partition)) {
         return drainingError(partition);
+      }
+      if (refused.has(position)) {
+        this.#hints.add(this.#peer.id, key);
+        return diskFullError();
       }
       return { isInSync: inSync.has(partition) };
     });

@@ -58,3 +58,17 @@ export function isOverload(error: unknown): boolean {
 export function drainingError(partition: number): DndError {
   return new DndError("unavailable", `Partition ${partition} is draining`);
 }
+
+/**
+ * Describes a failure to a reader who may not see all keys: a peer's clients, or a caller without a
+ * token. Only RPC errors are worded for them. Other messages may quote a key or a path, so they are
+ * left to the log.
+ */
+export function publicReason(error: unknown): string {
+  if (isRpcError(error)) {
+    return error.message;
+  }
+
+  const { code, cause } = error as { code?: string; cause?: { code?: string } };
+  return `${cause?.code ?? code ?? "internal error"} (the node's log has the details)`;
+}

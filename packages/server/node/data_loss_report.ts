@@ -37,7 +37,9 @@ export class DataLossReport {
       return [];
     }
 
-    const dismissal = this.#state === "saved" ? `delete ${this.#file}` : "restart the node";
+    // Readiness shows issues without a token, so the message does not give the path.
+    const dismissal =
+      this.#state === "saved" ? `delete ${REPORT_FILE} in its data directory` : "restart the node";
     const message = `${MESSAGE}. Check them or import a backup, then ${dismissal}`;
     return [{ code: "data-loss", message }];
   }

@@ -147,8 +147,8 @@ async function forgetIfSafe(
       throw new DndError(
         "last-replica",
         `Cannot forget ${member.name}: it may be the last replica of ${atRisk.length} of ` +
-          `${PARTITION_COUNT} partitions, for which no reachable node is in sync. Restart it or ` +
-          "another of their replicas, or accept losing their keys with --force " +
+          `${PARTITION_COUNT} partitions, for which no reachable node is in sync and has free ` +
+          "disk space. Restart it or another of their replicas, or accept losing their keys with --force " +
           '("force": true in the API)',
       );
     }

@@ -1,5 +1,6 @@
 // Removing a member can leave a cluster that is healthy, but that the next restart takes down.
 import type { RemovalResult, Ring } from "@dnd/api";
+import { unreachableMembers } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
 import { describeRing } from "./ring.ts";
 
@@ -29,7 +30,11 @@ export async function removeMember(
  */
 export function warnOfRemoval(ring: Ring, memberId: string): string | undefined {
   const remaining = ring.members.filter(({ id }) => id !== memberId);
-  const unreachable = remaining.filter(({ inSync }) => inSync === null);
+  // The member that reaches the fewest others is the first to lose a quorum.
+  const [unreachable = []] = remaining
+    .map(({ issues }) => unreachableMembers(issues))
+    .map((ids) => remaining.filter(({ id, inSync }) => inSync === null || ids.includes(id)))
+    .sort((a, b) => b.length - a.length);
   const replicaCount = Math.min(
     remaining.length,
     ring.replicas === "all" ? Infinity : ring.replicas,
@@ -39,7 +44,7 @@ export function warnOfRemoval(ring: Ring, memberId: string): string | undefined 
     return undefined;
   }
 
-  let remedy = `Restart or replace ${unreachable.map(({ name }) => name).join(", ")}`;
+  let remedy = `Reconnect, restart or replace ${unreachable.map(({ name }) => name).join(", ")}`;
   if (ring.replicas !== "all" && ring.replicas < MIN_TOLERANT_REPLICAS) {
     remedy = `Tolerating a failure takes ${MIN_TOLERANT_REPLICAS} members and as many replicas`;
   } else if (remaining.length < MIN_TOLERANT_REPLICAS) {

@@ -1,13 +1,17 @@
-import type { Ring } from "@dnd/api";
+import type { Issue, Ring } from "@dnd/api";
 import { expect } from "chai";
 import { warnOfRemoval } from "./removal.ts";
 
-/** Removes db0 from a cluster whose first `down` members are unreachable. */
-function warningFor(replicas: Ring["replicas"], { size, down }: { size: number; down: number }) {
+/** Removes db0 from a cluster whose first `down` members are unreachable. `issues` are db1's. */
+function warningFor(
+  replicas: Ring["replicas"],
+  { size, down, issues = [] }: { size: number; down: number; issues?: Issue[] },
+) {
   const members = Array.from({ length: size }, (_, index) => ({
     id: `db${index}`,
     name: `db${index}`,
     inSync: index < down ? null : 1024,
+    issues: index === 1 ? issues : [],
   }));
   return warnOfRemoval({ replicas, members } as Ring, "db0");
 }
@@ -20,7 +24,13 @@ describe("warnOfRemoval", () => {
   });
 
   it("warns if a member that remains is down", () => {
-    expect(warningFor(5, { size: 5, down: 2 })).to.match(/Restart or replace db1$/);
+    expect(warningFor(5, { size: 5, down: 2 })).to.match(/restart or replace db1$/);
+  });
+
+  it("warns if two members that remain cannot reach each other", () => {
+    const issues: Issue[] = [{ code: "peer-unreachable", member: "db2", message: "" }];
+
+    expect(warningFor(3, { size: 4, down: 0, issues })).to.match(/tolerance is 0.*db2$/);
   });
 
   it("does not recommend nodes alone if the replication factor is the limit", () => {

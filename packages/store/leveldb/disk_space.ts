@@ -8,7 +8,7 @@
 import { randomBytes } from "node:crypto";
 import { rm, stat, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { DndError } from "@dnd/api";
+import { diskFullError } from "../store_error.ts";
 
 const MIB = 1024 * 1024;
 const RESERVE_FILE = "reserve";
@@ -86,7 +86,7 @@ export class DiskSpace {
    */
   async freeSpaceForOpen(): Promise<void> {
     if (!(await this.#releaseReserve())) {
-      throw new DndError("storage-full", "Cannot write to the store: the disk is full");
+      throw diskFullError();
     }
   }
 

@@ -4,6 +4,7 @@ import { DndError } from "@dnd/api";
 import type { Entry, EntryHeader } from "@dnd/protocol";
 import { hasValue, headerOf, isCounted, tombstoneOf } from "../model/header.ts";
 import { applyExpiry, isDueForGc } from "../model/tombstone.ts";
+import { diskFullError } from "../store_error.ts";
 import type { KeyChange } from "./row_layout.ts";
 
 /** What a mutation does with its key. A purge removes the key without leaving a tombstone. */
@@ -110,7 +111,7 @@ export class WriteGroup {
 
     const entry = applyExpiry(proposed, confirmedTime);
     if (isDiskFull && isCounted(entry)) {
-      throw new DndError("storage-full", `Cannot store "${key}": the disk is full`);
+      throw diskFullError();
     }
 
     // A tombstone whose grace period has ended is not stored: replicas that have purged it would

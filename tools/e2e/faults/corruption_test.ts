@@ -111,8 +111,8 @@ describe("A standalone node", function () {
     await startCluster([node]);
 
     const { issues = [] } = await node.client.readiness();
-    const [, report = ""] = /delete (.+)$/.exec(issues[0]?.message ?? "") ?? [];
-    await rm(report);
+    expect(issues[0]?.message).to.include("DATA-LOSS").and.not.to.include(node.dataDir);
+    await rm(join(node.dataDir, "DATA-LOSS"));
     expect(await readinessIssues(node)).to.deep.equal([]);
   });
 

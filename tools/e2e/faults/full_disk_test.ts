@@ -2,8 +2,9 @@ import { rejects } from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { eventually, startCluster, waitUntil } from "@dnd/harness";
+import { type Disk, eventually, startCluster, waitUntil } from "@dnd/harness";
 import { expect } from "chai";
+import { RawConnection } from "../redis/_test_connection.ts";
 import { useDisk, useNodeProcesses } from "../support/fixtures.ts";
 import { generateKeys, memberStatus, readinessIssues } from "../support/steps.ts";
 
@@ -68,9 +69,65 @@ describe("A node whose disk has no room for more values", function () {
       await eventually(async () => {
         const { issues } = await memberStatus(healthy.client, full.name);
         const syncFailure = issues.find(({ code }) => code === "sync-failed");
-        expect(syncFailure?.message).to.include("ENOSPC");
+        expect(syncFailure?.message).to.include("ENOSPC").and.not.to.include(disk.path);
       });
       expect(await full.client.get("earlier")).to.equal("value");
     });
+  });
+});
+
+describe("Three nodes whose disks have filled together", function () {
+  const createDisk = () => useDisk(this, { type: "tmpfs", megabytes: 64 });
+  const [a, b, c] = [createDisk(), createDisk(), createDisk()];
+  const { define } = useNodeProcesses(this);
+  const defineOn = (name: string, { path }: Disk) =>
+    define(name, { dataDir: join(path, "data"), redis: true });
+  const node = defineOn("a", a);
+  const peers = [defineOn("b", b), defineOn("c", c)];
+  const keys = generateKeys(1_200);
+  const refusals = new Map<string, string>();
+  let redis: RawConnection;
+
+  before(async () => {
+    await startCluster([node, ...peers]);
+    redis = await RawConnection.open(node);
+
+    for (let start = 0; start < keys.length; start += 20) {
+      const writes = keys.slice(start, start + 20).map(async (key) => {
+        const { type, value } = await redis.send(
+          "SET",
+          key,
+          randomBytes(30_000).toString("latin1"),
+        );
+        if (type === "-") {
+          refusals.set(key, value as string);
+        }
+      });
+      await Promise.all(writes);
+    }
+  });
+  after(() => redis?.[Symbol.dispose]());
+
+  it("refuse writes with storage-full, and name no key of another write", () => {
+    expect(refusals.size).to.be.above(100);
+    for (const [key, message] of refusals) {
+      expect(message).to.include("storage-full");
+      expect(message.match(/".*?"/g)).to.deep.equal([`"redis/0/${key}"`]);
+    }
+  });
+
+  it("serve quorum reads", async () => {
+    for (const key of keys) {
+      const { type, value } = await redis.send("STRLEN", key);
+      expect(type, JSON.stringify(value)).to.equal(":");
+      expect(value).to.be.oneOf(refusals.has(key) ? ["0", "30000"] : ["30000"]);
+    }
+  });
+
+  it("delete keys, and then accept writes again", async () => {
+    expect(await redis.send("DEL", ...keys.slice(0, 10))).to.include({ value: "10" });
+    expect(await redis.send("FLUSHDB")).to.include({ value: "OK" });
+
+    await eventually(() => node.client.put("large", randomBytes(VALUE_BYTES), { w: "all" }));
   });
 });

@@ -42,6 +42,8 @@ export class SimulatedNode {
   /** The store and the placement snapshot. A fault may replace them while the node is down. */
   disk: SimulatedDisk = new SimulatedDisk();
   snapshot: Uint8Array | undefined;
+  /** Whether the disk has no space for values. */
+  isDiskFull = false;
   /** The store that the latest quarantine has filled. */
   quarantineDisk: SimulatedDisk | undefined;
 
@@ -75,6 +77,7 @@ export class SimulatedNode {
     const { network, replicationFactor, replaceAfterMs, hasSeeds } = this.#options;
     const clock = new Clock({ wallClock: () => Date.now() + this.clockOffsetMs });
     const map = await VersionedMap.open(this.disk, { clock, witness: this.disk.witness });
+    map.disk.availableBytes = async () => (this.isDiskFull ? 0 : Infinity);
 
     // The promises of a crashed process keep running, so they must be kept from having any effect.
     const assertRunning = () => {

@@ -322,8 +322,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a read shows a ballot": {
     file: "replication/coordinator/read.ts",
-    original: "live && toClientEntry(live)",
-    replacement: "live",
+    original: "record && toClientEntry(record)",
+    replacement: "record",
     caughtBy: "invisible-registers",
   },
   "consensus: a list shows a ballot": {

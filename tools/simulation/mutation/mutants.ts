@@ -9,6 +9,56 @@ import type { Mutant } from "./mutant.ts";
 
 /** All mutants, keyed by the faulty behaviour that they introduce. */
 export const MUTANTS: Readonly<Record<string, Mutant>> = {
+  // Full disks
+  "a full disk takes a replica out of the quorums": {
+    file: "replication/placement/placement.ts",
+    original: 'apply("markStale", partitions)',
+    replacement: 'apply("markOutOfSync", partitions)',
+    caughtBy: "all-disks-full",
+  },
+  "a replica with a full disk stays caught up": {
+    file: "replication/context.ts",
+    original: "placement.markMissed(refused);",
+    replacement: "",
+    caughtBy: "one-disk-full",
+  },
+  "a full disk's refusal counts as an acknowledgement": {
+    file: "replication/rpc/peer_channel.ts",
+    original: "refused.has(position)",
+    replacement: "false",
+    caughtBy: "all-disks-full",
+  },
+  "a full disk fails all writes of an RPC": {
+    file: "replication/rpc/peer_channel.ts",
+    original: "refused.has(position)",
+    replacement: "refused.size > 0",
+    caughtBy: "full-disk-mixed-batch",
+  },
+  "a quorum read returns a value that full disks have refused": {
+    file: "replication/coordinator/read.ts",
+    original: "refusedVersion = newest.version;",
+    replacement: "return newest;",
+    caughtBy: "full-disk-partial-write",
+  },
+  "a list from full disks includes deleted keys": {
+    file: "replication/coordinator/list.ts",
+    original: "? [] : [entry]",
+    replacement: "? [entry] : [entry]",
+    caughtBy: "full-disk-missed-delete",
+  },
+  "a full disk fails an anti-entropy session": {
+    file: "replication/anti_entropy/sync.ts",
+    original: '!hasCode(error, "storage-full")',
+    replacement: "true",
+    caughtBy: "full-disk-bootstrap",
+  },
+  "a handoff relies on a partner with a full disk": {
+    file: "replication/anti_entropy/sync.ts",
+    original: "entries.forEach(({ key }) => session.result.refused.add(partitionOf(key)));",
+    replacement: "",
+    caughtBy: "full-disk-handoff",
+  },
+
   // Storage and versions
   "the last entry to arrive wins instead of the newest": {
     file: "store/model/entry.ts",
@@ -168,8 +218,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a quorum read skips the write-back": {
     file: "replication/coordinator/read.ts",
-    original: "newest !== undefined && !isUnanimous",
-    replacement: "false",
+    original: "newest === undefined || isUnanimous",
+    replacement: "true",
     caughtBy: "monotonic-quorum-reads",
   },
 
@@ -188,13 +238,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a key is reported as absent without an in-sync replica": {
     file: "replication/coordinator/read.ts",
-    original: "!isInSync && live === undefined",
+    original: "!hasQuorum()",
     replacement: "false",
     caughtBy: "unreachable-replica",
   },
   "scan: one replica decides at quorum": {
     file: "replication/coordinator/scan.ts",
-    original: "isQuorum(responses, placement.routingTable.replicasOf(partition), required)",
+    original: "isCoveredByQuorum(placement, pages, partition, required)",
     replacement: "covering.length > 0",
     caughtBy: "scan-through-stale-replica",
   },
@@ -304,7 +354,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a handoff does not wait for a majority of the old replicas": {
     file: "replication/rebalance/transfer.ts",
-    original: " && hasSyncedWithMajority(placement, transfer)",
+    original: " && hasSyncedWithMajority(placement, delivered)",
     replacement: "",
     caughtBy: "handoff-past-outdated-replicas",
   },
@@ -340,7 +390,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a refused entry is acknowledged if its partition stops draining": {
     file: "replication/rpc/handlers.ts",
-    original: "[...refused, ...placement.states.draining]",
+    original: "[...wereDraining, ...placement.states.draining]",
     replacement: "placement.states.draining",
     caughtBy: "refusal-while-draining",
   },
@@ -518,8 +568,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "hints: a failed write leaves no hint": {
     file: "replication/rpc/peer_channel.ts",
-    original: "this.#hints.add(this.#peer.id, key)",
-    replacement: "key",
+    original: "=> this.#hints.add(this.#peer.id, key)",
+    replacement: "=> key",
     caughtBy: "hints-after-failed-rpcs",
   },
   "hints: a failed vote leaves no hint": {

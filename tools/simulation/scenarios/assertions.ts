@@ -82,6 +82,13 @@ export async function assertHealth(node: SimulatedNode, expected: Health): Promi
   invariant(health === expected, `${node.id} reports the cluster as ${health}, not ${expected}`);
 }
 
+/** Checks that a request fails with this code. */
+export async function assertFails(request: Promise<unknown>, code: DndErrorCode): Promise<void> {
+  const [result] = await Promise.allSettled([request]);
+  invariant(result.status === "rejected", `A request succeeded instead of failing with ${code}`);
+  rethrowUnless(code, result.reason);
+}
+
 function rethrowUnless(allowedCode: DndErrorCode, error: unknown): void {
   const isAllowed = error instanceof DndError && error.code === allowedCode;
   if (!isAllowed) {

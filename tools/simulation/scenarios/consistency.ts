@@ -9,6 +9,21 @@ import type { Scenario } from "./scenario.ts";
 
 export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
   {
+    id: "cut-link-tolerance",
+    title: "reports no failure tolerance while two other members cannot reach each other",
+    size: 3,
+    async run({ network }, [observer, second, third]) {
+      network.cutLink(second, third);
+      await sleep(15 * SECOND_MS);
+
+      const { failureTolerance } = await observer.replicator.clusterStatus();
+      invariant(
+        failureTolerance === 0,
+        `${observer.id} reports a tolerance of ${failureTolerance}`,
+      );
+    },
+  },
+  {
     id: "monotonic-quorum-reads",
     title: "never returns an older version after a quorum read has returned a newer one",
     size: 3,

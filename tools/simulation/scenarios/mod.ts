@@ -3,6 +3,7 @@ import { CLOCK_SCENARIOS } from "./clocks.ts";
 import { CONSENSUS_SCENARIOS } from "./consensus.ts";
 import { CONSISTENCY_SCENARIOS } from "./consistency.ts";
 import { DATA_LOSS_SCENARIOS } from "./data_loss.ts";
+import { FULL_DISK_SCENARIOS } from "./full_disks.ts";
 import { HINT_SCENARIOS } from "./hints.ts";
 import { NODE_REMOVAL_SCENARIOS } from "./node_removal.ts";
 import { QUARANTINE_SCENARIOS } from "./quarantine.ts";
@@ -30,6 +31,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...ANTI_ENTROPY_SCENARIOS,
   ...HINT_SCENARIOS,
   ...STORAGE_SCENARIOS,
+  ...FULL_DISK_SCENARIOS,
   ...CLOCK_SCENARIOS,
   ...DATA_LOSS_SCENARIOS,
 ];
