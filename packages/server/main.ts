@@ -1,7 +1,15 @@
 // The entry point of the `dnd` command. `bin/dnd.js` imports the compiled form of this file.
 import process from "node:process";
-import { run } from "./cli/run.ts";
 
+// Without a listener, SIGUSR1 opens the inspector of Node.js, through which any local user can run
+// code in this process. Log rotation commonly sends that signal.
+process.on("SIGUSR1", () => {});
+
+// A closed pipe must not crash a command, and there is nowhere left to report it.
+process.stderr.on("error", () => {});
+
+// A static import would delay the listeners above.
+const { run } = await import("./cli/run.ts");
 process.exitCode = await run(process.argv.slice(2));
 
 // Under a process manager, an open IPC channel would keep a finished command from exiting.

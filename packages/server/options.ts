@@ -7,6 +7,14 @@ import { type OptionName, optionsSchema } from "./options_schema.ts";
 const WEB_PORT_OFFSET = 80;
 const MAX_PORT = 65_535;
 
+/**
+ * For a Service named `dnd` or `dnd-redis`, Kubernetes sets `DND_PORT` or `DND_REDIS_PORT` to this.
+ */
+const SERVICE_LINK = /^(tcp|udp|sctp):\/\//;
+const SERVICE_LINK_REMEDY =
+  ". Kubernetes injects this environment variable for a Service with a matching name. " +
+  "Set `enableServiceLinks: false` in the pod's spec, or set the variable yourself";
+
 type OptionsInput = Partial<z.input<typeof optionsSchema>>;
 
 /** Returns the name under which the user knows an option, such as `--data-dir` for `dataDir`. */
@@ -25,7 +33,7 @@ export type Logger = Record<
 >;
 
 /**
- * The options of `createNode()`: the flags of `dnd start` in camelCase, plus `http` and `logger`.
+ * The options of `createNode()`: the flags of `dnd start` in camelCase, plus those below.
  * Unlike the command, an embedded node is ephemeral unless `dataDir` is set, picks a free peer
  * port, and opens no HTTP port by default. `dnd start --help` describes each flag.
  */
@@ -34,6 +42,10 @@ export interface NodeOptions extends OptionsInput {
   http?: { port?: number; webPort?: number | "off"; address?: string };
   /** Receives the node's log messages. By default, nothing is logged. */
   logger?: Logger;
+  /**
+   * Returns how many lines the logger has dropped, for `dnd_log_lines_dropped_total`. Default: 0.
+   */
+  droppedLogLines?: () => number;
 }
 
 /**
@@ -41,7 +53,11 @@ export interface NodeOptions extends OptionsInput {
  *
  * @throws {DndError} `invalid-argument`
  */
-export function resolveNodeOptions({ http, logger, ...options }: NodeOptions): NodeSettings {
+export function resolveNodeOptions(nodeOptions: NodeOptions): NodeSettings {
+  const { http, logger, droppedLogLines, ...options } = nodeOptions;
+  if (droppedLogLines !== undefined && typeof droppedLogLines !== "function") {
+    throw invalidArgument("Invalid droppedLogLines: expected a function that returns a count");
+  }
   if (logger !== undefined && typeof logger.info !== "function") {
     throw invalidArgument(
       "Invalid logger: expected an object with the methods trace, debug, info, warn and error",
@@ -97,7 +113,9 @@ function parseOptions(options: OptionsInput, displayName: DisplayName) {
   }
 
   const name = issue?.path[0] as OptionName;
-  const reason = issue?.message ?? result.error.message;
+  const isServiceLink = typeof options[name] === "string" && SERVICE_LINK.test(options[name]);
+  const reason =
+    (issue?.message ?? result.error.message) + (isServiceLink ? SERVICE_LINK_REMEDY : "");
   throw invalidOption(displayName(name), { value: options[name], reason });
 }
 

@@ -36,7 +36,11 @@ export function addClientCommand(parent: Command, usage: string): Command {
         .default(DEFAULT_URLS, DEFAULT_URLS.join())
         .argParser(collectUrls),
     )
-    .addOption(new Option("--token <token>", "API token").env("DND_TOKEN"))
+    .addOption(
+      new Option("--token <token>", "API token; the variable keeps it out of the process list").env(
+        "DND_TOKEN",
+      ),
+    )
     .option(
       "--timeout <duration>",
       "request timeout, such as 30s (default: 10s)",

@@ -17,6 +17,9 @@ const HEALTH_COLORS = [
   { color: "red", pattern: /^(dead|FAIL|not ready|unavailable \(.*)$/ },
 ] as const;
 
+/** Counting the listeners would not tell: a worker thread or a preloaded module adds its own. */
+let isHandlingErrors = false;
+
 /**
  * Writes to standard output, and waits if the reader is slow.
  *
@@ -27,8 +30,9 @@ export async function print(
   chunk: string | Uint8Array,
   { failOnClosedPipe = false } = {},
 ): Promise<void> {
-  if (process.stdout.listenerCount("error") === 0) {
-    process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+  if (!isHandlingErrors) {
+    isHandlingErrors = true;
+    process.stdout.prependListener("error", (error: NodeJS.ErrnoException) => {
       if (error.code === "EPIPE" && !failOnClosedPipe) {
         process.exit(ExitCode.success);
       }

@@ -5,6 +5,13 @@ import { reachableAddress } from "../node/addresses.ts";
 import type { DndNode } from "../node/dnd_node.ts";
 import type { Logger, NodeSettings } from "../options.ts";
 import { ExitCode } from "./exit_code.ts";
+import { LogOutput } from "./log_output.ts";
+
+/** By default, SIGQUIT would dump the memory of the process, with its secrets, to a file. */
+const SHUTDOWN_SIGNALS = ["SIGTERM", "SIGINT", "SIGQUIT"] as const;
+
+/** LevelDB creates its files with whatever mode the umask leaves. */
+const PRIVATE_UMASK = 0o077;
 
 /**
  * Signals within this window count as one. A terminal sends Ctrl-C to the whole process group, and
@@ -19,11 +26,14 @@ const DUPLICATE_SIGNAL_WINDOW_MS = 1000;
  */
 const SHUTDOWN_TIMEOUT_MS = 19_500;
 
+const logOutput = new LogOutput(process.stderr.fd);
+const readyOutput = new LogOutput(process.stdout.fd);
+
 /** Runs a node until it is stopped by a signal or decommissioned, then exits the process. */
 export async function runNode(settings: NodeSettings): Promise<void> {
-  // A closed log pipe must not take the node down, and there is nowhere left to report it.
-  process.stdout.on("error", () => undefined);
-  process.stderr.on("error", () => undefined);
+  // Log rotation sends these. SIGHUP gets its meaning below, once there is something to reload.
+  process.on("SIGUSR2", () => {}).on("SIGHUP", () => {});
+  process.umask(PRIVATE_UMASK);
 
   const logger = await createLogger(settings.logLevel);
 
@@ -37,7 +47,7 @@ export async function runNode(settings: NodeSettings): Promise<void> {
   const redisField = redisAddress === undefined ? "" : ` redis=${redisAddress}`;
 
   // Scripts and process managers parse this line.
-  process.stdout.write(
+  readyOutput.write(
     `dnd ready node=${id} gossip=${gossipAddress} ` +
       `http=${httpAddress ?? "off"} web=${webAddress ?? "off"}${redisField}\n`,
   );
@@ -48,11 +58,11 @@ export async function runNode(settings: NodeSettings): Promise<void> {
 
   const fatalError = await node.closed;
   if (fatalError !== undefined) {
-    exitWithError(fatalError);
+    await exitWithError(fatalError);
   }
 
   // Exit explicitly: a process manager's IPC channel would keep the event loop alive.
-  process.exit(ExitCode.success);
+  await exit(ExitCode.success);
 }
 
 /** Shows people the web port, because browsers and `fetch` refuse the default API port, 6000. */
@@ -63,7 +73,7 @@ function announceUrl(url: string, logger: Logger): void {
     return;
   }
 
-  process.stderr.write(`
+  logOutput.write(`
   Dashboard      ${url}/
   Documentation  ${url}/docs
   HTTP API       ${url}/kv
@@ -74,17 +84,17 @@ function announceUrl(url: string, logger: Logger): void {
 async function startNode(settings: NodeSettings, logger: Logger): Promise<DndNode> {
   // Imported on demand, so that `dnd --help` does not load the server.
   const { createNode } = await import("../node/create_node.ts");
-  return createNode({ ...settings, logger });
+  return createNode({ ...settings, logger, droppedLogLines: () => logOutput.droppedLines });
 }
 
-/** The first SIGTERM or SIGINT shuts the node down gracefully. A second one exits immediately. */
+/** The first signal shuts the node down gracefully. A second one exits immediately. */
 function shutDownOnSignal(startup: Promise<DndNode>, logger: Logger): void {
   let firstSignalAt: number | undefined;
 
   function onSignal(signal: NodeJS.Signals): void {
     if (firstSignalAt !== undefined) {
       if (performance.now() - firstSignalAt > DUPLICATE_SIGNAL_WINDOW_MS) {
-        process.exit(ExitCode.failure);
+        void exit(ExitCode.failure);
       }
       return;
     }
@@ -94,19 +104,20 @@ function shutDownOnSignal(startup: Promise<DndNode>, logger: Logger): void {
 
     setTimeout(() => {
       logger.error({}, `shutdown timed out after ${SHUTDOWN_TIMEOUT_MS} ms`);
-      process.exit(ExitCode.failure);
+      void exit(ExitCode.failure);
     }, SHUTDOWN_TIMEOUT_MS);
 
     startup
       .then((node) => node.close())
       .catch((error: unknown) => {
         logger.error({ err: error }, "graceful shutdown failed");
-        process.exit(ExitCode.failure);
+        void exit(ExitCode.failure);
       });
   }
 
-  process.on("SIGTERM", onSignal);
-  process.on("SIGINT", onSignal);
+  for (const signal of SHUTDOWN_SIGNALS) {
+    process.on(signal, onSignal);
+  }
 }
 
 /** SIGHUP reloads the key file, the token file and the TLS certificates. */
@@ -122,8 +133,9 @@ function reloadOnSignal(startup: Promise<DndNode>, logger: Logger): void {
 }
 
 /** An error with a `code` is one the operator can fix. Any other is a bug and keeps its stack. */
-function exitWithError(error: Error & { code?: string }): never {
+async function exitWithError(error: Error & { code?: string }): Promise<never> {
   if (error.code === undefined) {
+    await logOutput.close();
     throw error;
   }
 
@@ -131,8 +143,18 @@ function exitWithError(error: Error & { code?: string }): never {
     error.code === "EADDRINUSE"
       ? ". Choose another port with --port, --server-port, --web-port or --redis-port"
       : "";
-  process.stderr.write(`dnd: ${error.message}${remedy}\n`);
-  process.exit(ExitCode.usage);
+  logOutput.write(`dnd: ${error.message}${remedy}\n`);
+  return exit(ExitCode.usage);
+}
+
+/** Ends the process after its last log lines. */
+async function exit(code: number): Promise<never> {
+  const areClosed = await Promise.all([logOutput.close(), readyOutput.close()]);
+  if (areClosed.includes(false)) {
+    // `process.exit` would wait for the thread that is blocked in writing the log.
+    process.kill(process.pid, "SIGKILL");
+  }
+  process.exit(code);
 }
 
 /** Creates a logger on standard error: human-readable on a terminal, JSON lines otherwise. */
@@ -140,17 +162,18 @@ async function createLogger(level: NodeSettings["logLevel"]): Promise<Logger> {
   const { pino } = await import("pino");
   const options = { level, base: null, timestamp: pino.stdTimeFunctions.isoTime };
   const logger: Logger = pino(options, await createLogStream());
+  logOutput.onRecovery = (droppedLines) => {
+    logger.warn({ droppedLines }, "dropped log lines, because standard error did not accept them");
+  };
   return logger;
 }
 
-/** The stream is synchronous, so that the last line before a crash is not lost. */
 async function createLogStream(): Promise<DestinationStream> {
-  const { fd, isTTY } = process.stderr;
-  if (isTTY) {
-    const { default: pretty } = await import("pino-pretty");
-    return pretty({ destination: fd, sync: true, translateTime: "SYS:HH:MM:ss.l" });
+  if (!process.stderr.isTTY) {
+    return logOutput;
   }
 
-  const { pino } = await import("pino");
-  return pino.destination({ dest: fd, sync: true });
+  const { prettyFactory } = await import("pino-pretty");
+  const format = prettyFactory({ translateTime: "SYS:HH:MM:ss.l" });
+  return { write: (line) => logOutput.write(format(line)) };
 }

@@ -47,6 +47,12 @@ const USAGE_ERRORS: UsageError[] = [
     message: /DND_PORT "": expected a port/,
   },
   {
+    problem: "a variable that Kubernetes has injected",
+    commandLine: "start",
+    env: { DND_REDIS_PORT: "tcp://10.0.0.1:6379" },
+    message: /DND_REDIS_PORT.*Kubernetes.*enableServiceLinks/,
+  },
+  {
     problem: "an invalid boolean in the environment",
     commandLine: "start",
     env: { DND_EPHEMERAL: "yes" },

@@ -28,7 +28,7 @@ export class Metrics {
   readonly traffic = new TrafficHistory();
   readonly #registry = new Registry();
 
-  constructor(core: Core) {
+  constructor(core: Core, droppedLogLines: () => number = () => 0) {
     this.requestDuration = new Histogram({
       name: "dnd_http_request_duration_seconds",
       help: "Latency of HTTP requests in seconds",
@@ -38,7 +38,7 @@ export class Metrics {
     });
     this.limits = new LimitMetrics(this.#registry);
     this.redis = new RedisMetrics(this.#registry);
-    registerNodeMetrics(this.#registry, core);
+    registerNodeMetrics(this.#registry, core, droppedLogLines);
     registerCredentialMetrics(this.#registry, core);
     registerClusterMetrics(this.#registry, core);
     registerReplicationMetrics(this.#registry, core);

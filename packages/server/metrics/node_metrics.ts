@@ -3,7 +3,11 @@ import { Counter, Histogram, type Registry } from "prom-client";
 import type { Core } from "../node/core.ts";
 import { createSampler, LATENCY_BUCKETS_SECONDS, registerGauge } from "./instruments.ts";
 
-export function registerNodeMetrics(registry: Registry, core: Core): void {
+export function registerNodeMetrics(
+  registry: Registry,
+  core: Core,
+  droppedLogLines: () => number,
+): void {
   const sampleReadiness = createSampler(() => core.readiness());
   registerGauge(registry, {
     name: "dnd_ready",
@@ -21,6 +25,16 @@ export function registerNodeMetrics(registry: Registry, core: Core): void {
       for (const [task, count] of core.failures.totals) {
         this.inc({ task }, count);
       }
+    },
+  });
+
+  new Counter({
+    name: "dnd_log_lines_dropped_total",
+    help: "Number of log lines that were dropped because their destination was stalled or failing",
+    registers: [registry],
+    collect() {
+      this.reset();
+      this.inc(droppedLogLines());
     },
   });
 

@@ -1,4 +1,5 @@
 import { Credentials } from "../access/credentials.ts";
+import { findLocalExposure } from "../access/local_exposure.ts";
 import { HttpApi } from "../http/http_api.ts";
 import { ResourceLimits } from "../http/limits/resource_limits.ts";
 import { type Logger, type NodeOptions, resolveNodeOptions } from "../options.ts";
@@ -51,6 +52,10 @@ export async function createNode(options: NodeOptions = {}): Promise<DndNode> {
   await checkSeeds(settings.seeds, settings.address);
 
   const credentials = await Credentials.load(settings);
+  for (const warning of await findLocalExposure(settings)) {
+    options.logger?.warn({}, warning);
+  }
+
   const http = new HttpApi(settings, credentials);
   const redis = new RedisServer(settings, credentials);
 
@@ -60,7 +65,11 @@ export async function createNode(options: NodeOptions = {}): Promise<DndNode> {
     await http.open();
     await redis.open();
     core = await startCore(settings, credentials, options.logger ?? SILENT_LOGGER);
-    return await serve(core, { credentials, http, redis });
+    return await serve(core, new Metrics(core, options.droppedLogLines), {
+      credentials,
+      http,
+      redis,
+    });
   } catch (error) {
     await Promise.all([http.close(), redis.close()]);
     await core?.close();
@@ -71,10 +80,10 @@ export async function createNode(options: NodeOptions = {}): Promise<DndNode> {
 /** Connects the embedded API, the HTTP API and the Redis port to a running core. */
 async function serve(
   core: Core,
+  metrics: Metrics,
   { credentials, http, redis }: { credentials: Credentials; http: HttpApi; redis: RedisServer },
 ): Promise<DndNode> {
   const changes = new ChangeLog(core.replicator.changeFeed);
-  const metrics = new Metrics(core);
   const limits = new ResourceLimits(metrics.limits);
   const node = new DndNode({ core, changes, metrics, credentials, http, redis });
 

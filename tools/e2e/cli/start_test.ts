@@ -109,6 +109,34 @@ describe("dnd start and dnd join", function () {
     expect(await node.client.get("a")).to.equal(1);
   });
 
+  it("ignores the signals of log rotation without opening the inspector, and stops on SIGQUIT", async () => {
+    const node = define("signalled");
+    await node.start();
+
+    for (const signal of ["SIGUSR1", "SIGUSR2", "SIGHUP", "SIGPIPE"]) {
+      process.kill(node.pid, signal);
+      await node.client.put("signal", signal);
+    }
+    process.kill(node.pid, "SIGQUIT");
+
+    expect(await node.exited()).to.equal(0);
+    expect(node.log.join()).not.to.match(/debugger|inspector/i);
+  });
+
+  it("keeps its files and an export from other users", async () => {
+    const node = define("private");
+    await node.start();
+    await node.client.put("a", 1);
+    await runDnd("export", join(node.dataDir, "backup.ndjson"), "--url", node.url);
+    await node.stop();
+
+    const names = await readdir(node.dataDir, { recursive: true });
+    expect(names).to.include("backup.ndjson");
+    for (const name of [".", ...names]) {
+      expect((await stat(join(node.dataDir, name))).mode & 0o077, name).to.equal(0);
+    }
+  });
+
   it("exits with 0 on SIGTERM although a client never starts its TLS handshake", async function () {
     requirePrograms(this, ["openssl"]);
     const node = define("tls", { flags: [`--tls-cert=${pemFile}`, `--tls-key=${pemFile}`] });

@@ -9,6 +9,9 @@ export function register(program: Command): void {
   program
     .command("keygen")
     .description("generate an encryption key for --key-file")
-    .addHelpText("after", "\nExample: dnd keygen >> keys")
+    .addHelpText(
+      "after",
+      "\nRun umask 077 first, so that other users cannot read a new file.\n\nExample: dnd keygen >> keys",
+    )
     .action(() => print(`${randomBytes(KEY_BYTES).toString("base64")}\n`));
 }
