@@ -26,8 +26,8 @@ export interface ReadOptions extends CallOptions {
 
 /**
  * Makes a write conditional. If a condition does not hold, the write fails with the code
- * `precondition-failed`. At `w: "quorum"` and above, only one of two competing writes succeeds. At
- * `w: "one"`, each side of a network partition can accept one.
+ * `precondition-failed`. Only one of two competing writes succeeds. The exception is an explicit
+ * `w: "one"`, with which a node that reaches no majority of the replicas decides alone.
  */
 export interface Preconditions {
   /** Writes only if the key has this version. With `*`, writes only if the key exists. */
@@ -38,7 +38,10 @@ export interface Preconditions {
 
 /** Options for `delete()`, shared by the other single-key writes. */
 export interface WriteOptions extends CallOptions, Preconditions {
-  /** How many replicas must have the write on disk before the call resolves. Default: `one`. */
+  /**
+   * How many replicas must have the write on disk before the call resolves. Default: `one` for a
+   * plain write, and a majority for an update, which is a write that depends on the current value.
+   */
   w?: ConsistencyLevel;
 }
 

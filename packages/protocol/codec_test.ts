@@ -65,10 +65,10 @@ describe("decode", () => {
     expect(decoded).to.deep.equal({ key: "a", version: "", shortTombstone: false });
   });
 
-  it("omits absent message and oneof fields", () => {
-    const decoded = decode("ReadModifyWrite", new Uint8Array());
+  it("omits absent message fields", () => {
+    const decoded = decode("PaxosMessage", new Uint8Array());
 
-    expect(decoded).to.deep.equal({ key: "", requestedAt: 0, supersededAfter: 0 });
+    expect(decoded).to.deep.equal({ key: "", ballot: "" });
   });
 
   it("returns bytes fields as views of the input", () => {
@@ -88,9 +88,9 @@ describe("decode", () => {
   });
 
   it("passes on an unknown enum value", () => {
-    const status99 = Buffer.from("0863", "hex");
+    const type99 = Buffer.from("3063", "hex");
 
-    expect(decode("ModifyResult", status99).status).to.equal(99);
+    expect(decode("Change", type99).type).to.equal(99);
   });
 
   it("rejects a message that is truncated at any position", () => {

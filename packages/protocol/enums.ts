@@ -35,21 +35,3 @@ export const ChangeType: PlainEnum<typeof dnd.v1.ChangeType, "CHANGE_TYPE_"> = {
   expire: 3,
 };
 export type ChangeType = PlainNumber<dnd.v1.ChangeType>;
-
-/** The outcome of a read-modify-write. `peer.proto` says which outcomes may be retried. */
-export const ModifyStatus: PlainEnum<typeof dnd.v1.ModifyStatus, "MODIFY_STATUS_"> = {
-  unspecified: 0,
-  applied: 1,
-  preconditionFailed: 2,
-  notFound: 3,
-  notReplica: 4,
-  storageFull: 5,
-  superseded: 6,
-  deferred: 7,
-  storageFailed: 8,
-  overloaded: 9,
-  wrongType: 10,
-  overflow: 11,
-  tooLarge: 12,
-};
-export type ModifyStatus = PlainNumber<dnd.v1.ModifyStatus>;

@@ -24,7 +24,7 @@ export {
   encodeDatagram,
   MAX_DATAGRAM_BYTES,
 } from "./datagram.ts";
-export { ChangeType, MemberState, ModifyStatus } from "./enums.ts";
+export { ChangeType, MemberState } from "./enums.ts";
 export { internalKey, isInternalKey, ownerOf } from "./internal_key.ts";
 export { KEY_BYTES, Keyring, type Psk } from "./keyring.ts";
 export type {
@@ -42,7 +42,6 @@ export type {
   MessageInput,
   MessageName,
   Messages,
-  ModifyResult,
   Packet,
   PaxosMessage,
   PaxosResponse,
@@ -52,7 +51,6 @@ export type {
   PollChangesRequest,
   PollChangesResponse,
   Proposal,
-  ReadModifyWrite,
   ReplicaStatus,
   RoutingTable,
   SealedSnapshot,

@@ -2,7 +2,7 @@
 import type { MessageInput, Messages } from "./messages.ts";
 import { PROTOCOL_VERSION } from "./protocol_version.ts";
 
-/** The RPCs of `PeerService`. All of them are idempotent except `Modify`. */
+/** The RPCs of `PeerService`. All of them are idempotent. */
 export const RPC_NAMES = [
   "SyncRoutingTable",
   "Replicate",
@@ -12,7 +12,6 @@ export const RPC_NAMES = [
   "List",
   "Scan",
   "PollChanges",
-  "Modify",
   "Paxos",
   "GetDigests",
   "ListVersions",
@@ -59,7 +58,7 @@ export const RPC_ERROR_STATUS = {
   "wrong-node": 421,
   /** The body is malformed or exceeds a limit. */
   "invalid-request": 400,
-  /** The node has too much work in progress. A refused `Modify` was not applied. */
+  /** The node has too much work in progress. */
   overloaded: 429,
   /** The node cannot serve RPCs at the moment, for example while it starts. */
   unavailable: 503,

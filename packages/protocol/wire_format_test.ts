@@ -2,7 +2,7 @@
 // means that a change breaks existing nodes and data directories; see "Compatibility" in SPEC.md.
 import { expect } from "chai";
 import { decode, encode } from "./codec.ts";
-import { ChangeType, MemberState, ModifyStatus } from "./enums.ts";
+import { ChangeType, MemberState } from "./enums.ts";
 import type { Entry, MessageName, Messages, ReplicaStatus, RoutingTable } from "./messages.ts";
 
 type GoldenMessage = {
@@ -178,51 +178,6 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
     hex: "0a016510061a190a016b1201761a03612f6220012880d0eab6b73330013a01092001",
   },
   {
-    name: "ModifyRequest",
-    message: {
-      operations: [
-        {
-          key: "k",
-          replace: { value: Uint8Array.of(9), contentType: "a/b" },
-          ttlMs: 1000,
-          ifMatch: "*",
-          ifNoneMatch: "v",
-          requestedAt: 1,
-          supersededAfter: 2,
-          newestKnown: tombstone,
-        },
-        { key: "k", touch: {}, requestedAt: 1, supersededAfter: 2 },
-      ],
-    },
-    hex:
-      "0a220a016b12080a01091203612f6220e8072a012a320176380140024a060a016b1201760a090a016b1a" +
-      "0038014002",
-  },
-  {
-    name: "ModifyRequest",
-    message: {
-      operations: [
-        {
-          key: "k",
-          increment: { by: -2 },
-          requestedAt: 1,
-          supersededAfter: 2,
-        },
-        {
-          key: "k",
-          mergePatch: { patch: Uint8Array.of(0x31), maxValueBytes: 9 },
-          requestedAt: 1,
-          supersededAfter: 2,
-        },
-        { key: "k", replace: { keepTtl: true }, requestedAt: 1, supersededAfter: 2 },
-      ],
-    },
-    hex:
-      "0a0b0a016b3801400252020803" +
-      "0a0e0a016b380140025a050a01311009" +
-      "0a0b0a016b1202180138014002",
-  },
-  {
     name: "PaxosRequest",
     message: {
       messages: [
@@ -237,13 +192,6 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
       votes: [{ highestBallot: "b", acceptedBallot: "a", abstention: "x", isDeferred: true }],
     },
     hex: "0a0b0a01621201612a01783001",
-  },
-  {
-    name: "ModifyResponse",
-    message: {
-      results: [{ status: ModifyStatus.applied, entry: tombstone, existed: true, modifiedAt: 1 }],
-    },
-    hex: "0a0e080112060a016b12017618012001",
   },
   {
     name: "GetDigestsRequest",

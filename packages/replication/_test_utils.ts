@@ -10,8 +10,7 @@ import { type Entry, partitionOf, type RpcName } from "@dnd/protocol";
 import { VersionedMap } from "@dnd/store";
 import { install } from "@sinonjs/fake-timers";
 import { MemoryLevel } from "memory-level";
-import { ProposalQueue } from "./atomic/proposal_queue.ts";
-import { Reservations } from "./atomic/reservations.ts";
+import { UpdateQueue } from "./atomic/update_queue.ts";
 import { ChangeFeed } from "./change_feed.ts";
 import type { NodeContext } from "./context.ts";
 import type { ReplicationEmitter } from "./events.ts";
@@ -128,7 +127,7 @@ export class TestNetwork {
 
 export interface TestNode extends NodeContext {
   readonly id: string;
-  readonly proposals: ProposalQueue;
+  readonly updates: UpdateQueue;
   readonly hintDelivery: HintDelivery;
 }
 
@@ -189,11 +188,10 @@ export class StaticCluster {
       hints,
       events,
       quarantine,
-      reservations: new Reservations(),
       changeFeed: new ChangeFeed({ map, placement, rpc }),
     };
     const hintDelivery = new HintDelivery(context);
-    const node = { id, ...context, hintDelivery, proposals: new ProposalQueue(context) };
+    const node = { id, ...context, hintDelivery, updates: new UpdateQueue(context) };
 
     const localStatus = async () => ({
       inSyncPartitions: placement.states.inSync.toBytes(),

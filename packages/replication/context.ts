@@ -4,7 +4,6 @@ import type { VersionedMap } from "@dnd/store";
 import { diskFullError } from "@dnd/store/replica";
 import type { ChangeFeed } from "./change_feed.ts";
 import { withoutObsoleteRegisters } from "./atomic/registers.ts";
-import type { Reservations } from "./atomic/reservations.ts";
 import type { ReplicationEmitter } from "./events.ts";
 import type { HintStore } from "./hints/hint_store.ts";
 import type { Placement } from "./placement/placement.ts";
@@ -19,7 +18,6 @@ export interface NodeContext {
   readonly rpc: RpcClient;
   readonly hints: HintStore;
   readonly quarantine: Quarantine;
-  readonly reservations: Reservations;
   readonly changeFeed: ChangeFeed;
   readonly events: ReplicationEmitter;
 }

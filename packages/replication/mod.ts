@@ -55,7 +55,7 @@
  */
 export { DndError, MAX_KEY_BYTES } from "@dnd/api";
 export type { ListedEntry } from "@dnd/protocol";
-export type { Change, Changed, LiveValue } from "./atomic/change.ts";
+export type { Change, Changed, CurrentValue, LiveValue } from "./atomic/change.ts";
 export type { ChangeFeed } from "./change_feed.ts";
 export type { ListRequest, ListResult } from "./coordinator/list.ts";
 export { needsQuorum } from "./coordinator/quorum.ts";

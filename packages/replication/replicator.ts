@@ -5,9 +5,8 @@ import { type Entry, type Messages, partitionOf, type RpcResponse } from "@dnd/p
 import type { VersionedMap } from "@dnd/store";
 import type { Change } from "./atomic/change.ts";
 import type { Operation } from "./atomic/operations.ts";
-import { ProposalQueue } from "./atomic/proposal_queue.ts";
-import { modify, readModifyWrite } from "./atomic/read_modify_write.ts";
-import { Reservations } from "./atomic/reservations.ts";
+import { UpdateQueue } from "./atomic/update_queue.ts";
+import { applyOperation, update } from "./atomic/update.ts";
 import { ChangeFeed } from "./change_feed.ts";
 import { ClockSync } from "./clock_sync.ts";
 import type { NodeContext } from "./context.ts";
@@ -88,7 +87,7 @@ export class Replicator {
   readonly handleRpc: RpcHandler;
   /** Measures this node's absence from its cluster, for {@linkcode rejoin}. */
   readonly quarantine: Pick<Quarantine, "lastInMajorityAt" | "observePeers">;
-  readonly #context: NodeContext & { proposals: ProposalQueue };
+  readonly #context: NodeContext & { updates: UpdateQueue };
   readonly #seal: SnapshotSeal;
   readonly #otherIssues: () => Issue[];
   readonly #credentials: ReplicatorOptions["credentials"];
@@ -128,10 +127,9 @@ export class Replicator {
       hints,
       events,
       quarantine,
-      reservations: new Reservations(),
       changeFeed: this.changeFeed,
     };
-    this.#context = { ...context, proposals: new ProposalQueue(context) };
+    this.#context = { ...context, updates: new UpdateQueue(context) };
     this.quarantine = quarantine;
     this.#hintDelivery = new HintDelivery(context);
     this.handleRpc = createRpcHandler({
@@ -293,8 +291,8 @@ export class Replicator {
 
   /**
    * Replaces the state of a key with a function of its current state, atomically and at most once.
-   * At `quorum` and above that is linearizable, even if the function changes nothing. At `one` it
-   * is as safe as a conditional write at that level.
+   * That is linearizable, even if the function changes nothing, and needs a majority of the
+   * replicas. At `w: "one"` it also works without one, but may then be lost.
    *
    * @returns the `result` of the call of `change` that took effect
    * @throws whatever `change` throws, or `invalid-value` if it returns an invalid value or a TTL of
@@ -306,8 +304,8 @@ export class Replicator {
     options: Pick<CoordinatorWriteOptions, "w" | "signal"> = {},
   ): Promise<T> {
     this.#writeRate.record();
-    const outcome = await this.#coordinate(
-      (signal) => modify(this.#context, { key, change }, { w: options.w, signal }),
+    const { outcome } = await this.#coordinate(
+      (signal) => update(this.#context, { key, change }, { w: options.w, signal }),
       { signal: options.signal, writesTo: partitionOf(key) },
     );
     if (outcome.status === "rejected") {
@@ -448,7 +446,7 @@ export class Replicator {
   }
 
   /**
-   * Prepares a graceful shutdown: stops acting as a primary replica, stops the background work,
+   * Prepares a graceful shutdown: stops the background work,
    * withdraws from the partitions that this node has not finished taking over, and delivers hints.
    * Takes a few seconds at most, and needs the transport.
    *
@@ -457,7 +455,6 @@ export class Replicator {
    */
   async withdraw(): Promise<boolean> {
     const { placement } = this.#context;
-    placement.isStopping = true;
     await this.#maintenance.close();
     await withdraw(this.#context, { isNewcomer: this.#isNewcomer });
     await this.#hintDelivery.flush();
@@ -480,7 +477,7 @@ export class Replicator {
   #applyOperation(operation: Operation, options: CoordinatorWriteOptions): Promise<WriteResult> {
     this.#writeRate.record();
     return this.#coordinate(
-      (signal) => readModifyWrite(this.#context, operation, { ...options, signal }),
+      (signal) => applyOperation(this.#context, operation, { ...options, signal }),
       { signal: options.signal, writesTo: partitionOf(operation.key) },
     );
   }

@@ -126,6 +126,7 @@ function compose(
 ): Changed<Reply[] | undefined> {
   const replies: Reply[] = [];
   let current = initial;
+  let hasDeleted = false;
 
   for (const { step, reserve } of steps) {
     const { next = current, result } = tryChange(step, current, now);
@@ -136,9 +137,13 @@ function compose(
     }
 
     replies.push(result);
+    hasDeleted ||= next === null;
     current = next ?? undefined;
   }
-  return { next: current === initial ? undefined : (current ?? null), result: replies };
+
+  // The store needs to hear of a delete even if there was no value, which may merely have expired.
+  const isUnchanged = current === initial && !hasDeleted;
+  return { next: isUnchanged ? undefined : (current ?? null), result: replies };
 }
 
 /** As in Redis, a step that fails does not undo the others. */

@@ -23,6 +23,17 @@ describe("Session", () => {
     };
   }
 
+  it("passes the delete of an expired value on to the store", async () => {
+    for (const command of ["DEL k", "UNLINK k", "GETDEL k"]) {
+      await send("SET k v PX 10");
+      host.keyspace.time += 10;
+
+      await send(command);
+
+      expect(host.keyspace.values.size, command).to.equal(0);
+    }
+  });
+
   it("lists the subcommands where the error for an unknown one points", async () => {
     for (const container of ["CLIENT", "COMMAND", "CONFIG"]) {
       const [error, help] = await send(`${container} nothing`, `${container} HELP`);

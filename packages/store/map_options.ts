@@ -60,26 +60,3 @@ export interface MergeOptions {
   /** Receives each entry that a full disk refuses. Default: the merge fails with `storage-full`. */
   onRefused?: ((entry: Entry) => void) | undefined;
 }
-
-/** Options for `VersionedMap.readModifyWrite`. */
-export interface ReadModifyWriteOptions {
-  /** The size of the new value, if known. It counts against the write queue. Default: 0. */
-  valueBytes?: number;
-  /**
-   * When the write was requested, in milliseconds since the Unix epoch. It determines the version
-   * and the start of the TTL, so a request that is executed late stays old. Default: now.
-   */
-  requestedAt?: number;
-}
-
-/** The new state of a key after a read-modify-write. */
-export interface Modification {
-  /** The encoded value. Without one, the key is deleted. */
-  value?: Uint8Array;
-  /** The media type of the value. */
-  contentType?: string;
-  /** Time to live in milliseconds. Default: no expiry. */
-  ttlMs?: number;
-  /** Keeps the expiry time of the current value if `ttlMs` is absent. Default: false. */
-  keepTtl?: boolean;
-}

@@ -26,8 +26,6 @@ export type {
   EntriesOptions,
   MapOptions,
   MergeOptions,
-  Modification,
-  ReadModifyWriteOptions,
   SetOptions,
   ConditionOptions,
 } from "./map_options.ts";

@@ -27,6 +27,7 @@ export { Clock, type ClockEvents, type ClockOptions } from "./model/clock.ts";
 export { createEntry, type NewEntryOptions, supersedes } from "./model/entry.ts";
 export { hasValue, headerOf, isCounted, type RecordForm, type Records } from "./model/header.ts";
 export {
+  allowsShortTombstone,
   applyExpiry,
   isDueForGc,
   isLive,
@@ -36,10 +37,9 @@ export {
 export { checkContent, checkEntry, checkKey, checkTtl } from "./model/validation.ts";
 export {
   ballotOf,
-  baseVersionTime,
   derivedVersion,
-  latestStamp,
   nextVersion,
+  secondStamp,
   versionTime,
   withBallot,
   withoutBallot,

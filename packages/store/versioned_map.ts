@@ -9,8 +9,6 @@ import type {
   EntriesOptions,
   MapOptions,
   MergeOptions,
-  Modification,
-  ReadModifyWriteOptions,
   SetOptions,
 } from "./map_options.ts";
 import { Clock } from "./model/clock.ts";
@@ -184,45 +182,6 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    */
   async delete(key: string, options: ConditionOptions = {}): Promise<Entry> {
     return this.#write({ key }, options);
-  }
-
-  /**
-   * Atomically replaces a key's state with a function of its current state. `modify` runs inside
-   * the group commit, so concurrent calls for one key see each other's results and share an fsync.
-   *
-   * @param modify receives the current entry or tombstone; returns undefined to change nothing
-   * @returns the new entry, or undefined if nothing was changed
-   * @throws {DndError} if the result cannot be stored; also whatever `modify` throws
-   */
-  async readModifyWrite(
-    key: string,
-    modify: (current: Entry | undefined) => Modification | undefined,
-    { requestedAt, valueBytes }: ReadModifyWriteOptions = {},
-  ): Promise<Entry | undefined> {
-    checkKey(key);
-
-    let written: Entry | undefined;
-    const decide = (stored: Entry | undefined): Decision => {
-      const current = stateForUpdate(stored, this.clock);
-      const modification = modify(current);
-      if (modification === undefined) {
-        return { action: "skip" };
-      }
-
-      const { value, contentType, ttlMs, keepTtl } = modification;
-      written = createEntry({ key, value, contentType }, requestedAt ?? this.clock.now(), {
-        ttlMs,
-        keepTtl,
-        replaces: current,
-        isReadModifyWrite: true,
-      });
-      // `requestedAt` may come from the network, and determines the version and the expiry.
-      checkEntry(written);
-      return { action: "put", entry: written };
-    };
-
-    await this.#engine.writer.apply({ key, valueBytes, readsValue: true, decide });
-    return written;
   }
 
   /**

@@ -16,7 +16,10 @@ export interface DndRateLimitStoreOptions {
   client: KeyValue;
   /** The prefix of the counters' keys. Each limiter needs its own. Default: `rate-limit/`. */
   prefix?: string;
-  /** The consistency level of both reads and writes. Default: `one`. */
+  /**
+   * The consistency level of both reads and writes. Default: `one`, which keeps counting,
+   * approximately, while no majority of the replicas is reachable.
+   */
   consistency?: ConsistencyLevel;
 }
 
@@ -42,11 +45,11 @@ export class DndRateLimitStore {
   readonly localKeys: boolean = false;
   readonly prefix: string;
   readonly #client: KeyValue;
-  readonly #consistency: ConsistencyLevel | undefined;
+  readonly #consistency: ConsistencyLevel;
   #windowMs = DEFAULT_WINDOW_MS;
 
   /** @throws {DndError} `invalid-argument` if the prefix is empty */
-  constructor({ client, prefix = DEFAULT_PREFIX, consistency }: DndRateLimitStoreOptions) {
+  constructor({ client, prefix = DEFAULT_PREFIX, consistency = "one" }: DndRateLimitStoreOptions) {
     if (prefix === "") {
       throw invalidArgument("Cannot create a rate limit store: the prefix must not be empty");
     }

@@ -57,12 +57,15 @@ interface PendingAttempt {
   reject: (error: unknown) => void;
 }
 
+/** The default is not the same as `one`, which lets an update go on without a majority. */
+type BatchLevel = ConsistencyLevel | "default";
+
 /** Attempts that share a request, which has one timeout and one level each for reads and writes. */
 interface Batch {
   members: PendingAttempt[];
   bytes: number;
-  r?: ConsistencyLevel;
-  w?: ConsistencyLevel;
+  r?: BatchLevel;
+  w?: BatchLevel;
 }
 
 /** Sends the calls on single keys, in as few requests as their order and their options allow. */
@@ -329,13 +332,13 @@ function mayJoin(batch: Batch, { call, isAlone, timeoutMs }: QueuedCall): boolea
   }
 
   const level = call.request.isWrite === true ? batch.w : batch.r;
-  const hasSameLevel = level === undefined || level === (call.level ?? "one");
+  const hasSameLevel = level === undefined || level === (call.level ?? "default");
   const hasSameOptions = hasSameLevel && timeoutMs === first.timeoutMs;
   return !isAlone && !first.isAlone && hasSameOptions && hasRoom(batch, 1, call.sizeBytes);
 }
 
 function add(batch: Batch, attempt: PendingAttempt): Batch {
-  const { request, level = "one", sizeBytes } = attempt.queued.call;
+  const { request, level = "default", sizeBytes } = attempt.queued.call;
   batch[request.isWrite === true ? "w" : "r"] = level;
   batch.members.push(attempt);
   batch.bytes += sizeBytes;
@@ -350,9 +353,10 @@ function groupOf({ members, r, w }: Batch): string | undefined {
     return undefined;
   }
 
-  // A node queues these batches apart, because one stalled replica can hold them up.
-  const awaitsPrimary = w === "one" && members.some(({ queued }) => queued.call.isReadModifyWrite);
-  return `${r ?? w} ${w ?? r} ${first.queued.timeoutMs} ${awaitsPrimary}`;
+  // A node queues these batches apart, because they wait for a majority of the replicas.
+  const needsMajority =
+    w === "default" && members.some(({ queued }) => queued.call.isReadModifyWrite);
+  return `${r ?? w} ${w ?? r} ${first.queued.timeoutMs} ${needsMajority}`;
 }
 
 /** Whether an earlier call in the queue has to end before this one can be sent alone. */
@@ -368,8 +372,8 @@ function hasToWait(queued: QueuedCall, queue: Iterable<QueuedCall>): boolean {
   return false;
 }
 
-function unlessDefault(level: ConsistencyLevel | undefined): ConsistencyLevel | undefined {
-  return level === "one" ? undefined : level;
+function unlessDefault(level: BatchLevel | undefined): ConsistencyLevel | undefined {
+  return level === "default" ? undefined : level;
 }
 
 function hasRoom(batch: Batch, calls: number, bytes: number): boolean {

@@ -255,7 +255,7 @@ describe("AutoBatcher", () => {
     expect(batch.keys).to.deep.equal(["a", "a"]);
   });
 
-  it("keeps writes that need a primary apart from plain calls", async () => {
+  it("keeps writes that need a majority apart from plain calls", async () => {
     const { node, client } = fixture;
 
     await Promise.all([client.put("a", 1), client.put("b", 1, { ifNoneMatch: "*" })]);

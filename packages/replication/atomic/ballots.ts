@@ -12,7 +12,7 @@
 // also waits for as long as a round takes, which leaves the higher ballot the time to finish.
 import { sleep } from "@dnd/async";
 import type { Vote } from "@dnd/protocol";
-import { type Clock, latestStamp, nextVersion, versionTime } from "@dnd/store/replica";
+import { type Clock, secondStamp, nextVersion, versionTime } from "@dnd/store/replica";
 
 /** A reservation leaves the key idle once its round has ended, so the first retries make none. */
 const CONFLICTS_BEFORE_RESERVING = 2;
@@ -44,17 +44,17 @@ export class Ballots {
   next(): string {
     this.#startedAt = performance.now();
     this.#prepareMs = 0;
-    this.#current = nextVersion(this.#clock.median() + this.#leadMs, this.#highestSeen);
+    this.#current = nextVersion(this.#clock.earliest() + this.#leadMs, this.#highestSeen);
     return this.#current;
   }
 
   /** Returns false if the votes are all in favour of the current ballot, and otherwise waits. */
   async backOffIfOutbid(votes: readonly Vote[]): Promise<boolean> {
-    // The ballot must also exceed the stamps of the state, or its result would sort before that.
-    const stamps = votes.flatMap(({ highestBallot, entry, accepted }) => [
+    // The result would sort before a state with a greater second stamp. The first stamp is that of
+    // a plain write, which the result inherits, so a plain write never competes with a proposer.
+    const stamps = votes.flatMap(({ highestBallot, entry }) => [
       highestBallot,
-      latestStamp(entry?.version ?? ""),
-      latestStamp(accepted?.entry?.version ?? ""),
+      secondStamp(entry?.version ?? ""),
     ]);
     const highest = stamps.reduce((a, b) => (a > b ? a : b));
     const roundMs = Math.max(1, performance.now() - this.#startedAt);
@@ -71,7 +71,7 @@ export class Ballots {
       Math.max(1, FIRST_BACKOFF_ROUNDS / conflicts) * roundMs,
       MAX_BACKOFF_MS,
     );
-    const aheadMs = Math.max(0, versionTime(highest) - this.#clock.median());
+    const aheadMs = Math.max(0, versionTime(highest) - this.#clock.earliest());
 
     // A stamp that is too far ahead to be a reservation comes from a wrong clock, and is followed.
     const isReservation = aheadMs <= MAX_RESERVATION_MS;

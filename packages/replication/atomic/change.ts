@@ -1,8 +1,8 @@
-// The general read-modify-write: a function from the current value of a key to the next, as in
-// CASPaxos. A function cannot be sent to another node, so it always runs on the coordinator.
+// Every update is a change function, from the current value of a key to the next, as in CASPaxos.
+// A function cannot be sent to another node, so it always runs on the coordinator.
 import { DndError } from "@dnd/api";
-import type { Entry, Modification } from "@dnd/store";
-import { checkContent, checkTtl } from "@dnd/store/replica";
+import type { Entry } from "@dnd/protocol";
+import { checkContent, checkTtl, withoutBallot } from "@dnd/store/replica";
 
 /** A value that is neither deleted nor expired. */
 export interface LiveValue {
@@ -13,11 +13,18 @@ export interface LiveValue {
   expiresAt?: number | undefined;
 }
 
+/** The value that a {@linkcode Change} finds. */
+export interface CurrentValue extends LiveValue {
+  /** The version as clients see it, in an ETag. */
+  version: string;
+}
+
 /** What a {@linkcode Change} makes of a key. */
 export interface Changed<T> {
   /**
    * The new value, or `null` to delete the key. A new expiry time that is not after `now` deletes
-   * it as well. Default: the key stays as it is.
+   * it as well. Return `null` even if there is no current value, to make the deletion of an expired
+   * one final. Default: the key stays as it is.
    */
   next?: LiveValue | null | undefined;
   result: T;
@@ -28,12 +35,18 @@ export interface Changed<T> {
  * Unix epoch. It may be called several times, so it must have no side effects, and must not modify
  * `current`. While clocks disagree, `current` may have an expiry time before `now`.
  */
-export type Change<T> = (current: LiveValue | undefined, now: number) => Changed<T>;
+export type Change<T> = (current: CurrentValue | undefined, now: number) => Changed<T>;
 
 /** A key and the function to apply to it. */
-export interface ChangeRequest {
+export interface UpdateRequest {
   key: string;
   change: Change<unknown>;
+  /** The size of the value or patch that the function holds, which limits the queue. Default: 0. */
+  inputBytes?: number | undefined;
+  /** Whether the function parses the whole value, which limits its round. Default: false. */
+  parsesValue?: boolean;
+  /** Whether the result may be purged an hour after it expires. Default: false. */
+  mayLeaveShortTombstone?: boolean;
 }
 
 /** What one call of a change has returned or thrown. */
@@ -45,12 +58,18 @@ interface ChangeEffect {
   next?: LiveValue | null | undefined;
 }
 
-/** Calls a change and validates its result. Never throws, because other requests share a batch. */
+/**
+ * Calls a change and validates its result. Never throws, because other updates share the round.
+ *
+ * @param state the key's entry, or its tombstone if it is deleted or has expired
+ */
 export function runChange(
-  { key, change }: ChangeRequest,
-  current: LiveValue | undefined,
+  { key, change }: UpdateRequest,
+  state: Entry | undefined,
   now: number,
 ): ChangeEffect {
+  const current = currentValueOf(state);
+
   try {
     const { next, result } = change(current && { ...current }, now);
     const outcome = { status: "fulfilled", value: result } as const;
@@ -66,7 +85,11 @@ export function runChange(
         return { outcome, next: { value, contentType, expiresAt } };
       }
     }
-    return current === undefined ? { outcome } : { outcome, next: null };
+
+    // A failed proposer may have left a renewal of an expired value on a minority of the replicas.
+    // Unless the delete writes a tombstone, a later round would finish that renewal.
+    const needsTombstone = current !== undefined || state?.expiresAt !== undefined;
+    return needsTombstone ? { outcome, next: null } : { outcome };
   } catch (cause) {
     const needsOutcome = cause instanceof DndError && cause.outcome !== "not-applied";
     const reason = needsOutcome
@@ -76,31 +99,12 @@ export function runChange(
   }
 }
 
-/** Returns the value in an entry to which expiry has been applied. */
-export function liveValueOf(state: Entry | undefined): LiveValue | undefined {
+function currentValueOf(state: Entry | undefined): CurrentValue | undefined {
   if (state?.value === undefined) {
     return undefined;
   }
-  return { value: state.value, contentType: state.contentType, expiresAt: state.expiresAt };
-}
-
-/** Expresses a new state as a write that is requested at `now`, with exactly its expiry time. */
-export function toModification(
-  next: LiveValue | null,
-  current: LiveValue | undefined,
-  now: number,
-): Modification {
-  if (next === null) {
-    return {};
-  }
-
-  const { value, contentType, expiresAt } = next;
-  if (expiresAt === undefined) {
-    return { value, contentType };
-  }
-  return expiresAt === current?.expiresAt
-    ? { value, contentType, keepTtl: true }
-    : { value, contentType, ttlMs: expiresAt - now };
+  const { value, contentType, expiresAt, version } = state;
+  return { value, contentType, expiresAt, version: withoutBallot(version) };
 }
 
 /** @throws {DndError} `invalid-value` */

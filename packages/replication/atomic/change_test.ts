@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type ConsistencyLevel, MAX_KEY_BYTES } from "@dnd/api";
+import { MAX_KEY_BYTES } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
@@ -30,22 +30,22 @@ function oneTo(count: number): number[] {
   return Array.from({ length: count }, (_, index) => index + 1);
 }
 
-for (const w of ["one", "quorum"] satisfies ConsistencyLevel[]) {
-  describe(`Replicator.modify at ${w}`, () => {
+for (const w of [undefined, "one", "quorum"] as const) {
+  describe(`Replicator.modify at ${w ?? "the default level"}`, () => {
     const value = Buffer.from("1");
     let cluster: LiveCluster;
-    let primary: LiveNode, second: LiveNode, third: LiveNode;
+    let preferred: LiveNode, second: LiveNode, third: LiveNode;
 
     const modify = <T>({ replicator }: LiveNode, change: Change<T>, signal?: AbortSignal) =>
       replicator.modify(KEY, change, { w, signal });
-    const stored = () => primary.replicator.read(KEY, { r: "all" });
+    const stored = () => preferred.replicator.read(KEY, { r: "all" });
 
     beforeEach(async () => {
       cluster = new LiveCluster();
       const nodes = await cluster.addBalanced(3);
       const ids = nodes[0]?.replicator.preferenceList(partitionOf(KEY)) ?? [];
       const ranked = ids.map((id) => nodes.find((node) => node.id === id));
-      [primary, second, third] = ranked as [LiveNode, LiveNode, LiveNode];
+      [preferred, second, third] = ranked as [LiveNode, LiveNode, LiveNode];
     });
     afterEach(() => cluster[Symbol.asyncDispose]());
 
@@ -70,7 +70,7 @@ for (const w of ["one", "quorum"] satisfies ConsistencyLevel[]) {
       for (const next of [null, { value, expiresAt: -1 }]) {
         await modify(second, increment);
         await modify(third, store(next));
-        expect(await modify(primary, inspect)).to.equal(undefined);
+        expect(await modify(preferred, inspect)).to.equal(undefined);
         expect(await stored()).to.equal(undefined);
       }
     });
@@ -83,7 +83,7 @@ for (const w of ["one", "quorum"] satisfies ConsistencyLevel[]) {
 
     it("writes nothing if the change does not, or deletes an absent key", async () => {
       await Promise.all([modify(second, inspect), modify(second, store(null))]);
-      expect(await primary.map.reader.read(KEY, "header")).to.equal(undefined);
+      expect(await preferred.map.reader.read(KEY, "header")).to.equal(undefined);
     });
 
     it("never gives a time before that of a write which the change sees", async () => {
@@ -130,7 +130,7 @@ for (const w of ["one", "quorum"] satisfies ConsistencyLevel[]) {
     });
 
     it("counts every increment once, and starves no node that is far away @slow", async () => {
-      const delaysMs = { [primary.id]: 2, [second.id]: 2, [third.id]: 10 };
+      const delaysMs = { [preferred.id]: 2, [second.id]: 2, [third.id]: 10 };
       cluster.network.intercept = ({ from }) => sleep(delaysMs[from] ?? 0);
       const counts: number[] = [];
       const runClients = (node: LiveNode, isDone: (round: number) => boolean) =>
@@ -144,7 +144,7 @@ for (const w of ["one", "quorum"] satisfies ConsistencyLevel[]) {
 
       let hasFinished = false;
       await Promise.all([
-        runClients(primary, () => hasFinished),
+        runClients(preferred, () => hasFinished),
         runClients(second, () => hasFinished),
         runClients(third, (round) => round === 10).finally(() => (hasFinished = true)),
       ]);
@@ -159,7 +159,7 @@ for (const w of ["one", "quorum"] satisfies ConsistencyLevel[]) {
       let paxosCount = 0;
       cluster.network.intercept = ({ name }) => {
         const isAccept = name === "Paxos" && ++paxosCount > 2;
-        return isAccept || name === "Modify" ? blackhole() : undefined;
+        return isAccept ? blackhole() : undefined;
       };
 
       const changes: Change<unknown>[] = [increment, inspect];
@@ -185,7 +185,7 @@ for (const w of ["one", "quorum"] satisfies ConsistencyLevel[]) {
     it(`${w === "one" ? "works" : "fails without effect"} with one node of three`, async () => {
       await modify(third, increment);
       await stored();
-      await cluster.stop(primary);
+      await cluster.stop(preferred);
       await cluster.stop(second);
 
       if (w === "one") {

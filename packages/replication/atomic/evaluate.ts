@@ -1,8 +1,10 @@
-// Step 2 of a consensus round (see proposer.ts): from the current state of a key to the next.
-import { type Entry, ModifyStatus } from "@dnd/protocol";
+// From the current state of a key to the next: step 2 of a consensus round (see proposer.ts), and
+// of a sloppy update.
+import type { Entry } from "@dnd/protocol";
 import {
+  allowsShortTombstone,
+  ballotOf,
   type Clock,
-  createEntry,
   derivedVersion,
   isLive,
   stateForUpdate,
@@ -11,23 +13,35 @@ import {
 } from "@dnd/store/replica";
 import { absentVersion } from "../coordinator/absent_key.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
-import { type ChangeRequest, liveValueOf, runChange, toModification } from "./change.ts";
-import { decide, type Decision, type OperationResult, type Request } from "./operations.ts";
+import { type ChangeOutcome, runChange, type UpdateRequest } from "./change.ts";
 
-/** A request in a batch for one key. */
-export interface Command<R = Request | ChangeRequest> {
-  readonly request: R;
-  /** Aborts when the client stops waiting. */
+/** An update in a batch for one key. */
+export interface Command {
+  readonly request: UpdateRequest;
+  /** Aborts when the update no longer waits for this batch. */
   readonly signal: AbortSignal;
   /** Whether its effect has been sent, so that it may be applied even after a failure. */
   wasProposed: boolean;
 }
 
+/** What a command has returned, and the state of the key directly after it. */
+export interface CommandResult {
+  status: "applied" | "unchanged";
+  outcome: ChangeOutcome;
+  entry: Entry;
+}
+
 export interface Evaluated {
   /** The state after the last command. Its version contains the ballot. */
   entry: Entry;
-  /** One for each command. */
-  results: OperationResult[];
+  /** One for each command. A deferred command was not evaluated, and joins the next batch. */
+  results: (CommandResult | { status: "deferred" })[];
+}
+
+/** The outcome of some commands, all of which have taken effect or are known not to. */
+export interface Decided extends Evaluated {
+  /** How many replicas have acknowledged the new state, or 0 if nothing was written. */
+  acked: number;
 }
 
 /** Evaluates commands one after the other. Each that is applied gets a version of its own. */
@@ -38,39 +52,40 @@ export function evaluateAll(
   ballot: string,
   clock: Clock,
 ): Evaluated {
-  const initial = current ?? { key, version: absentVersion(clock) };
-  let entry = underBallot(initial, ballot);
-  let bytes = 0;
+  let entry = underBallot(current ?? { key, version: absentVersion(clock) }, ballot);
+  let replaced = current;
+  let processedBytes = 0;
 
-  const results = commands.map(({ request, signal }): OperationResult => {
+  const results = commands.map(({ request, signal }): Evaluated["results"][number] => {
     // The state may include writes that the client has made since it gave up on this command.
-    if (signal.aborted || bytes > MAX_MESSAGE_BYTES) {
-      return { status: ModifyStatus.deferred };
+    if (signal.aborted || processedBytes > MAX_MESSAGE_BYTES) {
+      return { status: "deferred" };
     }
 
-    // A change may see writes from after it was requested, so it gets the time of its evaluation.
-    const requestedAt = "change" in request ? Math.floor(clock.latest()) : request.requestedAt;
-    const state = stateForUpdate(entry, clock);
-    const { result, modification, processedBytes } =
-      "change" in request ? decideChange(request, state, requestedAt) : decide(request, state);
-    bytes += processedBytes;
-    if (modification === undefined) {
-      return result;
+    // Of two clocks that disagree, a lock must expire by neither before its TTL has passed.
+    const now = Math.floor(clock.latest());
+    const state = stateForUpdate(replaced, clock);
+    const { outcome, next } = runChange(request, state, now);
+
+    const parsed = request.parsesValue === true ? state?.value : undefined;
+    const produced = next?.value === state?.value ? undefined : next?.value;
+    processedBytes += Math.max(parsed?.length ?? 0, produced?.length ?? 0);
+    if (next === undefined) {
+      return { status: "unchanged", outcome, entry };
     }
 
-    const { value, contentType, ttlMs, keepTtl } = modification;
-    const options = { ttlMs, keepTtl, replaces: state };
-    entry = {
-      ...createEntry({ key, value, contentType }, requestedAt, options),
-      version: derivedVersion(clock.median(), entry.version),
-    };
-    return { status: result.status, existed: result.existed, outcome: result.outcome, entry };
+    const version = derivedVersion(clock.earliest(), entry.version);
+    const shortTombstone =
+      request.mayLeaveShortTombstone === true && allowsShortTombstone(next?.expiresAt, replaced);
+    entry = { key, version, ...next, shortTombstone };
+    replaced = entry;
+    return { status: "applied", outcome, entry };
   });
   return { entry, results };
 }
 
-export function isApplied(result: OperationResult | undefined): boolean {
-  return result?.status === ModifyStatus.applied;
+export function isApplied(result: Evaluated["results"][number] | undefined): boolean {
+  return result?.status === "applied";
 }
 
 export function markProposed(commands: readonly Command[], results: Evaluated["results"]): void {
@@ -79,22 +94,10 @@ export function markProposed(commands: readonly Command[], results: Evaluated["r
   }
 }
 
-function decideChange(request: ChangeRequest, state: Entry | undefined, now: number): Decision {
-  const current = liveValueOf(state);
-  const { outcome, next } = runChange(request, current, now);
-  if (next === undefined) {
-    return { result: { outcome }, processedBytes: 0 };
-  }
-  return {
-    result: { status: ModifyStatus.applied, outcome },
-    modification: toModification(next, current, now),
-    processedBytes: next?.value.length ?? 0,
-  };
-}
-
 /**
  * Returns a state as it is proposed under a ballot. It must outlast the proposals that it
- * supersedes, so its tombstone gets a full grace period, and so does that of whatever replaces it.
+ * supersedes, so its tombstone gets a full grace period. Only a short tombstone that an update has
+ * asked for stays short, or every conflict between two rate limiters would leave a long one.
  */
 function underBallot(state: Entry, ballot: string): Entry {
   const ballotTime = Math.floor(versionTime(ballot));
@@ -102,7 +105,7 @@ function underBallot(state: Entry, ballot: string): Entry {
   return {
     ...state,
     version: withBallot(state.version, ballot),
-    shortTombstone: false,
+    shortTombstone: state.shortTombstone === true && ballotOf(state.version) !== "",
     receivedAt,
   };
 }

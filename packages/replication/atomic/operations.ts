@@ -1,9 +1,16 @@
-// What each kind of read-modify-write makes of a key's current value.
-import { applyMergePatch, contentTypeOf, decodeUtf8, hasInexactNumber, isJsonType } from "@dnd/api";
-import { type Entry, type ModifyResult, ModifyStatus, type ReadModifyWrite } from "@dnd/protocol";
-import type { Modification } from "@dnd/store";
-import { withoutBallot } from "@dnd/store/replica";
-import type { ChangeOutcome } from "./change.ts";
+// The updates of the key-value API, as change functions.
+import {
+  applyMergePatch,
+  contentTypeOf,
+  decodeUtf8,
+  DndError,
+  type DndErrorCode,
+  hasInexactNumber,
+  isJsonType,
+  type Preconditions,
+} from "@dnd/api";
+import { checkContent, checkTtl } from "@dnd/store/replica";
+import type { Change, LiveValue, UpdateRequest } from "./change.ts";
 
 /** A JSON number (RFC 8259, section 6), with optional whitespace around it. */
 const JSON_NUMBER = /^[ \t\r\n]*(-?)((?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)[ \t\r\n]*$/;
@@ -11,58 +18,67 @@ const JSON_NUMBER = /^[ \t\r\n]*(-?)((?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)[
 /** A longer value is not examined, so that a failing increment is as cheap as any other. */
 const MAX_COUNTER_BYTES = 1024;
 
+/** Stores a value or, without one, deletes the key. */
+interface Replace {
+  key: string;
+  replace: Partial<Pick<LiveValue, "value" | "contentType">> & { keepTtl?: boolean | undefined };
+}
+
+interface Touch {
+  key: string;
+  touch: object;
+}
+
+interface Increment {
+  key: string;
+  increment: { by: number };
+}
+
+interface MergePatch {
+  key: string;
+  mergePatch: { patch: Uint8Array; maxValueBytes: number };
+}
+
 /** A key and what to do with it. */
-export type Operation = Pick<
-  ReadModifyWrite,
-  "key" | "replace" | "touch" | "increment" | "mergePatch"
->;
+export type Operation = Replace | Touch | Increment | MergePatch;
 
-/** An operation with its preconditions and its time to live. */
-export type Request = Omit<ReadModifyWrite, "supersededAfter" | "newestKnown" | "waitedMs">;
-
-/** A `ModifyResult` in which the fields that do not apply to its status are omitted. */
-export interface OperationResult extends Partial<ModifyResult> {
-  /** Set for a change function. If that has left the key as it was, there is no status. */
-  outcome?: ChangeOutcome;
-}
-
-export interface Decision {
-  result: OperationResult;
-  /** Present if the operation is to be applied. */
-  modification?: Modification;
-  /** The size of the value that was parsed or produced. Callers limit the sum for a batch. */
-  processedBytes: number;
-}
-
-/** The new state of a key, or the status that says why the operation cannot be applied. */
-type Evaluation = Modification | ModifyStatus;
-
-/** Evaluates a request against the key's entry, or its tombstone if it is deleted or expired. */
-export function decide(request: Request, current: Entry | undefined): Decision {
-  const live = current?.value === undefined ? undefined : current;
-  if (request.touch !== undefined && live === undefined) {
-    return { result: { status: ModifyStatus.notFound }, processedBytes: 0 };
-  }
-  if (!meetsPreconditions(request, live && withoutBallot(live.version))) {
-    return { result: { status: ModifyStatus.preconditionFailed }, processedBytes: 0 };
+/**
+ * Returns the update for an operation. The result of its function is whether the key had a value.
+ *
+ * @throws {DndError} if the key, the value or the TTL is invalid
+ */
+export function toUpdateRequest(
+  operation: Operation,
+  options: Preconditions & { ttlMs?: number },
+): UpdateRequest {
+  const { key } = operation;
+  const { ttlMs } = options;
+  const content = "replace" in operation ? operation.replace : {};
+  checkContent({ key, ...content });
+  if (ttlMs !== undefined) {
+    checkTtl(ttlMs);
   }
 
-  // A patch parses the whole document even if it fails.
-  const parsedBytes = request.mergePatch === undefined ? 0 : (live?.value?.length ?? 0);
-  const evaluation = evaluate(request, live);
-  if (typeof evaluation === "number") {
-    return { result: { status: evaluation }, processedBytes: parsedBytes };
-  }
-  return {
-    result: { status: ModifyStatus.applied, existed: live !== undefined },
-    modification: evaluation,
-    processedBytes: Math.max(evaluation.value?.length ?? 0, parsedBytes),
+  const change: Change<boolean> = (current, now) => {
+    if ("touch" in operation && current === undefined) {
+      throw refusal("not-found", key, "the key does not exist");
+    }
+    if (!meetsPreconditions(options, current?.version)) {
+      throw refusal("precondition-failed", key, "the precondition failed");
+    }
+
+    const expiresAt = ttlMs === undefined ? undefined : now + Math.ceil(ttlMs);
+    return { next: nextValue(operation, current, expiresAt), result: current !== undefined };
   };
+
+  return "mergePatch" in operation
+    ? { key, change, inputBytes: operation.mergePatch.patch.length, parsesValue: true }
+    : { key, change, inputBytes: content.value?.length };
 }
 
 /** Evaluates `If-Match` and `If-None-Match` (RFC 9110, section 13.1). */
 function meetsPreconditions(
-  { ifMatch, ifNoneMatch }: Request,
+  { ifMatch, ifNoneMatch }: Preconditions,
   version: string | undefined,
 ): boolean {
   const matches = (versions: string) =>
@@ -74,43 +90,47 @@ function meetsPreconditions(
   return ifNoneMatch === undefined || !matches(ifNoneMatch);
 }
 
-function evaluate(operation: Request, live: Entry | undefined): Evaluation {
-  const { replace, touch, increment, mergePatch, ttlMs } = operation;
+/** @param expiresAt the end of the TTL that the request gives, if any */
+function nextValue(
+  operation: Operation,
+  current: LiveValue | undefined,
+  expiresAt: number | undefined,
+): LiveValue | null | undefined {
+  if ("touch" in operation) {
+    return current && { ...current, expiresAt };
+  }
+  if ("increment" in operation) {
+    const value = incremented(operation, current);
+    return current === undefined ? { value, expiresAt } : { ...current, value };
+  }
+  if ("mergePatch" in operation) {
+    const value = patched(operation, current);
+    return { ...current, value, expiresAt: expiresAt ?? current?.expiresAt };
+  }
 
-  if (increment !== undefined) {
-    return evaluateIncrement(live, increment.by, ttlMs);
-  }
-  if (mergePatch !== undefined) {
-    return evaluateMergePatch(live, mergePatch, ttlMs);
-  }
-  if (touch !== undefined && live !== undefined) {
-    return { value: live.value, contentType: live.contentType, ttlMs };
-  }
-  return replace === undefined ? ModifyStatus.notFound : { ...replace, ttlMs };
+  const { value, contentType, keepTtl } = operation.replace;
+  const keptExpiry = keepTtl === true ? current?.expiresAt : undefined;
+  return value === undefined ? null : { value, contentType, expiresAt: expiresAt ?? keptExpiry };
 }
 
-function evaluateIncrement(
-  live: Entry | undefined,
-  by: number,
-  ttlMs: number | undefined,
-): Evaluation {
-  const count = live === undefined ? 0 : integerOf(live);
+function incremented(
+  { key, increment: { by } }: Increment,
+  current: LiveValue | undefined,
+): Uint8Array {
+  const count = current === undefined ? 0 : integerOf(current);
   if (count === undefined) {
-    return ModifyStatus.wrongType;
+    throw refusal("wrong-type", key, "its value is not a JSON integer");
   }
   if (![count, by, count + by].every(Number.isSafeInteger)) {
-    return ModifyStatus.overflow;
+    const limit = Number.MAX_SAFE_INTEGER;
+    throw refusal("overflow", key, `its value and the sum must be between -${limit} and ${limit}`);
   }
-
-  const value = Buffer.from(String(count + by));
-  return live === undefined
-    ? { value, ttlMs }
-    : { value, contentType: live.contentType, keepTtl: true };
+  return Buffer.from(String(count + by));
 }
 
 /** Reads a JSON integer in any notation, such as `1e3` or `1.0`. It may not be a safe integer. */
-function integerOf(entry: Entry): number | undefined {
-  const text = (entry.value?.length ?? 0) <= MAX_COUNTER_BYTES ? jsonTextOf(entry) : undefined;
+function integerOf(current: LiveValue): number | undefined {
+  const text = current.value.length <= MAX_COUNTER_BYTES ? jsonTextOf(current) : undefined;
   const [, sign, digits] = JSON_NUMBER.exec(text ?? "") ?? [];
   if (digits === undefined) {
     return undefined;
@@ -125,30 +145,31 @@ function integerOf(entry: Entry): number | undefined {
   return sign === "-" ? -magnitude : magnitude;
 }
 
-function evaluateMergePatch(
-  live: Entry | undefined,
-  { patch, maxValueBytes }: { patch: Uint8Array; maxValueBytes: number },
-  ttlMs: number | undefined,
-): Evaluation {
-  const target = live && jsonTextOf(live);
-  if (live !== undefined && target === undefined) {
-    return ModifyStatus.wrongType;
+function patched({ key, mergePatch }: MergePatch, current: LiveValue | undefined): Uint8Array {
+  const { patch, maxValueBytes } = mergePatch;
+  const target = current && jsonTextOf(current);
+  if (current !== undefined && target === undefined) {
+    throw refusal("wrong-type", key, "its value is not JSON");
   }
 
   let value: Uint8Array;
   try {
     value = Buffer.from(applyMergePatch(target, decodeUtf8(patch) ?? ""));
   } catch {
-    // The coordinator has validated the patch, so it is the stored value that is malformed.
-    return ModifyStatus.wrongType;
+    // The front end has validated the patch, so it is the stored value that is malformed.
+    throw refusal("wrong-type", key, "its value is not JSON");
   }
 
   if (value.length > maxValueBytes) {
-    return ModifyStatus.tooLarge;
+    throw refusal("value-too-large", key, `the result exceeds the limit of ${maxValueBytes} bytes`);
   }
-  return { value, contentType: live?.contentType, ttlMs, keepTtl: true };
+  return value;
 }
 
-function jsonTextOf(entry: Entry): string | undefined {
-  return isJsonType(contentTypeOf(entry)) ? entry.value && decodeUtf8(entry.value) : undefined;
+function jsonTextOf(current: LiveValue): string | undefined {
+  return isJsonType(contentTypeOf(current)) ? decodeUtf8(current.value) : undefined;
+}
+
+function refusal(code: DndErrorCode, key: string, reason: string): DndError {
+  return new DndError(code, `Cannot update ${JSON.stringify(key)}: ${reason}`);
 }

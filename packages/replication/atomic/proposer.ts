@@ -1,10 +1,9 @@
-// Read-modify-writes at `quorum` and above: single-key Paxos, without a leader or a log (Rystsov,
+// The protocol that decides updates is single-key Paxos, without a leader or a log (Rystsov,
 // "CASPaxos", 2018), beside the ordinary quorum reads and writes (Burke, Cheng and Lloyd, "Gryff",
 // NSDI 2020). Any node proposes, in four steps:
 //
 //  1. Prepare. A quorum promises a ballot, and returns its entries and its accepted proposals.
-//  2. Evaluate the operations on the *current state*, which is the proposal with the highest
-//     ballot, or the newest entry if that covers it.
+//  2. Evaluate the change functions on the *current state* (see current_state.ts).
 //  3. Accept. A quorum stores the result as a proposal, which reads do not see.
 //  4. Commit. The result is written as an ordinary entry, and only then reported.
 //
@@ -13,7 +12,7 @@
 //
 // Why this is linearizable:
 //
-// - Against other read-modify-writes. A result is committed only after a quorum has accepted it.
+// - Against other updates. A result is committed only after a quorum has accepted it.
 //   That quorum intersects the Prepare of every higher ballot, so every later proposal builds on
 //   the result or on something newer. The committed results therefore form a single chain.
 // - Against PUT and DELETE, which know nothing of ballots. A result's version derives from the
@@ -34,72 +33,48 @@
 // only a proposal, it commits that state under its own ballot first. Versions include the ballot,
 // so this supersedes whatever earlier attempts have left on a minority.
 import { DndError, hasCode } from "@dnd/api";
-import { type Attempt, type Entry, partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
-import type { VersionedMap } from "@dnd/store";
-import {
-  applyExpiry,
-  diskFullError,
-  isDueForGc,
-  supersedes,
-  versionTime,
-} from "@dnd/store/replica";
+import { partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
+import { diskFullError, versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
-import { awaitQuorum, requiredResponses } from "../coordinator/quorum.ts";
-import { newestRecord } from "../coordinator/read.ts";
+import { awaitQuorum, type QuorumHooks, requiredResponses } from "../coordinator/quorum.ts";
 import { readRepair } from "../coordinator/read_repair.ts";
-import { replicateToQuorum } from "../coordinator/replicate.ts";
+import { commitToQuorum } from "../coordinator/replicate.ts";
 import { countAcks } from "../coordinator/write.ts";
 import type { VoteResponse } from "../rpc/peer_channel.ts";
 import { voteOnAll } from "./acceptor.ts";
 import { Ballots } from "./ballots.ts";
-import { type Command, type Evaluated, evaluateAll, isApplied, markProposed } from "./evaluate.ts";
-import { BALLOT_LIFETIME_MS, hasExpired, isCovered, registerKey } from "./registers.ts";
+import { findCurrentState } from "./current_state.ts";
+import { type Command, type Decided, evaluateAll, isApplied, markProposed } from "./evaluate.ts";
+import { BALLOT_LIFETIME_MS, expiryHorizon, registerKey } from "./registers.ts";
 
-/** The outcome of some commands, all of which have taken effect or are known not to. */
-export interface Decided extends Evaluated {
-  /** How many replicas have acknowledged the commit, or 0 if none was needed. */
-  acked: number;
-}
-
-/** What a quorum has answered to a Prepare. */
-interface Promises {
-  /** The newest entry or tombstone. */
-  committed: Entry | undefined;
-  /** Whether every replica of the quorum has `committed`. */
-  isUnanimous: boolean;
-  /** The state in the proposal with the highest ballot, and the attempts that it includes. */
-  proposed: Entry | undefined;
-  attempts: Attempt[];
-  /** Whether that state derives from an entry, and not from an absent key. */
-  hasStoredBase: boolean;
-  /**
-   * Whether that entry, and whatever has replaced it, has expired and been purged since the
-   * proposal was abandoned. Finishing the proposal would bring an overwritten value back.
-   */
-  isOrphaned: boolean;
+interface ProposeOptions extends Pick<QuorumHooks, "onNoMajority"> {
+  /** Whether a Prepare briefly waits for the replicas beyond a majority. Default: false. */
+  awaitsAllReplicas?: boolean;
 }
 
 /**
  * Applies commands to a key, in order and atomically. Without commands, it only finishes a proposal
  * that was left unfinished. Calls with commands must not overlap for one key on one node.
  *
- * @throws {DndError} `quorum-unavailable` or `timeout`. A command may then still take effect if,
- *   and only if, it is marked `wasProposed`.
+ * @throws {DndError} `quorum-unavailable`, `storage-full` or `timeout`. A command may then still
+ *   take effect if, and only if, it is marked `wasProposed`.
  */
 export async function propose(
   context: NodeContext,
   key: string,
   commands: readonly Command[],
   signal: AbortSignal,
+  { awaitsAllReplicas = false, onNoMajority }: ProposeOptions = {},
 ): Promise<Decided> {
   const { map, placement } = context;
   const selfId = placement.self.id;
   const required = await requiredResponses(placement, "quorum", partitionOf(key), signal);
-  const poll = (message: PaxosMessage) => pollQuorum(context, message, required, signal);
+  const poll = (message: PaxosMessage, alsoAwaits?: () => boolean) =>
+    pollQuorum(context, message, { required, signal, alsoAwaits, onNoMajority });
 
   const ballots = new Ballots(map.clock, signal);
   /** The results of each attempt whose Accept was sent, by ballot, the oldest first. */
-  const ownAttempts = new Map<string, Evaluated["results"]>();
+  const ownAttempts = new Map<string, Decided["results"]>();
 
   while (!signal.aborted) {
     const ballot = ballots.next();
@@ -109,32 +84,27 @@ export async function propose(
     }
 
     // 1. Prepare.
-    const votes = await poll({ key, ballot });
+    const votes = await poll({ key, ballot }, () => awaitsAllReplicas);
     if (await ballots.backOffIfOutbid(votes)) {
       continue;
     }
-    const { committed, isUnanimous, proposed, attempts, hasStoredBase, isOrphaned } = summarize(
-      map,
-      votes,
-    );
-    const isUnfinished = proposed !== undefined && !isCovered(proposed, committed);
-    const current = isUnfinished && !isOrphaned ? proposed : committed;
+    const times = { confirmedTime: map.clock.confirmed(), expiryHorizon: expiryHorizon(map) };
+    const current = findCurrentState(votes, times);
+    const { kind, attempts, hasStoredBase, partialWrite } = current;
+    const writeBack = async () =>
+      partialWrite && readRepair(context, partialWrite, signal, { onNoMajority });
 
     // Nothing may be built on an entry, or be reported from it, that a later quorum could miss. An
     // entry that a proposal has been built on is safe to build on again.
-    const isBuiltOn = isUnfinished || proposed?.version === committed?.version;
-    const partialWrite = isUnanimous ? undefined : committed;
-    let refusal: Error | undefined;
-    if (partialWrite !== undefined && !isBuiltOn) {
-      await readRepair(context, partialWrite, signal).catch((error: Error) => (refusal = error));
-    }
+    const refusal =
+      kind === "written" ? await writeBack().catch((error: Error) => error) : undefined;
 
     // 2. Evaluate. Nothing is awaited between this and the Accept, or a client could give up on a
     // command that has been evaluated, and be told that it was not applied.
     const ownAttempt = attempts.find(({ memberId }) => memberId === selfId);
     const earlierResults = ownAttempt && ownAttempts.get(ownAttempt.ballot);
     const pending = earlierResults === undefined ? commands : [];
-    const { entry, results } = evaluateAll(key, current, pending, ballot, map.clock);
+    const { entry, results } = evaluateAll(key, current.entry, pending, ballot, map.clock);
     const hasChanges = results.some(isApplied);
 
     // Full disks refuse the write-back of a value, but must still allow its deletion.
@@ -143,9 +113,10 @@ export async function propose(
       throw refusal;
     }
 
-    if (!hasChanges && !isUnfinished && ownAttempts.size === 0) {
-      if (partialWrite !== undefined && isBuiltOn) {
-        await readRepair(context, partialWrite, signal);
+    const hasOpenProposal = kind === "unfinished" || kind === "orphaned";
+    if (!hasChanges && !hasOpenProposal && ownAttempts.size === 0) {
+      if (kind === "committed") {
+        await writeBack();
       }
       return { entry, results, acked: 0 };
     }
@@ -158,8 +129,7 @@ export async function propose(
       ownAttempts.set(ballot, results);
       markProposed(commands, results);
     }
-    const isBaseStored = !isBuiltOn || (hasStoredBase && !isOrphaned);
-    const proposal = { entry, attempts: included, hasStoredBase: isBaseStored };
+    const proposal = { entry, attempts: included, hasStoredBase };
     if (await ballots.backOffIfOutbid(await poll({ key, ballot, proposal }))) {
       // A retry could miss the value that was not written back, and so not supersede this attempt.
       if (refusal !== undefined) {
@@ -169,7 +139,7 @@ export async function propose(
     }
 
     // 4. Commit.
-    const acks = await replicateToQuorum(context, entry, required, signal);
+    const acks = await commitToQuorum(context, entry, required, signal, { onNoMajority });
     return { entry, results: earlierResults ?? results, acked: countAcks(key, acks, required) };
   }
 
@@ -181,8 +151,7 @@ export async function propose(
 async function pollQuorum(
   context: NodeContext,
   message: PaxosMessage,
-  required: number,
-  signal: AbortSignal,
+  options: QuorumHooks & { required: number; signal: AbortSignal },
 ): Promise<Vote[]> {
   const { placement, rpc, hints } = context;
   const partition = partitionOf(message.key);
@@ -190,8 +159,7 @@ async function pollQuorum(
 
   const { responses, reachedQuorum, shortfall, errorCode } = await awaitQuorum(context, {
     partition,
-    required,
-    signal,
+    ...options,
     remote: async (peer) => unlessAbstained(await rpc.to(peer).vote(message)),
     async local() {
       const wasInSync = placement.states.isInSync(partition);
@@ -201,7 +169,7 @@ async function pollQuorum(
   });
 
   if (!reachedQuorum) {
-    const reason = `fewer than ${required} replicas voted (${shortfall})`;
+    const reason = `fewer than ${options.required} replicas voted (${shortfall})`;
     const text = `No quorum for ${JSON.stringify(message.key)}: ${reason}`;
     throw new DndError(errorCode, text);
   }
@@ -216,22 +184,6 @@ function unlessAbstained(response: VoteResponse): VoteResponse {
     throw new DndError("unavailable", response.vote.abstention);
   }
   return response;
-}
-
-function summarize(map: VersionedMap, votes: readonly Vote[]): Promises {
-  const committed = newestRecord(votes.map(({ entry }) => ({ record: entry })));
-  const isUnanimous =
-    committed === undefined || !votes.some(({ entry }) => supersedes(committed, entry));
-  const { accepted, acceptedBallot } = votes.reduce((a, b) =>
-    b.acceptedBallot > a.acceptedBallot ? b : a,
-  );
-  const { entry: proposed, attempts = [], hasStoredBase = false } = accepted ?? {};
-
-  // A replica that has been away still has the tombstone that the others have purged.
-  const now = map.clock.confirmed();
-  const isPurged = committed === undefined || isDueForGc(applyExpiry(committed, now), now);
-  const isOrphaned = hasStoredBase && isPurged && hasExpired(map, acceptedBallot);
-  return { committed, isUnanimous, proposed, attempts, hasStoredBase, isOrphaned };
 }
 
 /** Whether the proposals up to `ballot` may have stopped listing an attempt. */

@@ -18,7 +18,7 @@ import { read } from "../coordinator/read.ts";
 import { type CoordinatorWriteOptions, write } from "../coordinator/write.ts";
 import { voteOnAll } from "./acceptor.ts";
 import { propose } from "./proposer.ts";
-import { readModifyWrite } from "./read_modify_write.ts";
+import { applyOperation } from "./update.ts";
 import { RegisterSweeper } from "./register_sweeper.ts";
 import { BALLOT_LIFETIME_MS, proposalIn, proposalKey } from "./registers.ts";
 
@@ -28,7 +28,7 @@ function isAccept({ name, body }: RecordedRpc): boolean {
 
 async function increment(node: TestNode, options: CoordinatorWriteOptions = {}): Promise<number> {
   const operation = { key: "k", increment: { by: 1 } };
-  const { entry } = await readModifyWrite(node, operation, {
+  const { entry } = await applyOperation(node, operation, {
     w: "quorum",
     ...patiently(),
     ...options,
@@ -38,7 +38,7 @@ async function increment(node: TestNode, options: CoordinatorWriteOptions = {}):
 
 function replace(node: TestNode, text: string, options: CoordinatorWriteOptions) {
   const operation = { key: "k", replace: textEntry("k", text) };
-  return readModifyWrite(node, operation, { w: "quorum", ...patiently(), ...options });
+  return applyOperation(node, operation, { w: "quorum", ...patiently(), ...options });
 }
 
 function quorumRead(node: TestNode): Promise<Entry | undefined> {
@@ -176,7 +176,7 @@ describe("A read-modify-write at quorum", () => {
     const operation = { key: "k", increment: { by: 1 } };
     const results = await Promise.all(
       Array.from({ length: 20 }, () =>
-        readModifyWrite(outsider, operation, { w: "quorum", ...patiently() }),
+        applyOperation(outsider, operation, { w: "quorum", ...patiently() }),
       ),
     );
 
@@ -324,7 +324,7 @@ describe("A read-modify-write at quorum", () => {
     }
 
     const error = await failureOf(increment(roles.first, briefly()));
-    await readModifyWrite(
+    await applyOperation(
       roles.first,
       { key: "k", replace: {} },
       { w: "quorum", ifMatch: "*", ...patiently() },

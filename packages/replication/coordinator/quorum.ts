@@ -13,12 +13,15 @@ import type { NodeContext } from "../context.ts";
 import { displayName, type Peer } from "../peer.ts";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
+import { SILENCE_THRESHOLD_MS } from "../rpc/circuit_breaker.ts";
 import type { ReplicaResponse } from "../rpc/peer_channel.ts";
 import { isOverload, isRpcError } from "../rpc/transport.ts";
 
 export interface QuorumResult<T = ReplicaResponse> {
   responses: T[];
   reachedQuorum: boolean;
+  /** Whether one of the responses is from this node. */
+  includesSelf: boolean;
   /** Names the replicas that did not count, each with the reason. Empty if there is a quorum. */
   shortfall: string;
   /** The code with which to report a missed quorum. */
@@ -32,7 +35,15 @@ interface Tally {
   errors: Map<string, Error>;
 }
 
-interface QuorumRequest<T = ReplicaResponse> {
+/** How an update varies the wait for a quorum. */
+export interface QuorumHooks {
+  /** Selects the replicas that get up to 250 ms more after the quorum, if they are responsive. */
+  alsoAwaits?: ((memberId: string) => boolean) | undefined;
+  /** Called, possibly many times, while the responsive in-sync replicas are no majority. */
+  onNoMajority?: (() => void) | undefined;
+}
+
+interface QuorumRequest<T = ReplicaResponse> extends QuorumHooks {
   partition: number;
   /** How many in-sync replicas must respond. */
   required: number;
@@ -41,15 +52,11 @@ interface QuorumRequest<T = ReplicaResponse> {
   local: () => Promise<T>;
   /** Sends the request to a peer. It may be repeated, so it must be idempotent. */
   remote: (peer: Peer) => Promise<T>;
-  /** Contacts only as many replicas as needed, at first. Default: all of them at once. */
-  hedging?: Hedging;
-}
-
-/** Hedged requests (Dean and Barroso, "The Tail at Scale", 2013). */
-interface Hedging {
-  /** The remaining replicas are contacted after this delay, or when one of the first has failed. */
-  delayMs: number;
-  isResponsive: (peer: Peer) => boolean;
+  /**
+   * Contacts only as many replicas as needed at first, and the rest after this delay or a failure
+   * (Dean and Barroso, "The Tail at Scale", 2013). Default: all of them at once.
+   */
+  hedgeDelayMs?: number;
 }
 
 /**
@@ -126,7 +133,7 @@ export async function awaitQuorum<T extends ReplicaResponse>(
   request: QuorumRequest<T>,
 ): Promise<QuorumResult<T>> {
   const { placement } = context;
-  const { partition, required, signal, hedging } = request;
+  const { partition, required, signal, hedgeDelayMs, alsoAwaits, onNoMajority } = request;
   const responses = new Map<string, T>();
   const errors = new Map<string, Error>();
   const tally = { responses, errors };
@@ -141,7 +148,8 @@ export async function awaitQuorum<T extends ReplicaResponse>(
   const reachedQuorum = () => isQuorum(responses, replicaIds(), required);
 
   /** The replicas to contact first. Undefined once the request goes to all of them. */
-  let firstChoice = hedging && chooseQuorum(placement, partition, required, hedging);
+  let firstChoice =
+    hedgeDelayMs === undefined ? undefined : chooseQuorum(context, partition, required);
 
   const contact = async (id: string) => {
     retryAt.set(id, Infinity);
@@ -175,10 +183,27 @@ export async function awaitQuorum<T extends ReplicaResponse>(
     firstChoice = undefined;
     wakeUp();
   };
-  const recheckTimer = setInterval(recheck, hedging?.delayMs ?? RETRY_DELAY_MS / 2);
+  const recheckTimer = setInterval(recheck, hedgeDelayMs ?? RETRY_DELAY_MS / 2);
   onAbort(signal, recheck);
 
-  while (!reachedQuorum() && !signal.aborted) {
+  let graceTimer: NodeJS.Timeout | undefined;
+  let hasGraceEnded = false;
+  const isStraggler = (id: string) =>
+    alsoAwaits?.(id) === true && !responses.has(id) && !errors.has(id) && isResponsive(context, id);
+  const awaitsStragglers = () =>
+    alsoAwaits !== undefined && !hasGraceEnded && replicaIds().some(isStraggler);
+
+  while (!signal.aborted) {
+    if (reachedQuorum()) {
+      if (!awaitsStragglers()) {
+        break;
+      }
+      graceTimer ??= setTimeout(() => {
+        hasGraceEnded = true;
+        wakeUp();
+      }, SILENCE_THRESHOLD_MS);
+    }
+
     for (const id of firstChoice ?? replicaIds()) {
       const dueAt = retryAt.get(id);
       if (dueAt === undefined || (dueAt !== Infinity && dueAt <= performance.now())) {
@@ -189,6 +214,10 @@ export async function awaitQuorum<T extends ReplicaResponse>(
       wakeUp = resolve;
     });
 
+    if (onNoMajority !== undefined && !hasResponsiveMajority(context, partition, tally)) {
+      onNoMajority();
+    }
+
     // Responses that are on their way get a moment, so that the error blames no healthy replica.
     const canJudge = isOverdue || (errors.size > 0 && outstanding === 0);
     if (canJudge && isHopeless(context, request, tally)) {
@@ -197,10 +226,12 @@ export async function awaitQuorum<T extends ReplicaResponse>(
   }
 
   clearInterval(recheckTimer);
+  clearTimeout(graceTimer);
   offAbort(signal, recheck);
   const result: QuorumResult<T> = {
     responses: [...responses.values()],
     reachedQuorum: reachedQuorum(),
+    includesSelf: responses.has(placement.self.id),
     shortfall: "",
     errorCode: "quorum-unavailable",
   };
@@ -224,11 +255,11 @@ export async function awaitQuorum<T extends ReplicaResponse>(
  * @returns undefined if too few replicas are responsive
  */
 function chooseQuorum(
-  placement: Placement,
+  context: NodeContext,
   partition: number,
   required: number,
-  { isResponsive }: Hedging,
 ): string[] | undefined {
+  const { placement } = context;
   const selfId = placement.self.id;
   const ids = placement.routingTable.replicasOf(partition);
   const size = Math.max(required, majorityOf(ids.length));
@@ -240,12 +271,39 @@ function chooseQuorum(
   const chosen: string[] = [];
   for (let offset = 0; offset < ids.length && chosen.length < size; offset++) {
     const id = ids[(start + offset) % ids.length] as string;
-    const peer = id === selfId ? undefined : placement.findPeer(id);
-    if (id === selfId || (peer?.isAlive === true && isResponsive(peer))) {
+    if (isResponsive(context, id)) {
       chosen.push(id);
     }
   }
   return chosen.length < size ? undefined : chosen;
+}
+
+/** Whether a member, which may be this node, can be expected to respond promptly. */
+function isResponsive({ map, placement, rpc }: NodeContext, id: string): boolean {
+  if (id === placement.self.id) {
+    return !map.writer.isStalled;
+  }
+  const peer = placement.findPeer(id);
+  return peer?.isAlive === true && rpc.to(peer).isResponsive;
+}
+
+/**
+ * Whether there will be a majority if the responsive replicas that have yet to answer are in sync.
+ */
+export function hasResponsiveMajority(
+  context: NodeContext,
+  partition: number,
+  tally?: Tally,
+): boolean {
+  const { placement } = context;
+  const replicaIds = placement.routingTable.replicasOf(partition);
+  const expected = new Map(tally?.responses);
+  for (const id of replicaIds) {
+    if (!expected.has(id) && tally?.errors.has(id) !== true && isResponsive(context, id)) {
+      expected.set(id, { isInSync: true });
+    }
+  }
+  return isQuorum(expected, replicaIds, majorityOf(placement.preferenceList(partition).length));
 }
 
 export function countInSync(responses: readonly ReplicaResponse[]): number {

@@ -47,7 +47,7 @@ describe("Quorums", () => {
         partition,
         required: 2,
         ...patiently(),
-        hedging: { delayMs, isResponsive: () => true },
+        hedgeDelayMs: delayMs,
         local: () => Promise.reject(new Error("The coordinator is not a replica")),
         remote: async ({ id }) => ({
           entry: undefined,

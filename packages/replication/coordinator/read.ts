@@ -98,7 +98,7 @@ async function readQuorum(
  *
  * @throws {DndError} `not-ready` if no value is found, and its absence cannot be confirmed
  */
-async function readOne(
+export async function readOne(
   context: NodeContext,
   key: string,
   signal: AbortSignal,
@@ -154,7 +154,7 @@ export async function queryQuorum<F extends RecordForm>(
     signal,
     local: () => unlessRefused(readLocal(context, key, form, signal)),
     remote: (peer) => unlessRefused(context.rpc.to(peer).read(key, form, readOptions)),
-    hedging: { delayMs: HEDGE_DELAY_MS, isResponsive: (peer) => context.rpc.to(peer).isResponsive },
+    hedgeDelayMs: HEDGE_DELAY_MS,
   });
   isDecided = true;
 

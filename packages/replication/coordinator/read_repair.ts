@@ -8,7 +8,7 @@
 import { DndError } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
-import { requiredResponses } from "./quorum.ts";
+import { type QuorumHooks, requiredResponses } from "./quorum.ts";
 import { replicateToQuorum } from "./replicate.ts";
 
 /**
@@ -20,6 +20,7 @@ export async function readRepair(
   context: NodeContext,
   newest: Entry,
   signal: AbortSignal,
+  hooks?: QuorumHooks,
 ): Promise<void> {
   const partition = partitionOf(newest.key);
   const required = await requiredResponses(context.placement, "quorum", partition, signal);
@@ -30,6 +31,7 @@ export async function readRepair(
     newest,
     required,
     signal,
+    hooks,
   );
   if (!reachedQuorum) {
     const reason = `read repair did not reach a majority of replicas (${shortfall})`;

@@ -1,8 +1,8 @@
-// The two ways of sending an entry to the replicas of its partition.
+// The ways of sending an entry to the replicas of its partition.
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { mergeReplicated, type NodeContext } from "../context.ts";
 import { drainingError } from "../rpc/transport.ts";
-import { awaitQuorum, type QuorumResult } from "./quorum.ts";
+import { awaitQuorum, type QuorumHooks, type QuorumResult } from "./quorum.ts";
 
 /** Sends an entry to all replicas, and waits until a quorum has stored it. */
 export function replicateToQuorum(
@@ -10,6 +10,7 @@ export function replicateToQuorum(
   entry: Entry,
   required: number,
   signal: AbortSignal,
+  hooks?: QuorumHooks,
 ): Promise<QuorumResult> {
   const { placement, rpc, hints, changeFeed } = context;
   const partition = partitionOf(entry.key);
@@ -19,6 +20,7 @@ export function replicateToQuorum(
     partition,
     required,
     signal,
+    ...hooks,
     remote: (peer) => rpc.to(peer).replicate(entry),
     async local() {
       if (placement.states.isDraining(partition)) {
@@ -31,25 +33,33 @@ export function replicateToQuorum(
 }
 
 /**
- * Sends an entry that one member has already stored to the other live replicas. Waits only for the
- * local replica, if there is one. Failures are ignored, because they leave hints.
+ * Like {@linkcode replicateToQuorum}, and ensures that the next plain read through this node finds
+ * the entry. A quorum need not include the local replica, which is where that read would look.
  */
-export async function replicateAsync(
+export async function commitToQuorum(
   context: NodeContext,
   entry: Entry,
-  storedOn: string,
-): Promise<void> {
-  const { placement, rpc, hints, changeFeed } = context;
-  const partition = partitionOf(entry.key);
-  hints.addForDownReplicas(entry.key);
+  required: number,
+  signal: AbortSignal,
+  { onNoMajority }: QuorumHooks,
+): Promise<QuorumResult> {
+  const { placement } = context;
+  const alsoAwaits = (id: string) => id === placement.self.id;
 
-  const peers = placement.liveReplicas(partition).filter(({ id }) => id !== storedOn);
-  void Promise.allSettled(peers.map((peer) => rpc.to(peer).replicate(entry)));
-
-  if (placement.self.id !== storedOn && placement.states.acceptsWrites(partition)) {
-    const [local] = await Promise.allSettled([mergeReplicated(context, [entry])]);
-    if (local.status === "fulfilled") {
-      changeFeed.publish(local.value);
-    }
+  const result = await replicateToQuorum(context, entry, required, signal, {
+    alsoAwaits,
+    onNoMajority,
+  });
+  if (result.reachedQuorum && !result.includesSelf) {
+    placement.markMissed([entry]);
   }
+  return result;
+}
+
+/**
+ * Passes a stored entry on to the live replicas. Failures are ignored, because they leave hints.
+ */
+export function replicateAsync({ placement, rpc }: NodeContext, entry: Entry): void {
+  const peers = placement.liveReplicas(partitionOf(entry.key));
+  void Promise.allSettled(peers.map((peer) => rpc.to(peer).replicate(entry)));
 }

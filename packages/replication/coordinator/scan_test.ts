@@ -13,7 +13,7 @@ import {
   type TestNode,
   textEntry,
 } from "../_test_utils.ts";
-import { modify } from "../atomic/read_modify_write.ts";
+import { update } from "../atomic/update.ts";
 import { scan, type ScanResult } from "./scan.ts";
 import type { ScanRequest } from "./scan_page.ts";
 import { write } from "./write.ts";
@@ -143,7 +143,7 @@ describe("scan", () => {
     const keys = numbered("k", 9).map((key) => key.padEnd(MAX_KEY_BYTES, "-"));
     const change = () => ({ next: { value: Buffer.from("1") }, result: undefined });
     for (const key of keys) {
-      await modify(cluster.node(0), { key, change }, { w: "quorum", ...patiently() });
+      await update(cluster.node(0), { key, change }, { w: "quorum", ...patiently() });
     }
 
     expect(await keysOf("", "quorum")).to.deep.equal(keys);

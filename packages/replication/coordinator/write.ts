@@ -19,7 +19,10 @@ export interface CoordinatorWriteOptions {
   ttlMs?: number;
   /** For a conditional write without `ttlMs`: keeps the key's expiry time. Default: false. */
   keepTtl?: boolean;
-  /** How many replicas must have stored the write before it is acknowledged. Default: `one`. */
+  /**
+   * How many replicas must have stored the write before it is acknowledged. Default: `one`, or a
+   * majority for an update.
+   */
   w?: ConsistencyLevel;
   /** Write only if the current version is one of these (comma-separated), or `*` for any. */
   ifMatch?: string;

@@ -55,8 +55,6 @@ export class Placement {
   readonly #lastMissedAt = new Map<number, number>();
   #provisionalReplicationFactor: ReplicationFactor | undefined;
   #isLeaving = false;
-  /** Set when a graceful shutdown begins. This node then stops acting as a primary replica. */
-  isStopping = false;
   #hasUnsavedChanges = false;
   #assignment: Assignment | undefined;
 

@@ -10,7 +10,7 @@
 import { sleep } from "@dnd/async";
 import { isRpcError, notDeliveredError } from "./transport.ts";
 
-const SILENCE_THRESHOLD_MS = 250;
+export const SILENCE_THRESHOLD_MS = 250;
 const PROBE_INTERVAL_MS = 250;
 
 interface RunOptions {

@@ -13,7 +13,6 @@ import {
 import { encodeDigests } from "../anti_entropy/digests.ts";
 import { listVersions } from "../anti_entropy/version_pages.ts";
 import { voteOnAll } from "../atomic/acceptor.ts";
-import { applyOnPrimary } from "../atomic/primary.ts";
 import { mergeReplicated, mergeWhatFits, type NodeContext } from "../context.ts";
 import { listLocal } from "../coordinator/list.ts";
 import { replicateAsync } from "../coordinator/replicate.ts";
@@ -58,7 +57,7 @@ const handlers: Handlers = {
     for (const entry of stored) {
       // The coordinator may not know yet which replicas are taking over from this node.
       if (!placement.shouldReplicate(partitionOf(entry.key))) {
-        void replicateAsync(context, entry, placement.self.id);
+        replicateAsync(context, entry);
       }
     }
 
@@ -107,10 +106,6 @@ const handlers: Handlers = {
 
   PollChanges({ changeFeed }, request) {
     return changeFeed.handlePoll(request);
-  },
-
-  async Modify(context, { operations }) {
-    return { results: await applyOnPrimary(context, operations) };
   },
 
   async Paxos(context, { messages }) {

@@ -40,7 +40,7 @@ export class PeerClient {
    * @throws {DndError} if a dnd node refused the request; other errors come from the network
    */
   readonly send: Transport = async (peer, request) => {
-    const { name, body, signal } = request;
+    const { body, signal } = request;
     signal.throwIfAborted();
     const outgoing = this.#createRequest(peer, request);
 
@@ -64,10 +64,11 @@ export class PeerClient {
         throw notDeliveredError(message, error);
       }
 
-      // The peer probably closed an idle connection, but it may have executed the request first.
+      // The peer probably closed an idle connection. All RPCs are idempotent, so they can be
+      // resent.
       const wasIdleClosed =
         response === undefined && outgoing.reusedSocket && code === "ECONNRESET";
-      if (wasIdleClosed && name !== "Modify") {
+      if (wasIdleClosed) {
         return await this.send(peer, request);
       }
       throw error;

@@ -151,8 +151,7 @@ export class PeerServer {
         this.#handle(request, name, requestBody),
       );
 
-      // A Modify has taken effect by now, so it must not be reported as refused.
-      if (!this.#connections.charge(exchange, body.length) && name !== "Modify") {
+      if (!this.#connections.charge(exchange, body.length)) {
         throw overloadedError();
       }
       respond(response, 200, body);

@@ -154,7 +154,7 @@ describe("PeerServer", () => {
             ({ server, client })[side].setKeys(psks);
           };
 
-          const request = { name: "Modify", body: Buffer.of(), ...patiently() } as const;
+          const request = { name: "Paxos", body: Buffer.of(), ...patiently() } as const;
           const results = await Promise.allSettled(
             Array.from({ length: 10 }, () => client.send(peer, request)),
           );

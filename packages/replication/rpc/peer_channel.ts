@@ -4,10 +4,8 @@ import {
   encode,
   type Entry,
   type EntryHeader,
-  type ModifyResult,
   partitionOf,
   type PaxosMessage,
-  type ReadModifyWrite,
   type ReplicaStatus,
   type RpcName,
   type RpcRequest,
@@ -23,7 +21,7 @@ import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { Quarantine } from "../rebalance/quarantine.ts";
 import { CircuitBreaker } from "./circuit_breaker.ts";
-import { drainingError, notDeliveredError, type Transport } from "./transport.ts";
+import { drainingError, type Transport } from "./transport.ts";
 
 export const RPC_TIMEOUT_MS = 5_000;
 
@@ -36,7 +34,7 @@ const GET_TIME_TIMEOUT_MS = 1_000;
 const OUTAGE_CONFIRMATION_MS = 750;
 
 /** The RPCs that a healthy peer completes within milliseconds. */
-const FAST_RPCS: ReadonlySet<RpcName> = new Set(["Read", "Replicate", "Modify", "Paxos"]);
+const FAST_RPCS: ReadonlySet<RpcName> = new Set(["Read", "Replicate", "Paxos"]);
 
 /** The approximate memory use of an entry, apart from its key and value. */
 const ENTRY_OVERHEAD_BYTES = 200;
@@ -106,10 +104,6 @@ export class PeerChannel {
   readonly #enqueuePlainRead = batched<KeyRequest, ReadResponse>(
     (requests) => this.#sendReads(requests, { requireCaughtUp: true }),
     { sizeOf: ({ key }) => key.length },
-  );
-  readonly #enqueueOperation = batched(
-    (operations: ReadModifyWrite[]) => this.#sendOperations(operations),
-    { name: "the queue for the primary replica", sizeOf: operationBytes },
   );
   readonly #enqueuePaxos = batched<PaxosMessage, VoteResponse>(
     (messages) => this.#sendPaxos(messages),
@@ -280,25 +274,6 @@ export class PeerChannel {
     return this.#enqueuePlainRead({ key, form }, { signal, isNeeded });
   }
 
-  /**
-   * Sends a read-modify-write to the peer as primary replica, unless the signal aborts while the
-   * operation is queued.
-   *
-   * @throws {DndError} `unreachable` if it was not sent
-   * @throws {DndError} `too-many-requests` if the queue is full
-   * @throws {DndError} `overloaded` if the peer refused it; after any other error it may have been
-   *   applied
-   */
-  async modify(operation: ReadModifyWrite, signal: AbortSignal): Promise<ModifyResult> {
-    try {
-      await this.awaitPendingWrites(operation.key, signal);
-      return await this.#enqueueOperation(operation, { signal });
-    } catch (error) {
-      const wasDropped = signal.aborted && error === signal.reason;
-      throw wasDropped ? notDeliveredError("Timed out in the send queue") : error;
-    }
-  }
-
   /** Sends a Prepare or an Accept. One that fails leaves a hint for its register. */
   async vote(message: PaxosMessage): Promise<VoteResponse> {
     try {
@@ -364,15 +339,6 @@ export class PeerChannel {
     );
   }
 
-  async #sendOperations(operations: ReadModifyWrite[]): Promise<ModifyResult[]> {
-    const { results } = await this.call("Modify", { operations });
-    if (results.length !== operations.length) {
-      const counts = `${results.length} results instead of ${operations.length}`;
-      throw new Error(`${displayName(this.#peer)} returned ${counts}`);
-    }
-    return results;
-  }
-
   async #sendPaxos(messages: PaxosMessage[]): Promise<ItemResult<VoteResponse>[]> {
     const response = await this.call("Paxos", { messages });
     const { votes } = response;
@@ -426,11 +392,4 @@ function entryBytes({ key, value }: Entry): number {
 function paxosBytes({ key, proposal }: PaxosMessage): number {
   const { entry = { key, version: "" }, attempts = [] } = proposal ?? {};
   return key.length + entryBytes(entry) + attempts.length * ENTRY_OVERHEAD_BYTES;
-}
-
-function operationBytes(operation: ReadModifyWrite): number {
-  const { key, replace, mergePatch, newestKnown, ifMatch = "", ifNoneMatch = "" } = operation;
-  const input = replace?.value ?? mergePatch?.patch;
-  const valueBytes = (input?.length ?? 0) + (newestKnown?.value?.length ?? 0);
-  return ENTRY_OVERHEAD_BYTES + key.length + ifMatch.length + ifNoneMatch.length + valueBytes;
 }

@@ -1,8 +1,6 @@
-import { DndError } from "@dnd/api";
 import { decode } from "@dnd/protocol";
 import { expect } from "chai";
 import { failureOf, patiently, StaticCluster, textEntry, textOf, until } from "../_test_utils.ts";
-import { readModifyWrite } from "../atomic/read_modify_write.ts";
 import { read } from "../coordinator/read.ts";
 import { write } from "../coordinator/write.ts";
 import type { Peer } from "../peer.ts";
@@ -52,19 +50,6 @@ describe("PeerChannel", () => {
     expect(await Promise.all(rpcCounts)).to.deep.equal([1, 2, 3]);
     const requested = rpcsTo(holder.id, "Read").map(({ body }) => decode("ReadRequest", body).keys);
     expect(requested).to.deep.equal([["a", "b", "c"], ["b", "c"], ["c"]]);
-  });
-
-  it("reports an overloaded primary, and does not try another replica", async () => {
-    const { second, outsider } = cluster.rolesFor("key");
-    cluster.network.intercept = () => {
-      throw new DndError("overloaded", "Too many RPCs");
-    };
-
-    const options = { ifNoneMatch: "*", ...patiently() };
-    const error = await failureOf(readModifyWrite(outsider, { key: "key", replace: {} }, options));
-
-    expect(error).to.include({ code: "too-many-requests", outcome: "not-applied" });
-    expect(rpcsTo(second.id, "Modify")).to.have.length(0);
   });
 
   it("is sent nothing of a write that the coordinator's full queue refuses", async () => {

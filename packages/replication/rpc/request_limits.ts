@@ -50,12 +50,6 @@ const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
   List: { maxBytes: 64 * KIB },
   Scan: { maxBytes: 64 * KIB, check: ({ position }) => checkRange([position], END_POSITION) },
   PollChanges: { maxBytes: 64 * KIB },
-  Modify: {
-    // One operation can carry two values of the maximum size.
-    maxBytes: 40 * MIB,
-    shape: { 1: { 2: {}, 3: {}, 9: {}, 10: {}, 11: {} } },
-    check: ({ operations }) => checkCount(operations, "operations"),
-  },
   Paxos: {
     maxBytes: 24 * MIB,
     shape: { 1: { 3: { 1: {}, 2: {} } } },

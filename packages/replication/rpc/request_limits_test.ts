@@ -14,7 +14,6 @@ describe("decodeRequest", () => {
     ["Read", { keys: times(501, "a") }, /501 keys/],
     ["Replicate", { update: { entries: times(501, {}) } }, /501 entries/],
     ["Repair", { update: { entries: times(100_000, {}) } }, /more than 100000 fields/],
-    ["Modify", { operations: times(501, {}) }, /501 operations/],
     ["GetDigests", { partitions: times(1_025, 0) }, /1025 partitions/],
     ["FetchPartitions", { partitions: [1_024] }, /0 to 1023/],
     ["Scan", { position: 2 ** 48 }, /0 to 281474976710655/],

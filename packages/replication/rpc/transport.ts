@@ -38,12 +38,6 @@ export function notDeliveredError(message: string, cause?: unknown): DndError {
   return new DndError("unreachable", message, { outcome: "not-applied", cause });
 }
 
-export function isNotDelivered(error: unknown): boolean {
-  return (
-    error instanceof DndError && error.code === "unreachable" && error.outcome === "not-applied"
-  );
-}
-
 /** Whether an error has the code of an RPC's error response. A handler throws it to refuse. */
 export function isRpcError(error: unknown): error is DndError & { code: RpcErrorCode } {
   return error instanceof DndError && Object.hasOwn(RPC_ERROR_STATUS, error.code);

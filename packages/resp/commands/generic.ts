@@ -151,9 +151,10 @@ const DELETE: Command = {
   plan: (keys, client) => ({
     type: "keys",
     steps: keys.map((key) =>
-      modify(toKey(key, client), (current) =>
-        current === undefined ? { result: 0 } : { next: null, result: 1 },
-      ),
+      modify(toKey(key, client), (current) => ({
+        next: null,
+        result: current === undefined ? 0 : 1,
+      })),
     ),
     combine: countOnes,
   }),

@@ -197,11 +197,7 @@ export const STRING_COMMANDS: Command[] = [
     summary: "Deletes a key, and returns its value.",
     arity: 2,
     plan: ([key], client) =>
-      onKey(
-        modify(toKey(key, client), (current) =>
-          current === undefined ? { result: null } : { next: null, result: current.value },
-        ),
-      ),
+      onKey(modify(toKey(key, client), (current) => ({ next: null, result: valueOf(current) }))),
   },
   {
     ...WRITES_KEY,

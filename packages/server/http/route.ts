@@ -64,8 +64,8 @@ interface Cost<Input> {
   bytes(input: Input): number;
   /** How many requests may run at once, if they can take arbitrarily long. */
   maxRunning?: number;
-  /** Whether the body asks for a write that, at `w=one`, only a key's primary can decide. */
-  awaitsPrimary?(input: Input): boolean;
+  /** Whether the request is or contains an update, which by default waits for a majority. */
+  hasUpdates?(input: Input): boolean;
 }
 
 /** The validated parts of a request. */

@@ -82,7 +82,11 @@ export const timeoutParam = durationMs
 
 export const writeConsistencyParam = consistencyLevel
   .optional()
-  .describe("Write consistency level: how many replicas must persist the write. Default: one");
+  .describe(
+    "Write consistency level: how many replicas must persist the write. Default: one, or a " +
+      "majority for an update, which depends on the current value. With an explicit one, an " +
+      "update also works without a majority, but may then be lost",
+  );
 
 export const readConsistencyParam = consistencyLevel
   .optional()

@@ -13,7 +13,7 @@ for (const clusterSize of [1, 5]) {
     let cluster: TestCluster;
 
     before(async () => {
-      // A false suspicion would change the primary replica, so use the most tolerant profile.
+      // A false suspicion could cost the majority, so use the most tolerant profile.
       cluster = await createTestCluster({ nodes: clusterSize, profile: "wan" });
     });
 

@@ -188,10 +188,12 @@ describe("A map on a full disk @slow", () => {
     await map.set("user1", "Jack");
 
     // The disk fills up after the commit has measured the free space, and the reserve is gone.
-    const update = map.readModifyWrite("user1", () => {
-      rmSync(join(mapDirectory, "reserve"));
-      exhaustDisk(foreignFile);
-      return { value: randomBytes(LARGE_VALUE_BYTES) };
+    const update = map.set("user1", randomBytes(LARGE_VALUE_BYTES), {
+      if() {
+        rmSync(join(mapDirectory, "reserve"));
+        exhaustDisk(foreignFile);
+        return true;
+      },
     });
 
     await rejects(update, { code: "storage-failed" });

@@ -8,11 +8,15 @@
 // - Nothing irreversible happens until the time is *confirmed*, which means that a majority has
 //   agreed with it since this process started, and since its wall clock last stepped.
 //
+// A peer's time is known only to within a round trip, so a sample is an interval, as in NTP (RFC
+// 5905, section 4). The peer votes for the point of it that is nearest to the local clock. A good
+// clock is therefore left alone, and a bad one is corrected as closely as the network allows.
+//
 // A peer's time is kept as an offset from the monotonic clock. A step of the local wall clock
 // therefore changes only one vote, and is outvoted from the very first reading.
 import { EventEmitter } from "node:events";
 
-/** A smaller difference may be an error of measurement, so it is neither a step nor corrected. */
+/** A smaller difference is corrected, but counts neither as a step nor as a skew to report. */
 export const RESOLUTION_MS = 1_000;
 
 /** Clocks agree if they are this close. It is generous, so that mere drift stops nothing. */
@@ -20,6 +24,14 @@ export const AGREEMENT_MS = 60_000;
 
 /** Without a majority, a node confirms its own time after this long, unless a peer disagrees. */
 const SELF_CONFIRMATION_MS = 3_600_000;
+
+/**
+ * The wall clock counts whole milliseconds, so its offset varies by less than this without a step.
+ */
+const JITTER_MS = 2;
+
+/** How fast two working clocks may drift apart, which makes a sample less certain as it ages. */
+const MAX_DRIFT_RATE = 100e-6;
 
 /** Options of {@linkcode Clock}. */
 export interface ClockOptions {
@@ -35,9 +47,13 @@ export interface ClockEvents {
   step: [stepMs: number];
 }
 
-interface Sample {
-  /** The peer's wall clock minus the local monotonic clock. */
-  offsetMs: number;
+/** The bounds of a peer's wall clock minus the local monotonic clock. */
+interface Interval {
+  minOffsetMs: number;
+  maxOffsetMs: number;
+}
+
+interface Sample extends Interval {
   /** The monotonic time at which the peer was asked. */
   takenAt: number;
 }
@@ -46,8 +62,7 @@ interface Sample {
 interface Verdict {
   decidedAt: number;
   correctionMs: number;
-  /** Exact, unlike the other two, which are 0 if they would be negligible. */
-  medianCorrectionMs: number;
+  earliestCorrectionMs: number;
   latestCorrectionMs: number;
   isConfirmed: boolean;
   /** Whether a peer has recently reported a different time. */
@@ -86,6 +101,7 @@ export class Clock extends EventEmitter<ClockEvents> {
   #hasStepped = false;
   /** The last confirmed time minus the monotonic clock. */
   #confirmedOffsetMs: number | undefined;
+  #lastConfirmedAt = 0;
   #settledAt: number | undefined;
   #verdict: Verdict;
 
@@ -98,7 +114,7 @@ export class Clock extends EventEmitter<ClockEvents> {
     this.#verdict = {
       decidedAt: performance.now(),
       correctionMs: 0,
-      medianCorrectionMs: 0,
+      earliestCorrectionMs: 0,
       latestCorrectionMs: 0,
       isConfirmed: isTrusted,
       isDisputed: false,
@@ -126,10 +142,16 @@ export class Clock extends EventEmitter<ClockEvents> {
     return !this.isConfirmed && this.#samples.size === 0;
   }
 
-  /** How far the local clock is ahead of the members' median, or 0 if it needs no correction. */
+  /** How far the local clock is ahead of the members' median, or 0 if that is within a second. */
   get skewMs(): number {
     this.#read();
-    return 0 - this.#verdict.correctionMs;
+    const { correctionMs } = this.#verdict;
+    return Math.abs(correctionMs) > RESOLUTION_MS ? -correctionMs : 0;
+  }
+
+  /** The time at which the clock came into doubt. Now if it is confirmed, and 0 if it never was. */
+  get lastConfirmedAt(): number {
+    return this.isConfirmed ? this.earliest() : this.#lastConfirmedAt;
   }
 
   /** When the time was first confirmed or, if the confirmed time has jumped since, last jumped. */
@@ -142,14 +164,12 @@ export class Clock extends EventEmitter<ClockEvents> {
     return this.#read() + this.#verdict.correctionMs;
   }
 
-  /** Like `now`, but the earlier time where the members are evenly divided, as two can be. */
+  /**
+   * Like `now`, but the earlier time where the members are evenly divided, as two can be. With
+   * `latest`, it bounds the uncertainty, as in Spanner's TrueTime. All members agree on it.
+   */
   earliest(): number {
-    return this.#read() + unlessNegligible(this.#verdict.medianCorrectionMs);
-  }
-
-  /** Like `earliest`, but corrected even for a small skew. The members agree on it more closely. */
-  median(): number {
-    return this.#read() + this.#verdict.medianCorrectionMs;
+    return this.#read() + this.#verdict.earliestCorrectionMs;
   }
 
   /** Like `now`, but the later time where the members are evenly divided. */
@@ -183,16 +203,20 @@ export class Clock extends EventEmitter<ClockEvents> {
   }
 
   /**
-   * Records a peer's wall clock, which is assumed to have been read halfway through the round trip
-   * (Cristian, "Probabilistic Clock Synchronization", 1989).
+   * Records a peer's wall clock, which was read at some moment of the round trip that ends now.
    *
    * @param sample its `sentAt` is the value of `performance.now()` when the peer was asked
    */
   addSample(peerId: string, sample: { timeMs: number; sentAt: number }): void {
     const { timeMs, sentAt } = sample;
     this.#read();
-    const readAt = (sentAt + performance.now()) / 2;
-    this.#samples.set(peerId, { offsetMs: timeMs - readAt, takenAt: sentAt });
+    const receivedAt = performance.now();
+    const measured = { minOffsetMs: timeMs - receivedAt, maxOffsetMs: timeMs - sentAt };
+
+    // One slow response must not undo what faster ones have shown, unless it contradicts them.
+    const previous = this.#samples.get(peerId);
+    const narrowed = previous && intersection(measured, intervalAt(previous, receivedAt));
+    this.#samples.set(peerId, { ...(narrowed ?? measured), takenAt: sentAt });
     this.#vote();
   }
 
@@ -214,7 +238,7 @@ export class Clock extends EventEmitter<ClockEvents> {
       this.#hasStepped = true;
       this.#vote();
       this.emit("step", Math.round(stepMs));
-    } else if (after - this.#verdict.decidedAt > RESOLUTION_MS) {
+    } else if (Math.abs(stepMs) > JITTER_MS || after - this.#verdict.decidedAt > RESOLUTION_MS) {
       this.#vote();
     }
     return wallTime;
@@ -231,7 +255,7 @@ export class Clock extends EventEmitter<ClockEvents> {
 
     // A suspended machine looks like a step, but its monotonic clock has stopped, which makes the
     // earlier samples wrong. They never confirm a time, and outvote the local clock only so long.
-    const isFromBeforeStep = ({ takenAt }: Sample) => takenAt < this.#steppedAt;
+    const isFromBeforeStep = ({ takenAt }: Pick<Sample, "takenAt">) => takenAt < this.#steppedAt;
     for (const [peerId, sample] of this.#samples) {
       const isObsolete = hasWaitedLongEnough && isFromBeforeStep(sample);
       if (isObsolete || this.#peerIds?.has(peerId) !== true) {
@@ -239,10 +263,18 @@ export class Clock extends EventEmitter<ClockEvents> {
       }
     }
 
+    const samples = [...this.#samples].map(([peerId, sample]) => {
+      const { minOffsetMs, maxOffsetMs } = intervalAt(sample, decidedAt);
+      return {
+        peerId,
+        takenAt: sample.takenAt,
+        offsetMs: clamp(ownOffsetMs, minOffsetMs, maxOffsetMs),
+      };
+    });
+
     // An even number of votes has two medians. The local clock is kept if it lies between them.
-    const samples = [...this.#samples.values()];
     const { lower, upper } = medians([ownOffsetMs, ...samples.map(({ offsetMs }) => offsetMs)]);
-    const agreedOffsetMs = Math.min(Math.max(ownOffsetMs, lower), upper);
+    const agreedOffsetMs = clamp(ownOffsetMs, lower, upper);
     const agrees = (offsetMs: number) => Math.abs(offsetMs - agreedOffsetMs) <= AGREEMENT_MS;
 
     const votes = samples.filter((sample) => !isFromBeforeStep(sample));
@@ -255,7 +287,7 @@ export class Clock extends EventEmitter<ClockEvents> {
 
     // A clock that was outvoted may have been corrected or stopped since, and must not be counted
     // in support of the next one that goes wrong.
-    for (const [peerId, { offsetMs }] of this.#samples) {
+    for (const { peerId, offsetMs } of samples) {
       if (hasMajority && !agrees(offsetMs)) {
         this.#samples.delete(peerId);
       }
@@ -266,14 +298,15 @@ export class Clock extends EventEmitter<ClockEvents> {
         this.#settledAt = Math.floor(decidedAt + agreedOffsetMs);
       }
       this.#confirmedOffsetMs = agreedOffsetMs;
+    } else if (this.#verdict.isConfirmed) {
+      this.#lastConfirmedAt = decidedAt + (this.#confirmedOffsetMs ?? 0);
     }
 
-    const correctionMs = unlessNegligible(agreedOffsetMs - ownOffsetMs);
     this.#verdict = {
       decidedAt,
-      correctionMs,
-      medianCorrectionMs: lower - ownOffsetMs,
-      latestCorrectionMs: unlessNegligible(upper - ownOffsetMs),
+      correctionMs: Math.trunc(agreedOffsetMs - ownOffsetMs),
+      earliestCorrectionMs: Math.trunc(lower - ownOffsetMs),
+      latestCorrectionMs: Math.trunc(upper - ownOffsetMs),
       isConfirmed,
       isDisputed,
       supporterCount: supporters.length,
@@ -300,6 +333,18 @@ function medians(values: number[]): { lower: number; upper: number } {
   return { lower: sorted[Math.floor(middle)] ?? 0, upper: sorted[Math.ceil(middle)] ?? 0 };
 }
 
-function unlessNegligible(correctionMs: number): number {
-  return Math.abs(correctionMs) > RESOLUTION_MS ? Math.round(correctionMs) : 0;
+/** Returns what a sample still proves at a later time on the monotonic clock. */
+function intervalAt({ minOffsetMs, maxOffsetMs, takenAt }: Sample, time: number): Interval {
+  const driftMs = Math.floor((time - takenAt) * MAX_DRIFT_RATE);
+  return { minOffsetMs: minOffsetMs - driftMs, maxOffsetMs: maxOffsetMs + driftMs };
+}
+
+function intersection(a: Interval, b: Interval): Interval | undefined {
+  const minOffsetMs = Math.max(a.minOffsetMs, b.minOffsetMs);
+  const maxOffsetMs = Math.min(a.maxOffsetMs, b.maxOffsetMs);
+  return minOffsetMs <= maxOffsetMs ? { minOffsetMs, maxOffsetMs } : undefined;
+}
+
+function clamp(value: number, min: number, max: number): number {
+  return Math.min(Math.max(value, min), max);
 }

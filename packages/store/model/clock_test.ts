@@ -54,6 +54,31 @@ describe("Clock", () => {
     expect(clock.skewMs).to.equal(0);
   });
 
+  /** Samples two right clocks, which are read at the very start of the round trip. */
+  function meetSlowly(roundTripMs: number): void {
+    const sample = { timeMs: trueTime(), sentAt: elapsedMs };
+    elapsedMs += roundTripMs;
+    clock.setPeers(["peer0", "peer1"]);
+    clock.addSample("peer0", sample);
+    clock.addSample("peer1", sample);
+  }
+
+  it("does not correct a right clock, however slow the responses are", () => {
+    meetSlowly(900);
+
+    expect([clock.earliest(), clock.now(), clock.latest()]).to.eql(Array(3).fill(trueTime()));
+  });
+
+  it("corrects a small skew to within the fastest round trip, and does not report it", () => {
+    meetSlowly(10);
+
+    step(800);
+    expect([clock.now(), clock.skewMs]).to.eql([trueTime() + 10, 0]);
+
+    meetSlowly(900);
+    expect(clock.now()).to.equal(trueTime() + 10);
+  });
+
   it("outvotes a step at once, but confirms the time only with later samples", () => {
     meet([0, 0]);
 

@@ -20,8 +20,6 @@ export interface LiveEntry extends Entry {
 export interface NewEntryOptions {
   /** Time to live in milliseconds. Default: no expiry. */
   ttlMs?: number;
-  /** Keeps the expiry time of the replaced value if `ttlMs` is absent. Default: false. */
-  keepTtl?: boolean;
   /** The entry or tombstone that the new entry must supersede. */
   replaces?: Entry | EntryHeader;
   /** Whether the write depends on `replaces`, and must be ordered directly after it. */
@@ -37,7 +35,7 @@ export interface NewEntryOptions {
 export function createEntry(
   content: EntryContent,
   requestedAt: number,
-  { ttlMs, keepTtl, replaces, isReadModifyWrite }: NewEntryOptions = {},
+  { ttlMs, replaces, isReadModifyWrite }: NewEntryOptions = {},
 ): Entry {
   const { key, value, contentType } = content;
   checkContent(content);
@@ -51,8 +49,6 @@ export function createEntry(
   if (ttlMs !== undefined) {
     checkTtl(ttlMs);
     expiresAt = Math.ceil(requestedAt + ttlMs);
-  } else if (keepTtl === true && hasValue(replaces)) {
-    expiresAt = replaces?.expiresAt;
   }
   if (expiresAt === undefined) {
     return { key, version, value, contentType };

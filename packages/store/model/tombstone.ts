@@ -11,7 +11,7 @@
 import type { Entry, EntryHeader } from "@dnd/protocol";
 import { AGREEMENT_MS, type Clock, RESOLUTION_MS } from "./clock.ts";
 import { hasValue, tombstoneOf } from "./header.ts";
-import { baseVersionTime, versionTime } from "./version.ts";
+import { versionTime } from "./version.ts";
 
 export const HOUR_MS = 3_600_000;
 
@@ -27,9 +27,10 @@ export function applyExpiry<T extends Entry | EntryHeader>(record: T, now: numbe
 
 /**
  * Like `applyExpiry`, for a write that depends on the record. Overwriting a value as expired cannot
- * be undone, so this goes by the confirmed time. A value that was written after that time got its
- * TTL from an unconfirmed one, and is judged by the same. So is every value until the first
- * confirmation, or nothing would expire for the updates of a node that has restarted alone.
+ * be undone, so this goes by the confirmed time. A value that was written since the clock came into
+ * doubt got its TTL from the unconfirmed time, and is judged by the same. So is every value until
+ * the first confirmation, or nothing would expire for the updates of a node that has restarted
+ * alone.
  */
 export function stateForUpdate<T extends Entry | EntryHeader>(
   record: T | undefined,
@@ -39,9 +40,8 @@ export function stateForUpdate<T extends Entry | EntryHeader>(
     return record;
   }
 
-  const confirmedTime = clock.confirmed();
-  const predatesDoubt = baseVersionTime(record.version) <= confirmedTime + RESOLUTION_MS;
-  return applyExpiry(record, predatesDoubt ? confirmedTime : clock.earliest());
+  const predatesDoubt = versionTime(record.version) <= clock.lastConfirmedAt + RESOLUTION_MS;
+  return applyExpiry(record, predatesDoubt ? clock.confirmed() : clock.earliest());
 }
 
 /** Whether a record exists, and is neither a tombstone nor expired by `now`. */

@@ -66,10 +66,9 @@ export function withoutBallot(version: string): string {
   return first === last ? first : first + last;
 }
 
-/** Returns the greatest stamp in a version. */
-export function latestStamp(version: string): string {
-  const middle = version.slice(STAMP_LENGTH, 2 * STAMP_LENGTH);
-  return [firstStamp(version), middle, lastStamp(version)].reduce((a, b) => (a > b ? a : b));
+/** Returns the stamp that orders the updates of one value, or an empty string for a plain write. */
+export function secondStamp(version: string): string {
+  return version.slice(STAMP_LENGTH, 2 * STAMP_LENGTH);
 }
 
 /** Returns when a version was written, in milliseconds since the Unix epoch. */
@@ -77,14 +76,10 @@ export function versionTime(version: string): number {
   return ticksOf(lastStamp(version)) / TICKS_PER_MS;
 }
 
-/** Returns the time of the plain write that a version derives from, in Unix milliseconds. */
-export function baseVersionTime(version: string): number {
-  return versionTime(firstStamp(version));
-}
-
 /** Checks an untrusted version. Stamps from 2200 onwards are rejected, as they would always win. */
 export function isVersion(text: string): boolean {
-  return VERSION_PATTERN.test(text) && latestStamp(text) < MAX_TIME;
+  const stamps = [firstStamp(text), secondStamp(text), lastStamp(text)];
+  return VERSION_PATTERN.test(text) && stamps.every((stamp) => stamp < MAX_TIME);
 }
 
 /** Formats a number in zero-padded base 36, so that the strings sort in numeric order. */

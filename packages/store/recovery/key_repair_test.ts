@@ -1,4 +1,3 @@
-import { rejects } from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
@@ -112,16 +111,6 @@ describe("Key repair", () => {
       expect(await indexedKeys(map)).to.deep.equal(["intact"]);
 
       await expectRestoredByMerge(map, [intact, victim]);
-    });
-
-    it("fails a read-modify-write instead of passing it a corrupted value", async () => {
-      await using fixture = await openMapWithTwoKeys();
-      const { level, map } = fixture;
-      await level.put(valueRow("victim"), GARBAGE);
-
-      const update = map.readModifyWrite("victim", (current) => ({ value: current?.value }));
-
-      await rejects(update, { code: "storage-failed" });
     });
   });
 });

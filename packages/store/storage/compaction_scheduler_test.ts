@@ -76,9 +76,7 @@ describe("Background compaction", () => {
     await fill(expired, { ttlMs: 1000 });
     now += 1000;
     await fill(overwritten);
-    await Promise.all(
-      KEYS.map((key) => overwritten.readModifyWrite(key, () => ({ value: Buffer.of(1) }))),
-    );
+    await Promise.all(KEYS.map((key) => overwritten.set(key, Buffer.of(1))));
     await purged.purge(await fill(purged));
 
     await Promise.all([expired, overwritten, purged].map((map) => waitUntilReclaimed(map, 0)));

@@ -11,11 +11,10 @@
 //  4. Write the rows, the new size and the amount of garbage.
 //  5. Update the digests, announce the changes, and only then acknowledge the callers.
 import { DndError } from "@dnd/api";
-import { batched, DEFERRED, type ItemResult } from "@dnd/async";
+import { batched, type ItemResult } from "@dnd/async";
 import type { Entry, EntryHeader } from "@dnd/protocol";
 import type { Database } from "../leveldb/database.ts";
 import type { Clock } from "../model/clock.ts";
-import { hasValue } from "../model/header.ts";
 import { closedError } from "../store_error.ts";
 import type { CompactionScheduler } from "./compaction_scheduler.ts";
 import type { DigestTracker } from "./digest_tracker.ts";
@@ -25,14 +24,10 @@ import type { RecordCache } from "./record_cache.ts";
 import {
   counterRowWrite,
   decodeIndexRow,
-  decodeValueRow,
   indexRow,
   type KeyChange,
-  rowsAgree,
   rowWritesFor,
   SIZE_ROW,
-  storedBytesOf,
-  valueRow,
 } from "./row_layout.ts";
 import { type Mutation, WriteGroup } from "./write_group.ts";
 
@@ -41,9 +36,6 @@ const STALL_THRESHOLD_MS = 3_000;
 
 /** How many bytes of values may be waiting for the disk. */
 const MAX_QUEUED_BYTES = 256 * 1024 * 1024;
-
-/** How many bytes of current values one group reads, unless its first mutation needs more. */
-const MAX_READ_BYTES = 16 * 1024 * 1024;
 
 type CommitResults = ItemResult<Entry | undefined>[];
 
@@ -62,8 +54,6 @@ export interface GroupCommitOptions {
   onCommit: (commit: CommitEvent) => void;
   /** Called during a commit, before its write, for a key that has lost a row. */
   onCorruption: (key: string) => void;
-  /** Queues the repair of a key. Never rejects. */
-  repairKey: (key: string) => Promise<void>;
 }
 
 /** Serializes all writes to a database, and commits them in groups. */
@@ -139,7 +129,7 @@ export class GroupCommit {
 
   /** Commits one group, and returns the result of each mutation. */
   async #commit(mutations: Mutation[]): Promise<CommitResults> {
-    const { compactionScheduler, clock, onChange, onCommit, repairKey } = this.#options;
+    const { compactionScheduler, clock, onChange, onCommit } = this.#options;
     const startedAt = performance.now();
     this.#commitStartedAt = startedAt;
     this.#corruptedKeys.clear();
@@ -153,21 +143,13 @@ export class GroupCommit {
       this.#database.availableBytes({ allowsRecent: true }),
       this.#readHeaders(mutations),
     ]);
-    const groupSize = countWithinReadLimit(mutations, headers);
-    const entries = await this.#readEntries(mutations.slice(0, groupSize), headers);
 
     const group = new WriteGroup({
       headers,
-      entries,
-      onUnreadable: (key) => void repairKey(key),
       isDiskFull: availableBytes === 0,
       confirmedTime: clock.confirmed(),
     });
-    const results = mutations.map((mutation, position) => {
-      if (position >= groupSize) {
-        return DEFERRED;
-      }
-
+    const results = mutations.map((mutation) => {
       try {
         return group.apply(mutation);
       } catch (error) {
@@ -208,7 +190,8 @@ export class GroupCommit {
       }
     }
 
-    const contents = await this.#readRows(uncachedKeys.map(indexRow));
+    const contents =
+      uncachedKeys.length === 0 ? [] : await this.#database.getMany(uncachedKeys.map(indexRow));
     for (const [position, key] of uncachedKeys.entries()) {
       const content = contents[position];
       const header = decodeIndexRow(content, key);
@@ -219,31 +202,6 @@ export class GroupCommit {
       }
     }
     return headers;
-  }
-
-  /** Reads the values that the mutations need. A corrupted or missing one is left out. */
-  async #readEntries(
-    mutations: Mutation[],
-    headers: ReadonlyMap<string, EntryHeader>,
-  ): Promise<Map<string, Entry>> {
-    const readers = mutations.filter(
-      ({ key, readsValue }) => readsValue && hasValue(headers.get(key)),
-    );
-    const keys = [...new Set(readers.map(({ key }) => key))];
-    const contents = await this.#readRows(keys.map(valueRow));
-
-    const entries = new Map<string, Entry>();
-    for (const [position, key] of keys.entries()) {
-      const entry = decodeValueRow(contents[position], key);
-      if (entry !== undefined && rowsAgree(headers.get(key), entry)) {
-        entries.set(key, entry);
-      }
-    }
-    return entries;
-  }
-
-  async #readRows(rowNames: string[]): Promise<(Buffer | undefined)[]> {
-    return rowNames.length === 0 ? [] : this.#database.getMany(rowNames);
   }
 
   async #write(changes: KeyChange[]): Promise<void> {
@@ -283,25 +241,4 @@ function rethrowAsUncertain(cause: DndError): never {
   }
   const message = "Cannot confirm the write: the disk became full while it was being stored";
   throw new DndError("storage-failed", message, { cause });
-}
-
-/** Counts the leading mutations whose current values can be held in memory together. */
-function countWithinReadLimit(
-  mutations: Mutation[],
-  headers: ReadonlyMap<string, EntryHeader>,
-): number {
-  const keysRead = new Set<string>();
-  let bytes = 0;
-
-  for (const [position, { key, readsValue }] of mutations.entries()) {
-    const current = headers.get(key);
-    if (readsValue && current !== undefined && !keysRead.has(key)) {
-      keysRead.add(key);
-      bytes += storedBytesOf(current);
-      if (bytes > MAX_READ_BYTES && position > 0) {
-        return position;
-      }
-    }
-  }
-  return mutations.length;
 }

@@ -21,16 +21,11 @@ describe("Group commit", () => {
   });
 
   it("lets each mutation see the earlier ones in its group", async () => {
-    await map.set("counter", 0);
-    const increment = () =>
-      map.readModifyWrite("counter", (current) => {
-        const count = Number(new TextDecoder().decode(current?.value));
-        return { value: Buffer.from(String(count + 1)), contentType: "application/json" };
-      });
+    const create = () => map.set("name", "taken", { if: (version) => version === undefined });
 
-    await Promise.all(Array.from({ length: 100 }, increment));
+    const results = await Promise.allSettled([create(), create()]);
 
-    expect(map.get("counter")).to.equal(100);
+    expect(results.map(({ status }) => status)).to.deep.equal(["fulfilled", "rejected"]);
   });
 
   for (const reachesDisk of [true, false]) {

@@ -80,7 +80,6 @@ export class StorageEngine {
           events.emit("corruption", partitionOf(key));
         }
       },
-      repairKey: repair,
     });
 
     this.#garbageCollector = new GarbageCollector({

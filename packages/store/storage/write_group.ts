@@ -1,8 +1,7 @@
 // The in-memory half of a group commit: deciding what a sequence of mutations changes. No I/O
 // happens here, so no other write can come between a mutation's decision and its effect.
-import { DndError } from "@dnd/api";
 import type { Entry, EntryHeader } from "@dnd/protocol";
-import { hasValue, headerOf, isCounted, tombstoneOf } from "../model/header.ts";
+import { headerOf, isCounted } from "../model/header.ts";
 import { applyExpiry, isDueForGc } from "../model/tombstone.ts";
 import { diskFullError } from "../store_error.ts";
 import type { KeyChange } from "./row_layout.ts";
@@ -13,27 +12,21 @@ export type Decision = { action: "put"; entry: Entry } | { action: "purge" } | {
 /**
  * An atomic change of one key, which is decided only when its turn in the write queue comes.
  *
- * `decide` receives the key's record, including the effect of earlier mutations in the group. An
+ * `decide` receives the key's header, including the effect of earlier mutations in the group. An
  * expired value is passed as it is stored. Throwing rejects this mutation only.
  */
-export type Mutation = {
+export interface Mutation {
   key: string;
   /** The size of the value to be written, if known. It limits the memory used by a group. */
   valueBytes?: number;
   /** Whether `decide` must see what is on disk, even if the key is cached. */
   bypassesCache?: boolean;
-} & (
-  | { readsValue?: false; decide: (current: EntryHeader | undefined) => Decision }
-  | { readsValue: true; decide: (current: Entry | undefined) => Decision }
-);
+  decide: (current: EntryHeader | undefined) => Decision;
+}
 
 export interface WriteGroupOptions {
   /** The headers on disk for the keys of the group. */
   headers: ReadonlyMap<string, EntryHeader>;
-  /** The intact values on disk for the mutations that read theirs. */
-  entries: ReadonlyMap<string, Entry>;
-  /** Called for a key whose value is needed, but corrupted or missing. */
-  onUnreadable: (key: string) => void;
   /** Whether values must be rejected. Deletes free space, and may need internal keys. */
   isDiskFull: boolean;
   /** The time up to which expired values and old tombstones may be discarded. */
@@ -60,14 +53,12 @@ export class WriteGroup {
    * Decides a mutation and records its effect.
    *
    * @returns the entry that was accepted, if any
-   * @throws {DndError} `storage-full` or `storage-failed`; also whatever `decide` throws
+   * @throws {DndError} `storage-full`; also whatever `decide` throws
    */
   apply(mutation: Mutation): Entry | undefined {
     const { key } = mutation;
     const current = this.#currentHeader(key);
-    const decision = mutation.readsValue
-      ? mutation.decide(this.#currentEntry(key))
-      : mutation.decide(current);
+    const decision = mutation.decide(current);
 
     switch (decision.action) {
       case "put":
@@ -85,24 +76,6 @@ export class WriteGroup {
     return change === undefined
       ? this.#options.headers.get(key)
       : change.after && headerOf(change.after);
-  }
-
-  #currentEntry(key: string): Entry | undefined {
-    const { headers, entries, onUnreadable } = this.#options;
-    const change = this.#changes.get(key);
-    if (change !== undefined) {
-      return change.after;
-    }
-
-    const header = headers.get(key);
-    if (!hasValue(header)) {
-      return header && tombstoneOf(header);
-    }
-    if (!entries.has(key)) {
-      onUnreadable(key);
-      throw new DndError("storage-failed", `Cannot update "${key}": its value is corrupted`);
-    }
-    return entries.get(key);
   }
 
   #put(proposed: Entry, current: EntryHeader | undefined): Entry | undefined {

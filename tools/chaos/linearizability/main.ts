@@ -78,10 +78,16 @@ async function injectFaults(
 
       await setTimeout(FAULT_INTERVAL_MS);
       const start = seconds();
+      await skewClocks(cluster);
       const description = await fault.inject(cluster, faultDurationMs(workload));
       console.log(`${start}-${seconds()} s: ${description}`);
     }
   }
+}
+
+/** Sets the clocks up to a second apart. */
+async function skewClocks({ nodes }: Cluster): Promise<void> {
+  await Promise.all(nodes.map((node) => node.stepClock(Math.floor(Math.random() * 1_000))));
 }
 
 async function record(cluster: Cluster, options: Options & { history: History }) {

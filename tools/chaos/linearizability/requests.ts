@@ -62,7 +62,7 @@ interface Reply {
 /** Sends an operation other than `touch` as a request of its own. Never rejects. */
 export async function sendAlone(invocation: Invocation, target: Target): Promise<Result> {
   const { op, key, value, by, ifMatch, ifNoneMatch } = toBatchOperation(invocation);
-  const level = op === "get" ? "r=quorum" : "w=quorum";
+  const level = op === "get" ? "r=quorum" : writeLevel([invocation]);
   const route =
     op === "increment"
       ? { method: "POST", path: `/increment/${key}?by=${by}&${level}` }
@@ -93,7 +93,11 @@ export async function sendBatch(
   const json = { ops: invocations.map(toBatchOperation) };
 
   try {
-    const { body } = await send(target, { method: "POST", path: "/batch?r=quorum&w=quorum", json });
+    const { body } = await send(target, {
+      method: "POST",
+      path: `/batch?r=quorum&${writeLevel(invocations)}`,
+      json,
+    });
     // If the whole batch has failed, its error applies to each operation.
     const reply = parseReply(body);
     return invocations.map((each, index) => toResult(each, reply.results?.[index] ?? reply));
@@ -185,4 +189,17 @@ function sumOf(value: Json | undefined): number | undefined {
 function transportFailure(error: unknown): Result {
   const { code, message } = error as NodeJS.ErrnoException;
   return { outcome: code === "ECONNREFUSED" ? "not-applied" : "unknown", error: code ?? message };
+}
+
+/**
+ * Half of the requests without plain writes give no level, which has the guarantees of `quorum`.
+ */
+function writeLevel(invocations: readonly Invocation[]): string {
+  const hasPlainWrite = invocations
+    .map(toBatchOperation)
+    .some(
+      ({ op, ifMatch, ifNoneMatch }) =>
+        (op === "put" || op === "delete") && (ifMatch ?? ifNoneMatch) === undefined,
+    );
+  return hasPlainWrite || Math.random() < 0.5 ? "w=quorum" : "";
 }

@@ -19,6 +19,8 @@ export class SimulatedDisk implements Level {
       }
     },
   };
+  /** Makes every batch take this much longer. */
+  extraLatencyMs = 0;
   readonly #rows = new Map<string, Buffer>();
   /** Every batch that was written, like a write-ahead log that is never compacted. */
   readonly #log: Changes[] = [];
@@ -104,7 +106,7 @@ export class SimulatedDisk implements Level {
   }
 
   async #commit(changes: Changes): Promise<void> {
-    await sleep(1 + randomInt(5));
+    await sleep(1 + randomInt(5) + this.extraLatencyMs);
     this.#assertOpen();
     this.#apply(changes);
 

@@ -12,10 +12,13 @@ export class History {
   readonly key: string;
   /** The version in the latest response that had one. */
   lastVersion = "";
+  readonly #chooseUpdateLevel: () => "quorum" | undefined;
   readonly #calls: Call[] = [];
   #eventCount = 0;
 
-  constructor(key: string) {
+  /** @param chooseUpdateLevel returns the `w` of each update */
+  constructor(key: string, chooseUpdateLevel: () => "quorum" | undefined = () => "quorum") {
+    this.#chooseUpdateLevel = chooseUpdateLevel;
     this.key = key;
   }
 
@@ -72,7 +75,9 @@ export class History {
     signal: AbortSignal | undefined,
   ): Promise<Entry | number | undefined> {
     const { key } = this;
-    const options = { w: "quorum", signal } as const;
+    const isPlainWrite =
+      operation.kind === "write" && (operation.ifMatch ?? operation.ifNoneMatch) === undefined;
+    const options = { w: isPlainWrite ? "quorum" : this.#chooseUpdateLevel(), signal } as const;
 
     switch (operation.kind) {
       case "read":

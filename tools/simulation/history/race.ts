@@ -1,5 +1,5 @@
 import type { SimulatedNode } from "../cluster/node.ts";
-import { pick, randomInt } from "../prng.ts";
+import { chance, pick, randomInt } from "../prng.ts";
 import { History } from "./history.ts";
 import type { Operation, Outcome } from "./linearizability.ts";
 
@@ -9,7 +9,7 @@ const MAX_UNKNOWN_CALLS = 8;
 
 /** Random quorum operations of every kind, which compete for one key at a time. */
 export class Race {
-  #current = new History("race/0");
+  #current = new History("race/0", randomUpdateLevel);
   readonly #histories = [this.#current];
 
   /** How many calls have this status, on all keys. */
@@ -21,7 +21,7 @@ export class Race {
   call(node: SimulatedNode, timeoutMs?: number): Promise<Outcome> {
     const completed = this.#current.count("ok") + this.#current.count("refused");
     if (completed >= MAX_COMPLETED_CALLS || this.#current.count("unknown") >= MAX_UNKNOWN_CALLS) {
-      this.#current = new History(`race/${this.#histories.length}`);
+      this.#current = new History(`race/${this.#histories.length}`, randomUpdateLevel);
       this.#histories.push(this.#current);
     }
     return this.#current.call(node, randomOperation(this.#current), timeoutMs);
@@ -31,6 +31,11 @@ export class Race {
   async verify(node: SimulatedNode): Promise<void> {
     await Promise.all(this.#histories.map((history) => history.verify(node)));
   }
+}
+
+/** An update without a level has the guarantees of `quorum`. */
+function randomUpdateLevel(): "quorum" | undefined {
+  return chance(1 / 2) ? "quorum" : undefined;
 }
 
 function randomOperation({ lastVersion }: History): Operation {

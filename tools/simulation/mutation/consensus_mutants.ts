@@ -5,22 +5,22 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   // The steps of a round
   "consensus: a create gets a fresh stamp": {
     file: "replication/atomic/evaluate.ts",
-    original: "derivedVersion(clock.median(), entry.version)",
+    original: "derivedVersion(clock.earliest(), entry.version)",
     replacement:
-      "state?.value ? derivedVersion(clock.median(), entry.version) : withBallot(ballot, ballot)",
+      "state?.value ? derivedVersion(clock.earliest(), entry.version) : withBallot(ballot, ballot)",
     caughtBy: "write-during-create-deleted",
   },
   "consensus: a result is reported before its commit": {
     file: "replication/atomic/proposer.ts",
-    original: "const acks = await replicateToQuorum(context, entry, required, signal);",
+    original: "const acks = await commitToQuorum(",
     replacement:
-      "void replicateToQuorum(context, entry, required, signal); const acks = { responses: Array(required).fill({ isInSync: true }), reachedQuorum: true };",
+      "const acks = { responses: Array(required).fill({ isInSync: true }), reachedQuorum: true }; void commitToQuorum(",
     caughtBy: "slow-commit",
   },
   "consensus: an accepted proposal is not adopted": {
-    file: "replication/atomic/proposer.ts",
-    original: "isUnfinished && !isOrphaned ? proposed : committed",
-    replacement: "committed",
+    file: "replication/atomic/current_state.ts",
+    original: "hasStoredBase, entry: proposed",
+    replacement: "hasStoredBase",
     caughtBy: "timeout-after-accept",
   },
   "consensus: a retry does not look for its own attempt": {
@@ -37,13 +37,13 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a refusal does not write its entry back": {
     file: "replication/atomic/proposer.ts",
-    original: "partialWrite !== undefined && isBuiltOn",
+    original: 'kind === "committed"',
     replacement: "false",
     caughtBy: "refusal-from-partial-commit",
   },
   "consensus: a proposal does not write its entry back": {
     file: "replication/atomic/proposer.ts",
-    original: "partialWrite !== undefined && !isBuiltOn",
+    original: 'kind === "written"',
     replacement: "false",
     caughtBy: "proposal-on-partial-write-returns",
   },
@@ -67,7 +67,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a refusal is reported without an Accept": {
     file: "replication/atomic/proposer.ts",
-    original: "!hasChanges && !isUnfinished",
+    original: "!hasChanges && !hasOpenProposal",
     replacement: "!hasChanges",
     caughtBy: "unfinished-proposal",
   },
@@ -80,14 +80,14 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Proposers
   "consensus: the proposal with the lowest ballot is adopted": {
-    file: "replication/atomic/proposer.ts",
+    file: "replication/atomic/current_state.ts",
     original: "b.acceptedBallot > a.acceptedBallot",
     replacement: "b.acceptedBallot < a.acceptedBallot",
     caughtBy: "contention",
   },
   "consensus: a proposal is adopted although a later write covers it": {
-    file: "replication/atomic/proposer.ts",
-    original: " && !isCovered(proposed, committed)",
+    file: "replication/atomic/current_state.ts",
+    original: " && !isCovered(proposed, newest)",
     replacement: "",
     caughtBy: "contention",
   },
@@ -123,15 +123,16 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a ballot need not exceed the stamps of the entry": {
     file: "replication/atomic/ballots.ts",
-    original: 'latestStamp(entry?.version ?? ""),',
-    replacement: "",
+    original: 'secondStamp(entry?.version ?? "")',
+    replacement: '""',
     caughtBy: "state-from-the-future",
   },
   "consensus: ballots go by a clock that is slightly behind": {
     file: "store/model/clock.ts",
-    original: "this.#read() + this.#verdict.medianCorrectionMs;",
-    replacement: "this.earliest();",
-    caughtBy: "slow-proposer",
+    original: "Math.trunc(lower - ownOffsetMs)",
+    replacement:
+      "Math.abs(lower - ownOffsetMs) > RESOLUTION_MS ? Math.trunc(lower - ownOffsetMs) : 0",
+    caughtBy: "updates-with-skew-3",
   },
   "consensus: proposers neither back off nor reserve": {
     file: "replication/atomic/ballots.ts",
@@ -146,7 +147,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "timeout-after-accept",
   },
   "consensus: a command that was never proposed is reported as unknown": {
-    file: "replication/atomic/proposal_queue.ts",
+    file: "replication/atomic/update_queue.ts",
     original: "wasProposed: false",
     replacement: "wasProposed: true",
     caughtBy: "abandoned-command",
@@ -158,33 +159,33 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "abandoned-command",
   },
   "consensus: a batch ends when its first client gives up": {
-    file: "replication/atomic/proposal_queue.ts",
+    file: "replication/atomic/update_queue.ts",
     original: "aborted.length === commands.length",
     replacement: "true",
     caughtBy: "abandoned-command",
   },
   "consensus: the commands of a batch see the same state": {
     file: "replication/atomic/evaluate.ts",
-    original: "stateForUpdate(entry, clock)",
-    replacement: "stateForUpdate(initial, clock)",
+    original: "stateForUpdate(replaced, clock)",
+    replacement: "stateForUpdate(current, clock)",
     caughtBy: "rolling-restart",
   },
   "consensus: a precondition compares the ballot too": {
-    file: "replication/atomic/operations.ts",
-    original: "withoutBallot(live.version)",
-    replacement: "live.version",
+    file: "replication/atomic/change.ts",
+    original: "withoutBallot(version)",
+    replacement: "version",
     caughtBy: "contention",
   },
   "consensus: a proposal is finished although its base has been purged": {
-    file: "replication/atomic/proposer.ts",
-    original: "isUnfinished && !isOrphaned",
-    replacement: "isUnfinished",
+    file: "replication/atomic/current_state.ts",
+    original: "return hasLostBase",
+    replacement: "return false",
     caughtBy: "proposal-after-expired-write",
   },
   "consensus: a proposal inherits a short tombstone": {
     file: "replication/atomic/evaluate.ts",
-    original: "shortTombstone: false,",
-    replacement: "",
+    original: "request.mayLeaveShortTombstone === true &&",
+    replacement: "replaced?.shortTombstone &&",
     caughtBy: "proposal-after-expired-touch",
   },
   "consensus: a tombstone that is proposed again keeps its grace period": {
@@ -226,7 +227,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "write-during-create-slow-writer",
   },
   "consensus: a create does not wait for a second clock": {
-    file: "replication/atomic/read_modify_write.ts",
+    file: "replication/atomic/update.ts",
     original: "await awaitSecondClock(context, signal);",
     replacement: "",
     caughtBy: "write-during-create-fast-proposer",

@@ -88,7 +88,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   // Clocks
   "a node goes by its own clock instead of the median": {
     file: "store/model/clock.ts",
-    original: "unlessNegligible(agreedOffsetMs - ownOffsetMs)",
+    original: "Math.trunc(agreedOffsetMs - ownOffsetMs)",
     replacement: "0",
     caughtBy: "clock-steps",
   },
@@ -100,7 +100,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "an update goes by the faster of two clocks": {
     file: "store/model/tombstone.ts",
-    original: "predatesDoubt ? confirmedTime : clock.earliest()",
+    original: "predatesDoubt ? clock.confirmed() : clock.earliest()",
     replacement: "clock.now()",
     caughtBy: "two-clocks-disagree",
   },
@@ -255,48 +255,115 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "scan-through-stale-replica",
   },
 
-  // Read-modify-writes at the level `one`
-  "a coordinator assumes that the first replica acts as the primary": {
-    file: "replication/atomic/newest_known.ts",
-    original: "placement.liveReplicas(partitionOf(key))",
-    replacement: "placement.liveReplicas(partitionOf(key)).slice(1)",
-    caughtBy: "update-past-stale-primary",
+  // Updates
+  "update: the default level falls back": {
+    file: "replication/atomic/update.ts",
+    original: "w !== undefined && !needsQuorum(w)",
+    replacement: '!needsQuorum(w ?? "one")',
+    caughtBy: "prompt-fallback",
+  },
+  "update: the default level waits only for a majority": {
+    file: "replication/atomic/update.ts",
+    original: "awaitsAllReplicas: w === undefined",
+    replacement: "awaitsAllReplicas: false",
+    caughtBy: "update-after-plain-write",
+  },
+  "update: the level one waits only for a majority": {
+    file: "replication/atomic/update_queue.ts",
+    original: "awaitsAllReplicas: true",
+    replacement: "awaitsAllReplicas: false",
+    caughtBy: "update-after-plain-write",
+  },
+  "update: a commit does not wait for the local store": {
+    file: "replication/coordinator/replicate.ts",
+    original: "id === placement.self.id",
+    replacement: "false",
+    caughtBy: "update-visibility",
+  },
+  "update: the fallback waits for consensus to fail": {
+    file: "replication/atomic/update_queue.ts",
+    original: "() => this.#fallBack(key)",
+    replacement: "undefined",
+    caughtBy: "prompt-fallback",
+  },
+  "update: a proposed update falls back": {
+    file: "replication/atomic/update_queue.ts",
+    original: "!wasProposed && ",
+    replacement: "",
+    caughtBy: "no-fallback-after-accept",
+  },
+  "update: a sloppy update uses whatever it can reach": {
+    file: "replication/atomic/sloppy_update.ts",
+    original: "readOne(context, key, signal)",
+    replacement: "readOne(context, key, signal).catch(() => undefined)",
+    caughtBy: "sloppy-patch-without-replica",
+  },
+  "update: a sloppy update inherits its ballot": {
+    file: "replication/atomic/sloppy_update.ts",
+    original: "const ballot =",
+    replacement: 'const ballot = secondStamp(current?.version ?? "") ||',
+    caughtBy: "sloppy-count-past-proposal",
+  },
+  "update: a delete skips an expired value": {
+    file: "replication/atomic/change.ts",
+    original: " || state?.expiresAt !== undefined",
+    replacement: "",
+    caughtBy: "delete-after-expiry",
+  },
+  "update: any update deletes an expired value": {
+    file: "replication/atomic/change.ts",
+    original: 'return { outcome: { status: "rejected", reason }',
+    replacement:
+      'return { next: !current && state?.expiresAt ? null : undefined, outcome: { status: "rejected", reason }',
+    caughtBy: "failed-touch-with-fast-clock",
+  },
+  "update: every TTL leaves a short tombstone": {
+    file: "replication/atomic/evaluate.ts",
+    original: "request.mayLeaveShortTombstone === true &&",
+    replacement: "",
+    caughtBy: "fencing-after-absence",
+  },
+  "update: a conflict lengthens a rate limiter's tombstone": {
+    file: "replication/atomic/evaluate.ts",
+    original: 'ballotOf(state.version) !== ""',
+    replacement: "false",
+    caughtBy: "rate-limiter-tombstones",
+  },
+  "update: ballots are dated by the local one of two clocks": {
+    file: "replication/atomic/ballots.ts",
+    original: "this.#clock.earliest() + this.#leadMs",
+    replacement: "this.#clock.now() + this.#leadMs",
+    caughtBy: "updates-with-skew-2",
+  },
+  "update: a ballot competes with the stamp of a plain write": {
+    file: "replication/atomic/ballots.ts",
+    original: 'secondStamp(entry?.version ?? "")',
+    replacement: 'secondStamp(entry?.version ?? ""), entry?.version.slice(0, 19) ?? ""',
+    caughtBy: "updates-with-skew-2",
+  },
+  "update: expiry is judged as by a read": {
+    file: "store/model/tombstone.ts",
+    original: "predatesDoubt ? clock.confirmed() :",
+    replacement: "",
+    caughtBy: "standalone-step-30s",
+  },
+  "update: a reused key counts as written before a step": {
+    file: "store/model/tombstone.ts",
+    original: "versionTime(record.version)",
+    replacement: "versionTime(record.version.slice(0, 19))",
+    caughtBy: "standalone-step-30s",
+  },
+  "update: a value counts as written before a step once the confirmed time has passed it": {
+    file: "store/model/tombstone.ts",
+    original: "clock.lastConfirmedAt",
+    replacement: "clock.confirmed()",
+    caughtBy: "standalone-step-30s",
   },
   "a read-modify-write is versioned like a plain write": {
     file: "store/model/version.ts",
     original: "firstStamp(base) + ballotOf(base) + stampAfter",
     replacement: "stampAfter",
     caughtBy: "touch-after-missed-delete",
-  },
-  "a late read-modify-write is versioned when it executes": {
-    file: "replication/atomic/primary.ts",
-    original: "modify, { requestedAt, valueBytes })",
-    replacement: "modify, { valueBytes })",
-    caughtBy: "late-create-after-missed-delete",
-  },
-  "the primary applies an abandoned operation over a later write": {
-    file: "replication/atomic/primary.ts",
-    original: "modifiedAt > operation.supersededAfter",
-    replacement: "false",
-    caughtBy: "late-create-after-seen-delete",
-  },
-  "change: the result is stored although the key has been written since": {
-    file: "replication/atomic/compare_and_set.ts",
-    original: "{ ifMatch: withoutBallot(state.version) }",
-    replacement: "{}",
-    caughtBy: "competing-changes",
-  },
-  "change: the primary lets the fastest coordinator win every time": {
-    file: "replication/atomic/reservations.ts",
-    original: "waitedMs < reservation.waitedMs",
-    replacement: "false",
-    caughtBy: "competing-changes",
-  },
-  "change: an abandoned change is sent again": {
-    file: "replication/atomic/forward.ts",
-    original: "isObsolete?.() === true",
-    replacement: "false",
-    caughtBy: "abandoned-change",
   },
 
   ...CONSENSUS_MUTANTS,
@@ -306,13 +373,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/placement/partition_state.ts",
     original: 'this.stateOf(partition) === "caught-up"',
     replacement: "this.isInSync(partition)",
-    caughtBy: "stale-primary",
+    caughtBy: "stale-first-replica",
   },
   "a stale replica tells a coordinator that it has caught up": {
     file: "replication/rpc/handlers.ts",
     original: "requireCaughtUp ? states.caughtUp : states.inSync",
     replacement: "states.inSync",
-    caughtBy: "stale-primary",
+    caughtBy: "stale-first-replica",
   },
   "a restart discards the placement snapshot": {
     file: "replication/placement/placement.ts",
@@ -552,12 +619,6 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/coordinator/replicate.ts",
     original: "hints.addForDownReplicas(entry.key); return",
     replacement: "return",
-    caughtBy: "hints-after-restart",
-  },
-  "hints: a primary's result leaves no hint for a replica that is down": {
-    file: "replication/coordinator/replicate.ts",
-    original: "hints.addForDownReplicas(entry.key); const",
-    replacement: "const",
     caughtBy: "hints-after-restart",
   },
   "hints: a register leaves no hint for a replica that is down": {

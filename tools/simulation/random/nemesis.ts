@@ -36,11 +36,11 @@ const JOIN_THRESHOLD = 6;
 
 const REPLICATION_FACTORS: readonly ReplicationFactor[] = ["all", 1, 2, 3, 4];
 
-const CLOCK_STEPS_MS = [5 * SECOND_MS, 5 * MINUTE_MS, 3 * HOUR_MS, 8 * DAY_MS, 20 * YEAR_MS];
+const CLOCK_STEPS_MS = [800, 5 * SECOND_MS, 5 * MINUTE_MS, 3 * HOUR_MS, 8 * DAY_MS, 20 * YEAR_MS];
 
-/** Returns the drift of a clock that counts as right: up to 20 s in either direction. */
+/** Returns the drift of a clock that counts as right: up to 20 s, and mostly below a second. */
 export function randomClockOffsetMs(): number {
-  return (randomInt(41) - 20) * SECOND_MS;
+  return (randomInt(41) - 20) * pick([20, 45, SECOND_MS]);
 }
 
 export class Nemesis {
@@ -248,6 +248,6 @@ export class Nemesis {
 }
 
 function delaySomeWrites(name: RpcName): number | undefined {
-  const isWrite = name === "Replicate" || name === "Modify" || name === "Paxos";
+  const isWrite = name === "Replicate" || name === "Paxos";
   return isWrite && chance(1 / 100) ? randomInt(MAX_EXECUTION_DELAY_MS) : undefined;
 }

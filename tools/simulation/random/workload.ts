@@ -173,8 +173,8 @@ export class Workload {
     const refresh = async () => {
       await sleep(randomInt(50));
       const update = { key, value: randomValue() };
-      await this.#randomCoordinator().write(update, { ifMatch: entry.version });
-      await this.#randomCoordinator().touch(key);
+      await this.#randomCoordinator().write(update, { ifMatch: entry.version, w: "one" });
+      await this.#randomCoordinator().touch(key, { w: "one" });
     };
     // These may fail or execute late. Neither may affect the final value.
     void Promise.allSettled([this.#randomCoordinator().touch(key), refresh()]);

@@ -89,6 +89,14 @@ export async function assertFails(request: Promise<unknown>, code: DndErrorCode)
   rethrowUnless(code, result.reason);
 }
 
+/** Checks that a request, which has just been started, succeeds within a virtual time. */
+export async function assertWithin(limitMs: number, request: Promise<unknown>): Promise<void> {
+  const startedAt = Date.now();
+  await request;
+  const durationMs = Date.now() - startedAt;
+  invariant(durationMs <= limitMs, `A request took ${durationMs} ms instead of up to ${limitMs}`);
+}
+
 function rethrowUnless(allowedCode: DndErrorCode, error: unknown): void {
   const isAllowed = error instanceof DndError && error.code === allowedCode;
   if (!isAllowed) {

@@ -4,7 +4,7 @@ import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS, sleep, YEAR_MS } from "../virtual_time.ts";
 import { assertQuorumReads, assertReads, assertStored } from "./assertions.ts";
-import { KEY, keyWithPrimary, put, rankNodes, textEntry, VALUE } from "./fixtures.ts";
+import { KEY, keyRankedFirstOn, put, rankNodes, textEntry, VALUE } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 const TTL_MS = 30 * MINUTE_MS;
@@ -43,7 +43,7 @@ export const CLOCK_SCENARIOS: readonly Scenario[] = [
     size: 4,
     replicationFactor: 3,
     async run(cluster, [wrong]) {
-      const key = keyWithPrimary(cluster, wrong);
+      const key = keyRankedFirstOn(cluster, wrong);
       const counter = new Counter(key);
       await counter.assertIncrements([wrong]);
 
@@ -110,7 +110,7 @@ export const CLOCK_SCENARIOS: readonly Scenario[] = [
     title: "neither resets nor discards a value while the only two members disagree",
     size: 2,
     async run(cluster, [wrong]) {
-      const counter = new Counter(keyWithPrimary(cluster, wrong));
+      const counter = new Counter(keyRankedFirstOn(cluster, wrong));
       await counter.assertIncrements(cluster.nodes);
 
       wrong.clockOffsetMs = HOUR_MS;

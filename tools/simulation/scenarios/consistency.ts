@@ -4,7 +4,7 @@ import { createEntry } from "@dnd/store/replica";
 import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertNotReportedAbsent, assertQuorumReads, assertReads } from "./assertions.ts";
-import { KEY, keyWithPrimary, put, rankNodes, rebalanceTo, textEntry } from "./fixtures.ts";
+import { KEY, keyRankedFirstOn, put, rankNodes, rebalanceTo, textEntry } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
@@ -126,7 +126,7 @@ export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
     title: "accepts and returns writes while the only replica of a key is unreachable",
     size: 4,
     async run(cluster, [replica, ...others]) {
-      const key = keyWithPrimary(cluster, replica);
+      const key = keyRankedFirstOn(cluster, replica);
       await rebalanceTo(replica, 1);
       cluster.network.isolate([replica]);
       await sleep(5 * SECOND_MS);
@@ -145,7 +145,7 @@ export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
     title: "does not report a key as absent while its only replica is unreachable",
     size: 3,
     async run(cluster, [replica, coordinator]) {
-      const key = keyWithPrimary(cluster, replica);
+      const key = keyRankedFirstOn(cluster, replica);
       await rebalanceTo(replica, 1);
       await put(replica, { key, w: "one" });
 

@@ -11,7 +11,7 @@ import {
   assertReadableAfterHealing,
   assertReads,
 } from "./assertions.ts";
-import { KEY, keyWithPrimary, put, rankNodes, rebalanceTo } from "./fixtures.ts";
+import { KEY, keyRankedFirstOn, put, rankNodes, rebalanceTo } from "./fixtures.ts";
 import type { Nodes, Scenario } from "./scenario.ts";
 
 /** Stops a node, and makes it lose the write that it has stored since `before` was copied. */
@@ -108,7 +108,7 @@ export const DATA_LOSS_SCENARIOS: readonly Scenario[] = [
     title: "does not believe an older snapshot about partitions that it has handed off since",
     size: 2,
     async run(cluster, [restored, owner]) {
-      const key = keyWithPrimary(cluster, owner);
+      const key = keyRankedFirstOn(cluster, owner);
       await put(owner, { key, w: "all" });
       const { snapshot } = restored;
       await rebalanceTo(owner, 1);

@@ -3,6 +3,7 @@ import { type Entry, partitionOf } from "@dnd/protocol";
 import { type CoordinatorWriteOptions, type NewEntry, preferenceList } from "@dnd/replication";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
+import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
 import type { Nodes } from "./scenario.ts";
 
@@ -25,7 +26,18 @@ export async function put(
   return entry;
 }
 
-/** Returns all nodes in their order of preference for a key. The first is its primary replica. */
+/** Adds 1 to {@linkcode KEY} through a coordinator, and checks the result. */
+export async function assertCounts(
+  { id, replicator }: SimulatedNode,
+  expected: number,
+  options?: CoordinatorWriteOptions,
+): Promise<void> {
+  const { entry } = await replicator.increment({ key: KEY, by: 1 }, options);
+  const count = Number(Buffer.from(entry.value ?? []));
+  invariant(count === expected, `${id} counted ${count} instead of ${expected}`);
+}
+
+/** Returns all nodes in their order of preference for a key. */
 export function rankNodes({ nodes }: SimulatedCluster, key: string): Nodes {
   const ranking: readonly SimulatedNode[] = preferenceList(partitionOf(key), {
     members: nodes,
@@ -35,13 +47,13 @@ export function rankNodes({ nodes }: SimulatedCluster, key: string): Nodes {
 }
 
 /** Finds a key whose preference list starts with a node. */
-export function keyWithPrimary(
+export function keyRankedFirstOn(
   cluster: SimulatedCluster,
-  primary: SimulatedNode,
+  first: SimulatedNode,
   prefix: string = KEY,
 ): string {
   let key = prefix;
-  while (rankNodes(cluster, key)[0] !== primary) {
+  while (rankNodes(cluster, key)[0] !== first) {
     key += KEY;
   }
   return key;

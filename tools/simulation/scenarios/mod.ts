@@ -7,19 +7,21 @@ import { FULL_DISK_SCENARIOS } from "./full_disks.ts";
 import { HINT_SCENARIOS } from "./hints.ts";
 import { NODE_REMOVAL_SCENARIOS } from "./node_removal.ts";
 import { QUARANTINE_SCENARIOS } from "./quarantine.ts";
-import { READ_MODIFY_WRITE_SCENARIOS } from "./read_modify_write.ts";
 import { REBALANCING_SCENARIOS } from "./rebalancing.ts";
 import { REGISTER_SCENARIOS } from "./registers.ts";
 import { REPLACEMENT_SCENARIOS } from "./replacement.ts";
 import type { Scenario } from "./scenario.ts";
+import { SLOPPY_UPDATE_SCENARIOS } from "./sloppy_updates.ts";
 import { STARTUP_SCENARIOS } from "./startup.ts";
 import { STORAGE_SCENARIOS } from "./storage.ts";
+import { UPDATE_SCENARIOS } from "./updates.ts";
 import { WITHDRAWAL_SCENARIOS } from "./withdrawal.ts";
 
 /** The scenarios of all topics. */
 export const SCENARIOS: readonly Scenario[] = [
   ...CONSISTENCY_SCENARIOS,
-  ...READ_MODIFY_WRITE_SCENARIOS,
+  ...UPDATE_SCENARIOS,
+  ...SLOPPY_UPDATE_SCENARIOS,
   ...CONSENSUS_SCENARIOS,
   ...REGISTER_SCENARIOS,
   ...STARTUP_SCENARIOS,

@@ -3,7 +3,14 @@ import { partitionOf } from "@dnd/protocol";
 import { invariant } from "../invariant_violation.ts";
 import { abortAfter, SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertReads } from "./assertions.ts";
-import { KEY, keysStoredOnlyOn, keyWithPrimary, put, rankNodes, rebalanceTo } from "./fixtures.ts";
+import {
+  KEY,
+  keysStoredOnlyOn,
+  keyRankedFirstOn,
+  put,
+  rankNodes,
+  rebalanceTo,
+} from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 export const NODE_REMOVAL_SCENARIOS: readonly Scenario[] = [
@@ -13,7 +20,7 @@ export const NODE_REMOVAL_SCENARIOS: readonly Scenario[] = [
     title: "has the full number of replicas as soon as a decommission completes",
     size: 4,
     async run(cluster, [leaving, coordinator]) {
-      const key = keyWithPrimary(cluster, leaving);
+      const key = keyRankedFirstOn(cluster, leaving);
       const [, , , successor] = rankNodes(cluster, key);
       await rebalanceTo(coordinator, 3);
       const { version } = await put(coordinator, { key, w: "all" });
@@ -32,12 +39,12 @@ export const NODE_REMOVAL_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    // A draining replica does not act as primary. If it did, its data would never stop changing.
+    // A draining replica does not vote. If it did, its data would never stop changing.
     id: "decommission-under-load",
     title: "completes a decommission during continuous conditional writes to the leaving node",
     size: 3,
     async run(cluster, [leaving, coordinator]) {
-      const key = keyWithPrimary(cluster, leaving);
+      const key = keyRankedFirstOn(cluster, leaving);
       await put(coordinator, { key, w: "all" });
 
       // The writes only provide load, so their results do not matter.

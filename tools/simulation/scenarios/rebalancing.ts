@@ -6,7 +6,7 @@ import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { abortAfter, SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertNoStaleQuorumRead, assertReadableAfterHealing, assertReads } from "./assertions.ts";
-import { KEY, keyWithPrimary, put, rebalanceTo, textEntry } from "./fixtures.ts";
+import { KEY, keyRankedFirstOn, put, rebalanceTo, textEntry } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 export const REBALANCING_SCENARIOS: readonly Scenario[] = [
@@ -44,7 +44,7 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
     async run(cluster, [oldReplica]) {
       await oldReplica.replicator.setReplicationFactor(1);
       const newReplica = cluster.addNode();
-      const key = keyWithPrimary(cluster, newReplica);
+      const key = keyRankedFirstOn(cluster, newReplica);
       await newReplica.start();
       // The old replica hears of the new one in the next round of gossip.
       await sleep(SECOND_MS);
@@ -68,7 +68,7 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
     async run(cluster, [newReplica, ...oldReplicas]) {
       cluster.network.isolate([newReplica]);
       await sleep(10 * SECOND_MS);
-      const key = keyWithPrimary(cluster, newReplica);
+      const key = keyRankedFirstOn(cluster, newReplica);
       const entry = await put(oldReplicas[0], { key, w: "quorum" });
 
       // Without latency, the old replicas would all release the partition at the same instant.
@@ -108,12 +108,12 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
     id: "handoff-past-outdated-replicas",
     title: "does not form a quorum from old replicas that missed both a write and its handoff",
     size: 5,
-    async run(cluster, [primary, , , outdated, alsoOutdated]) {
+    async run(cluster, [first, , , outdated, alsoOutdated]) {
       cluster.network.isolate([outdated, alsoOutdated]);
-      const entry = await put(primary, { key: keyWithPrimary(cluster, primary), w: "quorum" });
-      await rebalanceTo(primary, 1);
+      const entry = await put(first, { key: keyRankedFirstOn(cluster, first), w: "quorum" });
+      await rebalanceTo(first, 1);
 
-      cluster.network.isolate([primary]);
+      cluster.network.isolate([first]);
       await sleep(5 * SECOND_MS);
       await assertNoStaleQuorumRead(outdated, entry);
 
@@ -132,7 +132,7 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
       await sleep(SECOND_MS);
 
       cluster.network.isolate([oldReplica]);
-      const entry = await put(oldReplica, { key: keyWithPrimary(cluster, newReplica), w: "one" });
+      const entry = await put(oldReplica, { key: keyRankedFirstOn(cluster, newReplica), w: "one" });
       await sleep(10 * SECOND_MS);
 
       await assertReadableAfterHealing(cluster, entry);
@@ -145,8 +145,8 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
     title: "does not acknowledge an entry that a draining replica has refused",
     size: 2,
     async run(cluster, [oldReplica, newReplica]) {
-      const movingKey = keyWithPrimary(cluster, newReplica);
-      const stayingKey = keyWithPrimary(cluster, oldReplica);
+      const movingKey = keyRankedFirstOn(cluster, newReplica);
+      const stayingKey = keyRankedFirstOn(cluster, oldReplica);
       const newEntry = (key: string) => createEntry(textEntry(key), oldReplica.map.clock.now());
       await oldReplica.replicator.setReplicationFactor(1);
 

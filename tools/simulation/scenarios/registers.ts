@@ -16,7 +16,7 @@ import {
   sleep,
   waitUntil,
 } from "../virtual_time.ts";
-import { KEY, keyWithPrimary, put, rankNodes } from "./fixtures.ts";
+import { KEY, keyRankedFirstOn, put, rankNodes } from "./fixtures.ts";
 import {
   create,
   INCREMENT,
@@ -66,7 +66,7 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
     title: "hands off every promise of a replica that is asked to vote all the time",
     size: 2,
     async run(cluster, [oldReplica, newReplica]) {
-      const key = keyWithPrimary(cluster, newReplica);
+      const key = keyRankedFirstOn(cluster, newReplica);
       await oldReplica.replicator.setReplicationFactor(1);
 
       let promised = "";
@@ -162,7 +162,7 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
     async (stage, [first, , , proposer]) => {
       // The sweep decides on the promise, and then waits for the round that finishes the proposal.
       await stage.interrupt(proposer, INCREMENT, { step: "write", reaching: [] });
-      const key = keyWithPrimary(stage.cluster, first, "other");
+      const key = keyRankedFirstOn(stage.cluster, first, "other");
       await sendPaxos(first, { key, ballot: nextVersion(Date.now()) });
       const release = stage.cluster.network.hold(({ name }) => name === "Paxos");
       await expireRegisters(stage.cluster);

@@ -7,7 +7,7 @@ import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertHealth, assertReads } from "./assertions.ts";
 import { Dataset } from "./dataset.ts";
-import { keyWithPrimary, put } from "./fixtures.ts";
+import { keyRankedFirstOn, put } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 const REPLACE_AFTER_MS = 5 * SECOND_MS;
@@ -203,7 +203,7 @@ export const REPLACEMENT_SCENARIOS: readonly Scenario[] = [
     async run(cluster, [isolated, ...majority]) {
       cluster.network.isolate([isolated]);
       await new Dataset().assertRecovers(majority);
-      const key = keyWithPrimary(cluster, isolated);
+      const key = keyRankedFirstOn(cluster, isolated);
       const entry = await put(majority[0], { key, w: "all" });
 
       for (const replicationFactor of [4, 5, 3]) {

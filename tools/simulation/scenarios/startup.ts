@@ -3,23 +3,25 @@
 import { invariant } from "../invariant_violation.ts";
 import { abortAfter, SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertNoStaleQuorumRead, assertNotReportedAbsent, assertReads } from "./assertions.ts";
-import { KEY, keyWithPrimary, put, rankNodes, rebalanceTo } from "./fixtures.ts";
+import { KEY, keyRankedFirstOn, put, rankNodes, rebalanceTo } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 export const STARTUP_SCENARIOS: readonly Scenario[] = [
   {
     // A restarted replica is stale, so it serves no plain read alone until it has caught up.
-    id: "stale-primary",
-    title: "returns a write that the primary missed, immediately after the primary restarts",
+    id: "stale-first-replica",
+    title:
+      "returns a write that the first replica missed, immediately after the first replica restarts",
     size: 4,
     async run(cluster) {
-      // The fourth node is no replica and has sent nothing to the primary, so it reads from there.
-      const [primary, coordinator] = rankNodes(cluster, KEY);
+      // The fourth node is no replica and has sent nothing to the first replica, so it reads from
+      // there.
+      const [first, coordinator] = rankNodes(cluster, KEY);
       await rebalanceTo(coordinator, 3);
 
-      await primary.stop();
+      await first.stop();
       const entry = await put(coordinator, { key: KEY, w: "quorum" });
-      await primary.start();
+      await first.start();
 
       await Promise.all(cluster.nodes.map((node) => assertReads(node, entry)));
     },
@@ -75,7 +77,7 @@ export const STARTUP_SCENARIOS: readonly Scenario[] = [
       await isolated.replicator.setReplicationFactor("all");
       await sleep(15 * SECOND_MS);
 
-      const key = keyWithPrimary(cluster, isolated);
+      const key = keyRankedFirstOn(cluster, isolated);
       await put(coordinator, { key, w: "quorum" });
 
       // Gossip gets through again, but RPCs do not.

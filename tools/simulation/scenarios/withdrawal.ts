@@ -7,7 +7,7 @@ import { invariant } from "../invariant_violation.ts";
 import { abortAfter, SECOND_MS, sleep, waitUntil } from "../virtual_time.ts";
 import { assertHealth, assertNoStaleQuorumRead, assertReads } from "./assertions.ts";
 import { Dataset } from "./dataset.ts";
-import { keysStoredOnlyOn, keyWithPrimary, put, textEntry } from "./fixtures.ts";
+import { keysStoredOnlyOn, keyRankedFirstOn, put, textEntry } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 export const WITHDRAWAL_SCENARIOS: readonly Scenario[] = [
@@ -24,7 +24,7 @@ export const WITHDRAWAL_SCENARIOS: readonly Scenario[] = [
         const newcomer = await join(cluster);
         // This stands for a plain write that has reached no other replica.
         const entry = createEntry(
-          textEntry(keyWithPrimary(cluster, newcomer)),
+          textEntry(keyRankedFirstOn(cluster, newcomer)),
           newcomer.map.clock.now(),
         );
         await newcomer.map.merge([entry]);
@@ -69,7 +69,7 @@ export const WITHDRAWAL_SCENARIOS: readonly Scenario[] = [
     async run(cluster) {
       const newcomer = await joinWithoutBootstrap(cluster);
       cluster.network.shouldDrop = ({ from }) => from === newcomer.id;
-      await put(newcomer, { key: keyWithPrimary(cluster, newcomer) });
+      await put(newcomer, { key: keyRankedFirstOn(cluster, newcomer) });
 
       invariant(!(await cluster.shutDown(newcomer)), `${newcomer.id} left with the only copy`);
     },

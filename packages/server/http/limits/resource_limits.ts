@@ -55,7 +55,7 @@ interface WaitParameters {
 }
 
 /** The replicas whose failure would hold a request up. */
-type AwaitedReplicas = "one" | "primary" | "quorum" | "all";
+type AwaitedReplicas = "one" | "quorum" | "all";
 
 /** The limits of all HTTP requests of one node. Redis clients share `admission` and `budget`. */
 export class ResourceLimits {
@@ -152,9 +152,9 @@ export class ResourceLimits {
           await handle();
           return;
         }
-        const awaitsPrimary = awaited === "one" && route.cost?.awaitsPrimary?.(input) === true;
+        const hasUpdates = route.cost?.hasUpdates?.(input);
         await this.admission.run(handle, {
-          lane: laneOf(awaitsPrimary ? "primary" : awaited, bytes.length),
+          lane: laneOf(awaitedReplicas(ctx, query, hasUpdates), bytes.length),
           lease,
           costBytes: route.cost?.bytes(input) ?? 0,
           timeoutMs: query.timeout,
@@ -197,7 +197,6 @@ function createLane(
 function createLanes(route: Route, options: { isUpload: boolean }): Record<AwaitedReplicas, Lane> {
   return {
     one: createLane(route, "one", options),
-    primary: createLane(route, "primary", options),
     quorum: createLane(route, "quorum", options),
     all: createLane(route, "all", options),
   };
@@ -205,15 +204,17 @@ function createLanes(route: Route, options: { isUpload: boolean }): Record<Await
 
 function awaitedReplicas(
   { req: { method, headers } }: RequestContext,
-  { r = "one", w = "one" }: WaitParameters,
+  { r = "one", w }: WaitParameters,
+  hasUpdates = false,
 ): AwaitedReplicas {
-  const levels = [r, w].filter(needsQuorum);
-  if (levels.length > 0) {
-    return levels.every((level) => level === "quorum") ? "quorum" : "all";
+  const isConditionalWrite =
+    method !== "GET" && ("if-match" in headers || "if-none-match" in headers);
+  const defaultW = hasUpdates || isConditionalWrite ? "quorum" : "one";
+  const levels = [r, w ?? defaultW].filter(needsQuorum);
+  if (levels.length === 0) {
+    return "one";
   }
-
-  const isConditional = "if-match" in headers || "if-none-match" in headers;
-  return isConditional && method !== "GET" ? "primary" : "one";
+  return levels.every((level) => level === "quorum") ? "quorum" : "all";
 }
 
 /**

@@ -95,12 +95,12 @@ describe("ResourceLimits", () => {
     expect((await send("?w=quorum")).status).to.equal(200);
   });
 
-  it("serves plain requests while those whose bodies need a primary are stuck", async () => {
+  it("serves plain requests while those whose bodies need a majority are stuck", async () => {
     const gate = new EventEmitter().setMaxListeners(0);
     const send = await serve({
       method: "post",
       query: z.object({ stuck: z.string().optional() }),
-      cost: { bytes: () => 30 * MIB, awaitsPrimary: ({ query }) => "stuck" in (query as object) },
+      cost: { bytes: () => 30 * MIB, hasUpdates: ({ query }) => "stuck" in (query as object) },
       async handle(ctx) {
         if ("stuck" in ctx.query) {
           await once(gate, "open");

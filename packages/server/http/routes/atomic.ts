@@ -16,6 +16,8 @@ import {
   WRITE_RESULT_HEADERS,
 } from "./kv.ts";
 
+const UPDATE_COST = { bytes: () => 0, hasUpdates: () => true };
+
 const MERGE_PATCH_TYPE = "application/merge-patch+json";
 
 /** A JSON Patch (RFC 6902) is an array, so as a merge patch it would replace the whole document. */
@@ -40,6 +42,7 @@ export function atomicRoutes({ core }: ApiContext): Route[] {
 function incrementRoute(core: Core): Route {
   return defineRoute({
     operationId: "incrementValue",
+    cost: UPDATE_COST,
     method: "post",
     path: "/increment/{key}",
     summary: "Increment a counter",
@@ -78,6 +81,7 @@ function incrementRoute(core: Core): Route {
 function patchRoute(core: Core): Route {
   return defineRoute({
     operationId: "patchValue",
+    cost: UPDATE_COST,
     method: "patch",
     path: "/kv/{key}",
     summary: "Patch a JSON value",

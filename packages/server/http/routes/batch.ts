@@ -200,7 +200,7 @@ export function batchRoute({ core, access }: ApiContext): Route {
     scope: "operations",
     cost: {
       bytes: ({ body }) => batchWorkingBytes(body.ops),
-      awaitsPrimary: ({ body }) => body.ops.some(isReadModifyWrite),
+      hasUpdates: ({ body }) => body.ops.some(isReadModifyWrite),
     },
     maxBodyBytes: MAX_BODY_BYTES,
     query: z.strictObject({

@@ -1,0 +1,65 @@
+// Which state of a key a proposer must build on, given the votes for its Prepare. In plain Paxos
+// that is the proposal with the highest ballot. Here it competes with the newest entry, because
+// plain writes bypass consensus, and registers and tombstones are eventually removed.
+import type { Attempt, Entry, Vote } from "@dnd/protocol";
+import { applyExpiry, isDueForGc, supersedes, versionTime } from "@dnd/store/replica";
+import { newestRecord } from "../coordinator/read.ts";
+import { isCovered } from "./registers.ts";
+
+export interface CurrentState {
+  /**
+   * - `absent`: there is neither an entry nor a proposal.
+   * - `written`: the newest entry is not the result of the highest proposal, and overrules it.
+   * - `committed`: the newest entry is the result of the highest proposal.
+   * - `unfinished`: the highest proposal may have been decided, and has not been committed.
+   * - `orphaned`: it is unfinished, but the entry that it derives from, and whatever has replaced
+   *   that, has expired and been purged since. Finishing it would bring an overwritten value back.
+   */
+  kind: "absent" | "written" | "committed" | "unfinished" | "orphaned";
+  /** The state to build on. */
+  entry: Entry | undefined;
+  /** Whether that state derives from a stored entry, and not from an absent key. */
+  hasStoredBase: boolean;
+  /** The attempts that the highest proposal includes. */
+  attempts: Attempt[];
+  /** The newest entry, if some of the voters lack it. */
+  partialWrite: Entry | undefined;
+}
+
+/** In milliseconds since the Unix epoch. */
+interface Times {
+  confirmedTime: number;
+  /** Ballots from before this time have expired. */
+  expiryHorizon: number;
+}
+
+/** @param votes at least one */
+export function findCurrentState(
+  votes: readonly Pick<Vote, "entry" | "accepted" | "acceptedBallot">[],
+  { confirmedTime, expiryHorizon }: Times,
+): CurrentState {
+  const newest = newestRecord(votes.map(({ entry }) => ({ record: entry })));
+  const isPartial = newest !== undefined && votes.some(({ entry }) => supersedes(newest, entry));
+  const { accepted, acceptedBallot } = votes.reduce((a, b) =>
+    b.acceptedBallot > a.acceptedBallot ? b : a,
+  );
+  const { entry: proposed, attempts = [], hasStoredBase = false } = accepted ?? {};
+  const found = { entry: newest, attempts, partialWrite: isPartial ? newest : undefined };
+
+  // A replica that has been away still has the tombstone that the others have purged.
+  const isPurged =
+    newest === undefined || isDueForGc(applyExpiry(newest, confirmedTime), confirmedTime);
+  const hasLostBase = hasStoredBase && isPurged && versionTime(acceptedBallot) < expiryHorizon;
+
+  if (proposed !== undefined && !isCovered(proposed, newest)) {
+    return hasLostBase
+      ? { ...found, kind: "orphaned", hasStoredBase: false }
+      : { ...found, kind: "unfinished", hasStoredBase, entry: proposed };
+  }
+  if (newest === undefined) {
+    return { ...found, kind: "absent", hasStoredBase: false };
+  }
+  return proposed?.version === newest.version
+    ? { ...found, kind: "committed", hasStoredBase: hasStoredBase && !hasLostBase }
+    : { ...found, kind: "written", hasStoredBase: true };
+}

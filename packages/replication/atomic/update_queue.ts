@@ -1,0 +1,217 @@
+// Folds the updates of one key into shared consensus rounds, as group commit folds writes into one
+// fsync. A node has one round per key in progress, and the updates that arrive in the meantime form
+// the next. A hot key therefore costs a few rounds, however busy it is.
+//
+// A batch is fixed before its first Prepare, and all of its results wait for its commit. Its
+// updates are thus concurrent, and no client can tell that the states between them were never
+// stored.
+//
+// Sloppy updates are folded in the same way, but in a queue of their own, so that they do not wait
+// for a round that has no majority.
+import { DndError } from "@dnd/api";
+import {
+  batched,
+  type BatchQueue,
+  DEFERRED,
+  type ItemResult,
+  offAbort,
+  onAbort,
+  withTimeout,
+} from "@dnd/async";
+import { type Entry, partitionOf } from "@dnd/protocol";
+import type { NodeContext } from "../context.ts";
+import { hasJoined, hasResponsiveMajority } from "../coordinator/quorum.ts";
+import type { UpdateRequest } from "./change.ts";
+import type { Command, CommandResult, Decided } from "./evaluate.ts";
+import { propose } from "./proposer.ts";
+import { sloppyUpdate } from "./sloppy_update.ts";
+
+/** The result of one update, and the commit that it was part of. */
+export interface CommittedResult extends CommandResult {
+  committed: Entry;
+  acked: number;
+}
+
+interface SubmitOptions {
+  signal: AbortSignal;
+  /** Whether the Prepare should briefly wait for the replicas beyond a majority. Default: false. */
+  awaitsAllReplicas?: boolean;
+  /** Takes the update out of this queue, and makes it a sloppy update. Default: it stays. */
+  fallBack?: () => void;
+}
+
+interface QueuedCommand extends Command, Omit<SubmitOptions, "signal"> {
+  /** Fails the update while its batch carries on. */
+  abandon(reason: unknown): void;
+}
+
+interface KeyQueue {
+  enqueue: BatchQueue<QueuedCommand, CommittedResult>;
+  /** The commands that are waiting or in progress, the oldest first, with their results. */
+  pending: Map<QueuedCommand, Promise<CommittedResult>>;
+}
+
+type RunBatch = (
+  key: string,
+  commands: readonly QueuedCommand[],
+  signal: AbortSignal,
+) => Promise<Decided>;
+
+/** The updates that this node coordinates. */
+export class UpdateQueue {
+  readonly #context: NodeContext;
+  readonly #rounds = new KeyQueues((...batch) => this.#runRound(...batch));
+  readonly #sloppy = new KeyQueues((...batch) => sloppyUpdate(this.#context, ...batch));
+
+  constructor(context: NodeContext) {
+    this.#context = context;
+  }
+
+  /** @throws {DndError} with the outcome `unknown` if the update may still take effect */
+  submit(request: UpdateRequest, options: SubmitOptions): Promise<CommittedResult> {
+    return this.#rounds.submit(request, options);
+  }
+
+  /** Like {@linkcode submit}, but makes a sloppy update as soon as no majority is responsive. */
+  submitWithFallback(request: UpdateRequest, signal: AbortSignal): Promise<CommittedResult> {
+    if (signal.aborted || !this.#canPropose(request.key)) {
+      return this.#sloppy.submit(request, { signal });
+    }
+
+    const attempt = new AbortController();
+    const endAttempt = () => attempt.abort();
+    onAbort(signal, endAttempt);
+
+    return new Promise<CommittedResult>((resolve, reject) => {
+      const fallBack = () => {
+        endAttempt();
+        resolve(this.#sloppy.submit(request, { signal }));
+      };
+      const options = { signal: attempt.signal, awaitsAllReplicas: true, fallBack };
+      this.#rounds.submit(request, options).then(resolve, reject);
+    }).finally(() => offAbort(signal, endAttempt));
+  }
+
+  /** Whether a round could succeed without waiting for a join, a peer's time or a replica. */
+  #canPropose(key: string): boolean {
+    const { map, placement } = this.#context;
+    const awaitsSecondClock = map.clock.isAlone && placement.livePeers.length > 0;
+    return (
+      hasJoined(placement) &&
+      !awaitsSecondClock &&
+      hasResponsiveMajority(this.#context, partitionOf(key))
+    );
+  }
+
+  async #runRound(
+    key: string,
+    commands: readonly QueuedCommand[],
+    signal: AbortSignal,
+  ): Promise<Decided> {
+    // When a majority returns, the round would otherwise overwrite this node's last sloppy updates.
+    const sloppyUpdates = this.#sloppy.pendingOf(key);
+    if (sloppyUpdates.size > 0 && commands.some(({ fallBack }) => fallBack !== undefined)) {
+      // After an abort, `propose` reports the timeout.
+      await withTimeout(Promise.allSettled(sloppyUpdates.values()), { signal }).catch(() => {});
+    }
+
+    return propose(this.#context, key, commands, signal, {
+      awaitsAllReplicas: commands.some(({ awaitsAllReplicas }) => awaitsAllReplicas),
+      onNoMajority: () => this.#fallBack(key),
+    });
+  }
+
+  #fallBack(key: string): void {
+    for (const { wasProposed, signal, fallBack } of this.#rounds.pendingOf(key).keys()) {
+      // Another round may finish a proposal, and the update would then be applied twice.
+      if (!wasProposed && !signal.aborted) {
+        fallBack?.();
+      }
+    }
+  }
+}
+
+/** One queue for each key that has updates in progress. */
+class KeyQueues {
+  readonly #run: RunBatch;
+  readonly #queues = new Map<string, KeyQueue>();
+
+  constructor(run: RunBatch) {
+    this.#run = run;
+  }
+
+  pendingOf(key: string): ReadonlyMap<QueuedCommand, Promise<CommittedResult>> {
+    return this.#queues.get(key)?.pending ?? new Map();
+  }
+
+  async submit(request: UpdateRequest, options: SubmitOptions): Promise<CommittedResult> {
+    const { signal } = options;
+    const command: QueuedCommand = { request, wasProposed: false, abandon: () => {}, ...options };
+
+    try {
+      return await new Promise((resolve, reject) => {
+        command.abandon = reject;
+        this.#enqueue(command).then(resolve, reject);
+      });
+    } catch (cause) {
+      const outcome = command.wasProposed ? "unknown" : "not-applied";
+      if (signal.aborted && cause === signal.reason) {
+        const message = `Cannot update ${JSON.stringify(request.key)}: timed out`;
+        throw new DndError("timeout", message, { outcome });
+      }
+      throw cause instanceof DndError
+        ? new DndError(cause.code, cause.message, { outcome })
+        : cause;
+    }
+  }
+
+  async #enqueue(command: QueuedCommand): Promise<CommittedResult> {
+    const { key } = command.request;
+    const { enqueue, pending } = this.#queues.get(key) ?? this.#createQueue(key);
+    const result = enqueue(command, { signal: command.signal });
+    pending.set(command, result);
+
+    try {
+      return await result;
+    } finally {
+      pending.delete(command);
+      if (pending.size === 0) {
+        this.#queues.delete(key);
+      }
+    }
+  }
+
+  #createQueue(key: string): KeyQueue {
+    const enqueue = batched((commands: QueuedCommand[]) => this.#runBatch(key, commands), {
+      name: "the queue of the key",
+      sizeOf: ({ request }) => request.inputBytes ?? 0,
+    });
+    const queue: KeyQueue = { enqueue, pending: new Map() };
+    this.#queues.set(key, queue);
+    return queue;
+  }
+
+  /** A batch runs for as long as any of its clients waits. */
+  async #runBatch(key: string, commands: QueuedCommand[]): Promise<ItemResult<CommittedResult>[]> {
+    const batch = new AbortController();
+    const signals = new Set(commands.map(({ signal }) => signal));
+    const handleAbort = () => {
+      const aborted = commands.filter(({ signal }) => signal.aborted);
+      if (aborted.length === commands.length) {
+        batch.abort();
+      } else {
+        aborted.forEach((command) => command.abandon(command.signal.reason));
+      }
+    };
+    signals.forEach((signal) => onAbort(signal, handleAbort));
+
+    try {
+      const { entry: committed, results, acked } = await this.#run(key, commands, batch.signal);
+      return results.map((result) =>
+        result.status === "deferred" ? DEFERRED : { committed, acked, ...result },
+      );
+    } finally {
+      signals.forEach((signal) => offAbort(signal, handleAbort));
+    }
+  }
+}

@@ -1,0 +1,110 @@
+import { partitionOf } from "@dnd/protocol";
+import { expect } from "chai";
+import {
+  blackhole,
+  briefly,
+  failureOf,
+  patiently,
+  StaticCluster,
+  textEntry,
+  textOf,
+} from "../_test_utils.ts";
+import { read } from "../coordinator/read.ts";
+import { write } from "../coordinator/write.ts";
+import { applyOperation } from "./update.ts";
+
+describe("applyOperation", () => {
+  const touch = { key: "k", touch: {} };
+  let cluster: StaticCluster;
+  let roles: ReturnType<StaticCluster["rolesFor"]>;
+  let version: string;
+
+  beforeEach(async () => {
+    cluster = await StaticCluster.create(5);
+    roles = cluster.rolesFor("k");
+    const { entry } = await write(roles.first, textEntry("k", "old"), { w: "all", ...patiently() });
+    version = entry.version;
+  });
+  afterEach(() => cluster[Symbol.asyncDispose]());
+
+  it("lets exactly one of several racing conditional writes succeed", async () => {
+    const writes = cluster.nodes.map((node) =>
+      applyOperation(
+        node,
+        { key: "k", replace: textEntry("k", node.id) },
+        { ifMatch: version, ...patiently() },
+      ),
+    );
+    const results = await Promise.allSettled(writes);
+    expect(results.filter(({ status }) => status === "fulfilled")).to.have.length(1);
+  });
+
+  it("does not undo a delete that it could not see", async () => {
+    const { second, outsider } = roles;
+    await second.map.delete("k");
+
+    cluster.network.update(second.id, { isAlive: false });
+    await applyOperation(outsider, touch, patiently());
+    cluster.network.update(second.id, { isAlive: true });
+
+    expect(await read(outsider, "k", { r: "all", ...patiently() })).to.equal(undefined);
+  });
+
+  it("builds on a write that has reached only another replica", async () => {
+    const { third, outsider } = roles;
+    await third.map.set("k", "new");
+
+    const { entry } = await applyOperation(outsider, touch, patiently());
+    expect(textOf(entry)).to.equal("new");
+  });
+
+  it("waits for a slow replica only briefly, and not at all at quorum", async () => {
+    const { third, outsider } = roles;
+    const durationMs = async (w?: "quorum") => {
+      const startedAt = performance.now();
+      await applyOperation(outsider, touch, { w, ...patiently() });
+      return performance.now() - startedAt;
+    };
+    // The replica answers other RPCs, so it never counts as silent.
+    cluster.network.intercept = ({ to, name }) =>
+      to === third.id && name === "Paxos" ? blackhole() : undefined;
+    const channel = outsider.rpc.to({ id: third.id, address: third.id, isAlive: true });
+    setInterval(() => void channel.ping(), 50);
+
+    expect(await durationMs("quorum")).to.be.below(50);
+    expect(await durationMs()).to.be.within(250, 299);
+  });
+
+  it("fails without a majority, and names the alternative", async () => {
+    cluster.stop(roles.second, roles.third);
+
+    const error = await failureOf(applyOperation(roles.first, touch, patiently()));
+
+    expect(error).to.include({ code: "quorum-unavailable", outcome: "not-applied" });
+    expect(error.message).to.include("w=one");
+  });
+
+  it("falls back at one if the other replicas respond, but are not in sync", async () => {
+    for (const { placement } of [roles.second, roles.third]) {
+      await placement.markOutOfSync([partitionOf("k")]);
+    }
+
+    const result = await applyOperation(roles.first, touch, { w: "one", ...briefly() });
+
+    expect(result).to.include({ acked: 1, required: 1 });
+  });
+
+  it("is seen by the next plain read, although the coordinator's own store hangs", async () => {
+    const { first } = roles;
+    first.map.merge = blackhole;
+
+    await applyOperation(first, { key: "k", replace: textEntry("k", "new") }, patiently());
+
+    expect(textOf(await read(first, "k", patiently()))).to.equal("new");
+  });
+
+  it("does not create a key by touching it", async () => {
+    const request = applyOperation(roles.outsider, { key: "absent", touch: {} }, patiently());
+    expect(await failureOf(request)).to.include({ code: "not-found", outcome: "not-applied" });
+  });
+});

@@ -1,0 +1,162 @@
+// Updates at the default level: how they meet plain writes, expiry and skewed clocks.
+import type { SimulatedCluster } from "../cluster/cluster.ts";
+import type { SimulatedNode } from "../cluster/node.ts";
+import { invariant } from "../invariant_violation.ts";
+import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
+import { assertFails, assertStored, assertWithin } from "./assertions.ts";
+import { assertCounts, KEY, put, rankNodes, textEntry } from "./fixtures.ts";
+import { Stage, STEP_MS } from "./interleaving.ts";
+import type { Scenario } from "./scenario.ts";
+
+const FIVE_NODES = { size: 5, replicationFactor: 3 };
+const HUNDRED = { key: KEY, value: Buffer.from("100") };
+
+export const UPDATE_SCENARIOS: readonly Scenario[] = [
+  {
+    id: "update-visibility",
+    title: "stores an update on the coordinator's slow disk before acknowledging it",
+    ...FIVE_NODES,
+    async run(cluster) {
+      const [coordinator] = rankNodes(cluster, KEY);
+      cluster.network.maxLatencyMs = 2;
+      coordinator.disk.extraLatencyMs = 50;
+
+      await coordinator.replicator.write(textEntry(KEY, "new"), { ifNoneMatch: "*" });
+
+      assertStored([coordinator], { key: KEY, value: "new" });
+    },
+  },
+  {
+    id: "update-after-plain-write",
+    title: "builds on a plain write that only the slowest replica has, through any node",
+    ...FIVE_NODES,
+    async run(cluster) {
+      const [writer, ...others] = rankNodes(cluster, KEY);
+      const stage = new Stage(cluster);
+      stage.holdAntiEntropy();
+      stage.hold("write", writer);
+      writer.disk.extraLatencyMs = 60;
+
+      for (const coordinator of others) {
+        for (const w of [undefined, "one"] as const) {
+          const { entry } = await writer.replicator.write(HUNDRED);
+          await assertCounts(coordinator, 101, { w, ifMatch: entry.version });
+        }
+      }
+    },
+  },
+  {
+    id: "delete-after-expiry",
+    title: "keeps the delete of an expired value, whose renewal a crashed proposer still has",
+    ...FIVE_NODES,
+    async run(cluster) {
+      const [proposer, other] = rankNodes(cluster, KEY);
+      await put(other, { key: KEY, w: "all", ttlMs: 4 * SECOND_MS });
+      const stage = new Stage(cluster);
+      const releases = [stage.holdAntiEntropy(), stage.hold("accept", proposer)];
+      void Promise.allSettled([proposer.replicator.touch(KEY, { ttlMs: DAY_MS })]);
+      await sleep(STEP_MS);
+      proposer.crash();
+      releases.forEach((release) => release());
+
+      await sleep(10 * SECOND_MS);
+      await other.replicator.modify(KEY, () => ({ next: null, result: undefined }));
+
+      await proposer.start();
+      await sleep(10 * SECOND_MS);
+      await assertFails(other.replicator.touch(KEY), "not-found");
+    },
+  },
+  {
+    id: "fencing-after-absence",
+    title: "raises the version of a lock after a replica has slept through two of its holders",
+    size: 3,
+    async run(cluster, [coordinator, sleeper]) {
+      const acquire = () => put(coordinator, { key: KEY, ifNoneMatch: "*", ttlMs: SECOND_MS });
+      await acquire();
+      await sleep(5 * SECOND_MS);
+      await sleeper.stop();
+
+      let version = "";
+      for (let holder = 0; holder < 2; holder++) {
+        await outlastShortTombstones(cluster);
+        ({ version } = await acquire());
+      }
+      await outlastShortTombstones(cluster);
+      await sleeper.start();
+      await sleep(10 * SECOND_MS);
+
+      invariant((await acquire()).version > version, "The fencing token went down");
+    },
+  },
+  {
+    id: "rate-limiter-tombstones",
+    title: "purges an expired counter early that competing nodes have incremented at the level one",
+    size: 3,
+    async run(cluster) {
+      const options = { w: "one", ttlMs: MINUTE_MS } as const;
+      const clients = cluster.nodes.map(async ({ replicator }) => {
+        for (let hit = 0; hit < 40; hit++) {
+          await replicator.increment({ key: KEY, by: 1 }, options);
+        }
+      });
+      await Promise.all(clients);
+
+      await outlastShortTombstones(cluster);
+
+      for (const { id, map } of cluster.nodes) {
+        invariant((await map.reader.read(KEY, "header")) === undefined, `${id} has a tombstone`);
+      }
+    },
+  },
+  ...[2, 3].map((size): Scenario => ({
+    id: `updates-with-skew-${size}`,
+    title: `delays no update of a key that one of ${size} nodes keeps writing with a skewed clock`,
+    size,
+    async run({ network }, [skewed, other]) {
+      network.maxLatencyMs = 2;
+      for (const skewMs of [300, 800, -800, 30 * SECOND_MS]) {
+        skewed.clockOffsetMs = skewMs;
+        await sleep(5 * SECOND_MS);
+
+        for (const coordinator of [other, skewed, other, skewed]) {
+          await skewed.replicator.write(HUNDRED);
+          await assertWithin(100, assertCounts(coordinator, 101));
+        }
+      }
+    },
+  })),
+  ...[30, 8 * 3_600].map((stepSeconds): Scenario => ({
+    id: `standalone-step-${stepSeconds}s`,
+    title: `of one node ends every TTL on time, although its clock steps by ${stepSeconds} s`,
+    size: 1,
+    async run(_cluster, [node]) {
+      const lock = { key: KEY, ifNoneMatch: "*", ttlMs: 10 * SECOND_MS };
+      await put(node, lock);
+      node.clockOffsetMs = stepSeconds * SECOND_MS;
+      await assertHeldFor(node, lock.ttlMs);
+
+      // The last of these is longer than the smaller step.
+      for (const ttlMs of [SECOND_MS, MINUTE_MS]) {
+        await put(node, { ...lock, ttlMs });
+        await assertHeldFor(node, ttlMs);
+      }
+    },
+  })),
+];
+
+async function assertHeldFor(node: SimulatedNode, ttlMs: number): Promise<void> {
+  await sleep(ttlMs - 100);
+  await assertFails(put(node, { key: KEY, ifNoneMatch: "*" }), "precondition-failed");
+  await sleep(200);
+  await assertFails(node.replicator.touch(KEY), "not-found");
+}
+
+/** Advances all clocks in steps so small that the garbage collector does not distrust them. */
+async function outlastShortTombstones(cluster: SimulatedCluster): Promise<void> {
+  const stepMs = 50 * SECOND_MS;
+  for (let elapsedMs = 0; elapsedMs < 2.1 * HOUR_MS; elapsedMs += stepMs) {
+    cluster.advanceClocks(stepMs);
+    await sleep(2 * SECOND_MS);
+  }
+}
