@@ -64,7 +64,7 @@ export function describeConditionalWrites(subject: () => KeyValue): void {
       const second = await dnd.put(key, 2, { ifMatch: first.version });
 
       assert.ok(second.version > first.version);
-      assert.ok(second.acked >= 1 && second.required === 1 && second.replicas >= 1);
+      assert.ok(second.acked >= second.required && second.required > second.replicas / 2);
       assert.equal(await dnd.get(key), 2);
     });
 

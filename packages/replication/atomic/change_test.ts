@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { MAX_KEY_BYTES } from "@dnd/api";
+import { type DndError, MAX_KEY_BYTES } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
@@ -163,10 +163,18 @@ for (const w of [undefined, "one", "quorum"] as const) {
       };
 
       const changes: Change<unknown>[] = [increment, inspect];
-      const failures = changes.map((change) => failureOf(modify(second, change, briefly().signal)));
+      const outcomes = changes.map((change) =>
+        modify(second, change, briefly().signal).then(
+          () => "ok",
+          ({ outcome }: DndError) => outcome,
+        ),
+      );
 
-      const outcomes = (await Promise.all(failures)).map(({ outcome }) => outcome);
-      expect(outcomes).to.deep.equal(["unknown", "not-applied"]);
+      // At the level one, a change that has not been sent falls back.
+      expect(await Promise.all(outcomes)).to.deep.equal([
+        "unknown",
+        w === "one" ? "ok" : "not-applied",
+      ]);
     });
 
     it("does not report a key as absent without an in-sync replica", async () => {

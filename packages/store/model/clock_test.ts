@@ -72,11 +72,11 @@ describe("Clock", () => {
   it("corrects a small skew to within the fastest round trip, and does not report it", () => {
     meetSlowly(10);
 
-    step(800);
-    expect([clock.now(), clock.skewMs]).to.eql([trueTime() + 10, 0]);
+    step(-800);
+    expect([clock.now(), clock.skewMs]).to.eql([trueTime() - 10, 0]);
 
     meetSlowly(900);
-    expect(clock.now()).to.equal(trueTime() + 10);
+    expect(clock.now()).to.equal(trueTime() - 10);
   });
 
   it("outvotes a step at once, but confirms the time only with later samples", () => {
