@@ -31,6 +31,7 @@ export class DiskSpace {
   readonly #directory: string;
   readonly #reserveFile: string;
   #hasReserve = false;
+  #removal: Promise<void> | undefined;
   #lastAmple: { availableBytes: number; measuredAt: number } | undefined;
 
   constructor(directory: string) {
@@ -92,7 +93,12 @@ export class DiskSpace {
 
   /** Returns whether there is now enough space to write the log to a table. */
   async #releaseReserve(): Promise<boolean> {
-    await rm(this.#reserveFile, { force: true });
+    // The name disappears before the space is free. A commit that raced with a compaction would
+    // find nothing to delete, and take the disk for full.
+    this.#removal ??= rm(this.#reserveFile, { force: true }).finally(
+      () => (this.#removal = undefined),
+    );
+    await this.#removal;
     this.#hasReserve = false;
 
     const { freeBytes, reserveBytes } = await this.#statFileSystem();

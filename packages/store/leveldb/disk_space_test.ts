@@ -4,6 +4,7 @@ import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { appendFileSync, cpSync, rmSync, statfsSync, statSync, truncateSync } from "node:fs";
+import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { DndError } from "@dnd/api";
@@ -11,6 +12,7 @@ import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { collectKeys, createDirectory, numberedKeys } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
+import { DiskSpace } from "./disk_space.ts";
 import { AFTER_ALL_ROWS, BEFORE_ALL_ROWS } from "./level.ts";
 
 const LARGE_VALUE_BYTES = 100_000;
@@ -232,6 +234,18 @@ describe("A map on a full disk @slow", () => {
     rmSync(foreignFile);
     await using map = await VersionedMap.open(mapDirectory);
     expect(map.size).to.equal(0);
+  });
+
+  it("frees its reserve for a commit while a compaction is doing the same", async () => {
+    for (let round = 0; round < 20; round++) {
+      const diskSpace = new DiskSpace(mountPoint);
+      await diskSpace.measure();
+      exhaustDisk(foreignFile);
+
+      const forCommit = statfs(mountPoint).then(() => diskSpace.freeSpaceForOpen());
+      await Promise.all([diskSpace.freeSpaceForCompaction(), forCommit]);
+      rmSync(foreignFile);
+    }
   });
 
   it("deletes durably after another program has used up the space", async () => {
