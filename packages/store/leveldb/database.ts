@@ -10,7 +10,7 @@ import { DatabaseRecovery } from "../recovery/database_recovery.ts";
 import { verifyTables } from "../recovery/file_check.ts";
 import { Witness, type WitnessStorage } from "../recovery/witness.ts";
 import { closedError } from "../store_error.ts";
-import { compact, type CompactionOptions } from "./compactor.ts";
+import { compact, type CompactionOptions, flushWriteBuffer } from "./compactor.ts";
 import { DiskSpace } from "./disk_space.ts";
 import {
   isCorruptionError,
@@ -84,7 +84,11 @@ export class Database {
     if (location.type === "directory" && level instanceof ClassicLevel) {
       this.#directory = location.directory;
       this.#diskSpace = new DiskSpace(location.directory.path);
-      this.#logTracker = new LogTracker(location.directory, level as ClassicLevel);
+      this.#logTracker = new LogTracker(location.directory, async () => {
+        // A cleanup job is most likely to run when the disk is full.
+        await this.#diskSpace?.freeSpaceForCompaction();
+        await flushWriteBuffer(level as ClassicLevel);
+      });
     }
 
     this.witness = new Witness(

@@ -3,7 +3,15 @@ import { rejects } from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { appendFileSync, cpSync, rmSync, statfsSync, statSync, truncateSync } from "node:fs";
+import {
+  appendFileSync,
+  cpSync,
+  readdirSync,
+  rmSync,
+  statfsSync,
+  statSync,
+  truncateSync,
+} from "node:fs";
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -246,6 +254,19 @@ describe("A map on a full disk @slow", () => {
       await Promise.all([diskSpace.freeSpaceForCompaction(), forCommit]);
       rmSync(foreignFile);
     }
+  });
+
+  it("saves the rows of a log that is deleted to make room", async () => {
+    const map = await VersionedMap.open(mapDirectory);
+    await map.set("user1", "Jack");
+    exhaustDisk(foreignFile);
+
+    const logs = readdirSync(mapDirectory).filter((name) => name.endsWith(".log"));
+    logs.forEach((name) => rmSync(join(mapDirectory, name)));
+    await map.close();
+
+    await using reopened = await VersionedMap.open(mapDirectory);
+    expect(reopened.get("user1")).to.equal("Jack");
   });
 
   it("deletes durably after another program has used up the space", async () => {

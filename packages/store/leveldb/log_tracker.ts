@@ -11,11 +11,9 @@
 import { statSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
-import type { ClassicLevel } from "classic-level";
 import { syncDirectory, syncFile } from "../directory/durable_files.ts";
 import type { StoreDirectory } from "../directory/store_directory.ts";
 import { listByNumber } from "../recovery/file_check.ts";
-import { flushWriteBuffer } from "./compactor.ts";
 import type { RowWrite } from "./level.ts";
 
 /** A log starts with the header of a record, whose last byte is a type other than 0. */
@@ -31,13 +29,14 @@ interface Log {
 /** Keeps the logs of a database durable, without a second flush for most commits. */
 export class LogTracker {
   readonly #directory: StoreDirectory;
-  readonly #level: ClassicLevel;
+  readonly #flush: () => Promise<void>;
   /** The newest log at the time when the directory was last flushed. */
   #known: Log | undefined;
 
-  constructor(directory: StoreDirectory, level: ClassicLevel) {
+  /** @param flush moves the rows of the write buffer to a table */
+  constructor(directory: StoreDirectory, flush: () => Promise<void>) {
     this.#directory = directory;
-    this.#level = level;
+    this.#flush = flush;
   }
 
   /**
@@ -81,7 +80,7 @@ export class LogTracker {
   async #followNewestLog(minBytes: number): Promise<void> {
     const file = (await this.#listLogs()).at(-1);
     if (file === undefined || file === this.#known?.file) {
-      await flushWriteBuffer(this.#level);
+      await this.#flush();
       throw new Error(
         `Another program has deleted or changed the write-ahead log in ${this.#directory.path}. ` +
           "Its *.log files contain data: exclude them from cleanup jobs and log rotation",
@@ -96,7 +95,7 @@ export class LogTracker {
     this.#known = handle && { file, handle, bytes: 0 };
     if (this.#known === undefined || !(await hasGrown(this.#known, minBytes))) {
       // Either a compaction has started this log after the commit, or the file is a replacement.
-      await flushWriteBuffer(this.#level);
+      await this.#flush();
     }
   }
 
