@@ -2376,7 +2376,7 @@ export declare namespace dnd {
             /** Set instead of the other fields if the response is full. Send the message again. */
             isDeferred: boolean;
 
-            /** Set instead of the other fields if the acceptor has no space for the proposed value. */
+            /** The acceptor has no space for values. For an Accept, this is set instead of the other fields. */
             isDiskFull: (boolean|null);
         }
 
@@ -2403,7 +2403,7 @@ export declare namespace dnd {
                 /** Set instead of the other fields if the response is full. Send the message again. */
                 isDeferred?: boolean;
 
-                /** Set instead of the other fields if the acceptor has no space for the proposed value. */
+                /** The acceptor has no space for values. For an Accept, this is set instead of the other fields. */
                 isDiskFull?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */

@@ -18,7 +18,7 @@ import {
   toRegister,
 } from "./registers.ts";
 
-const EMPTY_VOTE: Vote = { highestBallot: "", acceptedBallot: "", isDeferred: false };
+export const EMPTY_VOTE: Vote = { highestBallot: "", acceptedBallot: "", isDeferred: false };
 
 /**
  * Votes on each message. Once the values that answer Prepares fill a response, the remaining ones
@@ -26,23 +26,25 @@ const EMPTY_VOTE: Vote = { highestBallot: "", acceptedBallot: "", isDeferred: fa
  *
  * @throws {DndError} if a message is invalid, or the store fails
  */
-export function voteOnAll(context: NodeContext, messages: PaxosMessage[]): Promise<Vote[]> {
+export async function voteOnAll(context: NodeContext, messages: PaxosMessage[]): Promise<Vote[]> {
   messages.forEach(checkMessage);
 
+  const isDiskFull = (await context.map.disk.availableBytes({ allowsRecent: true })) === 0;
   const response = { bytes: 0 };
-  return Promise.all(messages.map((message) => vote(context, message, response)));
+  return Promise.all(messages.map((message) => vote(context, message, response, isDiskFull)));
 }
 
 async function vote(
   { map, placement }: NodeContext,
   message: PaxosMessage,
   response: { bytes: number },
+  isDiskFull: boolean,
 ): Promise<Vote> {
   const { key, ballot } = message;
   const { reader, clock } = map;
   const needsSpace = message.proposal?.entry?.value !== undefined;
-  if (needsSpace && (await map.disk.availableBytes({ allowsRecent: true })) === 0) {
-    return { ...EMPTY_VOTE, isDiskFull: true };
+  if (needsSpace && isDiskFull) {
+    return { ...EMPTY_VOTE, isDiskFull };
   }
   if (placement.states.isDraining(partitionOf(key))) {
     return { ...EMPTY_VOTE, abstention: "the partition is draining" };
@@ -79,6 +81,7 @@ async function vote(
     acceptedBallot: accepted?.version ?? "",
     accepted: accepted && proposalIn(accepted),
     entry: await reader.read(key, "entry"),
+    isDiskFull,
   };
 }
 

@@ -71,11 +71,18 @@ export class Ballots {
       Math.max(1, FIRST_BACKOFF_ROUNDS / conflicts) * roundMs,
       MAX_BACKOFF_MS,
     );
-    const aheadMs = Math.max(0, versionTime(highest) - this.#clock.earliest());
+    const earliest = this.#clock.earliest();
+    const totalAheadMs = Math.max(0, versionTime(highest) - earliest);
+
+    // A competitor that knows more clocks than this node may go by any time up to the latest.
+    // Waiting for such ballots would never end, so this proposer dates its own as far ahead
+    // instead.
+    const skewMs = Math.min(totalAheadMs, this.#clock.latest() - earliest);
+    const aheadMs = totalAheadMs - skewMs;
 
     // A stamp that is too far ahead to be a reservation comes from a wrong clock, and is followed.
     const isReservation = aheadMs <= MAX_RESERVATION_MS;
-    this.#leadMs = isReservation ? reservationMs : aheadMs;
+    this.#leadMs = skewMs + (isReservation ? reservationMs : aheadMs);
 
     // The slower of a round's two phases may only have waited for the end of an outage.
     const phaseMs = Math.min(this.#prepareMs, roundMs - this.#prepareMs);

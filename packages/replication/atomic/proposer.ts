@@ -33,23 +33,25 @@
 // only a proposal, it commits that state under its own ballot first. Versions include the ballot,
 // so this supersedes whatever earlier attempts have left on a minority.
 import { DndError, hasCode } from "@dnd/api";
-import { partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
+import { type Entry, partitionOf, type PaxosMessage } from "@dnd/protocol";
 import { diskFullError, versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
-import { awaitQuorum, type QuorumHooks, requiredResponses } from "../coordinator/quorum.ts";
+import { requiredResponses } from "../coordinator/quorum.ts";
 import { readRepair } from "../coordinator/read_repair.ts";
 import { commitToQuorum } from "../coordinator/replicate.ts";
 import { countAcks } from "../coordinator/write.ts";
-import type { VoteResponse } from "../rpc/peer_channel.ts";
-import { voteOnAll } from "./acceptor.ts";
 import { Ballots } from "./ballots.ts";
 import { findCurrentState } from "./current_state.ts";
 import { type Command, type Decided, evaluateAll, isApplied, markProposed } from "./evaluate.ts";
-import { BALLOT_LIFETIME_MS, expiryHorizon, registerKey } from "./registers.ts";
+import { type PollOptions, pollQuorum } from "./poll.ts";
+import { BALLOT_LIFETIME_MS, expiryHorizon } from "./registers.ts";
 
-interface ProposeOptions extends Pick<QuorumHooks, "onNoMajority"> {
-  /** Whether a Prepare briefly waits for the replicas beyond a majority. Default: false. */
-  awaitsAllReplicas?: boolean;
+/** What a round shares with the sloppy updates of its key on the same node. */
+export interface RoundProgress {
+  /** The state in the latest Accept. */
+  proposed?: Entry;
+  /** Set once a sloppy update builds on that state. A retry could then apply the commands twice. */
+  isBuiltOn?: boolean;
 }
 
 /**
@@ -64,13 +66,17 @@ export async function propose(
   key: string,
   commands: readonly Command[],
   signal: AbortSignal,
-  { awaitsAllReplicas = false, onNoMajority }: ProposeOptions = {},
+  {
+    awaitsAllReplicas,
+    onNoMajority,
+    progress = {},
+  }: PollOptions & { progress?: RoundProgress } = {},
 ): Promise<Decided> {
   const { map, placement } = context;
   const selfId = placement.self.id;
   const required = await requiredResponses(placement, "quorum", partitionOf(key), signal);
-  const poll = (message: PaxosMessage, alsoAwaits?: () => boolean) =>
-    pollQuorum(context, message, { required, signal, alsoAwaits, onNoMajority });
+  const poll = (message: PaxosMessage) =>
+    pollQuorum(context, message, { required, signal, awaitsAllReplicas, onNoMajority });
 
   const ballots = new Ballots(map.clock, signal);
   /** The results of each attempt whose Accept was sent, by ballot, the oldest first. */
@@ -84,7 +90,7 @@ export async function propose(
     }
 
     // 1. Prepare.
-    const votes = await poll({ key, ballot }, () => awaitsAllReplicas);
+    const votes = await poll({ key, ballot });
     if (await ballots.backOffIfOutbid(votes)) {
       continue;
     }
@@ -98,6 +104,10 @@ export async function propose(
     // entry that a proposal has been built on is safe to build on again.
     const refusal =
       kind === "written" ? await writeBack().catch((error: Error) => error) : undefined;
+
+    if (progress.isBuiltOn === true) {
+      break;
+    }
 
     // 2. Evaluate. Nothing is awaited between this and the Accept, or a client could give up on a
     // command that has been evaluated, and be told that it was not applied.
@@ -121,7 +131,17 @@ export async function propose(
       return { entry, results, acked: 0 };
     }
 
+    // An Accept that only a minority has space for would fail now, and take effect much later.
+    const spareCount = placement.routingTable.replicasOf(partitionOf(key)).length - required;
+    if (
+      entry.value !== undefined &&
+      votes.filter(({ isDiskFull }) => isDiskFull).length > spareCount
+    ) {
+      throw diskFullError();
+    }
+
     // 3. Accept.
+    progress.proposed = entry;
     let included = attempts.filter((attempt) => !isForgotten(attempt.ballot, ballot));
     if (hasChanges) {
       included = included.filter(({ memberId }) => memberId !== selfId);
@@ -145,45 +165,6 @@ export async function propose(
 
   const message = `Cannot update ${JSON.stringify(key)}: timed out competing with other updates`;
   throw new DndError("timeout", message);
-}
-
-/** Sends a Prepare or an Accept to all replicas, and returns the votes of at least a quorum. */
-async function pollQuorum(
-  context: NodeContext,
-  message: PaxosMessage,
-  options: QuorumHooks & { required: number; signal: AbortSignal },
-): Promise<Vote[]> {
-  const { placement, rpc, hints } = context;
-  const partition = partitionOf(message.key);
-  hints.addForDownReplicas(registerKey(message));
-
-  const { responses, reachedQuorum, shortfall, errorCode } = await awaitQuorum(context, {
-    partition,
-    ...options,
-    remote: async (peer) => unlessAbstained(await rpc.to(peer).vote(message)),
-    async local() {
-      const wasInSync = placement.states.isInSync(partition);
-      const [vote] = (await voteOnAll(context, [message])) as [Vote];
-      return unlessAbstained({ vote, isInSync: wasInSync && placement.states.isInSync(partition) });
-    },
-  });
-
-  if (!reachedQuorum) {
-    const reason = `fewer than ${options.required} replicas voted (${shortfall})`;
-    const text = `No quorum for ${JSON.stringify(message.key)}: ${reason}`;
-    throw new DndError(errorCode, text);
-  }
-  return responses.map(({ vote }) => vote);
-}
-
-function unlessAbstained(response: VoteResponse): VoteResponse {
-  if (response.vote.isDiskFull === true) {
-    throw diskFullError();
-  }
-  if (response.vote.abstention !== undefined) {
-    throw new DndError("unavailable", response.vote.abstention);
-  }
-  return response;
 }
 
 /** Whether the proposals up to `ballot` may have stopped listing an attempt. */

@@ -7,10 +7,13 @@ import type { NodeContext } from "../context.ts";
 import { readOne } from "../coordinator/read.ts";
 import { sloppyWrite } from "../coordinator/sloppy_write.ts";
 import { type Command, type Decided, evaluateAll, isApplied, markProposed } from "./evaluate.ts";
+import type { RoundProgress } from "./proposer.ts";
+import { isCovered } from "./registers.ts";
 
 /**
  * Applies commands to a key, in order. Calls must not overlap for one key on one node.
  *
+ * @param round this node's round for the key that is waiting for a majority, if any
  * @throws {DndError} `not-ready` where a plain read would. Taking the key for absent instead would
  *   let a patch replace a whole document.
  */
@@ -19,9 +22,15 @@ export async function sloppyUpdate(
   key: string,
   commands: readonly Command[],
   signal: AbortSignal,
+  round: RoundProgress = {},
 ): Promise<Decided> {
   const { clock } = context.map;
-  const current = await readOne(context, key, signal);
+  const { proposed } = round;
+  round.isBuiltOn = proposed !== undefined;
+  const stored = await readOne(context, key, signal);
+
+  // If the replicas were only slow, that round still succeeds, and its updates must not be lost.
+  const current = proposed === undefined || isCovered(proposed, stored) ? stored : proposed;
 
   // Under the ballot of `current`, the result would lose to a proposal that a failed proposer has
   // left on an unreachable replica, and so would all later sloppy updates.

@@ -72,7 +72,8 @@ export async function update(
       error instanceof DndError &&
       error.code === "quorum-unavailable"
     ) {
-      const remedy = "With w=one, updates go on without a majority, but may be lost";
+      const remedy =
+        "At the consistency level one (w=one), updates go on without a majority, but may be lost";
       throw new DndError(error.code, `${error.message}. ${remedy}`, error);
     }
     throw error;

@@ -23,7 +23,7 @@ import type { NodeContext } from "../context.ts";
 import { hasJoined, hasResponsiveMajority } from "../coordinator/quorum.ts";
 import type { UpdateRequest } from "./change.ts";
 import type { Command, CommandResult, Decided } from "./evaluate.ts";
-import { propose } from "./proposer.ts";
+import { propose, type RoundProgress } from "./proposer.ts";
 import { sloppyUpdate } from "./sloppy_update.ts";
 
 /** The result of one update, and the commit that it was part of. */
@@ -61,7 +61,11 @@ type RunBatch = (
 export class UpdateQueue {
   readonly #context: NodeContext;
   readonly #rounds = new KeyQueues((...batch) => this.#runRound(...batch));
-  readonly #sloppy = new KeyQueues((...batch) => sloppyUpdate(this.#context, ...batch));
+  readonly #sloppy = new KeyQueues((key, commands, signal) =>
+    sloppyUpdate(this.#context, key, commands, signal, this.#progress.get(key)),
+  );
+  /** The running rounds that contain updates at the level `one`, by key. */
+  readonly #progress = new Map<string, RoundProgress>();
 
   constructor(context: NodeContext) {
     this.#context = context;
@@ -74,8 +78,14 @@ export class UpdateQueue {
 
   /** Like {@linkcode submit}, but makes a sloppy update as soon as no majority is responsive. */
   submitWithFallback(request: UpdateRequest, signal: AbortSignal): Promise<CommittedResult> {
-    if (signal.aborted || !this.#canPropose(request.key)) {
+    if (!this.#canPropose(request.key)) {
+      // The earlier updates go first, or their round could build on the same state as this one.
+      this.#fallBack(request.key);
       return this.#sloppy.submit(request, { signal });
+    }
+
+    if (signal.aborted) {
+      return this.submit(request, { signal });
     }
 
     const attempt = new AbortController();
@@ -108,17 +118,21 @@ export class UpdateQueue {
     commands: readonly QueuedCommand[],
     signal: AbortSignal,
   ): Promise<Decided> {
-    // When a majority returns, the round would otherwise overwrite this node's last sloppy updates.
-    const sloppyUpdates = this.#sloppy.pendingOf(key);
-    if (sloppyUpdates.size > 0 && commands.some(({ fallBack }) => fallBack !== undefined)) {
-      // After an abort, `propose` reports the timeout.
-      await withTimeout(Promise.allSettled(sloppyUpdates.values()), { signal }).catch(() => {});
+    const progress: RoundProgress = {};
+    if (commands.some(({ fallBack }) => fallBack !== undefined)) {
+      this.#progress.set(key, progress);
+
+      // When a majority returns, the round would otherwise overwrite the last sloppy updates. If
+      // the wait is aborted, `propose` reports the timeout.
+      const sloppyUpdates = Promise.allSettled(this.#sloppy.pendingOf(key).values());
+      await withTimeout(sloppyUpdates, { signal }).catch(() => {});
     }
 
     return propose(this.#context, key, commands, signal, {
       awaitsAllReplicas: commands.some(({ awaitsAllReplicas }) => awaitsAllReplicas),
       onNoMajority: () => this.#fallBack(key),
-    });
+      progress,
+    }).finally(() => this.#progress.delete(key));
   }
 
   #fallBack(key: string): void {

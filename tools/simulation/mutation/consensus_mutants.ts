@@ -260,7 +260,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "votes-while-draining",
   },
   "consensus: a proposer counts its own vote although it is not in sync": {
-    file: "replication/atomic/proposer.ts",
+    file: "replication/atomic/poll.ts",
     original: "wasInSync && placement.states.isInSync(partition)",
     replacement: "true",
     caughtBy: "lost-registers",
@@ -272,7 +272,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "lost-registers",
   },
   "consensus: a local vote counts if the replica is in sync only afterwards": {
-    file: "replication/atomic/proposer.ts",
+    file: "replication/atomic/poll.ts",
     original: "wasInSync && ",
     replacement: "",
     caughtBy: "in-sync-during-local-vote",

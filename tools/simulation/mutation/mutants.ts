@@ -100,7 +100,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "an update goes by the faster of two clocks": {
     file: "store/model/tombstone.ts",
-    original: "predatesDoubt ? clock.confirmed() : clock.earliest()",
+    original: "clock.continuedFrom(versionTime(record.version))",
     replacement: "clock.now()",
     caughtBy: "two-clocks-disagree",
   },
@@ -256,6 +256,36 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
 
   // Updates
+  "update: a coordinator ignores its own sloppy write": {
+    file: "replication/atomic/poll.ts",
+    original: "!isFallback",
+    replacement: "true",
+    caughtBy: "update-after-sloppy-write",
+  },
+  "update: a skew is mistaken for a reservation": {
+    file: "replication/atomic/ballots.ts",
+    original: "this.#clock.latest() - earliest",
+    replacement: "0",
+    caughtBy: "updates-with-partial-clocks",
+  },
+  "update: a sloppy update ignores its node's proposal": {
+    file: "replication/atomic/sloppy_update.ts",
+    original: "? stored : proposed",
+    replacement: "? stored : stored",
+    caughtBy: "count-through-stalls",
+  },
+  "update: a round is retried after a sloppy update has built on it": {
+    file: "replication/atomic/proposer.ts",
+    original: "progress.isBuiltOn === true",
+    replacement: "false",
+    caughtBy: "no-retry-after-sloppy-update",
+  },
+  "update: an Accept is sent although most disks are full": {
+    file: "replication/atomic/proposer.ts",
+    original: "> spareCount",
+    replacement: "> Infinity",
+    caughtBy: "full-disk-update",
+  },
   "update: the default level falls back": {
     file: "replication/atomic/update.ts",
     original: "w !== undefined && !needsQuorum(w)",
@@ -343,8 +373,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "update: expiry is judged as by a read": {
     file: "store/model/tombstone.ts",
-    original: "predatesDoubt ? clock.confirmed() :",
-    replacement: "",
+    original: "clock.continuedFrom(versionTime(record.version))",
+    replacement: "clock.earliest()",
     caughtBy: "standalone-step-30s",
   },
   "update: a reused key counts as written before a step": {
@@ -354,9 +384,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "standalone-step-30s",
   },
   "update: a value counts as written before a step once the confirmed time has passed it": {
-    file: "store/model/tombstone.ts",
-    original: "clock.lastConfirmedAt",
-    replacement: "clock.confirmed()",
+    file: "store/model/clock.ts",
+    original: "time <= fromTime + RESOLUTION_MS",
+    replacement: "time <= this.confirmed() + RESOLUTION_MS",
     caughtBy: "standalone-step-30s",
   },
   "a read-modify-write is versioned like a plain write": {
@@ -622,7 +652,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "hints-after-restart",
   },
   "hints: a register leaves no hint for a replica that is down": {
-    file: "replication/atomic/proposer.ts",
+    file: "replication/atomic/poll.ts",
     original: "hints.addForDownReplicas(registerKey(message));",
     replacement: "",
     caughtBy: "hints-after-restart",

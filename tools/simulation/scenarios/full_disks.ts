@@ -5,7 +5,7 @@ import { invariant } from "../invariant_violation.ts";
 import { chance, pick } from "../prng.ts";
 import { MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertFails, assertQuorumReads, assertReads, assertStored } from "./assertions.ts";
-import { KEY, put, rankNodes, rebalanceTo, textEntry, VALUE } from "./fixtures.ts";
+import { assertCounts, KEY, put, rankNodes, rebalanceTo, textEntry, VALUE } from "./fixtures.ts";
 import { interleaving, READ } from "./interleaving.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -100,6 +100,21 @@ export const FULL_DISK_SCENARIOS: readonly Scenario[] = [
       await stage.expect(first, { kind: "modify", effect: "delete" }, 2);
     },
   ),
+  {
+    id: "full-disk-update",
+    title: "does not apply an update later that a majority of full disks has refused",
+    ...FIVE_NODES,
+    async run(cluster) {
+      const [first, second, third] = rankNodes(cluster, KEY);
+      setFull([second, third], true);
+      for (const w of [undefined, "one"] as const) {
+        await assertFails(assertCounts(first, 1, { w }), "storage-full");
+      }
+
+      setFull([second, third], false);
+      await assertCounts(first, 1);
+    },
+  },
   {
     id: "full-disk-bootstrap",
     title: "bootstraps a new node from full replicas, although it has values that they refuse",

@@ -46,6 +46,46 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    id: "update-after-sloppy-write",
+    title: "builds on a write that its coordinator has stored as a fallback",
+    ...FIVE_NODES,
+    async run(cluster) {
+      const [, , , outsider] = rankNodes(cluster, KEY);
+      new Stage(cluster).holdAntiEntropy();
+      cluster.network.isolate([outsider]);
+      await outsider.replicator.write(HUNDRED);
+      cluster.network.heal();
+      await sleep(6 * SECOND_MS);
+
+      await assertCounts(outsider, 101);
+    },
+  },
+  {
+    id: "updates-with-partial-clocks",
+    title:
+      "shares a busy key between two nodes, of which the skewed one cannot see the third clock",
+    size: 3,
+    async run({ network }, [skewed, other, third]) {
+      network.maxLatencyMs = 2;
+      network.cutLink(skewed, third);
+      for (const skewMs of [-800, -300, 800, -30 * SECOND_MS]) {
+        await skewed.stop();
+        skewed.clockOffsetMs = skewMs;
+        await skewed.start();
+        await sleep(15 * SECOND_MS);
+
+        const endsAt = Date.now() + 5 * SECOND_MS;
+        const clients = [skewed, other].map(async ({ replicator }) => {
+          while (Date.now() < endsAt) {
+            await assertWithin(750, replicator.increment({ key: KEY, by: 1 }));
+            await sleep(50);
+          }
+        });
+        await Promise.all(clients);
+      }
+    },
+  },
+  {
     id: "delete-after-expiry",
     title: "keeps the delete of an expired value, whose renewal a crashed proposer still has",
     ...FIVE_NODES,
@@ -121,7 +161,12 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
 
         for (const coordinator of [other, skewed, other, skewed]) {
           await skewed.replicator.write(HUNDRED);
+          let voteCount = 0;
+          network.onResponse = ({ name }) => (voteCount += Number(name === "Paxos"));
+
           await assertWithin(100, assertCounts(coordinator, 101));
+          await sleep(20);
+          invariant(voteCount === 2 * (size - 1), "An update needed more than one round");
         }
       }
     },
@@ -141,6 +186,10 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
         await put(node, { ...lock, ttlMs });
         await assertHeldFor(node, ttlMs);
       }
+
+      await put(node, lock);
+      node.clockOffsetMs += stepSeconds * SECOND_MS;
+      await assertHeldFor(node, lock.ttlMs);
     },
   })),
 ];

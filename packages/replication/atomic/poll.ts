@@ -1,0 +1,79 @@
+// How a proposer collects votes. proposer.ts has the protocol.
+import { DndError } from "@dnd/api";
+import { resultWithin } from "@dnd/async";
+import { partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
+import { diskFullError } from "@dnd/store/replica";
+import { EMPTY_DIGEST } from "../anti_entropy/digests.ts";
+import type { NodeContext } from "../context.ts";
+import { awaitQuorum, type QuorumHooks } from "../coordinator/quorum.ts";
+import { SILENCE_THRESHOLD_MS } from "../rpc/circuit_breaker.ts";
+import type { VoteResponse } from "../rpc/peer_channel.ts";
+import { EMPTY_VOTE, voteOnAll } from "./acceptor.ts";
+import { registerKey } from "./registers.ts";
+
+export interface PollOptions extends Pick<QuorumHooks, "onNoMajority"> {
+  /** Whether a Prepare also looks for plain writes that no majority has. Default: false. */
+  awaitsAllReplicas?: boolean;
+}
+
+/** Sends a Prepare or an Accept to all replicas, and returns the votes of at least a quorum. */
+export async function pollQuorum(
+  context: NodeContext,
+  message: PaxosMessage,
+  options: PollOptions & { required: number; signal: AbortSignal },
+): Promise<Vote[]> {
+  const { placement, rpc, hints } = context;
+  const { required, signal, onNoMajority } = options;
+  const partition = partitionOf(message.key);
+  const isPrepare = message.proposal === undefined;
+  const awaitsAll = isPrepare && options.awaitsAllReplicas === true;
+  hints.addForDownReplicas(registerKey(message));
+
+  let isOutbid = false;
+  const count = (response: VoteResponse) => {
+    const { isDiskFull, abstention, highestBallot } = response.vote;
+    if (isDiskFull === true && !isPrepare) {
+      throw diskFullError();
+    }
+    if (abstention !== undefined) {
+      throw new DndError("unavailable", abstention);
+    }
+    isOutbid ||= highestBallot > message.ballot;
+    return response;
+  };
+
+  const extraVotes = awaitsAll ? await readAsFallback(context, message.key) : [];
+  const { responses, reachedQuorum, shortfall, errorCode } = await awaitQuorum(context, {
+    partition,
+    required,
+    signal,
+    onNoMajority,
+    alsoAwaits: () => awaitsAll && !isOutbid,
+    remote: async (peer) => count(await rpc.to(peer).vote(message)),
+    async local() {
+      const wasInSync = placement.states.isInSync(partition);
+      const [vote] = (await voteOnAll(context, [message])) as [Vote];
+      return count({ vote, isInSync: wasInSync && placement.states.isInSync(partition) });
+    },
+  });
+
+  if (!reachedQuorum) {
+    const reason = `fewer than ${required} replicas voted (${shortfall})`;
+    throw new DndError(errorCode, `No quorum for ${JSON.stringify(message.key)}: ${reason}`);
+  }
+  return [...responses.map(({ vote }) => vote), ...extraVotes];
+}
+
+/** A coordinator without a replica may have a sloppy write that it has not handed off yet. */
+async function readAsFallback({ map, placement }: NodeContext, key: string): Promise<Vote[]> {
+  const partition = partitionOf(key);
+  const isFallback =
+    placement.states.stateOf(partition) === "absent" &&
+    map.digests.partitions[partition] !== EMPTY_DIGEST;
+  if (!isFallback) {
+    return [];
+  }
+
+  const entry = await resultWithin(map.reader.read(key, "entry"), SILENCE_THRESHOLD_MS);
+  return entry === undefined ? [] : [{ ...EMPTY_VOTE, entry }];
+}
