@@ -33,7 +33,7 @@
 // only a proposal, it commits that state under its own ballot first. Versions include the ballot,
 // so this supersedes whatever earlier attempts have left on a minority.
 import { DndError, hasCode } from "@dnd/api";
-import { type Entry, partitionOf, type PaxosMessage } from "@dnd/protocol";
+import { partitionOf, type PaxosMessage } from "@dnd/protocol";
 import { diskFullError, versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { requiredResponses } from "../coordinator/quorum.ts";
@@ -45,14 +45,6 @@ import { findCurrentState } from "./current_state.ts";
 import { type Command, type Decided, evaluateAll, isApplied, markProposed } from "./evaluate.ts";
 import { type PollOptions, pollQuorum } from "./poll.ts";
 import { BALLOT_LIFETIME_MS, expiryHorizon } from "./registers.ts";
-
-/** What a round shares with the sloppy updates of its key on the same node. */
-export interface RoundProgress {
-  /** The state in the latest Accept. */
-  proposed?: Entry;
-  /** Set once a sloppy update builds on that state. A retry could then apply the commands twice. */
-  isBuiltOn?: boolean;
-}
 
 /**
  * Applies commands to a key, in order and atomically. Without commands, it only finishes a proposal
@@ -66,11 +58,7 @@ export async function propose(
   key: string,
   commands: readonly Command[],
   signal: AbortSignal,
-  {
-    awaitsAllReplicas,
-    onNoMajority,
-    progress = {},
-  }: PollOptions & { progress?: RoundProgress } = {},
+  { awaitsAllReplicas, onNoMajority }: PollOptions = {},
 ): Promise<Decided> {
   const { map, placement } = context;
   const selfId = placement.self.id;
@@ -105,10 +93,6 @@ export async function propose(
     const refusal =
       kind === "written" ? await writeBack().catch((error: Error) => error) : undefined;
 
-    if (progress.isBuiltOn === true) {
-      break;
-    }
-
     // 2. Evaluate. Nothing is awaited between this and the Accept, or a client could give up on a
     // command that has been evaluated, and be told that it was not applied.
     const ownAttempt = attempts.find(({ memberId }) => memberId === selfId);
@@ -141,7 +125,6 @@ export async function propose(
     }
 
     // 3. Accept.
-    progress.proposed = entry;
     let included = attempts.filter((attempt) => !isForgotten(attempt.ballot, ballot));
     if (hasChanges) {
       included = included.filter(({ memberId }) => memberId !== selfId);

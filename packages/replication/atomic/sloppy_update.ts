@@ -1,19 +1,19 @@
 // What an update at the level `one` does without a majority: a plain read, the same evaluation as
 // in a consensus round, and a sloppy write. Coordinators do not agree with each other here, so of
 // their concurrent updates only the last survives.
+//
+// A sloppy update does not build on an undecided proposal either, not even on its own node's. The
+// proposal may include updates of other nodes, whose retries would then apply them a second time.
 import { DndError } from "@dnd/api";
 import { nextVersion, secondStamp } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { readOne } from "../coordinator/read.ts";
 import { sloppyWrite } from "../coordinator/sloppy_write.ts";
 import { type Command, type Decided, evaluateAll, isApplied, markProposed } from "./evaluate.ts";
-import type { RoundProgress } from "./proposer.ts";
-import { isCovered } from "./registers.ts";
 
 /**
  * Applies commands to a key, in order. Calls must not overlap for one key on one node.
  *
- * @param round this node's round for the key that is waiting for a majority, if any
  * @throws {DndError} `not-ready` where a plain read would. Taking the key for absent instead would
  *   let a patch replace a whole document.
  */
@@ -22,15 +22,9 @@ export async function sloppyUpdate(
   key: string,
   commands: readonly Command[],
   signal: AbortSignal,
-  round: RoundProgress = {},
 ): Promise<Decided> {
   const { clock } = context.map;
-  const { proposed } = round;
-  round.isBuiltOn = proposed !== undefined;
-  const stored = await readOne(context, key, signal);
-
-  // If the replicas were only slow, that round still succeeds, and its updates must not be lost.
-  const current = proposed === undefined || isCovered(proposed, stored) ? stored : proposed;
+  const current = await readOne(context, key, signal);
 
   // Under the ballot of `current`, the result would lose to a proposal that a failed proposer has
   // left on an unreachable replica, and so would all later sloppy updates.

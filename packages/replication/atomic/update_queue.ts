@@ -23,7 +23,7 @@ import type { NodeContext } from "../context.ts";
 import { hasJoined, hasResponsiveMajority } from "../coordinator/quorum.ts";
 import type { UpdateRequest } from "./change.ts";
 import type { Command, CommandResult, Decided } from "./evaluate.ts";
-import { propose, type RoundProgress } from "./proposer.ts";
+import { propose } from "./proposer.ts";
 import { sloppyUpdate } from "./sloppy_update.ts";
 
 /** The result of one update, and the commit that it was part of. */
@@ -61,11 +61,7 @@ type RunBatch = (
 export class UpdateQueue {
   readonly #context: NodeContext;
   readonly #rounds = new KeyQueues((...batch) => this.#runRound(...batch));
-  readonly #sloppy = new KeyQueues((key, commands, signal) =>
-    sloppyUpdate(this.#context, key, commands, signal, this.#progress.get(key)),
-  );
-  /** The running rounds that contain updates at the level `one`, by key. */
-  readonly #progress = new Map<string, RoundProgress>();
+  readonly #sloppy = new KeyQueues((...batch) => sloppyUpdate(this.#context, ...batch));
 
   constructor(context: NodeContext) {
     this.#context = context;
@@ -118,10 +114,7 @@ export class UpdateQueue {
     commands: readonly QueuedCommand[],
     signal: AbortSignal,
   ): Promise<Decided> {
-    const progress: RoundProgress = {};
     if (commands.some(({ fallBack }) => fallBack !== undefined)) {
-      this.#progress.set(key, progress);
-
       // When a majority returns, the round would otherwise overwrite the last sloppy updates. If
       // the wait is aborted, `propose` reports the timeout.
       const sloppyUpdates = Promise.allSettled(this.#sloppy.pendingOf(key).values());
@@ -131,8 +124,7 @@ export class UpdateQueue {
     return propose(this.#context, key, commands, signal, {
       awaitsAllReplicas: commands.some(({ awaitsAllReplicas }) => awaitsAllReplicas),
       onNoMajority: () => this.#fallBack(key),
-      progress,
-    }).finally(() => this.#progress.delete(key));
+    });
   }
 
   #fallBack(key: string): void {

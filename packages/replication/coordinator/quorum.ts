@@ -297,9 +297,15 @@ export function hasResponsiveMajority(
 ): boolean {
   const { placement } = context;
   const replicaIds = placement.routingTable.replicasOf(partition);
+  // If this node is the only replica, giving up on its stalled disk would gain nothing.
+  const isSoleReplica = replicaIds.every((id) => id === placement.self.id);
   const expected = new Map(tally?.responses);
   for (const id of replicaIds) {
-    if (!expected.has(id) && tally?.errors.has(id) !== true && isResponsive(context, id)) {
+    if (
+      !expected.has(id) &&
+      tally?.errors.has(id) !== true &&
+      (isSoleReplica || isResponsive(context, id))
+    ) {
       expected.set(id, { isInSync: true });
     }
   }

@@ -26,6 +26,13 @@ import {
 
 const PURGE_BATCH_SIZE = 500;
 
+/**
+ * Replicas that leave a partition together could drain it in alternate rounds, and pass new writes
+ * to each other forever. Chance breaks that rhythm. Staying drained until the end would instead
+ * keep them out of the quorums for as long as the handoff is blocked.
+ */
+const DRAIN_AGAIN_PROBABILITY = 0.5;
+
 interface RoundOutcome {
   /** The results of the round's anti-entropy sessions, by peer id. */
   sessions: ReadonlyMap<string, SyncResult>;
@@ -115,13 +122,15 @@ export class Rebalancer {
       }
 
       // A handoff ends only after a round in which no write arrived, so it takes a second round,
-      // with the partition drained. If a write still gets in, both rounds are repeated.
+      // with the partition drained. If a write still gets in, the handoff starts over.
       if (placement.isAssigned(partition)) {
         bootstrapped.push(partition);
       } else if (!wasDraining) {
         placement.states.startDraining([partition]);
       } else if (map.digests.partitions[partition] === transfer.digest) {
         handedOff.push(partition);
+      } else if (Math.random() < DRAIN_AGAIN_PROBABILITY) {
+        placement.states.startDraining([partition]);
       }
     }
 

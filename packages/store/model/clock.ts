@@ -33,9 +33,6 @@ const JITTER_MS = 2;
 /** How fast two working clocks may drift apart, which makes a sample less certain as it ages. */
 const MAX_DRIFT_RATE = 100e-6;
 
-/** A clock that keeps jumping is never confirmed, so the record of its jumps needs a limit. */
-const MAX_JUMPS = 1_000;
-
 /** Options of {@linkcode Clock}. */
 export interface ClockOptions {
   /** The local clock, in milliseconds since the Unix epoch. Default: `Date.now`. */
@@ -59,13 +56,6 @@ interface Interval {
 interface Sample extends Interval {
   /** The monotonic time at which the peer was asked. */
   takenAt: number;
-}
-
-interface Jump {
-  /** The time just before the jump. */
-  fromTime: number;
-  /** That time minus the monotonic clock. */
-  offsetMs: number;
 }
 
 /** The outcome of a vote. Corrections are relative to the local wall clock. */
@@ -111,10 +101,7 @@ export class Clock extends EventEmitter<ClockEvents> {
   #hasStepped = false;
   /** The last confirmed time minus the monotonic clock. */
   #confirmedOffsetMs: number | undefined;
-  /** The forward jumps of `earliest()` since the time was last confirmed, the oldest first. */
-  #jumps: Jump[] = [];
-  /** `earliest()` minus the monotonic clock, at the last vote. */
-  #earliestOffsetMs = Infinity;
+  #lastConfirmedAt = 0;
   #settledAt: number | undefined;
   #verdict: Verdict;
 
@@ -162,6 +149,11 @@ export class Clock extends EventEmitter<ClockEvents> {
     return Math.abs(correctionMs) > RESOLUTION_MS ? -correctionMs : 0;
   }
 
+  /** The time at which the clock came into doubt. Now if it is confirmed, and 0 if it never was. */
+  get lastConfirmedAt(): number {
+    return this.isConfirmed ? this.earliest() : this.#lastConfirmedAt;
+  }
+
   /** When the time was first confirmed or, if the confirmed time has jumped since, last jumped. */
   get settledAt(): number | undefined {
     return this.#settledAt;
@@ -184,15 +176,6 @@ export class Clock extends EventEmitter<ClockEvents> {
   /** Like `now`, but the later time where the members are evenly divided. */
   latest(): number {
     return this.#read() + this.#verdict.latestCorrectionMs;
-  }
-
-  /** Like `earliest`, but without the unconfirmed forward jumps that have happened since `time`. */
-  continuedFrom(time: number): number {
-    const earliest = this.earliest();
-    const jump = this.#jumps.find(({ fromTime }) => time <= fromTime + RESOLUTION_MS);
-    return jump === undefined
-      ? earliest
-      : Math.min(earliest, Math.floor(performance.now() + jump.offsetMs));
   }
 
   /** A time that is known to have passed, up to which data may be discarded. 0 if there is none. */
@@ -316,12 +299,9 @@ export class Clock extends EventEmitter<ClockEvents> {
         this.#settledAt = Math.floor(decidedAt + agreedOffsetMs);
       }
       this.#confirmedOffsetMs = agreedOffsetMs;
-      this.#jumps = [];
-    } else if (lower - this.#earliestOffsetMs > RESOLUTION_MS && this.#jumps.length < MAX_JUMPS) {
-      const offsetMs = this.#earliestOffsetMs;
-      this.#jumps.push({ fromTime: decidedAt + offsetMs, offsetMs });
+    } else if (this.#verdict.isConfirmed) {
+      this.#lastConfirmedAt = decidedAt + (this.#confirmedOffsetMs ?? 0);
     }
-    this.#earliestOffsetMs = lower;
 
     this.#verdict = {
       decidedAt,

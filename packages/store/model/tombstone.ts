@@ -9,7 +9,7 @@
 // live data. An entry that does not have to suppress any older value is therefore marked
 // `shortTombstone`, and is purged an hour after it expires.
 import type { Entry, EntryHeader } from "@dnd/protocol";
-import { AGREEMENT_MS, type Clock } from "./clock.ts";
+import { AGREEMENT_MS, type Clock, RESOLUTION_MS } from "./clock.ts";
 import { hasValue, tombstoneOf } from "./header.ts";
 import { versionTime } from "./version.ts";
 
@@ -27,8 +27,10 @@ export function applyExpiry<T extends Entry | EntryHeader>(record: T, now: numbe
 
 /**
  * Like `applyExpiry`, for a write that depends on the record. Overwriting a value as expired cannot
- * be undone, so an unconfirmed step of the clock does not count against the TTL of a value that was
- * last written before it.
+ * be undone, so this goes by the confirmed time. A value that was written since the clock came into
+ * doubt got its TTL from the unconfirmed time, and is judged by the same. So is every value until
+ * the first confirmation, or nothing would expire for the updates of a node that has restarted
+ * alone.
  */
 export function stateForUpdate<T extends Entry | EntryHeader>(
   record: T | undefined,
@@ -38,7 +40,8 @@ export function stateForUpdate<T extends Entry | EntryHeader>(
     return record;
   }
 
-  return applyExpiry(record, clock.continuedFrom(versionTime(record.version)));
+  const predatesDoubt = versionTime(record.version) <= clock.lastConfirmedAt + RESOLUTION_MS;
+  return applyExpiry(record, predatesDoubt ? clock.confirmed() : clock.earliest());
 }
 
 /** Whether a record exists, and is neither a tombstone nor expired by `now`. */

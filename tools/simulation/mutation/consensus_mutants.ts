@@ -239,7 +239,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     original: "await map.merge([toRegister(message)]);",
     replacement:
       'const before = await reader.read(promiseKey(key), "header"); await map.merge([toRegister(message)]); if (message.proposal && before?.version === ballot) return EMPTY_VOTE;',
-    caughtBy: "contention",
+    caughtBy: "hot-key",
   },
   "consensus: an acceptor takes an expired ballot": {
     file: "replication/atomic/acceptor.ts",

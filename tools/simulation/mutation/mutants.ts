@@ -100,7 +100,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "an update goes by the faster of two clocks": {
     file: "store/model/tombstone.ts",
-    original: "clock.continuedFrom(versionTime(record.version))",
+    original: "predatesDoubt ? clock.confirmed() : clock.earliest()",
     replacement: "clock.now()",
     caughtBy: "two-clocks-disagree",
   },
@@ -256,6 +256,12 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
 
   // Updates
+  "update: a sole replica falls back": {
+    file: "replication/coordinator/quorum.ts",
+    original: "isSoleReplica ||",
+    replacement: "",
+    caughtBy: "sole-replica-stall",
+  },
   "update: a coordinator ignores its own sloppy write": {
     file: "replication/atomic/poll.ts",
     original: "!isFallback",
@@ -267,18 +273,6 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     original: "this.#clock.latest() - earliest",
     replacement: "0",
     caughtBy: "updates-with-partial-clocks",
-  },
-  "update: a sloppy update ignores its node's proposal": {
-    file: "replication/atomic/sloppy_update.ts",
-    original: "? stored : proposed",
-    replacement: "? stored : stored",
-    caughtBy: "count-through-stalls",
-  },
-  "update: a round is retried after a sloppy update has built on it": {
-    file: "replication/atomic/proposer.ts",
-    original: "progress.isBuiltOn === true",
-    replacement: "false",
-    caughtBy: "no-retry-after-sloppy-update",
   },
   "update: an Accept is sent although most disks are full": {
     file: "replication/atomic/proposer.ts",
@@ -373,8 +367,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "update: expiry is judged as by a read": {
     file: "store/model/tombstone.ts",
-    original: "clock.continuedFrom(versionTime(record.version))",
-    replacement: "clock.earliest()",
+    original: "predatesDoubt ? clock.confirmed() :",
+    replacement: "",
     caughtBy: "standalone-step-30s",
   },
   "update: a reused key counts as written before a step": {
@@ -384,9 +378,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "standalone-step-30s",
   },
   "update: a value counts as written before a step once the confirmed time has passed it": {
-    file: "store/model/clock.ts",
-    original: "time <= fromTime + RESOLUTION_MS",
-    replacement: "time <= this.confirmed() + RESOLUTION_MS",
+    file: "store/model/tombstone.ts",
+    original: "clock.lastConfirmedAt",
+    replacement: "clock.confirmed()",
     caughtBy: "standalone-step-30s",
   },
   "a read-modify-write is versioned like a plain write": {
@@ -449,6 +443,12 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "transfer.synced.size > 0",
     caughtBy: "bootstrap-from-minority",
   },
+  "handoffs drain in a fixed rhythm": {
+    file: "replication/rebalance/rebalancer.ts",
+    original: "Math.random() < DRAIN_AGAIN_PROBABILITY",
+    replacement: "false",
+    caughtBy: "handoffs-under-load",
+  },
   "a handoff does not wait for a majority of the old replicas": {
     file: "replication/rebalance/transfer.ts",
     original: " && hasSyncedWithMajority(placement, delivered)",
@@ -469,8 +469,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a handoff releases a partition without checking for new writes": {
     file: "replication/rebalance/rebalancer.ts",
-    original: "placement.states.startDraining([partition])",
-    replacement: "handedOff.push(partition)",
+    original: "(!wasDraining) { placement.states.startDraining([partition])",
+    replacement: "(!wasDraining) { handedOff.push(partition)",
     caughtBy: "write-during-handoff",
   },
   "an old replica does not forward writes during a handoff": {

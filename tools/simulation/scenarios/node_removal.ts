@@ -1,5 +1,6 @@
 // Removing nodes: decommissioning one that is running, and forgetting one that is down.
 import { partitionOf } from "@dnd/protocol";
+import { assertBecomesHealthy } from "../cluster/health.ts";
 import { invariant } from "../invariant_violation.ts";
 import { abortAfter, SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertReads } from "./assertions.ts";
@@ -54,6 +55,23 @@ export const NODE_REMOVAL_SCENARIOS: readonly Scenario[] = [
 
       leaving.isLeaving = true;
       await leaving.replicator.decommission(abortAfter(20 * SECOND_MS));
+      clearInterval(loadTimer);
+    },
+  },
+  {
+    id: "handoffs-under-load",
+    title: "finishes several handoffs of one partition during continuous writes to it",
+    size: 7,
+    async run({ nodes }, [coordinator]) {
+      let writeCount = 0;
+      const loadTimer = setInterval(() => {
+        void Promise.allSettled([
+          put(nodes[writeCount++ % nodes.length] ?? coordinator, { key: KEY }),
+        ]);
+      }, 10);
+
+      await rebalanceTo(coordinator, 2);
+      await assertBecomesHealthy(nodes);
       clearInterval(loadTimer);
     },
   },

@@ -1,8 +1,6 @@
 // Updates at the level `one`, when no majority of the replicas can be reached.
-import { hasCode } from "@dnd/api";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
-import { randomInt } from "../prng.ts";
-import { HOUR_MS, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
+import { abortAfter, HOUR_MS, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertFails, assertStored, assertWithin } from "./assertions.ts";
 import { assertCounts, KEY, put, rankNodes, VALUE } from "./fixtures.ts";
 import { Stage, STEP_MS } from "./interleaving.ts";
@@ -51,58 +49,28 @@ export const SLOPPY_UPDATE_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    id: "count-through-stalls",
-    title: "loses no increment of one coordinator whose majority keeps coming and going",
-    ...FIVE_NODES,
-    async run(cluster) {
-      const [replica, , , outsider] = rankNodes(cluster, KEY);
-      let count = 0;
+    id: "sole-replica-stall",
+    title: "of one node lets only one create win at the level one, although its disk stalls",
+    size: 1,
+    async run(_cluster, [node]) {
+      const options = { signal: abortAfter(MINUTE_MS), ...ONE };
+      // The disk stalls between the Prepare and the Accept of the first create.
+      const first = node.replicator.modify(
+        KEY,
+        () => {
+          node.disk.extraLatencyMs = 10 * SECOND_MS;
+          return { next: { value: Buffer.from("1") }, result: undefined };
+        },
+        options,
+      );
+      await sleep(5 * SECOND_MS);
+      node.disk.extraLatencyMs = 0;
 
-      for (const coordinator of [replica, outsider]) {
-        const timer = setInterval(() => cluster.network.stall(coordinator, 400), 900);
-        const clients = Array.from({ length: 8 }, async () => {
-          for (let hit = 0; hit < 30; hit++) {
-            await sleep(randomInt(200));
-            // Without a replica, the coordinator cannot read while it takes the others for down.
-            const hasCounted = await coordinator.replicator
-              .increment({ key: KEY, by: 1 }, ONE)
-              .then(
-                () => true,
-                (error: unknown) => !hasCode(error, "not-ready"),
-              );
-            count += Number(hasCounted);
-          }
-        });
-        await Promise.all(clients);
-        clearInterval(timer);
-
-        await heal(cluster);
-        await assertCounts(coordinator, ++count);
-      }
-    },
-  },
-  {
-    id: "no-retry-after-sloppy-update",
-    title: "does not repeat an outbid update that a sloppy update has built on",
-    ...FIVE_NODES,
-    async run(cluster) {
-      const [proposer, other] = rankNodes(cluster, KEY);
-      await assertCounts(proposer, 1, ONE);
-      await sleep(SECOND_MS);
-      const stage = new Stage(cluster);
-      stage.holdAntiEntropy();
-      stage.hold("prepare", other, [proposer]);
-      const release = stage.hold("accept", proposer);
-      const outbid = Promise.allSettled([proposer.replicator.increment({ key: KEY, by: 1 }, ONE)]);
-      await sleep(STEP_MS);
-
-      stage.hold("write", other, [proposer]);
-      await other.replicator.touch(KEY, { w: "quorum" });
-      await assertCounts(proposer, 3, ONE);
-      release();
-      await outbid;
-
-      await assertCounts(proposer, 4);
+      await assertFails(
+        put(node, { key: KEY, ifNoneMatch: "*", ...options }),
+        "precondition-failed",
+      );
+      await first;
     },
   },
   {

@@ -186,10 +186,6 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
         await put(node, { ...lock, ttlMs });
         await assertHeldFor(node, ttlMs);
       }
-
-      await put(node, lock);
-      node.clockOffsetMs += stepSeconds * SECOND_MS;
-      await assertHeldFor(node, lock.ttlMs);
     },
   })),
 ];
