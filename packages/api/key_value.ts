@@ -1,5 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import type {
+  BatchOptions,
   CallOptions,
   DeletePrefixOptions,
   EntriesOptions,
@@ -106,12 +107,13 @@ export interface KeyValue {
   /** Runs up to 1,000 operations and returns a result for each, in the same order. Not atomic. */
   batch<T = unknown>(
     operations: readonly BatchOperation[],
-    options?: CallOptions,
+    options?: BatchOptions,
   ): Promise<BatchResult<T>[]>;
 
   /**
    * Streams changes until the signal aborts or the caller stops iterating. To read the current
-   * state and then every later change, call `list()` and pass its `watchCursor` as `after`.
+   * state and then every later change, call `list({ watch: true })` and pass its `watchCursor` as
+   * `after`.
    */
   watch<T = unknown>(options?: WatchOptions): AsyncIterableIterator<Change<T>>;
 

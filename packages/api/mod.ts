@@ -7,7 +7,7 @@
  * ```ts
  * import { decodeValue, DndError, encodeValue } from "@dnd/api";
  *
- * const { bytes, contentType } = encodeValue({ name: "Jack" });
+ * const { value: bytes, contentType } = encodeValue({ name: "Jack" });
  * console.log(decodeValue(bytes, contentType)); // { name: "Jack" }
  *
  * try {
@@ -45,6 +45,7 @@ export { describeMemberState } from "./cluster.ts";
 export type { ClusterEvent, History, TrafficSample } from "./history.ts";
 export type { BatchOperation, KeyValue, Updater } from "./key_value.ts";
 export type {
+  BatchOptions,
   CallOptions,
   ConsistencyLevel,
   DeletePrefixOptions,
@@ -87,14 +88,7 @@ export { MAX_KEY_BYTES } from "./limits.ts";
 export { checkAmount, checkIncrementOptions } from "./increment.ts";
 
 // The value codec.
-export {
-  decodeUtf8,
-  decodeValue,
-  type EncodedValue,
-  encodePatch,
-  encodeValue,
-  isWellFormed,
-} from "./value/codec.ts";
+export { decodeUtf8, decodeValue, encodePatch, encodeValue, isWellFormed } from "./value/codec.ts";
 export { checkJsonDepth, hasInexactNumber, MAX_JSON_DEPTH, scanJson } from "./value/json.ts";
 export {
   BINARY_TYPE,
@@ -112,7 +106,6 @@ export { formatDuration, parseDuration } from "./wire/duration.ts";
 export { type ExportLine, ExportVerifier, serializeExport } from "./wire/export_format.ts";
 export {
   readEtag,
-  type StreamedResult,
   type WireEncoding,
   type WireItem,
   type WireOperation,
@@ -120,3 +113,4 @@ export {
   writeEtag,
 } from "./wire/messages.ts";
 export { splitLines } from "./wire/split_lines.ts";
+export type { Changed, ChangeFunction, StoredValue } from "./value/stored_value.ts";

@@ -85,6 +85,10 @@ export interface UpdateOptions
   ttlMs?: number;
 }
 
+/** Options for `batch()`. The levels apply to each of its reads and writes. */
+export interface BatchOptions
+  extends CallOptions, Pick<ReadOptions, "r">, Pick<WriteOptions, "w"> {}
+
 /** Options for `lock()`. */
 export interface LockOptions {
   /**
@@ -129,6 +133,8 @@ export interface ListOptions extends EntriesOptions {
    * directories in a file listing.
    */
   delimiter?: string;
+  /** Returns a `watchCursor`. The node then follows all changes for a minute. Default: false. */
+  watch?: boolean;
 }
 
 /** Options for `watch()`. */

@@ -72,8 +72,8 @@ export interface Page<T = unknown> {
   prefixes: string[];
   /** Pass it as `cursor` to fetch the next page. Absent on the last page. */
   cursor?: string;
-  /** Pass it to `watch()` as `after` to receive every change since this page was read. */
-  watchCursor: string;
+  /** With the option `watch`. Pass it to `watch()` as `after` to receive every later change. */
+  watchCursor?: string;
 }
 
 /** The result of one operation in a batch. */

@@ -7,8 +7,11 @@ import { createSharedController, offAbort, onAbort } from "./abort.ts";
 /** The longest delay that a timer supports, about 24.8 days. */
 export const MAX_TIMEOUT_MS: number = 2 ** 31 - 1;
 
-/** Operations that start within this time share a deadline, so each may get this much extra. */
+/** Operations that end within this time share a deadline, so each may get this much extra. */
 const SHARING_WINDOW_MS = 50;
+
+/** For a shorter timeout, that extra time would be noticeable. */
+const MIN_SHARED_TIMEOUT_MS = 2_000;
 
 /** Options of {@linkcode Deadline} and {@linkcode withTimeout}. */
 export interface TimeoutOptions {
@@ -64,25 +67,27 @@ export class Deadline {
    *
    * @throws {DndError} `timeout`, with the outcome `unknown`; or the reason of an abort
    */
-  async wait<T>(promise: Promise<T>): Promise<T> {
-    let fail: (reason: unknown) => void = () => {};
-    try {
-      return await new Promise<T>((resolve, reject) => {
-        promise.then(resolve, reject);
-        fail = reject;
-        this.#waits.add(fail);
-        // In a browser, a timer is only a number.
-        this.#timer?.ref?.();
-        if (this.#end !== undefined) {
-          fail(this.#end.reason);
-        }
-      });
-    } finally {
-      this.#waits.delete(fail);
-      if (this.#waits.size === 0) {
-        this.#timer?.unref?.();
+  wait<T>(promise: Promise<T>): Promise<T> {
+    return new Promise<T>((resolve, reject) => {
+      const fail: (reason: unknown) => void = reject;
+      promise.then(
+        (result) => {
+          this.#endWait(fail);
+          resolve(result);
+        },
+        (error: unknown) => {
+          this.#endWait(fail);
+          fail(error);
+        },
+      );
+
+      this.#waits.add(fail);
+      // In a browser, a timer is only a number.
+      this.#timer?.ref?.();
+      if (this.#end !== undefined) {
+        fail(this.#end.reason);
       }
-    }
+    });
   }
 
   /** Replaces the time limit with one that starts now. Without `timeoutMs`, there is none. */
@@ -122,13 +127,20 @@ export class Deadline {
     }
   }
 
+  #endWait(fail: (reason: unknown) => void): void {
+    this.#waits.delete(fail);
+    if (this.#waits.size === 0) {
+      this.#timer?.unref?.();
+    }
+  }
+
   readonly #onParentAbort = (): void => {
     this.abort(this.#parentSignals.find(({ aborted }) => aborted)?.reason);
   };
 
   #expire(timeoutMs: number): void {
     this.#hasExpired = true;
-    const error = new DndError("timeout", `Timed out after ${timeoutMs} ms`);
+    const error = new DndError("timeout", `Timed out after ${Math.round(timeoutMs)} ms`);
 
     if (this.#graceMs > 0 && this.#waits.size > 0) {
       this.#timer = setTimeout(() => this.abort(error), this.#graceMs);
@@ -171,14 +183,14 @@ export async function withTimeout<T>(
 
 /**
  * {@linkcode withTimeout} with a default timeout, for requests that are too frequent to afford a
- * timer and a signal each. Those that start at about the same time with the defaults share one
+ * timer and a signal each. Those without a signal that end at about the same time share one
  * deadline, whose signal may therefore abort after their operation has finished.
  */
 export class SharedDeadlines {
   readonly #timeoutMs: number;
   readonly #graceMs: number;
-  #current: Deadline | undefined;
-  #sharedUntil = 0;
+  /** By the time at which they end. The default timeout limits their number. */
+  readonly #deadlines = new Map<number, Deadline>();
 
   constructor({ timeoutMs, graceMs }: { timeoutMs: number; graceMs: number }) {
     this.#timeoutMs = timeoutMs;
@@ -191,17 +203,19 @@ export class SharedDeadlines {
     { timeoutMs = this.#timeoutMs, signal }: Omit<TimeoutOptions, "graceMs"> = {},
   ): Promise<T> {
     const graceMs = this.#graceMs;
-    if (signal !== undefined || timeoutMs !== this.#timeoutMs) {
+    const isShareable = timeoutMs >= MIN_SHARED_TIMEOUT_MS && timeoutMs <= this.#timeoutMs;
+    if (signal !== undefined || !isShareable) {
       return withTimeout(operation, { timeoutMs, signal, graceMs });
     }
 
-    if (this.#current === undefined || performance.now() >= this.#sharedUntil) {
-      this.#current = new Deadline({ timeoutMs: timeoutMs + SHARING_WINDOW_MS, graceMs });
-      this.#sharedUntil = performance.now() + SHARING_WINDOW_MS;
-      // Otherwise, each operation that runs alone would add the signal's listener and remove it.
-      onAbort(this.#current.signal, () => {});
+    const now = performance.now();
+    const endsAt = Math.ceil((now + timeoutMs) / SHARING_WINDOW_MS) * SHARING_WINDOW_MS;
+    let deadline = this.#deadlines.get(endsAt);
+    if (deadline === undefined) {
+      deadline = new Deadline({ timeoutMs: Math.ceil(endsAt - now), graceMs });
+      this.#deadlines.set(endsAt, deadline);
+      onAbort(deadline.signal, () => this.#deadlines.delete(endsAt));
     }
-    const deadline = this.#current;
     return deadline.wait(operation(deadline.signal));
   }
 }

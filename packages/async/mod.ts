@@ -25,7 +25,6 @@ export {
   type ItemResult,
   MAX_QUEUED_ITEMS,
 } from "./batched.ts";
-export { runUpdate, type UpdateTarget } from "./compare_and_set.ts";
 export {
   Deadline,
   MAX_TIMEOUT_MS,
@@ -34,5 +33,3 @@ export {
   withTimeout,
 } from "./deadline.ts";
 export { resultWithin, sleep } from "./delay.ts";
-export { acquireLock, DEFAULT_LOCK_TTL_MS } from "./lock.ts";
-export type { LockTarget } from "./lock_record.ts";

@@ -6,7 +6,7 @@ import { KeysPage } from "./keys/keys_page.tsx";
 import { LoginForm } from "./login_form.tsx";
 import { assignColors } from "./shared/member_colors.ts";
 import { usePolling } from "./shared/polling.ts";
-import { type Route, useRoute } from "./shared/route.ts";
+import { type ViewRoute, useRoute } from "./shared/route.ts";
 
 /** After this long without a response, the dashboard reports its node as unreachable. */
 const CLUSTER_TIMEOUT_MS = 4000;
@@ -84,8 +84,8 @@ function LimitedTokenNotice({ onSignOut }: { onSignOut: () => void }): JSX.Eleme
   );
 }
 
-function Header(props: { currentPage: Route["page"]; nodeName?: string }): JSX.Element {
-  const pageLink = (page: Route["page"], title: string): JSX.Element => (
+function Header(props: { currentPage: ViewRoute["page"]; nodeName?: string }): JSX.Element {
+  const pageLink = (page: ViewRoute["page"], title: string): JSX.Element => (
     <a href={`#${page}`} aria-current={page === props.currentPage ? "page" : undefined}>
       {title}
     </a>

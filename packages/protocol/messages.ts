@@ -87,11 +87,11 @@ export type MemberUpdate = Messages["MemberUpdate"];
 
 // peer.proto
 export type ReplicaStatus = Messages["ReplicaStatus"];
-export type RoutingTable = Messages["RoutingTable"];
+export type RoutingTableMessage = Messages["RoutingTable"];
 export type ListedEntry = Messages["ListedEntry"];
 export type PollChangesRequest = Messages["PollChangesRequest"];
 export type PollChangesResponse = Messages["PollChangesResponse"];
-export type Change = Messages["Change"];
+export type ChangeMessage = Messages["Change"];
 export type PaxosResponse = Messages["PaxosResponse"];
 export type PaxosMessage = Messages["PaxosMessage"];
 export type Proposal = Messages["Proposal"];

@@ -30,7 +30,7 @@ export { KEY_BYTES, Keyring, type Psk } from "./keyring.ts";
 export type {
   Ack,
   Attempt,
-  Change,
+  ChangeMessage,
   Entry,
   EntryHeader,
   Invitation,
@@ -52,7 +52,7 @@ export type {
   PollChangesResponse,
   Proposal,
   ReplicaStatus,
-  RoutingTable,
+  RoutingTableMessage,
   SealedSnapshot,
   SyncRequest,
   Vote,

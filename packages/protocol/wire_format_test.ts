@@ -3,7 +3,13 @@
 import { expect } from "chai";
 import { decode, encode } from "./codec.ts";
 import { ChangeType, MemberState } from "./enums.ts";
-import type { Entry, MessageName, Messages, ReplicaStatus, RoutingTable } from "./messages.ts";
+import type {
+  Entry,
+  MessageName,
+  Messages,
+  ReplicaStatus,
+  RoutingTableMessage,
+} from "./messages.ts";
 
 type GoldenMessage = {
   [Name in MessageName]: { name: Name; message: Messages[Name]; hex: string };
@@ -13,7 +19,7 @@ const NEW_YEAR_MS = Date.UTC(2026, 0, 1);
 const bitmap = Uint8Array.of(0x01, 0x80);
 const tombstone: Entry = { key: "k", version: "v", shortTombstone: false };
 const status: ReplicaStatus = { inSyncPartitions: bitmap, routingDigest: 2 ** 48 - 1 };
-const table: RoutingTable = {
+const table: RoutingTableMessage = {
   registrations: [{ memberId: "a", revision: 2, partitions: bitmap }],
   replicationFactor: 3,
   replicationFactorVersion: "v",
@@ -112,8 +118,8 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
   },
   {
     name: "ReadRequest",
-    message: { keys: ["a", "b"], requireCaughtUp: true, headersOnly: true },
-    hex: "0a01610a016218012001",
+    message: { keys: ["a", "b"], requireCaughtUp: true, headerKeys: ["c"] },
+    hex: "0a01610a016218012a0163",
   },
   {
     name: "ReadResponse",

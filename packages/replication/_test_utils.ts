@@ -6,10 +6,19 @@ import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import { DndError } from "@dnd/api";
 import { sleep } from "@dnd/async";
+import type { StoredValue } from "@dnd/api";
 import { type Entry, partitionOf, type RpcName } from "@dnd/protocol";
 import { VersionedMap } from "@dnd/store";
 import { install } from "@sinonjs/fake-timers";
 import { MemoryLevel } from "memory-level";
+import { update } from "./atomic/update.ts";
+import {
+  type ExecuteOptions,
+  soleResult,
+  type WriteAck,
+  type WriteOperation,
+} from "./coordinator/operation.ts";
+import { write } from "./coordinator/write.ts";
 import { UpdateQueue } from "./atomic/update_queue.ts";
 import { ChangeFeed } from "./change_feed.ts";
 import type { NodeContext } from "./context.ts";
@@ -24,7 +33,7 @@ import { Quarantine } from "./rebalance/quarantine.ts";
 import { Replicator } from "./replicator.ts";
 import { RpcClient } from "./rpc/client.ts";
 import { createRpcHandler } from "./rpc/handlers.ts";
-import { notDeliveredError, type Transport, type TransportRequest } from "./rpc/transport.ts";
+import { notDeliveredError, type PeerTransport, type TransportRequest } from "./rpc/transport.ts";
 
 const DEADLINE_MS = 60_000;
 const POLL_INTERVAL_MS = 20;
@@ -104,7 +113,7 @@ export class TestNetwork {
       .filter((peer) => peer.id !== id);
   }
 
-  transportOf(from: string): Transport {
+  transportOf(from: string): PeerTransport {
     return async ({ id: to }, request) => {
       const rpc = { ...request, from, to };
       this.rpcs.push(rpc);
@@ -393,7 +402,7 @@ export async function failureOf(request: Promise<unknown>): Promise<DndError> {
   return error;
 }
 
-export function textEntry(key: string, text: string): Pick<Entry, "key" | "value" | "contentType"> {
+export function textEntry(key: string, text: string): StoredValue & { key: string } {
   return { key, value: Buffer.from(text), contentType: "text/plain" };
 }
 
@@ -406,4 +415,24 @@ export async function fill(map: VersionedMap, count: number): Promise<string[]> 
   const keys = Array.from({ length: count }, (_, index) => `user/${index}`);
   await Promise.all(keys.map((key) => map.set(key, key)));
   return keys;
+}
+
+type TestOptions = ExecuteOptions & { signal: AbortSignal };
+
+/** Coordinates one plain write. */
+export async function put(
+  node: TestNode,
+  content: StoredValue & { key: string },
+  { ttlMs, ...options }: TestOptions & { ttlMs?: number },
+): Promise<WriteAck> {
+  return soleResult(await write(node, content.key, [{ op: "put", ttlMs, ...content }], options));
+}
+
+/** Coordinates one update. */
+export async function applyOperation(
+  node: TestNode,
+  operation: WriteOperation,
+  options: TestOptions,
+): Promise<WriteAck> {
+  return soleResult(await update(node, operation.key, [operation], options)) as WriteAck;
 }

@@ -8,7 +8,7 @@ import { EventEmitter, once } from "node:events";
 import { hasCode } from "@dnd/api";
 import { resultWithin, sleep, withTimeout } from "@dnd/async";
 import {
-  type Change,
+  type ChangeMessage,
   ChangeType,
   type Entry,
   partitionOf,
@@ -44,7 +44,7 @@ const LOCAL_READ_TIMEOUT_MS = 500;
 
 interface ChangeFeedEvents {
   /** New changes, in the order in which this node learned of them. */
-  change: [changes: Change[]];
+  change: [changes: ChangeMessage[]];
   /** Some changes may have been missed. */
   gap: [];
 }
@@ -71,7 +71,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
   // The changes that this node has stored, for its peers to poll.
   readonly #epoch = randomUUID();
   readonly #startedAt = performance.now();
-  readonly #buffer: Change[] = [];
+  readonly #buffer: ChangeMessage[] = [];
   readonly #bufferEvents = new EventEmitter<{ append: [] }>().setMaxListeners(0);
   #sequence = 0;
 
@@ -81,7 +81,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
   /** Kept while a peer is absent, so that polling resumes where it stopped. */
   readonly #cursors = new Map<string, Cursor>();
   /** The last emitted change of the most recently changed keys. */
-  readonly #lastEmitted = new Map<string, Change>();
+  readonly #lastEmitted = new Map<string, ChangeMessage>();
   #subscribedAt: number | undefined;
   #leaseExpiresAt = -Infinity;
 
@@ -171,7 +171,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
     const end = Math.min(this.#sequence, start + MAX_CHANGES_PER_POLL);
     const changes = Array.from(
       { length: end - start },
-      (_, index) => this.#buffer[(start + index) % BUFFER_SIZE] as Change,
+      (_, index) => this.#buffer[(start + index) % BUFFER_SIZE] as ChangeMessage,
     );
     return { epoch: this.#epoch, sequence: end, changes, hasGap: start > requested };
   }
@@ -182,7 +182,10 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
    *
    * @returns undefined if no reachable member has it
    */
-  async fetchEntry({ key, version }: Pick<Change, "key" | "version">): Promise<Entry | undefined> {
+  async fetchEntry({
+    key,
+    version,
+  }: Pick<ChangeMessage, "key" | "version">): Promise<Entry | undefined> {
     const isRecent = (entry?: Entry) =>
       entry !== undefined && toClientEntry(entry).version >= version;
     const fetchFrom = async (peers: Peer[]) => {
@@ -252,8 +255,8 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
   }
 
   /** Emits the changes that supersede the last one emitted for their key. */
-  #emitNew(changes: readonly Change[]): void {
-    const newChanges: Change[] = [];
+  #emitNew(changes: readonly ChangeMessage[]): void {
+    const newChanges: ChangeMessage[] = [];
     for (const change of changes) {
       const previous = this.#lastEmitted.get(change.key);
       if (previous === undefined || supersedes(change, previous)) {
@@ -278,14 +281,14 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
 }
 
 /** An expiration has the same version as the put that has expired. */
-function supersedes(change: Change, previous: Change): boolean {
+function supersedes(change: ChangeMessage, previous: ChangeMessage): boolean {
   if (change.version === previous.version) {
     return previous.type === ChangeType.put && change.type !== ChangeType.put;
   }
   return change.version > previous.version;
 }
 
-function toChange({ key, version, contentType = "", value, expiresAt }: Entry): Change {
+function toChange({ key, version, contentType = "", value, expiresAt }: Entry): ChangeMessage {
   if (value === undefined) {
     const type = expiresAt === undefined ? ChangeType.delete : ChangeType.expire;
     return { type, key, version, contentType, size: 0, expiresAt };

@@ -25,12 +25,14 @@ export interface NodeContext {
 /**
  * Stores entries that other replicas may have. This node has missed those that its disk rejects.
  *
+ * @param origin watchers are told of a client's `write`, but not of a `repair`
  * @returns the entries that were newer than the local ones, by whether the disk had space for them
  * @throws {DndError} if the entries are invalid, or the store fails
  */
 export async function mergeWhatFits(
-  { map, placement }: NodeContext,
+  { map, placement, changeFeed }: NodeContext,
   entries: readonly Entry[],
+  origin: "write" | "repair" = "repair",
 ): Promise<{ stored: Entry[]; refused: Entry[] }> {
   const refused: Entry[] = [];
   try {
@@ -38,6 +40,9 @@ export async function mergeWhatFits(
     const needed = hasRegisters ? await withoutObsoleteRegisters(map, entries) : entries;
     const stored = await map.merge(needed, { onRefused: (entry) => refused.push(entry) });
     placement.markMissed(refused);
+    if (origin === "write") {
+      changeFeed.publish(stored);
+    }
     return { stored, refused };
   } catch (error) {
     if (isDiskError(error)) {

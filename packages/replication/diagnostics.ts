@@ -5,7 +5,7 @@ import { type EntryHeader, partitionOf, type RpcResponse } from "@dnd/protocol";
 import { checkKey, headerOf, isLive } from "@dnd/store/replica";
 import type { NodeContext } from "./context.ts";
 import { toClientEntry } from "./coordinator/client_entry.ts";
-import { readLocal } from "./coordinator/read.ts";
+import { LocalReplica } from "./coordinator/replica.ts";
 import type { DiskSample } from "./disk_sampler.ts";
 import {
   assessHealth,
@@ -143,7 +143,7 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
 
   const inspect = async (id: string): Promise<ReplicaReport> => {
     if (id === placement.self.id) {
-      const { record, isInSync } = await readLocal(context, key, "entry");
+      const { record, isInSync } = await new LocalReplica(context).read(key, "entry");
       return { id, header: record && toClientEntry(headerOf(record)), isInSync };
     }
 
@@ -154,7 +154,7 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
 
     try {
       const response = await withTimeout(
-        (signal) => rpc.to(peer).call("Read", { keys: [key], headersOnly: true }, signal),
+        (signal) => rpc.to(peer).call("Read", { headerKeys: [key] }, signal),
         { timeoutMs: STATUS_TIMEOUT_MS },
       );
       const isInSync = inSyncPartitionsOf(response).has(partition);

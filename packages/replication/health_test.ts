@@ -1,7 +1,6 @@
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
-import { briefly, StaticCluster, type TestNode, textEntry } from "./_test_utils.ts";
-import { write } from "./coordinator/write.ts";
+import { put, briefly, StaticCluster, type TestNode, textEntry } from "./_test_utils.ts";
 import { collectClusterStatus, localIssues } from "./diagnostics.ts";
 import { assessHealth, type ClusterHealth } from "./health.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
@@ -51,7 +50,7 @@ async function quorumsWork(coordinator: TestNode): Promise<boolean> {
   const keys = new Map(KEYS.map((key) => [placementOf(partitionOf(key)), key])).values();
 
   const results = await Promise.allSettled(
-    [...keys].map((key) => write(coordinator, textEntry(key, "x"), { w: "quorum", ...briefly() })),
+    [...keys].map((key) => put(coordinator, textEntry(key, "x"), { w: "quorum", ...briefly() })),
   );
   return results.every(({ status }) => status === "fulfilled");
 }

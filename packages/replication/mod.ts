@@ -29,17 +29,17 @@
  * }
  *
  * const a = await addNode("a");
- * await a.replicator.write({ key: "greeting", value: Buffer.from("hello") });
+ * await a.replicator.execute({ op: "put", key: "greeting", value: Buffer.from("hello") });
  *
  * const b = await addNode("b");
- * const entry = await b.replicator.read("greeting", { r: "quorum" });
+ * const entry = await b.replicator.execute({ op: "get", key: "greeting" }, { r: "quorum" });
  * console.log(Buffer.from(entry!.value!).toString()); // hello
  *
- * const length = await b.replicator.modify(
- *   "greeting",
- *   (current) => ({ next: { value: Buffer.from("bye") }, result: current?.value.length }),
- *   { w: "quorum" },
- * );
+ * const length = await b.replicator.execute({
+ *   op: "modify",
+ *   key: "greeting",
+ *   change: (current) => ({ next: { value: Buffer.from("bye") }, result: current?.value.length }),
+ * });
  * console.log(length); // 5
  *
  * const page = await a.replicator.scan({ prefix: "g", position: 0, count: 10 }, { r: "quorum" });
@@ -53,16 +53,33 @@
  *
  * @module
  */
-export { DndError, MAX_KEY_BYTES } from "@dnd/api";
+export {
+  type Changed,
+  type ChangeFunction,
+  DndError,
+  MAX_KEY_BYTES,
+  type StoredValue,
+} from "@dnd/api";
 export type { ListedEntry } from "@dnd/protocol";
-export type { Change, Changed, CurrentValue, LiveValue } from "./atomic/change.ts";
 export type { ChangeFeed } from "./change_feed.ts";
 export type { ListRequest, ListResult } from "./coordinator/list.ts";
 export { needsQuorum } from "./coordinator/quorum.ts";
 export type { CoordinatorReadOptions } from "./coordinator/read.ts";
 export type { ScanResult } from "./coordinator/scan.ts";
 export type { ScanRequest } from "./coordinator/scan_page.ts";
-export type { NewEntry, CoordinatorWriteOptions, WriteResult } from "./coordinator/write.ts";
+export {
+  checkLevel,
+  checkOperation,
+  checkValueSize,
+  type ExecuteOptions,
+  kindOf,
+  type Operation,
+  type OperationKind,
+  type ResultOf,
+  soleResult,
+  type WriteAck,
+  type WriteOperation,
+} from "./coordinator/operation.ts";
 export type { ClusterStatus, MemberStatus, ReplicaReport } from "./diagnostics.ts";
 export { REJECTION_REASONS, type RejectionReason, type ReplicationEvents } from "./events.ts";
 export { type ClusterHealth, unreachableMembers } from "./health.ts";
@@ -83,6 +100,6 @@ export { PeerServer, type PeerServerOptions } from "./rpc/http_server.ts";
 export {
   isRpcError,
   type RpcHandler,
-  type Transport,
+  type PeerTransport,
   type TransportRequest,
 } from "./rpc/transport.ts";

@@ -1,26 +1,29 @@
 import { EventEmitter } from "node:events";
-import { DndError, type Issue } from "@dnd/api";
+import { DndError, invalidArgument, type Issue } from "@dnd/api";
 import { MAX_QUEUED_ITEMS, SharedDeadlines } from "@dnd/async";
-import { type Entry, type Messages, partitionOf, type RpcResponse } from "@dnd/protocol";
+import { type Messages, partitionOf, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import type { Change } from "./atomic/change.ts";
-import type { Operation } from "./atomic/operations.ts";
 import { UpdateQueue } from "./atomic/update_queue.ts";
-import { applyOperation, update } from "./atomic/update.ts";
+import { update } from "./atomic/update.ts";
 import { ChangeFeed } from "./change_feed.ts";
 import { ClockSync } from "./clock_sync.ts";
 import type { NodeContext } from "./context.ts";
 import { list, type ListRequest, type ListResult } from "./coordinator/list.ts";
+import {
+  checkLevel,
+  checkOperation,
+  type ExecuteOptions,
+  kindOf,
+  type Operation,
+  type ResultOf,
+  soleResult,
+  type WriteOperation,
+} from "./coordinator/operation.ts";
 import { type CoordinatorReadOptions, read } from "./coordinator/read.ts";
 import { scan, type ScanResult } from "./coordinator/scan.ts";
 import type { ScanRequest } from "./coordinator/scan_page.ts";
 import { StartupGate } from "./coordinator/startup_gate.ts";
-import {
-  type CoordinatorWriteOptions,
-  type NewEntry,
-  write,
-  type WriteResult,
-} from "./coordinator/write.ts";
+import { type PlainWrite, write } from "./coordinator/write.ts";
 import {
   type ClusterStatus,
   collectClusterStatus,
@@ -45,7 +48,7 @@ import { withdraw } from "./rebalance/withdrawal.ts";
 import { RpcClient } from "./rpc/client.ts";
 import { createRpcHandler } from "./rpc/handlers.ts";
 import { RPC_TIMEOUT_MS } from "./rpc/peer_channel.ts";
-import type { RpcHandler, Transport } from "./rpc/transport.ts";
+import type { RpcHandler, PeerTransport } from "./rpc/transport.ts";
 
 const DEFAULT_TIMEOUT_MS = 10_000;
 const READS_PER_YIELD = 128;
@@ -54,7 +57,7 @@ export interface ReplicatorOptions extends SealOptions, MaintenanceOptions, Quar
   /** The local store. The caller opens it, and closes it after the replicator. */
   map: VersionedMap;
   /** Delivers RPCs to peers. The peers pass them to their own `handleRpc`. */
-  transport: Transport;
+  transport: PeerTransport;
   /**
    * Returns issues of the caller, which this node reports with its own. An issue that names a
    * member explains why that member is unreachable, and replaces `peer-unreachable`.
@@ -216,102 +219,63 @@ export class Replicator {
   }
 
   /**
-   * Reads a key.
+   * Validates and executes an operation. An update is applied at most once. It is linearizable, and
+   * needs a majority of the replicas. At `w: "one"` it also works without one, but may then be
+   * lost.
    *
-   * @returns undefined if the key is absent, deleted or expired
-   * @throws {DndError} `not-ready`, `quorum-unavailable`, `timeout`, `invalid-argument`
+   * @throws {DndError} `invalid-key`, `key-too-large`, `invalid-value`, `value-too-large` or
+   * `invalid-argument` before any I/O; `precondition-failed`, `quorum-unavailable`, `not-ready`,
+   * `timeout`, `storage-full` or `storage-failed`, each with the `outcome` of a write
    */
-  read(key: string, options: CoordinatorReadOptions = {}): Promise<Entry | undefined> {
-    this.#readRate.record();
-    return this.#coordinate((signal) => read(this.#context, key, { r: options.r, signal }), {
-      signal: options.signal,
-    });
+  execute<T extends Operation>(operation: T, options?: ExecuteOptions): Promise<ResultOf<T>> {
+    return this.executeRun([operation], options).then(soleResult);
   }
 
   /**
-   * Stores a value, or deletes the key if the entry has none.
+   * Executes a *run* in order: operations of one kind on one key. Reads share a read, plain writes
+   * share both phases, and updates share a round.
    *
-   * @throws {DndError} `precondition-failed`, `quorum-unavailable`, `not-ready`, `timeout`,
-   * `invalid-argument`, `storage-full` or `storage-failed`, each with the `outcome` of the write
-   * @throws {DndError} if the entry is invalid, or this node is its only replica and fails
+   * @returns the result or the error of each operation
+   * @throws {DndError} as {@linkcode execute}, if the run fails as a whole
    */
-  write(entry: NewEntry, options: CoordinatorWriteOptions = {}): Promise<WriteResult> {
-    if (options.ifMatch !== undefined || options.ifNoneMatch !== undefined) {
-      const { key, value, contentType } = entry;
-      const replace = { value, contentType, keepTtl: options.keepTtl };
-      return this.#applyOperation({ key, replace }, options);
+  async executeRun<T extends Operation>(
+    run: readonly T[],
+    { r, w, maxValueBytes, signal }: ExecuteOptions = {},
+  ): Promise<PromiseSettledResult<ResultOf<T>>[]> {
+    const [first] = run;
+    if (first === undefined) {
+      return [];
     }
 
-    this.#writeRate.record();
-    const { w, ttlMs, pipeline } = options;
-    return this.#coordinate(
-      (signal) => write(this.#context, entry, { w, ttlMs, pipeline, signal }),
-      {
-        signal: options.signal,
-        writesTo: partitionOf(entry.key),
-      },
-    );
-  }
-
-  /**
-   * Replaces the time to live of a key, or removes it if `ttlMs` is absent. The value is kept, and
-   * a concurrent write or delete is never undone.
-   *
-   * @throws {DndError} `not-found` if the key is absent; otherwise as {@linkcode write}
-   */
-  touch(key: string, options: CoordinatorWriteOptions = {}): Promise<WriteResult> {
-    return this.#applyOperation({ key, touch: {} }, options);
-  }
-
-  /**
-   * Adds a safe integer to a JSON integer. An absent key starts at 0, and only then gets `ttlMs`.
-   *
-   * @throws {DndError} `wrong-type` or `overflow`; otherwise as {@linkcode write}
-   */
-  increment(
-    { key, by }: { key: string; by: number },
-    options: CoordinatorWriteOptions = {},
-  ): Promise<WriteResult> {
-    return this.#applyOperation({ key, increment: { by } }, options);
-  }
-
-  /**
-   * Applies a JSON Merge Patch (RFC 7396), which must be valid JSON in UTF-8. Creates an absent
-   * key, and keeps the expiry time unless `ttlMs` is given.
-   *
-   * @throws {DndError} `wrong-type`; `value-too-large` if the result exceeds
-   * `maxValueBytes`; otherwise as {@linkcode write}
-   */
-  patch(
-    { key, ...mergePatch }: { key: string; patch: Uint8Array; maxValueBytes: number },
-    options: CoordinatorWriteOptions = {},
-  ): Promise<WriteResult> {
-    return this.#applyOperation({ key, mergePatch }, options);
-  }
-
-  /**
-   * Replaces the state of a key with a function of its current state, atomically and at most once.
-   * That is linearizable, even if the function changes nothing, and needs a majority of the
-   * replicas. At `w: "one"` it also works without one, but may then be lost.
-   *
-   * @returns the `result` of the call of `change` that took effect
-   * @throws whatever `change` throws, or `invalid-value` if it returns an invalid value or a TTL of
-   * more than 317 years. The key is then unchanged. Otherwise as {@linkcode write}
-   */
-  async modify<T>(
-    key: string,
-    change: Change<T>,
-    options: Pick<CoordinatorWriteOptions, "w" | "signal"> = {},
-  ): Promise<T> {
-    this.#writeRate.record();
-    const { outcome } = await this.#coordinate(
-      (signal) => update(this.#context, { key, change }, { w: options.w, signal }),
-      { signal: options.signal, writesTo: partitionOf(key) },
-    );
-    if (outcome.status === "rejected") {
-      throw outcome.reason;
+    const { key } = first;
+    const kind = kindOf(first);
+    checkLevel(r);
+    checkLevel(w);
+    for (const operation of run) {
+      checkOperation(operation, maxValueBytes);
+      if (operation.key !== key || kindOf(operation) !== kind) {
+        throw invalidArgument("Cannot execute a run with different keys or kinds of operations");
+      }
+      (kind === "read" ? this.#readRate : this.#writeRate).record();
     }
-    return outcome.value as T;
+
+    const context = this.#context;
+    if (kind === "read") {
+      const entry = await this.#coordinate((signal) => read(context, key, { r, signal }), {
+        signal,
+      });
+      return run.map(() => ({ status: "fulfilled", value: entry as ResultOf<T> }));
+    }
+
+    const writes = run as readonly WriteOperation[];
+    const results = await this.#coordinate(
+      (signal) =>
+        kind === "write"
+          ? write(context, key, writes as PlainWrite[], { w, signal })
+          : update(context, key, writes, { w, maxValueBytes, signal }),
+      { signal, writesTo: partitionOf(key) },
+    );
+    return results as PromiseSettledResult<ResultOf<T>>[];
   }
 
   /**
@@ -472,14 +436,6 @@ export class Replicator {
     await Promise.all([this.#maintenance.close(), this.#hintDelivery.close()]);
     // This only records the store's last commit, so the previous snapshot is good enough.
     await this.#context.placement.save().catch(() => undefined);
-  }
-
-  #applyOperation(operation: Operation, options: CoordinatorWriteOptions): Promise<WriteResult> {
-    this.#writeRate.record();
-    return this.#coordinate(
-      (signal) => applyOperation(this.#context, operation, { ...options, signal }),
-      { signal: options.signal, writesTo: partitionOf(operation.key) },
-    );
   }
 
   /** Runs a client request through the startup gate, with a default timeout. */

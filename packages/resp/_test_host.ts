@@ -1,13 +1,13 @@
 import { setImmediate } from "node:timers/promises";
 import type {
-  Change,
+  ChangeFunction,
   CommandReport,
   Host,
   Keyspace,
   Permissions,
   Reserve,
   ScanPage,
-  ScanRequest,
+  KeyScan,
   StoredValue,
 } from "./host.ts";
 import { Session } from "./session.ts";
@@ -42,7 +42,7 @@ export class MemoryKeyspace implements Keyspace {
     this.values.delete(key);
   }
 
-  async modify<T>(key: string, change: Change<T>): Promise<T> {
+  async modify<T>(key: string, change: ChangeFunction<T>): Promise<T> {
     await this.#begin(`modify ${key}`);
     // A consensus round that has lost a race evaluates the change again.
     change(undefined, this.time);
@@ -56,7 +56,7 @@ export class MemoryKeyspace implements Keyspace {
     return result;
   }
 
-  async scan({ prefix }: ScanRequest): Promise<ScanPage> {
+  async scan({ prefix }: KeyScan): Promise<ScanPage> {
     await this.#begin(`scan ${prefix}`);
     const keys = [...this.values.keys()].filter((key) => key.startsWith(prefix) && this.#live(key));
     return { keys: keys.sort() };

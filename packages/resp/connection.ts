@@ -39,8 +39,14 @@ const TURN_BYTES = 16 * KIB;
 /** Smaller parts of replies are copied into one write. */
 const MAX_COALESCED_BYTES = 16 * KIB;
 
-/** A client has made progress once it has transferred this much, or all that is held for it. */
-const PROGRESS_BYTES = MIB;
+/** An idle connection may keep this much, such as a transaction that a person is typing. */
+const MAX_IDLE_BYTES = 4 * KIB;
+
+/** Before AUTH, a connection takes nothing from the budget, and may buffer only this much. */
+const MAX_UNAUTHENTICATED_BYTES = 20 * KIB;
+
+/** A pipeline may be longer than that if AUTH is among this many commands at its start. */
+const MAX_HANDSHAKE_COMMANDS = 16;
 
 /** A client that has not read for this long is assumed to be writing the rest of its pipeline. */
 const READ_AHEAD_DELAY_MS = 250;
@@ -59,9 +65,7 @@ export interface MemoryLease {
   tryResize(bytes: number): boolean;
   /** Changes the size, for memory that is in use already. */
   forceResize(bytes: number): void;
-  /** Starts or restarts a wait for the client, during which the lease may be reclaimed. */
-  startWaiting(): void;
-  stopWaiting(): void;
+  /** Returns the bytes. The lease is not charged afterwards. */
   release(): void;
 }
 
@@ -69,8 +73,8 @@ export interface ConnectionOptions {
   session: Session;
   /** The largest value, in bytes. A request with a larger one gets an error. */
   maxValueBytes: number;
-  /** Accounts for memory. It calls `onReclaim` if it takes back a lease that is waiting. */
-  budget: { lease(onReclaim: () => void): MemoryLease };
+  /** Accounts for memory. */
+  budget: { lease(): MemoryLease };
   /** Called when the connection is closed because of its client. */
   onDrop: (reason: "http" | "memory") => void;
 }
@@ -94,12 +98,12 @@ export class Connection {
   /** Covers what waits for the client: input, an open transaction, and unread replies. */
   readonly #buffers: MemoryLease;
   #expectedReplyBytes: number;
-  /** The bytes received and written since the wait for the client began, if there is one. */
-  #progressBytes: number | undefined;
+
   /** Once `stopped`, no command starts, and input is discarded. */
   #input: "open" | "ended" | "stopped" = "open";
   #readAheadTimer: NodeJS.Timeout | undefined;
   #isScheduled = false;
+  #startedCount = 0;
 
   constructor(socket: Duplex, { session, maxValueBytes, budget, onDrop }: ConnectionOptions) {
     this.#socket = socket;
@@ -111,8 +115,8 @@ export class Connection {
     });
     this.#maxPending = Math.min(WORST_CASE_WINDOW_BYTES / maxValueBytes, MAX_WINDOW_COMMANDS);
     this.#expectedReplyBytes = maxValueBytes;
-    this.#work = budget.lease(() => this.#reclaim());
-    this.#buffers = budget.lease(() => this.#reclaim());
+    this.#work = budget.lease();
+    this.#buffers = budget.lease();
 
     socket.on("data", (chunk: Buffer) => this.#receive(chunk));
     socket.on("end", () => {
@@ -129,6 +133,14 @@ export class Connection {
   /** Whether a command has started, and has not been answered yet. */
   get isWorking(): boolean {
     return this.#pending.length > 0;
+  }
+
+  /** Call this when the socket has been idle for long. Closes it if it holds memory. */
+  closeIfStalled(): void {
+    if (!this.isWorking && this.#bufferedBytes() > MAX_IDLE_BYTES) {
+      this.#onDrop("memory");
+      this.#socket.destroy();
+    }
   }
 
   /** Starts no more commands, and closes once those in progress have been answered. */
@@ -150,8 +162,8 @@ export class Connection {
     }
 
     this.#parser.push(chunk);
-    this.#recordProgress(chunk.length);
-    if (this.#buffers.tryResize(this.#bufferedBytes())) {
+
+    if (!this.#session.isAuthenticated || this.#buffers.tryResize(this.#bufferedBytes())) {
       this.#advance();
       this.#yieldAfter(chunk);
       return;
@@ -198,7 +210,7 @@ export class Connection {
     }
 
     this.#regulateReading(needsInput || this.#input === "stopped");
-    this.#chargeBuffers();
+    this.#chargeBuffers(needsInput);
     if (this.#input === "stopped" && this.#pending.length === 0) {
       this.#end();
     }
@@ -211,6 +223,7 @@ export class Connection {
       if (parsed === undefined) {
         return true;
       }
+      this.#startedCount++;
       this.#start(parsed);
     }
     return this.#parser.heldBytes === 0;
@@ -218,6 +231,10 @@ export class Connection {
 
   #hasRoom(): boolean {
     const { length } = this.#pending;
+    if (!this.#session.isAuthenticated && length > 0) {
+      return false;
+    }
+
     const heldBytes = this.#socket.writableLength + this.#work.bytes;
     if (
       length >= this.#maxPending ||
@@ -279,9 +296,11 @@ export class Connection {
     // EXEC takes over the commands of its transaction.
     const dequeuedBytes = Math.max(0, queuedBefore - this.#session.queuedBytes);
     const bytes = COMMAND_OVERHEAD_BYTES + requestBytes + dequeuedBytes;
-    pending.heldBytes += bytes;
-    this.#buffers.forceResize(this.#bufferedBytes());
-    this.#work.forceResize(this.#work.bytes + bytes);
+    if (this.#session.isAuthenticated) {
+      pending.heldBytes += bytes;
+      this.#buffers.forceResize(this.#bufferedBytes());
+      this.#work.forceResize(this.#work.bytes + bytes);
+    }
 
     if (this.#session.isClosing) {
       this.#stop();
@@ -307,7 +326,6 @@ export class Connection {
         replyBytes += chunk.length;
       }
       this.#expectedReplyBytes = Math.max(replyBytes, this.#expectedReplyBytes / 2);
-      this.#recordProgress(replyBytes);
     }
 
     if (chunks.length > 0 && this.#socket.writable) {
@@ -322,7 +340,7 @@ export class Connection {
   readonly #onWritten = (): void => {
     // The client is reading. Most writes complete at once, and were never charged.
     this.#cancelReadAhead();
-    if (this.#buffers.bytes > 0) {
+    if (this.#buffers.bytes > 0 || !this.#session.isAuthenticated) {
       this.#schedule();
     }
   };
@@ -353,30 +371,14 @@ export class Connection {
     return this.#parser.heldBytes + this.#session.queuedBytes + this.#socket.writableLength;
   }
 
-  #chargeBuffers(): void {
+  #chargeBuffers(needsInput: boolean): void {
     const bytes = this.#socket.destroyed ? 0 : this.#bufferedBytes();
-    this.#buffers.forceResize(bytes);
+    const { isAuthenticated } = this.#session;
+    this.#buffers.forceResize(isAuthenticated ? bytes : 0);
 
-    if (bytes === 0) {
-      this.#progressBytes = undefined;
-      this.#buffers.stopWaiting();
-    } else if ((this.#progressBytes ?? Infinity) >= Math.min(bytes, PROGRESS_BYTES)) {
-      this.#progressBytes = 0;
-      this.#buffers.startWaiting();
-    }
-  }
-
-  #recordProgress(bytes: number): void {
-    if (this.#progressBytes !== undefined) {
-      this.#progressBytes += bytes;
-    }
-  }
-
-  #reclaim(): void {
-    this.#stopForMemory();
-    this.#buffers.release();
-    if (this.#socket.writableLength > 0) {
-      this.#socket.destroy();
+    const mayHaveAuth = !needsInput && this.#startedCount < MAX_HANDSHAKE_COMMANDS;
+    if (!isAuthenticated && !mayHaveAuth && bytes > MAX_UNAUTHENTICATED_BYTES) {
+      this.#stopForMemory();
     }
   }
 

@@ -21,6 +21,7 @@ class Fixture {
   });
   readonly connection: Connection;
   maxLeaseBytes = Infinity;
+  needsPassword = false;
 
   constructor() {
     const unused = () => Promise.reject(new Error("The test does not write"));
@@ -43,7 +44,7 @@ class Fixture {
       session: new Session({
         keyspace,
         version: "1.0.0",
-        authenticate: () => ({ read: [""], write: [""] }),
+        authenticate: () => (this.needsPassword ? undefined : { read: [""], write: [""] }),
         onCommand: () => undefined,
       }),
       maxValueBytes: MAX_VALUE_BYTES,
@@ -71,8 +72,6 @@ class Fixture {
         return fits;
       },
       forceResize: (bytes: number) => void (lease.bytes = bytes),
-      startWaiting: () => undefined,
-      stopWaiting: () => undefined,
       release: () => undefined,
     };
     return lease;
@@ -91,6 +90,29 @@ describe("Connection", () => {
 
   beforeEach(() => {
     fixture = new Fixture();
+  });
+
+  it("ends a long pipeline without a password", async () => {
+    const flooded = new Fixture();
+    flooded.needsPassword = true;
+
+    await flooded.send("PING\r\n".repeat(10_000));
+    for (let turn = 0; turn < 50; turn++) {
+      await setImmediate();
+    }
+
+    expect(flooded.socket.writableEnded).to.equal(true);
+  });
+
+  it("closes an idle connection only if it holds memory", async () => {
+    const stalled = new Fixture();
+    stalled.connection.closeIfStalled();
+    expect(stalled.socket.destroyed).to.equal(false);
+
+    await stalled.send(`*2\r\n$4\r\nECHO\r\n$9000\r\n${"x".repeat(8000)}`);
+    stalled.connection.closeIfStalled();
+
+    expect(stalled.socket.destroyed).to.equal(true);
   });
 
   it("runs a pipeline concurrently, and writes its replies in order and together", async () => {

@@ -1,29 +1,11 @@
 // What the commands need from the server that runs them. Keys here are those of the store, which
 // include the prefix of their database (see keys.ts).
 
-/** A live value. */
-export interface StoredValue {
-  value: Uint8Array;
-  /** The media type, which commands preserve or choose, but never interpret. */
-  contentType?: string | undefined;
-  /** When the value expires, in Unix milliseconds. Default: never. */
-  expiresAt?: number | undefined;
-}
+import type { ChangeFunction, StoredValue } from "@dnd/api";
 
-/** What a {@linkcode Change} makes of a key. */
-export interface Changed<T> {
-  /** The new state: a value, or `null` to delete the key. Default: the key stays as it is. */
-  next?: StoredValue | null | undefined;
-  result: T;
-}
+export type { Changed, ChangeFunction, StoredValue } from "@dnd/api";
 
-/**
- * Computes the next state of a key from its live value and the time in Unix milliseconds. It may be
- * called several times, and only the last result that is stored counts.
- */
-export type Change<T> = (current: StoredValue | undefined, now: number) => Changed<T>;
-
-export interface ScanRequest {
+export interface KeyScan {
   prefix: string;
   /** 0 for the first page, and otherwise the `next` of the previous one. */
   position: number;
@@ -51,9 +33,9 @@ export interface Keyspace {
   /** Deletes a key without reading it. */
   delete(key: string): Promise<void>;
   /** Applies a change atomically and at most once, and resolves to its result. */
-  modify<T>(key: string, change: Change<T>): Promise<T>;
+  modify<T>(key: string, change: ChangeFunction<T>): Promise<T>;
   /** Lists a page of keys. A key that exists throughout a scan is on one of its pages. */
-  scan(request: ScanRequest): Promise<ScanPage>;
+  scan(request: KeyScan): Promise<ScanPage>;
 }
 
 /**

@@ -43,7 +43,7 @@
  * @module
  */
 export type {
-  Change,
+  ChangeFunction,
   Changed,
   CommandReport,
   CommandStatus,
@@ -52,7 +52,7 @@ export type {
   Permissions,
   Reserve,
   ScanPage,
-  ScanRequest,
+  KeyScan,
   StoredValue,
 } from "./host.ts";
 export type { CommandSpec } from "./commands/command.ts";

@@ -24,6 +24,8 @@ export const OUT_OF_MEMORY: DndError = new DndError(
 interface Submitted {
   step: Step;
   reserve: Reserve;
+  /** What the step has been granted so far. A change function may be evaluated several times. */
+  reservedBytes: number;
 }
 
 /** The steps on one key that become one operation. */
@@ -49,7 +51,7 @@ export class Scheduler {
   async submit(step: Step, reserve: Reserve): Promise<Reply> {
     const newest = this.#batches.get(step.key);
     const batch = newest?.isOpen === true ? newest : this.#openBatch(step.key, newest);
-    const index = batch.steps.push({ step, reserve }) - 1;
+    const index = batch.steps.push({ step, reserve, reservedBytes: 0 }) - 1;
     return (await batch.replies)[index] ?? null;
   }
 
@@ -128,13 +130,16 @@ function compose(
   let current = initial;
   let hasDeleted = false;
 
-  for (const { step, reserve } of steps) {
+  for (const submitted of steps) {
+    const { step, reserve, reservedBytes } = submitted;
     const { next = current, result } = tryChange(step, current, now);
     const isComputed = step.kind === "modify" && next?.value !== current?.value;
     const computedBytes = isComputed ? (next?.value.length ?? 0) : 0;
-    if (!reserve(computedBytes + (result instanceof Uint8Array ? result.length : 0))) {
+    const neededBytes = computedBytes + (result instanceof Uint8Array ? result.length : 0);
+    if (neededBytes > reservedBytes && !reserve(neededBytes - reservedBytes)) {
       return { result: undefined };
     }
+    submitted.reservedBytes = Math.max(reservedBytes, neededBytes);
 
     replies.push(result);
     hasDeleted ||= next === null;

@@ -2,13 +2,13 @@ import { DndError, hasCode } from "@dnd/api";
 import { arityError } from "./commands/arguments.ts";
 import {
   type Args,
-  type Client,
+  type ClientState,
   type Command,
   type CommandSpec,
   type Plan,
   replyWith,
 } from "./commands/command.ts";
-import { type Lookup, lookUp, unsupportedError } from "./commands/table.ts";
+import { type CommandLookup, lookUp, unsupportedError } from "./commands/table.ts";
 import type { CommandStatus, Host, Reserve } from "./host.ts";
 import { confine, covers } from "./permissions.ts";
 import { encodeReply, OK, type Reply, ReplyError, toText } from "./reply.ts";
@@ -30,7 +30,7 @@ interface Queue {
   bytes: number;
   costlyCount: number;
   /** The client as the next command will find it, after any queued SELECT. */
-  client: Client;
+  client: ClientState;
   /** Whether a command was refused, in which case EXEC runs none. */
   hasErrors: boolean;
 }
@@ -57,7 +57,7 @@ let lastClientId = 0;
 export class Session {
   readonly #host: Host;
   readonly #scheduler: Scheduler;
-  #client: Client;
+  #client: ClientState;
   #queue: Queue | undefined;
   #isClosing = false;
   #startedCount = 0;
@@ -141,7 +141,7 @@ export class Session {
   }
 
   /** Does everything about a request that later ones depend on, and returns what is left to run. */
-  #accept(request: readonly Buffer[], { name, spec, args }: Lookup): Work {
+  #accept(request: readonly Buffer[], { name, spec, args }: CommandLookup): Work {
     const refusal = this.#refusalOf(request, spec);
     if (refusal !== undefined) {
       throw this.#refuse(name, refusal);
@@ -170,7 +170,7 @@ export class Session {
   }
 
   /** The checks that Redis makes before it runs or queues a command. */
-  #refusalOf(request: readonly Buffer[], spec: Lookup["spec"]): ReplyError | undefined {
+  #refusalOf(request: readonly Buffer[], spec: CommandLookup["spec"]): ReplyError | undefined {
     if (spec !== undefined && !hasArity(request, spec)) {
       return arityError(spec.name);
     }
@@ -271,7 +271,7 @@ export class Session {
    *
    * @throws {ReplyError} NOPERM if the command names a key that the password does not permit
    */
-  #plan(command: Command, args: readonly Buffer[], client: Client): Plan {
+  #plan(command: Command, args: readonly Buffer[], client: ClientState): Plan {
     let plan: Plan;
     try {
       plan = command.plan(args as Args, client);
@@ -285,7 +285,7 @@ export class Session {
   }
 }
 
-function createClient(id: number, host: Host): Client {
+function createClient(id: number, host: Host): ClientState {
   return { id, host, protocol: 2, database: 0, name: undefined, password: undefined };
 }
 

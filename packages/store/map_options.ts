@@ -46,7 +46,7 @@ export interface SetOptions extends ConditionOptions {
 }
 
 /** Options for `VersionedMap.entries`. */
-export interface EntriesOptions {
+export interface MapEntriesOptions {
   /** Yields only keys that start with this prefix. */
   prefix?: string;
   /** Yields only keys that sort after this one. */

@@ -23,7 +23,7 @@ export { DndError, MAX_KEY_BYTES } from "@dnd/api";
 export type { Entry } from "@dnd/protocol";
 export type { Level } from "./leveldb/level.ts";
 export type {
-  EntriesOptions,
+  MapEntriesOptions,
   MapOptions,
   MergeOptions,
   SetOptions,

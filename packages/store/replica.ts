@@ -46,3 +46,4 @@ export {
 } from "./model/version.ts";
 export { isSameOrLaterId, type StorePosition } from "./recovery/witness.ts";
 export { diskFullError } from "./store_error.ts";
+export { assertInvariant, INVARIANT_CHANNEL } from "./model/invariant.ts";

@@ -6,7 +6,7 @@ import type { Level } from "./leveldb/level.ts";
 import { openDatabase } from "./leveldb/open_database.ts";
 import type {
   ConditionOptions,
-  EntriesOptions,
+  MapEntriesOptions,
   MapOptions,
   MergeOptions,
   SetOptions,
@@ -15,7 +15,7 @@ import { Clock } from "./model/clock.ts";
 import { createEntry, type LiveEntry, mergeEntry } from "./model/entry.ts";
 import { hasValue } from "./model/header.ts";
 import { isLive, stateForUpdate } from "./model/tombstone.ts";
-import { checkEntry, checkKey, encodeContent, type EntryContent } from "./model/validation.ts";
+import { checkEntry, checkKey, encodeContent } from "./model/validation.ts";
 import type { DataLoss, Witness } from "./recovery/witness.ts";
 import type { Digests } from "./storage/digests.ts";
 import type { GroupCommit } from "./storage/group_commit.ts";
@@ -141,7 +141,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   }
 
   /** Yields the live entries from a snapshot, ordered by the UTF-8 bytes of their keys. */
-  async *entries(options: EntriesOptions = {}): AsyncGenerator<LiveEntry> {
+  async *entries(options: MapEntriesOptions = {}): AsyncGenerator<LiveEntry> {
     const { prefix, after, limit = Infinity } = options;
     const range = valueRange({ prefix, after });
     let count = 0;
@@ -261,7 +261,10 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     return isLive(entry, this.clock.now());
   }
 
-  async #write(content: EntryContent, { if: condition, ttlMs }: SetOptions): Promise<Entry> {
+  async #write(
+    content: Omit<Entry, "version">,
+    { if: condition, ttlMs }: SetOptions,
+  ): Promise<Entry> {
     const { key, value } = content;
     // The commit looks up all its keys together, so an invalid one must not reach the queue.
     checkKey(key);

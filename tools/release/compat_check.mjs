@@ -22,7 +22,14 @@ import { report, run } from "./run.mjs";
 import { pack, publicPackages } from "./tarballs.mjs";
 
 /** The packages that work inside a bundle. */
-const BUNDLEABLE = new Set(["@dnd/api", "@dnd/async", "@dnd/client", "@dnd/protocol", "@dnd/resp"]);
+const BUNDLEABLE = new Set([
+  "@dnd/api",
+  "@dnd/async",
+  "@dnd/client",
+  "@dnd/concurrency",
+  "@dnd/protocol",
+  "@dnd/resp",
+]);
 
 /** Uses the native addons, the gossip worker, peer RPCs and the HTTP server. */
 const CLUSTER_PROGRAM = `

@@ -6,7 +6,10 @@
 //
 // One detail does vary: the last eight digits of a version come from a counter in @dnd/store that
 // starts at a random value. Only the order of versions affects a run, and that stays the same.
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import { INVARIANT_CHANNEL } from "@dnd/store/replica";
 import { type Clock, install } from "@sinonjs/fake-timers";
+import { invariant } from "./invariant_violation.ts";
 import { seededRandom } from "./prng.ts";
 
 export const SECOND_MS = 1_000;
@@ -47,6 +50,13 @@ export async function inVirtualTime<T>(seed: number, program: () => Promise<T>):
 
   activeClock = clock;
 
+  // A node survives a violated assertion like any other error, so each step looks for one.
+  let violation: Error | undefined;
+  const onViolation = (error: unknown) => {
+    violation ??= error as Error;
+  };
+  subscribe(INVARIANT_CHANNEL, onViolation);
+
   try {
     const result = program();
     let isSettled = false;
@@ -57,15 +67,17 @@ export async function inVirtualTime<T>(seed: number, program: () => Promise<T>):
 
     // `clock.runAllAsync` would wait for a real timeout between timers, which is far slower.
     await drainMicrotasks();
-    while (!isSettled) {
+    while (!isSettled && violation === undefined) {
       if (clock.countTimers() === 0) {
         throw new Error("Deadlock: the simulated program is waiting, but no timer is pending");
       }
       clock.next();
       await drainMicrotasks();
     }
+    invariant(violation === undefined, String(violation?.message));
     return await result;
   } finally {
+    unsubscribe(INVARIANT_CHANNEL, onViolation);
     clock.uninstall();
     Math.random = realRandom;
   }

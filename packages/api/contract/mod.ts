@@ -11,6 +11,7 @@ import { describeBatches } from "./batches.ts";
 import { describeKeys, describeListing } from "./keys.ts";
 import { describeLocks } from "./locks.ts";
 import { describeIncrement, describePatch, describeUpdate } from "./updates.ts";
+import { describeValidation } from "./validation.ts";
 import { describeValues } from "./values.ts";
 import { describeWatches } from "./watches.ts";
 import { describeConditionalWrites, describeTtl, describeWrites } from "./writes.ts";
@@ -36,6 +37,7 @@ export function keyValueContract(name: string, open: () => Promise<KeyValue>): v
 
     describeValues(subject);
     describeKeys(subject);
+    describeValidation(subject);
     describeWrites(subject);
     describeConditionalWrites(subject);
     describeTtl(subject);

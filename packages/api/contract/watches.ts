@@ -5,9 +5,13 @@ import type { Change } from "../results.ts";
 /** Registers the tests of `watch()`. */
 export function describeWatches(subject: () => KeyValue): void {
   describe("watch()", () => {
+    it("gets a cursor only from a list that asks for one", async () => {
+      assert.equal("watchCursor" in (await subject().list()), false);
+    });
+
     it("replays the changes under a prefix since a list, in order", async () => {
       const dnd = subject();
-      const { watchCursor } = await dnd.list();
+      const { watchCursor } = await dnd.list({ watch: true });
       const put = await dnd.put("replay/a", "one");
       await dnd.put("unrelated", 1);
       const deletion = await dnd.delete("replay/a");
@@ -27,7 +31,7 @@ export function describeWatches(subject: () => KeyValue): void {
 
     it("continues with live changes after the replay", async () => {
       const dnd = subject();
-      const { watchCursor } = await dnd.list();
+      const { watchCursor } = await dnd.list({ watch: true });
       await dnd.put("live/a", "one");
       const changes = dnd.watch({ prefix: "live/", values: true, after: watchCursor });
       await nextChange(changes);
@@ -43,7 +47,7 @@ export function describeWatches(subject: () => KeyValue): void {
     it("ends without an error when its signal aborts", async () => {
       const dnd = subject();
       const controller = new AbortController();
-      const { watchCursor } = await dnd.list();
+      const { watchCursor } = await dnd.list({ watch: true });
       await dnd.put("abort/a", 1);
       const changes = dnd.watch({
         prefix: "abort/",

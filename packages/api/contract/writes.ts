@@ -91,7 +91,7 @@ export function describeTtl(subject: () => KeyValue): void {
   /** Writes a key with a short TTL and waits for its `expire` event. */
   async function putAndAwaitExpiry(key: string): Promise<void> {
     const dnd = subject();
-    const { watchCursor } = await dnd.list();
+    const { watchCursor } = await dnd.list({ watch: true });
     // A fractional TTL must be accepted too.
     await dnd.put(key, 1, { ttlMs: 99.5 });
 
@@ -143,7 +143,7 @@ export function describeTtl(subject: () => KeyValue): void {
     it("reports a touch to watchers as a put", async () => {
       const dnd = subject();
       await dnd.put("ttl/watched", 1, { ttlMs: 60_000 });
-      const { watchCursor } = await dnd.list();
+      const { watchCursor } = await dnd.list({ watch: true });
 
       const touched = await dnd.touch("ttl/watched");
 

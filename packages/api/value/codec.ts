@@ -11,14 +11,7 @@ import {
   JSON_TYPE,
   TEXT_TYPE,
 } from "./media_type.ts";
-
-/** A value as it is stored. */
-export interface EncodedValue {
-  /** The serialized value. */
-  bytes: Uint8Array<ArrayBuffer>;
-  /** The media type that says how to decode the bytes. */
-  contentType: string;
-}
+import type { StoredValue } from "./stored_value.ts";
 
 const encoder = new TextEncoder();
 // A byte order mark is part of the value.
@@ -38,7 +31,7 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true, fatal: true });
 export function encodeValue(
   value: unknown,
   contentType: string = defaultType(value),
-): EncodedValue {
+): StoredValue & { value: Uint8Array<ArrayBuffer>; contentType: string } {
   checkMediaType(contentType);
 
   if (typeof value === "string" || isBytes(value)) {
@@ -46,14 +39,14 @@ export function encodeValue(
     if (isJsonType(contentType)) {
       checkJson(bytes, contentType);
     }
-    return { bytes, contentType };
+    return { value: bytes, contentType };
   }
 
   if (!isJsonType(contentType)) {
     const message = `Cannot store ${typeof value} as ${contentType}: pass a string or bytes`;
     throw invalidArgument(message);
   }
-  return { bytes: encoder.encode(stringifyJson(value)), contentType };
+  return { value: encoder.encode(stringifyJson(value)), contentType };
 }
 
 /**
@@ -65,7 +58,7 @@ export function encodePatch(patch: unknown): Uint8Array<ArrayBuffer> {
   // `encodeValue` would treat a bare string as JSON that is already serialized.
   const value = typeof patch === "string" ? JSON.stringify(patch) : patch;
   try {
-    return encodeValue(value, "application/json").bytes;
+    return encodeValue(value, "application/json").value;
   } catch (cause) {
     if (!(cause instanceof DndError && cause.code === "invalid-json")) {
       throw cause;

@@ -11,7 +11,7 @@ describe("the value codec", () => {
     const values = fc.oneof(json, fc.string({ unit: "binary" }), fc.uint8Array());
     fc.assert(
       fc.property(values, (value) => {
-        const { bytes, contentType } = encodeValue(value);
+        const { value: bytes, contentType } = encodeValue(value);
         assert.deepEqual(decodeValue(bytes, contentType), value);
       }),
     );

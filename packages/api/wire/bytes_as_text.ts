@@ -64,7 +64,7 @@ function isCompactInJson(text: string, byteLength: number): boolean {
  */
 export function textToBytes({ encoding, value }: BytesAsText): Uint8Array<ArrayBuffer> {
   if (encoding === "utf8") {
-    return encodeValue(value).bytes;
+    return encodeValue(value).value;
   }
 
   return decodeBase64(value);

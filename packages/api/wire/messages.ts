@@ -54,12 +54,6 @@ export interface WireResult extends Partial<WireItem> {
 }
 
 /**
- * One line of a streamed batch response, for the operation at `index`. A declined operation has had
- * no effect, and should be sent as a request of its own.
- */
-export type StreamedResult = { index: number } & (WireResult | { declined: true });
-
-/**
  * Extracts the version from an entity tag, which a compressing proxy may have marked as weak.
  *
  * @throws {DndError} `invalid-response` if the tag is missing or malformed

@@ -7,7 +7,7 @@ const PROBE_INTERVAL_MS = 250;
  * Remembers that a cluster is unavailable, so that callers can skip it instead of each waiting for
  * a timeout. Recovery is detected by a probe in the background, and never delays a caller.
  */
-export class CircuitBreaker {
+export class StoreCircuitBreaker {
   readonly #probe: () => Promise<unknown>;
   #isOpen = false;
 

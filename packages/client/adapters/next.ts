@@ -7,7 +7,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setTimeout } from "node:timers/promises";
 import { type BytesAsText, bytesToText, type KeyValue, textToBytes } from "@dnd/api";
-import { CircuitBreaker } from "./circuit_breaker.ts";
+import { StoreCircuitBreaker } from "./circuit_breaker.ts";
 import { MAX_TTL_MS, TagRevalidations } from "./next_tags.ts";
 import { hashedKey } from "./storage_key.ts";
 
@@ -74,7 +74,7 @@ export function nextCache(options: NextCacheOptions): NextCache {
   const { client, prefix = "next/", timeoutMs = DEFAULT_TIMEOUT_MS, onError = warn } = options;
   const entryKey = (key: string) => hashedKey(`${prefix}entry/`, key);
   const revalidations = new TagRevalidations(client, prefix);
-  const breaker = new CircuitBreaker(() => client.get(entryKey(""), { timeoutMs }));
+  const breaker = new StoreCircuitBreaker(() => client.get(entryKey(""), { timeoutMs }));
   const pendingSets = new Map<string, Promise<void>>();
   let activeWrites = 0;
 

@@ -2,30 +2,41 @@
 // as with auto-pipelining in Redis clients. A request costs far more than an operation in it.
 //
 // Batching happens below retries. Every call runs the transport's retry loop with its own signal
-// and deadline, and only its *attempts* share requests. The node streams each result as soon as it
-// is ready, so a call never waits for the rest of its batch. Whatever a batch cannot do exactly as
-// the call's own request would, such as returning a large value, falls back to that request.
+// and deadline, and only its *attempts* share requests. Each key has a queue, in which a call keeps
+// its place until it settles, so a call waits for the earlier writes of its key, and a write also
+// for the earlier reads.
 //
-// Each key has a queue, in which a call keeps its place until it settles, even between attempts.
-// Adjacent calls may share a batch, because the node runs them in order and stops at one that has
-// to be retried. Adjacent reads never wait for each other.
-import { type ConsistencyLevel, DndError, isJsonType, type StreamedResult } from "@dnd/api";
+// What is in flight is bounded. A call that times out here is known not to have been applied,
+// whereas one that times out in the queues of a node has an unknown outcome.
+import { type ConsistencyLevel, DndError, type WireOperation, type WireResult } from "@dnd/api";
 import { Deadline } from "@dnd/async";
-import { consistencyQuery } from "./consistency.ts";
-import { decodeResults, foreignResponseError } from "./decode.ts";
+import { batchRequest } from "./batch.ts";
+import { decodeResults } from "./decode.ts";
 import type { HttpResponse } from "./http_client.ts";
 import { type KeyCall, sendAlone } from "./key_call.ts";
-import { withQuery } from "./paths.ts";
 import { errorFor, resultError } from "./request_errors.ts";
-import type { Attempt, Transport } from "./transport.ts";
-
-const MAX_BATCH_CALLS = 250;
-
-/** The approximate limit on the keys and values of a batch. A node queues larger bodies apart. */
-const MAX_BATCH_BYTES = 128 * 1024;
+import type { RequestAttempt, Transport } from "./transport.ts";
 
 /** A larger call would delay the others while it is uploaded, and gains little from a batch. */
 const MAX_CALL_BYTES = 16 * 1024;
+
+/** A node treats a batch within these limits as a small request. */
+const MAX_BATCH_CALLS = 250;
+const MAX_BATCH_BYTES = 128 * 1024;
+
+// A window is measured in units of weight. A call weighs one unit, and another for this many bytes.
+const BYTES_PER_UNIT = 8 * 1024;
+const REQUEST_WEIGHT = 3;
+const MAX_WINDOW_WEIGHT = 1_000;
+
+/** A write that was held back needs this share of its time, or it would likely end as `unknown`. */
+const MIN_REMAINING_SHARE = 0.2;
+
+/** A batch ends with its most urgent call, so the times that they have left differ by less. */
+const MAX_TIMEOUT_RATIO = 1.2;
+
+/** A node takes up to this long after a timeout to give up on a stalled operation, and respond. */
+const NODE_GRACE_MS = 300;
 
 /** A proxy answers with these statuses instead of forwarding a request. */
 const PROXY_REFUSALS = new Set([403, 404, 405, 413]);
@@ -35,10 +46,34 @@ const atEndOfTurn: (callback: () => void) => void =
   (globalThis as { process?: Partial<NodeJS.Process> }).process?.getBuiltinModule?.("node:timers")
     ?.setImmediate ?? ((callback) => queueMicrotask(callback));
 
-/** A call that later calls on its key have to wait for. */
+interface BatcherOptions {
+  /** If false, each call is a request of its own, and does not wait for others on its key. */
+  autoBatch: boolean;
+  isBounded: boolean;
+}
+
+/** The calls on one key, in order. */
+type KeyQueue = Set<QueuedCall>;
+
+/**
+ * The reads or the writes that wait for the same replicas. A hung replica fills only its own
+ * windows, and reads can still find out that a node hangs while writes are stuck on it.
+ */
+interface Window {
+  /** Names the replicas. The calls of one group may share a batch. */
+  group: string;
+  /** The consistency level of its batches. Undefined for the node's default. */
+  level: ConsistencyLevel | undefined;
+  /** The weight of the requests in flight, by URL. After a failover, the old ones do not count. */
+  weights: Map<string, number>;
+  /** The queues that wait for room, the oldest first. */
+  blocked: Set<KeyQueue>;
+}
+
 interface QueuedCall {
   call: KeyCall<unknown>;
-  timeoutMs: number;
+  queue: KeyQueue;
+  window: Window;
   /** Whether the call needs a request of its own. */
   isAlone: boolean;
   isSettled: boolean;
@@ -52,53 +87,65 @@ interface QueuedCall {
 
 interface PendingAttempt {
   queued: QueuedCall;
-  attempt: Attempt;
+  attempt: RequestAttempt;
+  endsAt: number;
   resolve: (result: unknown) => void;
   reject: (error: unknown) => void;
 }
 
-/** The default is not the same as `one`, which lets an update go on without a majority. */
-type BatchLevel = ConsistencyLevel | "default";
-
-/** Attempts that share a request, which has one timeout and one level each for reads and writes. */
+/** Attempts that share a request. */
 interface Batch {
-  members: PendingAttempt[];
+  members: [PendingAttempt, ...PendingAttempt[]];
   bytes: number;
-  r?: BatchLevel;
-  w?: BatchLevel;
 }
 
 /** Sends the calls on single keys, in as few requests as their order and their options allow. */
 export class AutoBatcher {
   readonly #transport: Transport;
-  readonly #queues = new Map<string, Set<QueuedCall>>();
-  /** The keys whose queues have changed in this turn. */
-  #dueKeys = new Set<string>();
+  readonly #autoBatch: boolean;
+  readonly #maxWindowWeight: number;
+  readonly #queues = new Map<string, KeyQueue>();
+  readonly #windows = new Map<string, Window>();
+  /** The queues that have changed in this turn. */
+  #changed = new Set<KeyQueue>();
 
-  constructor(transport: Transport) {
+  constructor(transport: Transport, { autoBatch, isBounded }: BatcherOptions) {
     this.#transport = transport;
+    this.#autoBatch = autoBatch;
+    this.#maxWindowWeight = isBounded ? MAX_WINDOW_WEIGHT : Infinity;
+    // The windows of the next node may have room, although no queue has changed.
+    transport.onFailover(() => this.#schedule(new Set()));
   }
 
   /** Sends a call after the earlier calls on its key, and retries it like any other request. */
   async send<T>(call: KeyCall<T>): Promise<T> {
     const { key, request, toOperation, sizeBytes } = call;
+    const queue = this.#queues.get(key) ?? new Set();
     const queued: QueuedCall = {
       call,
-      timeoutMs: request.timeoutMs ?? this.#transport.defaultTimeoutMs,
-      isAlone: toOperation === undefined || sizeBytes > MAX_CALL_BYTES,
+      queue,
+      window: this.#windowOf(call),
+      isAlone: !this.#autoBatch || toOperation === undefined || sizeBytes > MAX_CALL_BYTES,
       isSettled: false,
       mayStillRun: false,
     };
-    const queue = this.#queues.get(key) ?? new Set();
-    this.#queues.set(key, queue.add(queued));
+    queue.add(queued);
+    if (this.#autoBatch) {
+      this.#queues.set(key, queue);
+    }
 
     try {
-      const result = await this.#transport.retry<unknown>(call.request, (attempt) => {
-        return new Promise((resolve, reject) =>
-          this.#enqueue({ queued, attempt, resolve, reject }),
+      return await this.#transport.retry(request, async (attempt) => {
+        const endsAt = performance.now() + attempt.timeoutMs;
+        const result = await new Promise((resolve, reject) =>
+          this.#enqueue({ queued, attempt, endsAt, resolve, reject }),
         );
+        if (!(result instanceof OwnRequest)) {
+          return result as T;
+        }
+        // The request starts here, so that a custom `fetch` sees the context of its caller.
+        return attempt.deadline.wait(sendAlone(this.#transport, call, attempt)).finally(result.end);
       });
-      return result as T;
     } finally {
       queued.leaveBatch?.();
       queued.isSettled = true;
@@ -106,143 +153,201 @@ export class AutoBatcher {
     }
   }
 
-  #dequeueIfDone(queued: QueuedCall): void {
-    const { key } = queued.call;
-    const queue = this.#queues.get(key);
-    if (!queued.isSettled || queued.mayStillRun || queue?.delete(queued) !== true) {
-      return;
-    }
-    if (queue.size === 0) {
-      this.#queues.delete(key);
-    } else {
-      this.#schedule(key);
-    }
+  #windowOf({ level, request, isUpdate = false }: KeyCall<unknown>): Window {
+    // Only for an update does `one` differ from the default, which is then a majority.
+    const sentLevel = level === "one" && !isUpdate ? undefined : level;
+    const group = sentLevel === undefined ? `default ${isUpdate}` : `level ${sentLevel}`;
+    const name = `${request.isWrite === true ? "write" : "read"} ${group}`;
+    const window = this.#windows.get(name) ?? {
+      group,
+      level: sentLevel,
+      weights: new Map(),
+      blocked: new Set(),
+    };
+    this.#windows.set(name, window);
+    return window;
   }
 
-  /** Records that a batch has answered an attempt, or never will. */
-  #release({ queued }: PendingAttempt): void {
-    queued.mayStillRun = false;
-    this.#dequeueIfDone(queued);
+  #isFull({ weights }: Window): boolean {
+    return (weights.get(this.#transport.currentUrl) ?? 0) >= this.#maxWindowWeight;
   }
 
   #enqueue(pending: PendingAttempt): void {
     pending.queued.leaveBatch?.();
     pending.attempt.url = undefined;
     pending.queued.unsent = pending;
-    this.#schedule(pending.queued.call.key);
+    this.#schedule(pending.queued.queue);
   }
 
-  #schedule(key: string): void {
-    if (this.#dueKeys.size === 0) {
+  #dequeueIfDone(queued: QueuedCall): void {
+    const { call, queue, window } = queued;
+    if (!queued.isSettled || queued.mayStillRun || !queue.delete(queued)) {
+      return;
+    }
+    if (queue.size === 0) {
+      this.#queues.delete(call.key);
+      window.blocked.delete(queue);
+    } else {
+      this.#schedule(queue);
+    }
+  }
+
+  #schedule(queue: KeyQueue): void {
+    if (this.#changed.size === 0) {
       atEndOfTurn(() => this.#flush());
     }
-    this.#dueKeys.add(key);
+    this.#changed.add(queue);
   }
 
   #flush(): void {
-    const keys = this.#dueKeys;
-    this.#dueKeys = new Set();
-    const openBatches = new Map<string, Batch>();
-    const batches: Batch[] = [];
-
-    for (const key of keys) {
-      for (const part of takeSendable(this.#queues.get(key) ?? [])) {
-        const group = groupOf(part);
-        const batch = group === undefined ? undefined : openBatches.get(group);
-        if (batch !== undefined && hasRoom(batch, part.members.length, part.bytes)) {
-          batch.members.push(...part.members);
-          batch.bytes += part.bytes;
-          continue;
-        }
-        batches.push(part);
-        if (group !== undefined) {
-          openBatches.set(group, part);
-        }
-      }
+    const changed = this.#changed;
+    this.#changed = new Set();
+    // The calls of a closed client are about to fail, and must not be sent after all.
+    if (this.#transport.isClosed) {
+      return;
     }
 
-    // The calls of a closed client are about to fail, and must not be sent after all.
-    for (const batch of this.#transport.isClosed ? [] : batches) {
-      const { members } = batch;
-      const [first] = members;
-      if (first !== undefined && members.length === 1) {
-        sendAlone(this.#transport, first.queued.call, first.attempt).then(
-          first.resolve,
-          first.reject,
-        );
+    const batches: Batch[] = [];
+    for (const window of this.#windows.values()) {
+      for (const queue of window.blocked) {
+        if (this.#isFull(window)) {
+          break;
+        }
+        window.blocked.delete(queue);
+        this.#take(queue, batches);
+      }
+    }
+    changed.forEach((queue) => this.#take(queue, batches));
+
+    const url = this.#transport.currentUrl;
+    for (const { members } of batches) {
+      const [
+        {
+          queued: { window, queue },
+          resolve,
+        },
+      ] = members;
+      const end = () => {
+        addWeight(window, url, -REQUEST_WEIGHT);
+        members.forEach(({ queued }) => addWeight(queued.window, url, -weightOf(queued.call)));
+        if (members.some(({ queued }) => queued.window.blocked.size > 0)) {
+          this.#schedule(queue);
+        }
+      };
+      if (members.length === 1) {
+        resolve(new OwnRequest(end));
       } else {
-        void this.#sendBatch(batch);
+        void this.#sendBatch(members, window.level).then(end);
+      }
+    }
+  }
+
+  /**
+   * Moves the attempts that may be sent now from the queue of a key into batches. Whatever follows
+   * a write must share its batch. No write follows a read, which may have to be sent again.
+   */
+  #take(queue: KeyQueue, batches: Batch[]): void {
+    const now = performance.now();
+    const url = this.#transport.currentUrl;
+    let batchOfWrite: Batch | undefined;
+    let followsRead = false;
+
+    for (const queued of queue) {
+      const { call, window, unsent } = queued;
+      const isWrite = call.request.isWrite === true;
+      const isReady = unsent !== undefined && isWorthSending(unsent, now);
+      if (isWrite && (followsRead || !isReady)) {
+        return;
+      }
+      followsRead = !isWrite;
+      if (!isReady) {
+        continue;
+      }
+      if (this.#isFull(window)) {
+        window.blocked.add(queue);
+        return;
+      }
+
+      const candidates = batchOfWrite === undefined ? batches : [batchOfWrite];
+      let batch = queued.isAlone
+        ? undefined
+        : candidates.findLast((each) => mayJoin(each, unsent, now));
+      if (batch !== undefined) {
+        batch.members.push(unsent);
+      } else if (batchOfWrite === undefined) {
+        batch = { members: [unsent], bytes: 0 };
+        batches.push(batch);
+        addWeight(window, url, REQUEST_WEIGHT);
+      } else {
+        return;
+      }
+
+      batch.bytes += call.sizeBytes;
+      addWeight(window, url, weightOf(call));
+      queued.unsent = undefined;
+      if (isWrite) {
+        batchOfWrite = batch;
       }
     }
   }
 
   /** Sends one attempt of each member. It never rejects, since the members get the errors. */
-  async #sendBatch({ members, r, w }: Batch): Promise<void> {
+  async #sendBatch(members: PendingAttempt[], level: ConsistencyLevel | undefined): Promise<void> {
     const transport = this.#transport;
-    const calls = members.map(({ queued }) => queued.call);
-    const timeoutMs = members[0]?.queued.timeoutMs ?? transport.defaultTimeoutMs;
-    const unanswered = new Map(members.entries());
-    const deadline = new Deadline({ timeoutMs, signal: transport.closing });
+    const deadline = new Deadline({ signal: transport.closing });
 
-    // The request is aborted once every call that still lacks a result has given up.
+    // The request is aborted once every call has given up.
     let awaitedCount = members.length;
-    for (const [index, { queued, attempt }] of members.entries()) {
+    for (const { queued, attempt } of members) {
       attempt.url = transport.currentUrl;
       queued.mayStillRun = queued.call.request.isWrite === true;
       queued.leaveBatch = () => {
         queued.leaveBatch = undefined;
-        if (unanswered.has(index) && --awaitedCount === 0) {
+        if (--awaitedCount === 0) {
           deadline.abort();
         }
       };
     }
 
     try {
-      const levels = { r: unlessDefault(r ?? w), w: unlessDefault(w ?? r) };
-      const query = consistencyQuery(levels, timeoutMs);
-      const request = {
-        action: `send a batch of ${calls.length}`,
-        method: "POST",
-        path: withQuery("/batch", query),
-        headers: { "content-type": "application/json", accept: "application/x-ndjson" },
-        body: JSON.stringify({ ops: calls.map((call) => call.toOperation?.()) }),
-        isWrite: true,
-      };
-      const response = await transport.open(request, { deadline });
+      // The node has to respond first, or one hung key would make every outcome unknown.
+      const remainingMs = Math.min(...members.map(({ endsAt }) => endsAt)) - performance.now();
+      const timeoutMs = Math.max(remainingMs - NODE_GRACE_MS, remainingMs * 0.75, 1);
+      const operations = members.map(({ queued }) => queued.call.toOperation?.() as WireOperation);
+      const request = batchRequest(operations, { r: level, w: level }, timeoutMs);
 
-      await readResults(response, (result) => {
-        const member = unanswered.get(result.index);
-        if (member !== undefined) {
-          unanswered.delete(result.index);
-          awaitedCount--;
-          this.#release(member);
-          this.#deliver(member, result, response);
-        }
-      });
-      if (unanswered.size > 0) {
+      const response = await deadline.wait(transport.open(request, { deadline, timeoutMs }));
+      const body = await deadline.wait(response.bytes());
+      // Aborting a request that has ended would only cost its connection.
+      awaitedCount = Infinity;
+      const results = decodeResults({ headers: response.headers, body });
+      if (results.length !== members.length) {
         throw new DndError("invalid-response", "Invalid response: the batch lacks some results");
       }
+      members.forEach((member, index) =>
+        this.#deliver(member, results[index] as WireResult, response),
+      );
     } catch (error) {
       // After an abort, each member fails by its own deadline, which has the precise reason.
       if (!deadline.signal.aborted) {
-        deadline.abort();
-        unanswered.forEach((member) => this.#fail(member, error));
+        members.forEach((member) => this.#fail(member, error));
       }
     } finally {
       deadline.release();
-      unanswered.forEach((member) => this.#release(member));
+      for (const { queued } of members) {
+        queued.mayStillRun = false;
+        this.#dequeueIfDone(queued);
+      }
     }
   }
 
-  #deliver(member: PendingAttempt, result: StreamedResult, { headers }: HttpResponse): void {
-    const { call } = member.queued;
+  #deliver(member: PendingAttempt, result: WireResult, { headers }: HttpResponse): void {
     try {
-      if ("declined" in result) {
-        // A call behind another one has to wait anyway, and a hot key needs batches the most.
-        const queue = this.#queues.get(call.key) ?? [];
-        this.#resend(member, { alone: !hasToWait(member.queued, queue) });
-      } else if (result.code === undefined) {
-        member.resolve(call.decodeResult(result));
+      if (result.code === undefined) {
+        member.resolve(member.queued.call.decodeResult(result));
+      } else if (result.code === "body-too-large") {
+        // The value that was read did not fit into the response.
+        this.#resendAlone(member);
       } else {
         member.reject(resultError(result, headers));
       }
@@ -264,151 +369,49 @@ export class AutoBatcher {
     const hadNoEffect = request.isWrite !== true || error.outcome === "not-applied";
     const isRefusedByProxy = error.code === "invalid-response" && PROXY_REFUSALS.has(error.status);
     if (isRefusedByProxy || (isRefused && hadNoEffect)) {
-      this.#resend(member, { alone: true });
+      this.#resendAlone(member);
     } else {
       member.reject(error);
     }
   }
 
-  #resend(member: PendingAttempt, { alone }: { alone: boolean }): void {
+  #resendAlone(member: PendingAttempt): void {
     // A read may have timed out and begun another attempt in the meantime.
-    if (member.attempt.deadline.hasExpired) {
-      return;
-    }
-    member.queued.isAlone ||= alone;
-    this.#enqueue(member);
-  }
-}
-
-/**
- * Takes the attempts that may be sent now from the queue of a key. Those in one element of the
- * result have to share a batch.
- */
-function takeSendable(queue: Iterable<QueuedCall>): Batch[] {
-  const run = leadingRun(queue);
-  const parts = run.w === undefined ? leadingReads(queue) : [run];
-  for (const { members } of parts) {
-    members.forEach(({ queued }) => (queued.unsent = undefined));
-  }
-  return parts;
-}
-
-/** The longest start of a queue that is ready to be sent and fits into one request. */
-function leadingRun(queue: Iterable<QueuedCall>): Batch {
-  const run: Batch = { members: [], bytes: 0 };
-  for (const queued of queue) {
-    const attempt = sendableAttempt(queued);
-    if (attempt === undefined || !mayJoin(run, queued)) {
-      break;
-    }
-    add(run, attempt);
-  }
-  return run;
-}
-
-function leadingReads(queue: Iterable<QueuedCall>): Batch[] {
-  const reads: Batch[] = [];
-  for (const queued of queue) {
-    if (queued.call.request.isWrite === true) {
-      break;
-    }
-    const attempt = sendableAttempt(queued);
-    if (attempt !== undefined) {
-      reads.push(add({ members: [], bytes: 0 }, attempt));
+    if (!member.attempt.deadline.hasExpired) {
+      member.queued.isAlone = true;
+      this.#enqueue(member);
     }
   }
-  return reads;
 }
 
-function sendableAttempt({ call, unsent }: QueuedCall): PendingAttempt | undefined {
-  const hasEnded = call.request.signal?.aborted === true || unsent?.attempt.deadline.hasExpired;
-  return hasEnded === true ? undefined : unsent;
-}
+/** Lets an attempt send its own request. It must call `end` afterwards. */
+class OwnRequest {
+  readonly end: () => void;
 
-function mayJoin(batch: Batch, { call, isAlone, timeoutMs }: QueuedCall): boolean {
-  const first = batch.members[0]?.queued;
-  if (first === undefined) {
-    return true;
+  constructor(end: () => void) {
+    this.end = end;
   }
-
-  const level = call.request.isWrite === true ? batch.w : batch.r;
-  const hasSameLevel = level === undefined || level === (call.level ?? "default");
-  const hasSameOptions = hasSameLevel && timeoutMs === first.timeoutMs;
-  return !isAlone && !first.isAlone && hasSameOptions && hasRoom(batch, 1, call.sizeBytes);
 }
 
-function add(batch: Batch, attempt: PendingAttempt): Batch {
-  const { request, level = "default", sizeBytes } = attempt.queued.call;
-  batch[request.isWrite === true ? "w" : "r"] = level;
-  batch.members.push(attempt);
-  batch.bytes += sizeBytes;
-  return batch;
+function weightOf({ sizeBytes }: KeyCall<unknown>): number {
+  return 1 + Math.floor(sizeBytes / BYTES_PER_UNIT);
 }
 
-/** The calls of different keys share a batch if they are in the same group. */
-function groupOf({ members, r, w }: Batch): string | undefined {
+function addWeight({ weights }: Window, url: string, weight: number): void {
+  weights.set(url, (weights.get(url) ?? 0) + weight);
+}
+
+function isWorthSending({ queued, attempt, endsAt }: PendingAttempt, now: number): boolean {
+  const { signal, isWrite } = queued.call.request;
+  const isTooLate = isWrite === true && endsAt - now < attempt.timeoutMs * MIN_REMAINING_SHARE;
+  return signal?.aborted !== true && !attempt.deadline.hasExpired && !isTooLate;
+}
+
+function mayJoin({ members, bytes }: Batch, next: PendingAttempt, now: number): boolean {
   const [first] = members;
-  const isApart = members.some(({ queued }) => queued.isAlone || queued.call.returnsDocument);
-  if (first === undefined || isApart) {
-    return undefined;
-  }
-
-  // A node queues these batches apart, because they wait for a majority of the replicas.
-  const needsMajority =
-    w === "default" && members.some(({ queued }) => queued.call.isReadModifyWrite);
-  return `${r ?? w} ${w ?? r} ${first.queued.timeoutMs} ${needsMajority}`;
-}
-
-/** Whether an earlier call in the queue has to end before this one can be sent alone. */
-function hasToWait(queued: QueuedCall, queue: Iterable<QueuedCall>): boolean {
-  for (const earlier of queue) {
-    if (earlier === queued) {
-      break;
-    }
-    if (earlier.call.request.isWrite === true || queued.call.request.isWrite === true) {
-      return true;
-    }
-  }
-  return false;
-}
-
-function unlessDefault(level: BatchLevel | undefined): ConsistencyLevel | undefined {
-  return level === "default" ? undefined : level;
-}
-
-function hasRoom(batch: Batch, calls: number, bytes: number): boolean {
-  return batch.members.length + calls <= MAX_BATCH_CALLS && batch.bytes + bytes <= MAX_BATCH_BYTES;
-}
-
-/** Reads a response with one result per line, and reports those of a chunk in the same turn. */
-async function readResults(
-  response: HttpResponse,
-  onResult: (result: StreamedResult) => void,
-): Promise<void> {
-  // A gateway that replaces the Accept header gets all results in one document.
-  if (isJsonType(response.headers.get("content-type") ?? "")) {
-    const body = await response.bytes();
-    const results = decodeResults({ headers: response.headers, body });
-    results.forEach((result, index) => onResult({ ...result, index }));
-    return;
-  }
-
-  const decoder = new TextDecoder();
-  let partialLine = "";
-
-  for await (const chunk of response.chunks()) {
-    const lines = (partialLine + decoder.decode(chunk, { stream: true })).split("\n");
-    partialLine = lines.pop() ?? "";
-    for (const line of lines) {
-      onResult(parseResult(line));
-    }
-  }
-}
-
-function parseResult(line: string): StreamedResult {
-  try {
-    return JSON.parse(line) as StreamedResult;
-  } catch (cause) {
-    throw foreignResponseError("a result is not JSON", cause);
-  }
+  const hasRoom = members.length < MAX_BATCH_CALLS && bytes < MAX_BATCH_BYTES;
+  const ratio = (first.endsAt - now) / (next.endsAt - now);
+  const hasSimilarTimeout = ratio < MAX_TIMEOUT_RATIO && ratio > 1 / MAX_TIMEOUT_RATIO;
+  const { isAlone, window } = first.queued;
+  return !isAlone && window.group === next.queued.window.group && hasSimilarTimeout && hasRoom;
 }

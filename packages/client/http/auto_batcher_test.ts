@@ -17,7 +17,7 @@ const WRITTEN: WireResult = { status: 200, etag: '"1"' };
 interface ReceivedBatch {
   keys: string[];
   response: ServerResponse;
-  answer(index: number, result: WireResult | { declined: true }): void;
+
   /** Gives every operation the same result, and ends the response. */
   answerAll(result: WireResult): void;
 }
@@ -28,20 +28,18 @@ async function nextBatch(node: ScriptedNode): Promise<ReceivedBatch> {
     node.respond((...exchange) => resolve(exchange), { method: "POST" });
   });
   const { ops } = (await json(request)) as { ops: WireOperation[] };
-  const answer: ReceivedBatch["answer"] = (index, result) => {
-    response.write(`${JSON.stringify({ index, ...result })}\n`);
-  };
 
   response.setHeader("x-request-id", "r1");
   return {
     keys: ops.map(({ key }) => key),
     response,
-    answer,
-    answerAll(result) {
-      ops.forEach((_, index) => answer(index, result));
-      response.end();
-    },
+    answerAll: (result) => sendJson(response, { results: ops.map(() => result) }),
   };
+}
+
+/** Lists the requests without the timeouts of batches, which depend on the time. */
+function requestsOf(node: ScriptedNode): string[] {
+  return node.requests.map((request) => request.replace(/(batch)\?timeout=\w+/, "$1"));
 }
 
 describe("AutoBatcher", () => {
@@ -56,7 +54,7 @@ describe("AutoBatcher", () => {
     await calls;
 
     expect(batch.keys).to.deep.equal(["a", "a", "b"]);
-    expect(node.requests).to.deep.equal(["POST /batch"]);
+    expect(requestsOf(node)).to.deep.equal(["POST /batch"]);
   });
 
   it("sends a call alone if its level, timeout or size sets it apart", async () => {
@@ -69,24 +67,12 @@ describe("AutoBatcher", () => {
       client.put("large", "x".repeat(100_000)),
     ]);
 
-    expect(node.requests).to.have.members([
+    expect(requestsOf(node)).to.have.members([
       "PUT /kv/plain",
       "PUT /kv/level?w=all&timeout=9s",
       "PUT /kv/timeout?timeout=18s",
       "PUT /kv/large",
     ]);
-  });
-
-  it("settles a call while the rest of its batch is pending", async () => {
-    const { node, client } = fixture;
-    const slow = rejectionOf(client.put("slow", 1));
-    const fast = client.put("fast", 1);
-
-    (await nextBatch(node)).answer(1, WRITTEN);
-    await fast;
-    await client.close();
-
-    expect(await slow).to.include({ code: "closed", outcome: "unknown" });
   });
 
   it("aborts only the call whose signal has aborted", async () => {
@@ -107,6 +93,32 @@ describe("AutoBatcher", () => {
     expect(batch.keys).to.deep.equal(["b", "c"]);
   });
 
+  for (const autoBatch of [true, false]) {
+    it(`holds calls back, except those of locks, with autoBatch ${autoBatch}`, async () => {
+      const { node } = fixture;
+      const client = createClient({ urls: [node.url], autoBatch });
+      node.respond(({ url, method }, response) => {
+        if (url?.startsWith("/kv/lock") !== true) {
+          return;
+        }
+        if (method === "GET") {
+          sendProblem(response, { status: 404, code: "not-found" });
+        } else {
+          response.writeHead(200, { etag: '"1"' }).end();
+        }
+      });
+      const puts = Array.from({ length: 3000 }, (_, key) =>
+        rejectionOf(client.put(`${key}`, 1, { w: "quorum", timeoutMs: 60_000 })),
+      );
+
+      await client.lock("lock");
+      await client.close();
+
+      const unsent = (await Promise.all(puts)).filter(({ outcome }) => outcome === "not-applied");
+      expect(unsent.length).to.be.within(2000, 2900);
+    });
+  }
+
   it("sends nothing once the client is closed", async () => {
     const { node, client } = fixture;
     const calls = [client.put("a", 1), client.put("b", 1)].map(rejectionOf);
@@ -116,7 +128,7 @@ describe("AutoBatcher", () => {
     for (const error of await Promise.all(calls)) {
       expect(error).to.include({ code: "closed", outcome: "not-applied" });
     }
-    expect(node.requests).to.deep.equal([]);
+    expect(requestsOf(node)).to.deep.equal([]);
   });
 
   it("reports the details of a failed operation, and does not retry a partial write", async () => {
@@ -134,7 +146,7 @@ describe("AutoBatcher", () => {
     (await nextBatch(node)).answerAll(failure);
 
     expect(await calls[0]).to.include({ ...failure, requestId: "r1" });
-    expect(node.requests).to.have.length(1);
+    expect(requestsOf(node)).to.have.length(1);
   });
 
   it("retries the reads of an interrupted batch, but not its writes", async () => {
@@ -146,7 +158,7 @@ describe("AutoBatcher", () => {
 
     expect(await write).to.include({ code: "unreachable", outcome: "unknown" });
     expect(await read).to.equal(undefined);
-    expect(node.requests).to.deep.equal(["POST /batch", "GET /kv/b"]);
+    expect(requestsOf(node)).to.deep.equal(["POST /batch", "GET /kv/b"]);
   });
 
   it("fails rejected operations over to the next node, in order", async () => {
@@ -164,29 +176,15 @@ describe("AutoBatcher", () => {
     expect((await retry).keys).to.deep.equal(["a", "a"]);
   });
 
-  it("sends a declined operation alone", async () => {
+  it("sends a read alone whose value did not fit", async () => {
     const { node, client } = fixture;
     const calls = Promise.all([client.get("large"), client.put("b", 1)]);
 
     const batch = await nextBatch(node);
-    batch.answer(0, { declined: true });
-    batch.answer(1, WRITTEN);
+    sendJson(batch.response, { results: [{ status: 413, code: "body-too-large" }, WRITTEN] });
     await calls;
 
-    expect(node.requests).to.deep.equal(["POST /batch", "GET /kv/large"]);
-  });
-
-  it("batches declined writes again if they wait behind another one", async () => {
-    const { node, client } = fixture;
-    const calls = Promise.all([1, 2, 3].map((value) => client.put("a", value)));
-
-    const batch = await nextBatch(node);
-    const retry = nextBatch(node);
-    [0, 1, 2].forEach((index) => batch.answer(index, { declined: true }));
-    (await retry).answerAll(WRITTEN);
-    await calls;
-
-    expect(node.requests).to.deep.equal(["POST /batch", "PUT /kv/a", "POST /batch"]);
+    expect(requestsOf(node)).to.deep.equal(["POST /batch", "GET /kv/large"]);
   });
 
   it("sends each call alone if the batch is refused", async () => {
@@ -196,7 +194,7 @@ describe("AutoBatcher", () => {
     sendProblem((await nextBatch(node)).response, { status: 403, code: "forbidden" });
     await calls;
 
-    expect(node.requests).to.deep.equal(["POST /batch", "PUT /kv/a", "DELETE /kv/a"]);
+    expect(requestsOf(node)).to.deep.equal(["POST /batch", "PUT /kv/a", "DELETE /kv/a"]);
   });
 
   for (const status of [403, 404, 405, 413]) {
@@ -207,24 +205,9 @@ describe("AutoBatcher", () => {
       (await nextBatch(node)).response.writeHead(status).end("Refused");
       await calls;
 
-      expect(node.requests).to.deep.equal(["POST /batch", "PUT /kv/a", "DELETE /kv/a"]);
+      expect(requestsOf(node)).to.deep.equal(["POST /batch", "PUT /kv/a", "DELETE /kv/a"]);
     });
   }
-
-  it("sends the reads and writes of a key in one request, each at its level", async () => {
-    const { node, client } = fixture;
-    const calls = [1, 2].flatMap((value) => [
-      client.get("a"),
-      client.put("a", value, { w: "all" }),
-    ]);
-
-    const batch = await nextBatch(node);
-    [0, 2].forEach((index) => batch.answer(index, { status: 404, code: "not-found" }));
-    [1, 3].forEach((index) => batch.answer(index, WRITTEN));
-    await Promise.all(calls);
-
-    expect(node.requests).to.deep.equal(["POST /batch?w=all&timeout=9s"]);
-  });
 
   it("holds a call back while a batch may still run an aborted write of its key", async () => {
     const { node, client } = fixture;
@@ -241,18 +224,7 @@ describe("AutoBatcher", () => {
     batch.answerAll(WRITTEN);
     await Promise.all([other, later]);
 
-    expect(node.requests).to.deep.equal(["POST /batch", "GET /kv/unrelated", "PUT /kv/a"]);
-  });
-
-  it("batches a patch only with other calls on its key", async () => {
-    const { node, client } = fixture;
-    const calls = Promise.all([client.patch("a", {}), client.patch("a", {}), client.put("b", 1)]);
-
-    const batch = await nextBatch(node);
-    batch.answerAll({ ...WRITTEN, value: {} });
-    await calls;
-
-    expect(batch.keys).to.deep.equal(["a", "a"]);
+    expect(requestsOf(node)).to.deep.equal(["POST /batch", "GET /kv/unrelated", "PUT /kv/a"]);
   });
 
   it("keeps writes that need a majority apart from plain calls", async () => {
@@ -260,7 +232,7 @@ describe("AutoBatcher", () => {
 
     await Promise.all([client.put("a", 1), client.put("b", 1, { ifNoneMatch: "*" })]);
 
-    expect(node.requests).to.have.members(["PUT /kv/a", "PUT /kv/b"]);
+    expect(requestsOf(node)).to.have.members(["PUT /kv/a", "PUT /kv/b"]);
   });
 
   it("fails a read over once the hanging write before it has timed out", async () => {
@@ -275,13 +247,19 @@ describe("AutoBatcher", () => {
     expect(await write).to.include({ code: "timeout" });
   });
 
-  it("accepts the results in one document", async () => {
-    const { node, client } = fixture;
-    const calls = Promise.all([client.put("a", 1), client.put("b", 1)]);
+  it("fails other keys over while writes that fill its window hang on a node", async () => {
+    const { node } = fixture;
+    const second = await ScriptedNode.start();
+    await using client = createClient({ urls: [node.url, second.url] });
+    node.respond(() => {});
+    void Promise.allSettled([client.put("large", new Uint8Array(9e6), { timeoutMs: 60_000 })]);
 
-    sendJson((await nextBatch(node)).response, { results: [WRITTEN, WRITTEN] });
-
-    expect(await calls).to.have.length(2);
+    try {
+      await client.get("a", { timeoutMs: 3_000 });
+      await client.put("a", 1);
+    } finally {
+      await second.stop();
+    }
   });
 
   it("does not resend a write whose result is missing", async () => {
@@ -291,7 +269,7 @@ describe("AutoBatcher", () => {
     (await nextBatch(node)).response.end("<h1>Hello</h1>");
 
     expect(await calls[0]).to.include({ code: "invalid-response", outcome: "unknown" });
-    expect(node.requests).to.have.length(1);
+    expect(requestsOf(node)).to.have.length(1);
   });
 
   it("holds a call back while an earlier write of its key is pending", async () => {
@@ -307,7 +285,7 @@ describe("AutoBatcher", () => {
     await Promise.all([earlier, later]);
 
     expect(impatient).to.include({ code: "timeout", outcome: "not-applied" });
-    expect(node.requests).to.deep.equal([
+    expect(requestsOf(node)).to.deep.equal([
       "POST /batch",
       "GET /kv/unrelated",
       "GET /kv/a?r=all&timeout=9s",

@@ -6,10 +6,9 @@ import {
   encodePatch,
   encodeValue,
   formatDuration,
-  type ReadOptions,
+  type BatchOptions,
   type WireOperation,
   type WireResult,
-  type WriteOptions,
 } from "@dnd/api";
 import { Backoff } from "@dnd/async";
 import { consistencyQuery } from "./consistency.ts";
@@ -18,16 +17,14 @@ import { withQuery } from "./paths.ts";
 import type { ApiRequest, BulkOptions } from "./request.ts";
 import type { Transport } from "./transport.ts";
 
-type BatchOptions = ReadOptions & WriteOptions & BulkOptions;
-
 /**
  * Sends `POST /batch`. A failed operation is reported in its result and does not throw. Operations
- * that an overloaded node has rejected are sent again, unless that would reorder them.
+ * that an overloaded node has rejected are sent again. The node has run no later one on their keys.
  */
 export async function sendBatch(
   transport: Transport,
   operations: readonly WireOperation[],
-  options: BatchOptions = {},
+  options: BatchOptions & BulkOptions = {},
 ): Promise<WireResult[]> {
   if (operations.length === 0) {
     return [];
@@ -39,7 +36,9 @@ export async function sendBatch(
   const results = await postBatch(transport, operations, options);
 
   while (true) {
-    const retries = findRetries(operations, results);
+    const retries = new Map(
+      [...operations.entries()].filter(([index]) => isRejected(results[index])),
+    );
     const delayMs = retries.size === 0 ? undefined : backoff.nextDelayMs();
     if (delayMs === undefined) {
       return results;
@@ -61,27 +60,8 @@ export async function sendBatch(
   }
 }
 
-/** Selects the rejected operations that no later operation on the same key has overtaken. */
-function findRetries(
-  operations: readonly WireOperation[],
-  results: readonly WireResult[],
-): Map<number, WireOperation> {
-  const retries: [number, WireOperation][] = [];
-  const readKeys = new Set<string>();
-  const writtenKeys = new Set<string>();
-
-  for (const [index, operation] of [...operations.entries()].reverse()) {
-    const { op, key } = operation;
-    const { status, outcome = "not-applied" } = results[index] ?? {};
-    const isRejected = status === 429 && outcome === "not-applied";
-
-    if (!isRejected) {
-      (op === "get" ? readKeys : writtenKeys).add(key);
-    } else if (!writtenKeys.has(key) && (op === "get" || !readKeys.has(key))) {
-      retries.push([index, operation]);
-    }
-  }
-  return new Map(retries.reverse());
+function isRejected(result: WireResult | undefined): boolean {
+  return result?.status === 429 && (result.outcome ?? "not-applied") === "not-applied";
 }
 
 /** Reports a failed retry per operation, since throwing would hide the results of the others. */
@@ -97,16 +77,16 @@ function toFailedResult(op: WireOperation["op"], error: unknown): WireResult {
 async function postBatch(
   transport: Transport,
   operations: readonly WireOperation[],
-  options: BatchOptions,
+  options: BatchOptions & BulkOptions,
 ): Promise<WireResult[]> {
   const request = batchRequest(operations, options, transport.defaultTimeoutMs);
   return decodeResults(await transport.send(request));
 }
 
-/** Builds a `POST /batch` whose response has all results in one document. */
+/** Builds a `POST /batch`. */
 export function batchRequest(
   operations: readonly WireOperation[],
-  options: BatchOptions,
+  options: BatchOptions & BulkOptions,
   defaultTimeoutMs: number,
 ): ApiRequest & { body: string } {
   return {
@@ -136,7 +116,8 @@ export function encodeOperation(operation: BatchOperation): WireOperation {
     return { op, key };
   }
 
-  const ttlMs = operation.op === "delete" ? undefined : operation.ttlMs;
+  // A delete has no TTL. If a caller passes one anyway, the node refuses it.
+  const { ttlMs } = operation as { ttlMs?: number };
   const ttl = ttlMs === undefined ? undefined : formatDuration(ttlMs);
   const { ifMatch, ifNoneMatch } = operation;
   const write = { op, key, ifMatch, ifNoneMatch, ttl };
@@ -149,7 +130,7 @@ export function encodeOperation(operation: BatchOperation): WireOperation {
     return { ...write, ...bytesToText(encodePatch(operation.value)) };
   }
   if (operation.op === "put") {
-    const { bytes, contentType } = encodeValue(operation.value, operation.contentType);
+    const { value: bytes, contentType } = encodeValue(operation.value, operation.contentType);
     return { ...write, contentType, ...bytesToText(bytes) };
   }
   return write;

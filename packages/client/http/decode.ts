@@ -107,8 +107,11 @@ export function decodePage<T>(response: ApiResponse): Page<T> {
   const page: Page<T> = {
     items: body.items.map((item) => decodeItem<T>(item)),
     prefixes: body.prefixes ?? [],
-    watchCursor: response.headers.get("dnd-watch-cursor") ?? "",
   };
+  const watchCursor = response.headers.get("dnd-watch-cursor");
+  if (watchCursor !== null) {
+    page.watchCursor = watchCursor;
+  }
 
   if (body.cursor !== undefined) {
     page.cursor = body.cursor;

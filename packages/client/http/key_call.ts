@@ -36,7 +36,7 @@ import {
 import { isUnsafeInPath, keyPath, withQuery } from "./paths.ts";
 import type { ApiRequest, ApiResponse } from "./request.ts";
 import { resultError } from "./request_errors.ts";
-import type { Attempt, Transport } from "./transport.ts";
+import type { RequestAttempt, Transport } from "./transport.ts";
 
 /** Only headers can reject or normalize any other precondition. */
 const PLAIN_PRECONDITION = /^(\*|\w{1,64})$/;
@@ -54,9 +54,8 @@ export interface KeyCall<T> {
   /** Encodes the call for a batch. Undefined if it must not share one. */
   toOperation: (() => WireOperation) | undefined;
   /** Whether the call is a write that depends on the stored value. */
-  isReadModifyWrite?: boolean;
-  /** Whether the result may be large, in which case only calls on its key share its batch. */
-  returnsDocument?: boolean;
+  isUpdate?: boolean;
+
   decodeResult(result: WireResult): T;
 }
 
@@ -67,7 +66,7 @@ type Options = ReadOptions & PutOptions & { timeoutMs: number };
 export async function sendAlone<T>(
   transport: Transport,
   call: KeyCall<T>,
-  attempt: Attempt,
+  attempt: RequestAttempt,
 ): Promise<T> {
   const response = await transport.open(call.request, attempt);
   return call.decodeResponse({ headers: response.headers, body: await response.bytes() });
@@ -96,7 +95,7 @@ export function getCall<T>(key: string, options: Options): KeyCall<Item<T>> {
 }
 
 export function putCall(key: string, value: unknown, options: Options): KeyCall<WireWriteResult> {
-  const { bytes, contentType } = encodeValue(value, options.contentType);
+  const { value: bytes, contentType } = encodeValue(value, options.contentType);
   const { ifMatch, ifNoneMatch } = options;
   const ttl = formatTtl(options);
   const toOperation = (): WireOperation => {
@@ -117,7 +116,7 @@ export function putCall(key: string, value: unknown, options: Options): KeyCall<
     sizeBytes: key.length + bytes.length,
     request,
     decodeResponse: parseWriteHeaders,
-    isReadModifyWrite: isConditional(options),
+    isUpdate: isConditional(options),
     toOperation: isPlainWrite(options) ? toOperation : undefined,
     decodeResult: (result) => result,
   };
@@ -125,7 +124,11 @@ export function putCall(key: string, value: unknown, options: Options): KeyCall<
 
 export function deleteCall(key: string, options: Options): KeyCall<WireWriteResult> {
   if (isUnsafeInPath(key)) {
-    return operationCall({ op: "delete", key }, options, (result) => result);
+    return operationCall(
+      { op: "delete", key, ttl: formatTtl(options) },
+      options,
+      (result) => result,
+    );
   }
 
   const { w, ttlMs, ifMatch, ifNoneMatch } = options;
@@ -136,7 +139,7 @@ export function deleteCall(key: string, options: Options): KeyCall<WireWriteResu
     sizeBytes: key.length,
     request: keyRequest("DELETE", key, options),
     decodeResponse: parseWriteHeaders,
-    isReadModifyWrite: isConditional(options),
+    isUpdate: isConditional(options),
     toOperation: isPlainWrite(options) && ttlMs === undefined ? toOperation : undefined,
     decodeResult: (result) => result,
   };
@@ -158,7 +161,7 @@ export function incrementCall(
     sizeBytes: key.length,
     request: keyRequest("POST", key, options),
     decodeResponse: (response) => decodeUpdateResponse(response),
-    isReadModifyWrite: true,
+    isUpdate: true,
     toOperation: isPlainWrite(options) ? () => operation : undefined,
     decodeResult,
   };
@@ -173,7 +176,7 @@ export function patchCall<T>(
   const decodeResult = (result: WireResult) => decodeUpdateResult<T>(result, { raw });
   if (isUnsafeInPath(key)) {
     const operation = encodeOperation({ op: "patch", key, value: patch, ttlMs });
-    return { ...operationCall(operation, options, decodeResult), returnsDocument: true };
+    return { ...operationCall(operation, options, decodeResult), toOperation: undefined };
   }
 
   const request = keyRequest("PATCH", key, options);
@@ -181,20 +184,15 @@ export function patchCall<T>(
   const bytes = encodePatch(patch);
   request.body = bytes;
 
-  const { ifMatch, ifNoneMatch } = options;
-  const ttl = formatTtl(options);
-  const toOperation = (): WireOperation => {
-    return { op: "patch", key, ttl, ifMatch, ifNoneMatch, ...bytesToText(bytes) };
-  };
   return {
     key,
     level: options.w,
     sizeBytes: key.length + bytes.length,
     request,
     decodeResponse: (response) => decodeUpdateResponse<T>(response, { raw }),
-    // The result of a batch does not have the exact bytes of the document.
-    toOperation: isPlainWrite(options) && raw !== true ? toOperation : undefined,
-    returnsDocument: true,
+    isUpdate: true,
+    // A batch leaves the document out of its result if the response is full.
+    toOperation: undefined,
     decodeResult,
   };
 }
@@ -213,7 +211,7 @@ export function operationCall<T>(
     key: operation.key,
     level: operation.op === "get" ? r : w,
     sizeBytes: request.body.length,
-    isReadModifyWrite: isConditional(options) || !["get", "put", "delete"].includes(operation.op),
+    isUpdate: isConditional(options) || !["get", "put", "delete"].includes(operation.op),
     request,
     decodeResponse(response) {
       const [result] = decodeResults(response);

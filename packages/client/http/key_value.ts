@@ -1,5 +1,6 @@
 import {
   type BatchOperation,
+  type BatchOptions,
   type CallOptions,
   checkIncrementOptions,
   type EntriesOptions,
@@ -11,7 +12,7 @@ import {
   type UpdateOptions,
   type Updater,
 } from "@dnd/api";
-import { acquireLock, runUpdate } from "@dnd/async";
+import { acquireLock, runUpdate } from "@dnd/concurrency";
 import { AutoBatcher } from "./auto_batcher.ts";
 import { encodeOperation, sendBatch } from "./batch.ts";
 import { decodeBatchResult, decodeExpiry, decodeWriteResult } from "./decode.ts";
@@ -19,11 +20,9 @@ import {
   deleteCall,
   getCall,
   incrementCall,
-  type KeyCall,
   operationCall,
   patchCall,
   putCall,
-  sendAlone,
 } from "./key_call.ts";
 import { deletePrefix, listAllPages, listPage } from "./list.ts";
 import type { Transport } from "./transport.ts";
@@ -36,20 +35,29 @@ export function createKeyValueApi(
   transport: Transport,
   { autoBatch }: { autoBatch: boolean },
 ): KeyValueApi {
-  const batcher = autoBatch ? new AutoBatcher(transport) : undefined;
+  // A lock must be renewed in time, however many other calls are waiting to be sent.
+  const forLocks = createMethods(
+    transport,
+    new AutoBatcher(transport, { autoBatch, isBounded: false }),
+  );
 
-  function send<T>(call: KeyCall<T>): Promise<T> {
-    if (batcher !== undefined) {
-      return batcher.send(call);
-    }
-    return transport.retry(call.request, (attempt) => sendAlone(transport, call, attempt));
-  }
+  return {
+    ...createMethods(transport, new AutoBatcher(transport, { autoBatch, isBounded: true })),
+    lock: (key, options) => {
+      const { closing, defaultTimeoutMs: timeoutMs } = transport;
+      return acquireLock({ key, store: forLocks, closing, timeoutMs }, options);
+    },
+  };
+}
+
+function createMethods(transport: Transport, batcher: AutoBatcher): Omit<KeyValueApi, "lock"> {
+  const send = batcher.send.bind(batcher);
 
   function withDefaults<Options extends CallOptions>(options: Options) {
     return { ...options, timeoutMs: options.timeoutMs ?? transport.defaultTimeoutMs };
   }
 
-  const api: KeyValueApi = {
+  const api: Omit<KeyValueApi, "lock"> = {
     async get<T>(key: string, options?: ReadOptions) {
       return (await api.entry<T>(key, options))?.value;
     },
@@ -96,11 +104,6 @@ export function createKeyValueApi(
       return runUpdate({ key, store: api, write }, fn, { ...options, timeoutMs });
     },
 
-    lock: (key, options) => {
-      const { closing, defaultTimeoutMs: timeoutMs } = transport;
-      return acquireLock({ key, store: api, closing, timeoutMs }, options);
-    },
-
     deletePrefix: (prefix, options) => deletePrefix(transport, prefix, options),
 
     list: (options = {}) => listPage(transport, options),
@@ -111,7 +114,7 @@ export function createKeyValueApi(
       }
     },
 
-    async batch<T>(operations: readonly BatchOperation[], options?: CallOptions) {
+    async batch<T>(operations: readonly BatchOperation[], options?: BatchOptions) {
       const results = await sendBatch(transport, operations.map(encodeOperation), options);
       return results.map((result, index) => {
         return decodeBatchResult<T>(result, operations[index]?.key ?? "");

@@ -22,13 +22,13 @@ export async function listPage<T>(
   transport: Transport,
   options: ListOptions & BulkOptions,
 ): Promise<Page<T>> {
-  const { prefix, limit, cursor, values, delimiter, signal, timeoutMs } = options;
+  const { prefix, limit, cursor, values, delimiter, watch, signal, timeoutMs } = options;
   const { timeout } = consistencyQuery({ timeoutMs }, transport.defaultTimeoutMs);
 
   const response = await transport.send({
     action: "list keys",
     method: "GET",
-    path: withQuery("/kv", { prefix, limit, cursor, values, delimiter, timeout }),
+    path: withQuery("/kv", { prefix, limit, cursor, values, delimiter, watch, timeout }),
     signal,
     timeoutMs,
     overloadTimeoutMs: options.overloadTimeoutMs,

@@ -1,4 +1,4 @@
-import { DndError, invalidArgument, isWellFormed } from "@dnd/api";
+import { DndError, invalidArgument, isWellFormed, MAX_KEY_BYTES } from "@dnd/api";
 
 /** Query parameters. Those that are undefined are omitted. */
 export type Query = Record<string, string | number | boolean | undefined>;
@@ -8,6 +8,13 @@ export function keyPath(route: "/kv" | "/increment" | "/explain", key: string): 
   if (key === "" || !isWellFormed(key)) {
     const message = `Invalid key ${JSON.stringify(key)}: expected well-formed text that is not empty`;
     throw new DndError("invalid-key", message);
+  }
+  // A proxy or an embedding server would refuse a very long URL with an error of its own.
+  if (key.length > MAX_KEY_BYTES / 3 && new TextEncoder().encode(key).length > MAX_KEY_BYTES) {
+    throw new DndError(
+      "key-too-large",
+      `Invalid key ${JSON.stringify(key.slice(0, 100))}: expected at most 2,048 bytes`,
+    );
   }
   if (isUnsafeInPath(key)) {
     throw invalidArgument(`Cannot use the key ${JSON.stringify(key)} in the path of a URL`);

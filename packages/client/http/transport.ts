@@ -21,8 +21,10 @@ export interface TransportOptions {
 }
 
 /** One try of a request. */
-export interface Attempt {
+export interface RequestAttempt {
   deadline: Deadline;
+  /** The time that the attempt had when it began. */
+  timeoutMs: number;
   /** The node that the request has been sent to. Until then, it cannot have had any effect. */
   url?: string | undefined;
 }
@@ -31,6 +33,7 @@ export interface Attempt {
 export class Transport {
   readonly #options: TransportOptions;
   readonly #closing = new AbortController();
+  readonly #failoverListeners: (() => void)[] = [];
   #urlIndex = 0;
 
   constructor(options: TransportOptions) {
@@ -57,6 +60,10 @@ export class Transport {
 
   get isClosed(): boolean {
     return this.#closing.signal.aborted;
+  }
+
+  onFailover(listener: () => void): void {
+    this.#failoverListeners.push(listener);
   }
 
   /** Aborts all pending requests. Later requests fail with the code `closed`. */
@@ -115,14 +122,15 @@ export class Transport {
   }
 
   /** Moves to the next URL, unless a concurrent request has already moved past the failed one. */
-  #failOver(failed: Attempt): void {
+  #failOver(failed: RequestAttempt): void {
     if (failed.url === this.currentUrl) {
       this.#urlIndex = (this.#urlIndex + 1) % this.urls.length;
+      this.#failoverListeners.forEach((listener) => listener());
     }
   }
 
   /** Calls `run` for each attempt of a request, until one succeeds or a retry is not possible. */
-  async retry<T>(request: ApiRequest, run: (attempt: Attempt) => Promise<T>): Promise<T> {
+  async retry<T>(request: ApiRequest, run: (attempt: RequestAttempt) => Promise<T>): Promise<T> {
     const urlCount = this.urls.length;
     const { timeoutMs: totalMs = this.defaultTimeoutMs, overloadTimeoutMs } = request;
     const backoff = new Backoff(Math.max(totalMs, overloadTimeoutMs ?? 0));
@@ -145,7 +153,7 @@ export class Transport {
       const timeoutMs = reservesTimeForFailover ? remainingMs / 2 : remainingMs;
       const deadline = new Deadline({ timeoutMs, signal: request.signal });
       deadline.abortWith(this.#closing.signal);
-      const attempt: Attempt = { deadline };
+      const attempt: RequestAttempt = { deadline, timeoutMs };
 
       try {
         const result = await deadline.wait(run(attempt));
@@ -193,7 +201,7 @@ export class Transport {
   }
 
   /** Sends a request once, to the current node, and throws if the response has an error status. */
-  async open(request: ApiRequest, attempt: Attempt): Promise<HttpResponse> {
+  async open(request: ApiRequest, attempt: RequestAttempt): Promise<HttpResponse> {
     const { token, http } = this.#options;
     const { method, path, body, acceptedStatus } = request;
     const headers = { ...request.headers };
@@ -215,7 +223,7 @@ export class Transport {
   }
 
   /** Converts the error of an attempt into a `DndError`, or into the caller's abort reason. */
-  #translateError(cause: unknown, request: ApiRequest, { url, deadline }: Attempt): unknown {
+  #translateError(cause: unknown, request: ApiRequest, { url, deadline }: RequestAttempt): unknown {
     if (cause instanceof DndError && !deadline.hasExpired) {
       return cause;
     }
@@ -228,7 +236,7 @@ export class Transport {
       return requestError(request, { code: "closed", reason, outcome });
     }
     if (url === undefined) {
-      const reason = "it timed out before it was sent, behind earlier calls on the key";
+      const reason = "it timed out before it was sent, behind earlier calls";
       return requestError(request, { code: "timeout", reason, outcome: "not-applied" });
     }
     if (deadline.hasExpired) {

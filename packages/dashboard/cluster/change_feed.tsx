@@ -2,7 +2,7 @@ import type { Change, Client, Item } from "@dnd/client";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { type Column, TableHead } from "../shared/components.tsx";
-import { formatBytes, formatDuration, formatTime } from "../shared/format.ts";
+import { formatBytes, describeDuration, formatTime } from "../shared/format.ts";
 import { delay, useWhileVisible } from "../shared/polling.ts";
 import { hrefOf } from "../shared/route.ts";
 
@@ -91,7 +91,7 @@ function describePut({ size, expiresAt }: Item): string {
     return formatBytes(size);
   }
 
-  return `TTL ${formatDuration(expiresAt - Date.now())}`;
+  return `TTL ${describeDuration(expiresAt - Date.now())}`;
 }
 
 /** Returns the key up to and including its last slash. */

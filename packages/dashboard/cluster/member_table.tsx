@@ -2,7 +2,7 @@ import { describeMemberState } from "@dnd/api";
 import type { Member, Ring, RingMember } from "@dnd/client";
 import type { ComponentChildren, JSX } from "preact";
 import { type Column, MemberSwatch, TableHead } from "../shared/components.tsx";
-import { formatBytes, formatCount, formatDuration } from "../shared/format.ts";
+import { formatBytes, formatCount, describeDuration } from "../shared/format.ts";
 import { hasClockSkew, isCatchingUp, isResponding } from "./cluster_stats.ts";
 
 const NO_DATA = "–";
@@ -129,7 +129,7 @@ function MemberState({ member, stats, now }: MemberCellsProps): JSX.Element {
     detail = "running";
   } else if (state !== "alive") {
     detail =
-      stateSince === null ? undefined : `for ${formatDuration(now - Date.parse(stateSince))}`;
+      stateSince === null ? undefined : `for ${describeDuration(now - Date.parse(stateSince))}`;
   } else if (stats !== undefined && !isResponding(stats)) {
     detail = "RPCs fail";
   } else if (stats !== undefined && isCatchingUp(stats)) {
@@ -157,7 +157,7 @@ function formatClockSkew({ state, clockOffsetMs }: Member): string {
   const sign = clockOffsetMs < 0 ? "−" : "+";
   const skewMs = Math.abs(clockOffsetMs);
   if (skewMs >= 1000) {
-    return sign + formatDuration(skewMs);
+    return sign + describeDuration(skewMs);
   }
 
   return `${sign}${skewMs.toFixed(skewMs < 10 ? 1 : 0)} ms`;

@@ -1,7 +1,7 @@
 // Answers an operator's questions about members that are down: since when, which requests work,
 // what the cluster will do by itself, and what is left for the operator.
 import type { Member, Ring } from "@dnd/client";
-import { formatDateTime, formatDuration, formatNames } from "../shared/format.ts";
+import { formatDateTime, describeDuration, formatNames } from "../shared/format.ts";
 import { isResponding } from "./cluster_stats.ts";
 
 /** Fewer replicas have no majority once one of them fails. */
@@ -35,7 +35,7 @@ export function describeSince({ down, now }: Outage): string {
     }
 
     const since = Date.parse(stateSince);
-    const duration = formatDuration(now - since);
+    const duration = describeDuration(now - since);
     return `${name} has been ${state} since ${formatDateTime(since)} (${duration}).`;
   });
 
@@ -96,7 +96,7 @@ export function describeNextStep({ down, ring, now }: Outage): string {
   }
 
   const { name, at } = first;
-  const when = at > now ? `at ${formatDateTime(at)} (in ${formatDuration(at - now)})` : "now";
+  const when = at > now ? `at ${formatDateTime(at)} (in ${describeDuration(at - now)})` : "now";
   return `Unless ${name} returns, it is replaced ${when}: its data is copied to the other members.`;
 }
 

@@ -2,7 +2,7 @@
 // here look for a cause or another problem. The first check that applies wins, so they are ordered
 // by importance.
 import type { ClusterInfo, Member, Ring } from "@dnd/client";
-import { formatDateTime, formatDuration, formatNames } from "../shared/format.ts";
+import { formatDateTime, describeDuration, formatNames } from "../shared/format.ts";
 import { groupIssues, hasClockSkew, isCatchingUp, isResponding } from "./cluster_stats.ts";
 import {
   describeNextStep,
@@ -221,7 +221,7 @@ function checkClockSkew({ cluster }: ClusterState): Condition | undefined {
   }
 
   const offsetMs = skewedMember.clockOffsetMs ?? 0;
-  const skew = `${formatDuration(Math.abs(offsetMs))} ${offsetMs > 0 ? "ahead" : "behind"}`;
+  const skew = `${describeDuration(Math.abs(offsetMs))} ${offsetMs > 0 ? "ahead" : "behind"}`;
   return {
     severity: "warning",
     headline: `the clock of ${skewedMember.name} is ${skew}`,

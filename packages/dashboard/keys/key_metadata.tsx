@@ -1,7 +1,7 @@
 import type { Item, KeyDiagnostics, ReplicaVersion } from "@dnd/client";
 import type { JSX } from "preact";
 import { MemberSwatch } from "../shared/components.tsx";
-import { formatAge, formatBytes, formatDateTime, formatDuration } from "../shared/format.ts";
+import { formatAge, formatBytes, formatDateTime, describeDuration } from "../shared/format.ts";
 import { displayIndexOf } from "../shared/member_colors.ts";
 
 const MINUTE_MS = 60_000;
@@ -82,7 +82,7 @@ function TtlSelect(props: {
       <option value="current">{formatExpiry(expiresAt)}</option>
       {TTL_CHOICES_MS.map((ttlMs) => (
         <option key={ttlMs} value={ttlMs}>
-          in {formatDuration(ttlMs)}
+          in {describeDuration(ttlMs)}
         </option>
       ))}
       {expiresAt !== undefined && <option value="never">never</option>}

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { type Column, TableHead } from "../shared/components.tsx";
 import { formatAge, formatBytes } from "../shared/format.ts";
 import { type PollState, usePolling } from "../shared/polling.ts";
-import { hrefOf, NEW_KEY, replaceRoute, type Route } from "../shared/route.ts";
+import { hrefOf, NEW_KEY, replaceRoute, type ViewRoute } from "../shared/route.ts";
 import { KeyEditor } from "./key_editor.tsx";
 import { NewKeyForm } from "./new_key_form.tsx";
 
@@ -19,7 +19,7 @@ const COLUMNS: Column[] = [
 export interface KeysPageProps {
   client: Client;
   canWrite: boolean;
-  route: Route;
+  route: ViewRoute;
 }
 
 /** A key browser that treats slashes as folder separators, with an editor for the selected key. */
@@ -84,7 +84,7 @@ export function KeysPage({ client, canWrite, route }: KeysPageProps): JSX.Elemen
 }
 
 /** Fetches the route's page of keys, and fetches it again after any change under the prefix. */
-function useLiveListing(client: Client, { prefix, after }: Route): PollState<Page> {
+function useLiveListing(client: Client, { prefix, after }: ViewRoute): PollState<Page> {
   async function fetchPage(signal: AbortSignal, previous?: Page): Promise<Page> {
     if (previous !== undefined) {
       const changes = client.watch({ prefix, after: previous.watchCursor, signal });
@@ -92,7 +92,14 @@ function useLiveListing(client: Client, { prefix, after }: Route): PollState<Pag
       await changes.return?.();
     }
 
-    return client.list({ prefix, cursor: after, delimiter: "/", values: true, signal });
+    return client.list({
+      prefix,
+      cursor: after,
+      delimiter: "/",
+      values: true,
+      watch: true,
+      signal,
+    });
   }
 
   return usePolling(fetchPage, [prefix, after]);
@@ -129,7 +136,7 @@ function FolderRow({ folder }: { folder: string }): JSX.Element {
   );
 }
 
-function KeyRow({ item, route }: { item: Item; route: Route }): JSX.Element {
+function KeyRow({ item, route }: { item: Item; route: ViewRoute }): JSX.Element {
   const isSelected = item.key === route.key;
 
   return (

@@ -63,7 +63,7 @@ export function formatBytes(size: number): string {
 }
 
 /** Formats a duration in the largest unit that fits, and as at least a second: `12 s`, `3 days`. */
-export function formatDuration(durationMs: number): string {
+export function describeDuration(durationMs: number): string {
   const seconds = Math.max(1, Math.round(durationMs / 1000));
   const unit = DURATION_UNITS.find((candidate) => seconds >= candidate.seconds) ?? SECOND;
   const count = Math.floor(seconds / unit.seconds);
@@ -74,7 +74,7 @@ export function formatDuration(durationMs: number): string {
 /** Formats the time since a timestamp: `just now`, `5 min ago`. */
 export function formatAge(timestampMs: number): string {
   const ageMs = Date.now() - timestampMs;
-  return ageMs < JUST_NOW_MS ? "just now" : `${formatDuration(ageMs)} ago`;
+  return ageMs < JUST_NOW_MS ? "just now" : `${describeDuration(ageMs)} ago`;
 }
 
 /** Formats the local time of day: `18:46:15`. */

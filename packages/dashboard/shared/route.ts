@@ -5,7 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 /** An empty `key` parameter opens the form for a new key. No stored key can be empty. */
 export const NEW_KEY = "";
 
-export interface Route {
+export interface ViewRoute {
   page: "cluster" | "keys";
   /** The prefix that filters the key list. */
   prefix: string;
@@ -16,7 +16,7 @@ export interface Route {
 }
 
 /** Returns the current route, and re-renders the component when it changes. */
-export function useRoute(): Route {
+export function useRoute(): ViewRoute {
   const [route, setRoute] = useState(parseRoute);
 
   useEffect(() => {
@@ -29,7 +29,7 @@ export function useRoute(): Route {
 }
 
 /** Builds the `href` of a route. The page defaults to the key browser. */
-export function hrefOf({ page = "keys", prefix, after, key }: Partial<Route>): string {
+export function hrefOf({ page = "keys", prefix, after, key }: Partial<ViewRoute>): string {
   const parameters = new URLSearchParams();
   if (prefix) {
     parameters.set("prefix", prefix);
@@ -46,13 +46,13 @@ export function hrefOf({ page = "keys", prefix, after, key }: Partial<Route>): s
 }
 
 /** Navigates to a route without adding an entry to the browser history. */
-export function replaceRoute(route: Partial<Route>): void {
+export function replaceRoute(route: Partial<ViewRoute>): void {
   history.replaceState(null, "", hrefOf(route));
   // `replaceState` does not fire this event itself.
   dispatchEvent(new Event("hashchange"));
 }
 
-function parseRoute(): Route {
+function parseRoute(): ViewRoute {
   const [page, query] = location.hash.slice(1).split("?", 2);
   const parameters = new URLSearchParams(query);
 

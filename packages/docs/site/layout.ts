@@ -1,8 +1,8 @@
 import { highlightCodeBlocks } from "./highlight.ts";
-import type { Page } from "./page.ts";
+import type { SitePage } from "./page.ts";
 
 /** Wraps a page in a complete HTML document. A page that is not listed comes last in the list. */
-export function renderLayout(page: Page, listedPages: readonly Page[]): string {
+export function renderLayout(page: SitePage, listedPages: readonly SitePage[]): string {
   const root = "../".repeat(page.name.split("/").length - 1);
   const navigationItems = [...new Set([...listedPages, page])].flatMap((other) =>
     other === page
@@ -32,7 +32,7 @@ ${highlightCodeBlocks(page.html)}</main>
 }
 
 /** The current page is the only one whose sections appear in the navigation. */
-function currentPageItems({ name, title, sections }: Page, root: string): string[] {
+function currentPageItems({ name, title, sections }: SitePage, root: string): string[] {
   // In the API reference, the third level names the exports, and the second only groups them.
   const listedLevel = name.startsWith("api/") ? 3 : 2;
   const sectionItems = sections

@@ -8,7 +8,7 @@ const SECTION_PATTERN = /<h([1-6])>(.*?)<\/h\1>(.*?)(?=<h[1-6]>|$)/gs;
 /** Deeper headings, such as the methods of a class, are part of the section that contains them. */
 const MAX_SECTION_LEVEL = 3;
 
-export interface Page {
+export interface SitePage {
   /** The path of the file, which is also the page's URL relative to the root of the site. */
   name: string;
   /** The text of the first heading. */
@@ -30,7 +30,7 @@ export interface Section {
 }
 
 /** Renders a page, and gives each of its headings an id that links can refer to. */
-export function parsePage(name: string, markdown: string): Page {
+export function parsePage(name: string, markdown: string): SitePage {
   const sections: Section[] = [];
   const countById = new Map<string, number>();
 

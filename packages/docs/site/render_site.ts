@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { renderLayout } from "./layout.ts";
-import { type Page, parsePage } from "./page.ts";
+import { type SitePage, parsePage } from "./page.ts";
 import type { SearchEntry } from "./search.ts";
 
 /** The pages, in the order of the navigation. */
@@ -65,18 +65,18 @@ export function renderSite(): Map<string, string> {
   return files;
 }
 
-function readApiPages(): Page[] {
+function readApiPages(): SitePage[] {
   if (!existsSync(new URL(API_INDEX_NAME, PACKAGE_ROOT))) {
     return [parsePage(API_INDEX_NAME, API_PLACEHOLDER)];
   }
   return readdirSync(new URL("api", PACKAGE_ROOT)).map((name) => readPage(`api/${name}`));
 }
 
-function readPage(name: string): Page {
+function readPage(name: string): SitePage {
   return parsePage(name, readPackageFile(name));
 }
 
-function toSearchEntries(page: Page): SearchEntry[] {
+function toSearchEntries(page: SitePage): SearchEntry[] {
   return page.sections.map(({ href, title, text }) => ({
     pageTitle: page.title,
     href,

@@ -68,15 +68,15 @@ export function haveConverged(nodes: readonly SimulatedNode[]): boolean {
 }
 
 /** A `change` event: the node named `observer` saw the node named `member` in this state. */
-export interface Change {
+export interface ObservedChange {
   readonly observer: string | undefined;
   readonly member: string;
   readonly state: string;
 }
 
 /** Returns an array that collects the `change` events of all these nodes from now on. */
-export function recordChanges(nodes: readonly SimulatedNode[]): Change[] {
-  const changes: Change[] = [];
+export function recordChanges(nodes: readonly SimulatedNode[]): ObservedChange[] {
+  const changes: ObservedChange[] = [];
   for (const node of nodes) {
     const observer = node.members().find(({ self }) => self)?.name;
     node.on("change", ({ name, state }) => changes.push({ observer, member: name, state }));

@@ -3852,6 +3852,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             const ReadRequest = function (properties) {
                 this.keys = [];
+                this.headerKeys = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -3860,7 +3861,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             ReadRequest.prototype.keys = $util.emptyArray;
             ReadRequest.prototype.requireCaughtUp = false;
-            ReadRequest.prototype.headersOnly = false;
+            ReadRequest.prototype.headerKeys = $util.emptyArray;
 
             ReadRequest.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -3874,8 +3875,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         writer.uint32(10).string(message.keys[i]);
                 if (message.requireCaughtUp != null && $Object.hasOwnProperty.call(message, "requireCaughtUp") && message.requireCaughtUp !== false)
                     writer.uint32(24).bool(message.requireCaughtUp);
-                if (message.headersOnly != null && $Object.hasOwnProperty.call(message, "headersOnly") && message.headersOnly !== false)
-                    writer.uint32(32).bool(message.headersOnly);
+                if (message.headerKeys != null && message.headerKeys.length)
+                    for (let i = 0; i < message.headerKeys.length; ++i)
+                        writer.uint32(42).string(message.headerKeys[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3926,13 +3928,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.requireCaughtUp;
                             continue;
                         }
-                    case 4: {
-                            if (wireType !== 0)
+                    case 5: {
+                            if (wireType !== 2)
                                 break;
-                            if (value = reader.bool())
-                                message.headersOnly = value;
-                            else
-                                delete message.headersOnly;
+                            if (!(message.headerKeys && message.headerKeys.length))
+                                message.headerKeys = [];
+                            message.headerKeys.push(reader.stringVerify());
                             continue;
                         }
                     }
@@ -3972,9 +3973,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (object.requireCaughtUp != null)
                     if (object.requireCaughtUp)
                         message.requireCaughtUp = $Boolean(object.requireCaughtUp);
-                if (object.headersOnly != null)
-                    if (object.headersOnly)
-                        message.headersOnly = $Boolean(object.headersOnly);
+                if (object.headerKeys) {
+                    if (!$Array.isArray(object.headerKeys))
+                        throw $TypeError(".dnd.v1.ReadRequest.headerKeys: array expected");
+                    message.headerKeys = $Array(object.headerKeys.length);
+                    for (let i = 0; i < object.headerKeys.length; ++i)
+                        message.headerKeys[i] = $String(object.headerKeys[i]);
+                }
                 return message;
             };
 
@@ -3986,12 +3991,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
-                if (options.arrays || options.defaults)
+                if (options.arrays || options.defaults) {
                     object.keys = [];
-                if (options.defaults) {
-                    object.requireCaughtUp = false;
-                    object.headersOnly = false;
+                    object.headerKeys = [];
                 }
+                if (options.defaults)
+                    object.requireCaughtUp = false;
                 if (message.keys && message.keys.length) {
                     object.keys = $Array(message.keys.length);
                     for (let j = 0; j < message.keys.length; ++j)
@@ -3999,8 +4004,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (message.requireCaughtUp != null && $Object.hasOwnProperty.call(message, "requireCaughtUp"))
                     object.requireCaughtUp = message.requireCaughtUp;
-                if (message.headersOnly != null && $Object.hasOwnProperty.call(message, "headersOnly"))
-                    object.headersOnly = message.headersOnly;
+                if (message.headerKeys && message.headerKeys.length) {
+                    object.headerKeys = $Array(message.headerKeys.length);
+                    for (let j = 0; j < message.headerKeys.length; ++j)
+                        object.headerKeys[j] = message.headerKeys[j];
+                }
                 return object;
             };
 

@@ -1372,8 +1372,8 @@ export declare namespace dnd {
              */
             requireCaughtUp: boolean;
 
-            /** Requests `headers` instead of `entries`. */
-            headersOnly: boolean;
+            /** Further keys, of which only the headers are wanted. */
+            headerKeys: string[];
         }
 
         namespace ReadRequest {
@@ -1390,8 +1390,8 @@ export declare namespace dnd {
                  */
                 requireCaughtUp?: boolean;
 
-                /** Requests `headers` instead of `entries`. */
-                headersOnly?: boolean;
+                /** Further keys, of which only the headers are wanted. */
+                headerKeys?: string[];
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1433,7 +1433,7 @@ export declare namespace dnd {
             /** The state of the receiver. A partition is included only if it was in sync for the whole read. */
             status: (dnd.v1.ReplicaStatus|null);
 
-            /** Takes the place of `entries` if `headers_only` was set. */
+            /** The headers that the receiver has of `header_keys`. They always fit into the response. */
             headers: dnd.v1.EntryHeader[];
         }
 
@@ -1455,7 +1455,7 @@ export declare namespace dnd {
                 /** The state of the receiver. A partition is included only if it was in sync for the whole read. */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
 
-                /** Takes the place of `entries` if `headers_only` was set. */
+                /** The headers that the receiver has of `header_keys`. They always fit into the response. */
                 headers?: dnd.v1.EntryHeader.$Properties[];
 
                 /** Unknown fields preserved while decoding when enabled */

@@ -1,46 +1,13 @@
 // Every update is a change function, from the current value of a key to the next, as in CASPaxos.
 // A function cannot be sent to another node, so it always runs on the coordinator.
-import { DndError } from "@dnd/api";
+import { type ChangeFunction, DndError, type StoredValue } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { checkContent, checkTtl, withoutBallot } from "@dnd/store/replica";
-
-/** A value that is neither deleted nor expired. */
-export interface LiveValue {
-  value: Uint8Array;
-  /** The media type. Default: `application/json`. */
-  contentType?: string | undefined;
-  /** When the value expires, in whole milliseconds since the Unix epoch. Default: never. */
-  expiresAt?: number | undefined;
-}
-
-/** The value that a {@linkcode Change} finds. */
-export interface CurrentValue extends LiveValue {
-  /** The version as clients see it, in an ETag. */
-  version: string;
-}
-
-/** What a {@linkcode Change} makes of a key. */
-export interface Changed<T> {
-  /**
-   * The new value, or `null` to delete the key. A new expiry time that is not after `now` deletes
-   * it as well. Return `null` even if there is no current value, to make the deletion of an expired
-   * one final. Default: the key stays as it is.
-   */
-  next?: LiveValue | null | undefined;
-  result: T;
-}
-
-/**
- * Computes the next state of a key from its value and the time, in whole milliseconds since the
- * Unix epoch. It may be called several times, so it must have no side effects, and must not modify
- * `current`. While clocks disagree, `current` may have an expiry time before `now`.
- */
-export type Change<T> = (current: CurrentValue | undefined, now: number) => Changed<T>;
 
 /** A key and the function to apply to it. */
 export interface UpdateRequest {
   key: string;
-  change: Change<unknown>;
+  change: ChangeFunction<unknown>;
   /** The size of the value or patch that the function holds, which limits the queue. Default: 0. */
   inputBytes?: number | undefined;
   /** Whether the function parses the whole value, which limits its round. Default: false. */
@@ -55,7 +22,7 @@ export type ChangeOutcome = PromiseSettledResult<unknown>;
 interface ChangeEffect {
   outcome: ChangeOutcome;
   /** The valid new state, with `null` for a delete. Absent if the key stays as it is. */
-  next?: LiveValue | null | undefined;
+  next?: StoredValue | null | undefined;
 }
 
 /**
@@ -99,7 +66,7 @@ export function runChange(
   }
 }
 
-function currentValueOf(state: Entry | undefined): CurrentValue | undefined {
+function currentValueOf(state: Entry | undefined): StoredValue | undefined {
   if (state?.value === undefined) {
     return undefined;
   }
@@ -108,7 +75,11 @@ function currentValueOf(state: Entry | undefined): CurrentValue | undefined {
 }
 
 /** @throws {DndError} `invalid-value` */
-function checkValue(key: string, { value, contentType, expiresAt }: LiveValue, now: number): void {
+function checkValue(
+  key: string,
+  { value, contentType, expiresAt }: StoredValue,
+  now: number,
+): void {
   checkContent({ key, value, contentType });
   if (value === undefined || (expiresAt !== undefined && !Number.isInteger(expiresAt))) {
     const reason = "a change must return a value, and an expiry time in whole milliseconds or none";

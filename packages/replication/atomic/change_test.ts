@@ -12,17 +12,17 @@ import {
   textEntry,
   textOf,
 } from "../_test_utils.ts";
-import type { Change, LiveValue } from "./change.ts";
+import type { ChangeFunction, StoredValue } from "@dnd/api";
 
 const KEY = "counter";
 
-const increment: Change<number> = (current) => {
+const increment: ChangeFunction<number> = (current) => {
   const count = Number(Buffer.from(current?.value ?? "0")) + 1;
   return { next: { ...current, value: Buffer.from(String(count)) }, result: count };
 };
-const inspect: Change<LiveValue | undefined> = (current) => ({ result: current });
+const inspect: ChangeFunction<StoredValue | undefined> = (current) => ({ result: current });
 
-function store(next: LiveValue | null): Change<undefined> {
+function store(next: StoredValue | null): ChangeFunction<undefined> {
   return () => ({ next, result: undefined });
 }
 
@@ -36,9 +36,9 @@ for (const w of [undefined, "one", "quorum"] as const) {
     let cluster: LiveCluster;
     let preferred: LiveNode, second: LiveNode, third: LiveNode;
 
-    const modify = <T>({ replicator }: LiveNode, change: Change<T>, signal?: AbortSignal) =>
-      replicator.modify(KEY, change, { w, signal });
-    const stored = () => preferred.replicator.read(KEY, { r: "all" });
+    const modify = <T>({ replicator }: LiveNode, change: ChangeFunction<T>, signal?: AbortSignal) =>
+      replicator.execute({ op: "modify", key: KEY, change }, { w, signal });
+    const stored = () => preferred.replicator.execute({ op: "get", key: KEY }, { r: "all" });
 
     beforeEach(async () => {
       cluster = new LiveCluster();
@@ -93,7 +93,7 @@ for (const w of [undefined, "one", "quorum"] as const) {
         result: (current?.expiresAt ?? Infinity) - now,
       }));
       await sleep(5);
-      await third.replicator.write(textEntry(KEY, "a"), { w: "all", ttlMs });
+      await third.replicator.execute({ op: "put", ...textEntry(KEY, "a"), ttlMs }, { w: "all" });
       expect(await remaining).to.be.within(1, ttlMs);
     });
 
@@ -106,7 +106,7 @@ for (const w of [undefined, "one", "quorum"] as const) {
         { value, expiresAt: Date.now() + 1_000.5 },
         { value, expiresAt: NaN },
         { value, expiresAt: Number.MAX_SAFE_INTEGER },
-      ] as LiveValue[];
+      ] as StoredValue[];
 
       const first = modify(second, increment);
       const thrown = assert.rejects(
@@ -124,8 +124,12 @@ for (const w of [undefined, "one", "quorum"] as const) {
 
     it("accepts the longest key, and no longer one", async () => {
       const key = "k".repeat(MAX_KEY_BYTES);
-      expect(await second.replicator.modify(key, increment, { w })).to.equal(1);
-      const failure = await failureOf(second.replicator.modify(`${key}k`, inspect, { w }));
+      expect(
+        await second.replicator.execute({ op: "modify", key, change: increment }, { w }),
+      ).to.equal(1);
+      const failure = await failureOf(
+        second.replicator.execute({ op: "modify", key: `${key}k`, change: inspect }, { w }),
+      );
       expect(failure).to.include({ code: "key-too-large" });
     });
 
@@ -162,7 +166,7 @@ for (const w of [undefined, "one", "quorum"] as const) {
         return isAccept ? blackhole() : undefined;
       };
 
-      const changes: Change<unknown>[] = [increment, inspect];
+      const changes: ChangeFunction<unknown>[] = [increment, inspect];
       const outcomes = changes.map((change) =>
         modify(second, change, briefly().signal).then(
           () => "ok",

@@ -3,6 +3,7 @@
 import type { Entry } from "@dnd/protocol";
 import {
   allowsShortTombstone,
+  assertInvariant,
   ballotOf,
   type Clock,
   derivedVersion,
@@ -16,7 +17,7 @@ import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { type ChangeOutcome, runChange, type UpdateRequest } from "./change.ts";
 
 /** An update in a batch for one key. */
-export interface Command {
+export interface PendingUpdate {
   readonly request: UpdateRequest;
   /** Aborts when the update no longer waits for this batch. */
   readonly signal: AbortSignal;
@@ -48,11 +49,12 @@ export interface Decided extends Evaluated {
 export function evaluateAll(
   key: string,
   current: Entry | undefined,
-  commands: readonly Command[],
+  commands: readonly PendingUpdate[],
   ballot: string,
   clock: Clock,
 ): Evaluated {
   let entry = underBallot(current ?? { key, version: absentVersion(clock) }, ballot);
+  assertInvariant(entry.version >= (current?.version ?? ""), "a ballot never lowers a version");
   let replaced = current;
   let processedBytes = 0;
 
@@ -88,7 +90,10 @@ export function isApplied(result: Evaluated["results"][number] | undefined): boo
   return result?.status === "applied";
 }
 
-export function markProposed(commands: readonly Command[], results: Evaluated["results"]): void {
+export function markProposed(
+  commands: readonly PendingUpdate[],
+  results: Evaluated["results"],
+): void {
   for (const [position, command] of commands.entries()) {
     command.wasProposed ||= isApplied(results[position]);
   }

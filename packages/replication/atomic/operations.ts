@@ -8,9 +8,11 @@ import {
   hasInexactNumber,
   isJsonType,
   type Preconditions,
+  type ChangeFunction,
+  type StoredValue,
 } from "@dnd/api";
-import { checkContent, checkTtl } from "@dnd/store/replica";
-import type { Change, LiveValue, UpdateRequest } from "./change.ts";
+import type { WriteOperation } from "../coordinator/operation.ts";
+import type { UpdateRequest } from "./change.ts";
 
 /** A JSON number (RFC 8259, section 6), with optional whitespace around it. */
 const JSON_NUMBER = /^[ \t\r\n]*(-?)((?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)[ \t\r\n]*$/;
@@ -18,62 +20,36 @@ const JSON_NUMBER = /^[ \t\r\n]*(-?)((?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)[
 /** A longer value is not examined, so that a failing increment is as cheap as any other. */
 const MAX_COUNTER_BYTES = 1024;
 
-/** Stores a value or, without one, deletes the key. */
-interface Replace {
-  key: string;
-  replace: Partial<Pick<LiveValue, "value" | "contentType">> & { keepTtl?: boolean | undefined };
-}
-
-interface Touch {
-  key: string;
-  touch: object;
-}
-
-interface Increment {
-  key: string;
-  increment: { by: number };
-}
-
-interface MergePatch {
-  key: string;
-  mergePatch: { patch: Uint8Array; maxValueBytes: number };
-}
-
-/** A key and what to do with it. */
-export type Operation = Replace | Touch | Increment | MergePatch;
-
-/**
- * Returns the update for an operation. The result of its function is whether the key had a value.
- *
- * @throws {DndError} if the key, the value or the TTL is invalid
- */
-export function toUpdateRequest(
-  operation: Operation,
-  options: Preconditions & { ttlMs?: number },
-): UpdateRequest {
-  const { key } = operation;
-  const { ttlMs } = options;
-  const content = "replace" in operation ? operation.replace : {};
-  checkContent({ key, ...content });
-  if (ttlMs !== undefined) {
-    checkTtl(ttlMs);
+/** Returns the update for an operation. A built-in one results in whether the key had a value. */
+export function toUpdateRequest(operation: WriteOperation, maxValueBytes: number): UpdateRequest {
+  if (operation.op === "modify") {
+    return { key: operation.key, change: operation.change };
   }
 
-  const change: Change<boolean> = (current, now) => {
-    if ("touch" in operation && current === undefined) {
+  const { op, key, ttlMs } = operation;
+
+  const change: ChangeFunction<boolean> = (current, now) => {
+    if (op === "touch" && current === undefined) {
       throw refusal("not-found", key, "the key does not exist");
     }
-    if (!meetsPreconditions(options, current?.version)) {
+    if (!meetsPreconditions(operation, current?.version)) {
       throw refusal("precondition-failed", key, "the precondition failed");
     }
 
     const expiresAt = ttlMs === undefined ? undefined : now + Math.ceil(ttlMs);
-    return { next: nextValue(operation, current, expiresAt), result: current !== undefined };
+    const next = nextValue(operation, current, expiresAt);
+    if (op === "patch" && (next?.value.length ?? 0) > maxValueBytes) {
+      throw refusal(
+        "value-too-large",
+        key,
+        `the result exceeds the limit of ${maxValueBytes} bytes`,
+      );
+    }
+    return { next, result: current !== undefined };
   };
 
-  return "mergePatch" in operation
-    ? { key, change, inputBytes: operation.mergePatch.patch.length, parsesValue: true }
-    : { key, change, inputBytes: content.value?.length };
+  const inputBytes = op === "put" || op === "patch" ? operation.value.length : 0;
+  return { key, change, inputBytes, parsesValue: op === "patch" };
 }
 
 /** Evaluates `If-Match` and `If-None-Match` (RFC 9110, section 13.1). */
@@ -92,30 +68,33 @@ function meetsPreconditions(
 
 /** @param expiresAt the end of the TTL that the request gives, if any */
 function nextValue(
-  operation: Operation,
-  current: LiveValue | undefined,
+  operation: Exclude<WriteOperation, { op: "modify" }>,
+  current: StoredValue | undefined,
   expiresAt: number | undefined,
-): LiveValue | null | undefined {
-  if ("touch" in operation) {
+): StoredValue | null | undefined {
+  if (operation.op === "delete") {
+    return null;
+  }
+  if (operation.op === "touch") {
     return current && { ...current, expiresAt };
   }
-  if ("increment" in operation) {
+  if (operation.op === "increment") {
     const value = incremented(operation, current);
     return current === undefined ? { value, expiresAt } : { ...current, value };
   }
-  if ("mergePatch" in operation) {
+  if (operation.op === "patch") {
     const value = patched(operation, current);
     return { ...current, value, expiresAt: expiresAt ?? current?.expiresAt };
   }
 
-  const { value, contentType, keepTtl } = operation.replace;
+  const { value, contentType, keepTtl } = operation;
   const keptExpiry = keepTtl === true ? current?.expiresAt : undefined;
-  return value === undefined ? null : { value, contentType, expiresAt: expiresAt ?? keptExpiry };
+  return { value, contentType, expiresAt: expiresAt ?? keptExpiry };
 }
 
 function incremented(
-  { key, increment: { by } }: Increment,
-  current: LiveValue | undefined,
+  { key, by = 1 }: WriteOperation & { op: "increment" },
+  current: StoredValue | undefined,
 ): Uint8Array {
   const count = current === undefined ? 0 : integerOf(current);
   if (count === undefined) {
@@ -129,7 +108,7 @@ function incremented(
 }
 
 /** Reads a JSON integer in any notation, such as `1e3` or `1.0`. It may not be a safe integer. */
-function integerOf(current: LiveValue): number | undefined {
+function integerOf(current: StoredValue): number | undefined {
   const text = current.value.length <= MAX_COUNTER_BYTES ? jsonTextOf(current) : undefined;
   const [, sign, digits] = JSON_NUMBER.exec(text ?? "") ?? [];
   if (digits === undefined) {
@@ -145,28 +124,24 @@ function integerOf(current: LiveValue): number | undefined {
   return sign === "-" ? -magnitude : magnitude;
 }
 
-function patched({ key, mergePatch }: MergePatch, current: LiveValue | undefined): Uint8Array {
-  const { patch, maxValueBytes } = mergePatch;
+function patched(
+  { key, value: patch }: WriteOperation & { op: "patch" },
+  current: StoredValue | undefined,
+): Uint8Array {
   const target = current && jsonTextOf(current);
   if (current !== undefined && target === undefined) {
     throw refusal("wrong-type", key, "its value is not JSON");
   }
 
-  let value: Uint8Array;
   try {
-    value = Buffer.from(applyMergePatch(target, decodeUtf8(patch) ?? ""));
+    return Buffer.from(applyMergePatch(target, decodeUtf8(patch) ?? ""));
   } catch {
     // The front end has validated the patch, so it is the stored value that is malformed.
     throw refusal("wrong-type", key, "its value is not JSON");
   }
-
-  if (value.length > maxValueBytes) {
-    throw refusal("value-too-large", key, `the result exceeds the limit of ${maxValueBytes} bytes`);
-  }
-  return value;
 }
 
-function jsonTextOf(current: LiveValue): string | undefined {
+function jsonTextOf(current: StoredValue): string | undefined {
   return isJsonType(contentTypeOf(current)) ? decodeUtf8(current.value) : undefined;
 }
 

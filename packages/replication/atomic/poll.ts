@@ -8,7 +8,7 @@ import type { NodeContext } from "../context.ts";
 import { awaitQuorum, type QuorumHooks } from "../coordinator/quorum.ts";
 import { SILENCE_THRESHOLD_MS } from "../rpc/circuit_breaker.ts";
 import type { VoteResponse } from "../rpc/peer_channel.ts";
-import { EMPTY_VOTE, voteOnAll } from "./acceptor.ts";
+import { EMPTY_VOTE } from "./acceptor.ts";
 import { registerKey } from "./registers.ts";
 
 export interface PollOptions extends Pick<QuorumHooks, "onNoMajority"> {
@@ -22,7 +22,7 @@ export async function pollQuorum(
   message: PaxosMessage,
   options: PollOptions & { required: number; signal: AbortSignal },
 ): Promise<Vote[]> {
-  const { placement, rpc, hints } = context;
+  const { hints } = context;
   const { required, signal, onNoMajority } = options;
   const partition = partitionOf(message.key);
   const isPrepare = message.proposal === undefined;
@@ -49,12 +49,7 @@ export async function pollQuorum(
     signal,
     onNoMajority,
     alsoAwaits: () => awaitsAll && !isOutbid,
-    remote: async (peer) => count(await rpc.to(peer).vote(message)),
-    async local() {
-      const wasInSync = placement.states.isInSync(partition);
-      const [vote] = (await voteOnAll(context, [message])) as [Vote];
-      return count({ vote, isInSync: wasInSync && placement.states.isInSync(partition) });
-    },
+    send: (replica) => replica.vote(message).then(count),
   });
 
   if (!reachedQuorum) {

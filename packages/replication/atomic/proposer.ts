@@ -36,13 +36,19 @@ import { DndError, hasCode } from "@dnd/api";
 import { partitionOf, type PaxosMessage } from "@dnd/protocol";
 import { diskFullError, versionTime } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
-import { requiredResponses } from "../coordinator/quorum.ts";
+import { awaitJoined, requiredResponses } from "../coordinator/quorum.ts";
 import { readRepair } from "../coordinator/read_repair.ts";
 import { commitToQuorum } from "../coordinator/replicate.ts";
 import { countAcks } from "../coordinator/write.ts";
 import { Ballots } from "./ballots.ts";
 import { findCurrentState } from "./current_state.ts";
-import { type Command, type Decided, evaluateAll, isApplied, markProposed } from "./evaluate.ts";
+import {
+  type PendingUpdate,
+  type Decided,
+  evaluateAll,
+  isApplied,
+  markProposed,
+} from "./evaluate.ts";
 import { type PollOptions, pollQuorum } from "./poll.ts";
 import { BALLOT_LIFETIME_MS, expiryHorizon } from "./registers.ts";
 
@@ -56,13 +62,14 @@ import { BALLOT_LIFETIME_MS, expiryHorizon } from "./registers.ts";
 export async function propose(
   context: NodeContext,
   key: string,
-  commands: readonly Command[],
+  commands: readonly PendingUpdate[],
   signal: AbortSignal,
   { awaitsAllReplicas, onNoMajority }: PollOptions = {},
 ): Promise<Decided> {
   const { map, placement } = context;
   const selfId = placement.self.id;
-  const required = await requiredResponses(placement, "quorum", partitionOf(key), signal);
+  await awaitJoined(placement, signal);
+  const required = requiredResponses(placement, "quorum", partitionOf(key));
   const poll = (message: PaxosMessage) =>
     pollQuorum(context, message, { required, signal, awaitsAllReplicas, onNoMajority });
 

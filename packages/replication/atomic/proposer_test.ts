@@ -1,8 +1,11 @@
+import type { PutOptions } from "@dnd/api";
 import { Deadline, sleep } from "@dnd/async";
 import { decode, type Entry, partitionOf } from "@dnd/protocol";
 import { Clock, nextVersion } from "@dnd/store/replica";
 import { expect } from "chai";
 import {
+  put,
+  applyOperation,
   blackhole,
   briefly,
   failureOf,
@@ -15,10 +18,9 @@ import {
 } from "../_test_utils.ts";
 import { list } from "../coordinator/list.ts";
 import { read } from "../coordinator/read.ts";
-import { type CoordinatorWriteOptions, write } from "../coordinator/write.ts";
+import { checkOperation, type ExecuteOptions } from "../coordinator/operation.ts";
 import { voteOnAll } from "./acceptor.ts";
 import { propose } from "./proposer.ts";
-import { applyOperation } from "./update.ts";
 import { RegisterSweeper } from "./register_sweeper.ts";
 import { BALLOT_LIFETIME_MS, proposalIn, proposalKey } from "./registers.ts";
 
@@ -26,8 +28,8 @@ function isAccept({ name, body }: RecordedRpc): boolean {
   return name === "Paxos" && decode("PaxosRequest", body).messages[0]?.proposal !== undefined;
 }
 
-async function increment(node: TestNode, options: CoordinatorWriteOptions = {}): Promise<number> {
-  const operation = { key: "k", increment: { by: 1 } };
+async function increment(node: TestNode, options: ExecuteOptions = {}): Promise<number> {
+  const operation = { op: "increment", key: "k" } as const;
   const { entry } = await applyOperation(node, operation, {
     w: "quorum",
     ...patiently(),
@@ -36,8 +38,8 @@ async function increment(node: TestNode, options: CoordinatorWriteOptions = {}):
   return Number(textOf(entry));
 }
 
-function replace(node: TestNode, text: string, options: CoordinatorWriteOptions) {
-  const operation = { key: "k", replace: textEntry("k", text) };
+function replace(node: TestNode, text: string, options: ExecuteOptions & PutOptions) {
+  const operation = { ...options, op: "put", ...textEntry("k", text) } as const;
   return applyOperation(node, operation, { w: "quorum", ...patiently(), ...options });
 }
 
@@ -173,7 +175,7 @@ describe("A read-modify-write at quorum", () => {
 
   it("shares one round among concurrent requests, and gives each its own version", async () => {
     const { outsider, first } = roles;
-    const operation = { key: "k", increment: { by: 1 } };
+    const operation = { op: "increment", key: "k" } as const;
     const results = await Promise.all(
       Array.from({ length: 20 }, () =>
         applyOperation(outsider, operation, { w: "quorum", ...patiently() }),
@@ -227,7 +229,7 @@ describe("A read-modify-write at quorum", () => {
 
   it("keeps a version valid for If-Match when its state is proposed again", async () => {
     const { first } = roles;
-    await write(first, { key: "k", value: Buffer.from("1") }, { w: "all", ...patiently() });
+    await put(first, { key: "k", value: Buffer.from("1") }, { w: "all", ...patiently() });
     await incrementWithoutCommit();
     await failureOf(replace(first, "x", { ifNoneMatch: "*" }));
 
@@ -283,7 +285,7 @@ describe("A read-modify-write at quorum", () => {
 
     expect(entries.map(({ key }) => key)).to.deep.equal(["k"]);
     expect([first.map.size, first.map.get(register)]).to.deep.equal([1, undefined]);
-    expect(await failureOf(read(first, register, patiently()))).to.include({ code: "invalid-key" });
+    expect(() => checkOperation({ op: "get", key: register })).to.throw("reserved");
   });
 
   it("leaves no registers on an idle key", async () => {
@@ -299,14 +301,14 @@ describe("A read-modify-write at quorum", () => {
 
   it("does not finish a proposal after the write that overruled it has been purged", async () => {
     const { first, second } = roles;
-    const put = (text: string) =>
-      write(second, textEntry("k", text), { w: "quorum", ttlMs: 60_000, ...patiently() });
-    const { entry } = await put("first");
+    const putText = (text: string) =>
+      put(second, textEntry("k", text), { w: "quorum", ttlMs: 60_000, ...patiently() });
+    const { entry } = await putText("first");
     cluster.network.intercept = (rpc) => (isAccept(rpc) ? blackhole() : undefined);
     await failureOf(replace(first, "abandoned", { ifMatch: entry.version, ...briefly() }));
     cluster.network.intercept = () => {};
     await sleep(10_000);
-    const { entry: overruling } = await put("second");
+    const { entry: overruling } = await putText("second");
     await sleep(3 * BALLOT_LIFETIME_MS);
     await Promise.all(cluster.nodes.map(({ map }) => map.purge([overruling])));
 
@@ -326,8 +328,8 @@ describe("A read-modify-write at quorum", () => {
     const error = await failureOf(increment(roles.first, briefly()));
     await applyOperation(
       roles.first,
-      { key: "k", replace: {} },
-      { w: "quorum", ifMatch: "*", ...patiently() },
+      { op: "delete", key: "k", ifMatch: "*" },
+      { w: "quorum", ...patiently() },
     );
 
     expect(error.code).to.equal("storage-full");

@@ -9,7 +9,13 @@ import { nextVersion, secondStamp } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { readOne } from "../coordinator/read.ts";
 import { sloppyWrite } from "../coordinator/sloppy_write.ts";
-import { type Command, type Decided, evaluateAll, isApplied, markProposed } from "./evaluate.ts";
+import {
+  type PendingUpdate,
+  type Decided,
+  evaluateAll,
+  isApplied,
+  markProposed,
+} from "./evaluate.ts";
 
 /**
  * Applies commands to a key, in order. Calls must not overlap for one key on one node.
@@ -20,7 +26,7 @@ import { type Command, type Decided, evaluateAll, isApplied, markProposed } from
 export async function sloppyUpdate(
   context: NodeContext,
   key: string,
-  commands: readonly Command[],
+  commands: readonly PendingUpdate[],
   signal: AbortSignal,
 ): Promise<Decided> {
   const { clock } = context.map;

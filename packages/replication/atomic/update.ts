@@ -9,69 +9,76 @@
 //     one              a majority, and briefly for the others      sloppy_update.ts
 //
 // Waiting for the others lets an update build on a plain write that has reached only one replica.
-import { DndError } from "@dnd/api";
-import { partitionOf } from "@dnd/protocol";
-import { checkKey } from "@dnd/store/replica";
+import { DndError, hasCode } from "@dnd/api";
+import { offAbort, onAbort } from "@dnd/async";
+import { type Entry, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
 import { awaitSecondClock } from "../coordinator/absent_key.ts";
 import { toClientEntry } from "../coordinator/client_entry.ts";
-import { needsQuorum, requiredResponses } from "../coordinator/quorum.ts";
+import type { ExecuteOptions, WriteAck, WriteOperation } from "../coordinator/operation.ts";
+import { awaitJoined, needsQuorum, requiredResponses } from "../coordinator/quorum.ts";
 import { queryQuorum } from "../coordinator/read.ts";
 import { replicateToQuorum } from "../coordinator/replicate.ts";
-import { type CoordinatorWriteOptions, countAcks, type WriteResult } from "../coordinator/write.ts";
-import type { UpdateRequest } from "./change.ts";
-import { type Operation, toUpdateRequest } from "./operations.ts";
-import type { CommittedResult, UpdateQueue } from "./update_queue.ts";
+import { countAcks } from "../coordinator/write.ts";
+import { toUpdateRequest } from "./operations.ts";
+import type { UpdateQueue } from "./update_queue.ts";
 
 type UpdateContext = NodeContext & { updates: UpdateQueue };
-type UpdateOptions = Pick<CoordinatorWriteOptions, "w" | "awaitTurn"> & { signal: AbortSignal };
+type UpdateOptions = ExecuteOptions & { signal: AbortSignal };
+type Result = PromiseSettledResult<unknown>;
 
-/** Applies an operation of the key-value API at most once. */
-export async function applyOperation(
-  context: UpdateContext,
-  operation: Operation,
-  options: CoordinatorWriteOptions & UpdateOptions,
-): Promise<WriteResult> {
-  const request = toUpdateRequest(operation, options);
-  // Rate limiters create keys all the time. Any other key may be a lock, whose fencing tokens could
-  // go down if a replica returned with a tombstone that the others had purged.
-  request.mayLeaveShortTombstone = "increment" in operation && allowsSloppyUpdate(options);
-
-  const { outcome, entry, acked, required } = await update(context, request, options);
-  if (outcome.status === "rejected") {
-    throw outcome.reason;
-  }
-
-  return {
-    entry: toClientEntry(entry),
-    existed: outcome.value === true,
-    // A delete that finds nothing needs no write, because the replicas have confirmed the absence.
-    acked: Math.max(acked, required),
-    required,
-    replicas: context.placement.preferenceList(partitionOf(operation.key)).length,
-  };
-}
-
-/** Applies a change function at most once. An error of the function is part of the result. */
+/** Applies a run of updates of one key, in order and each at most once. They share rounds. */
 export async function update(
   context: UpdateContext,
-  request: UpdateRequest,
+  key: string,
+  run: readonly WriteOperation[],
   options: UpdateOptions,
-): Promise<CommittedResult & { required: number }> {
-  checkKey(request.key);
-  if (allowsSloppyUpdate(options)) {
-    await options.awaitTurn?.();
-    return { ...(await context.updates.submitWithFallback(request, options.signal)), required: 1 };
-  }
+): Promise<Result[]> {
+  const { placement, updates } = context;
+  const { w, maxValueBytes = Infinity } = options;
+  const allowsSloppyUpdate = w !== undefined && !needsQuorum(w);
+  let required = 1;
+
+  // Updates of all levels share rounds, which wait for a majority. Each run awaits the rest alone.
+  const confirmations = new Map<Entry, ReturnType<typeof replicateToQuorum>>();
+  const confirm = async (committed: Entry) => {
+    const acks =
+      confirmations.get(committed) ??
+      replicateToQuorum(context, committed, required, options.signal);
+    confirmations.set(committed, acks);
+    return countAcks(key, await acks, required);
+  };
+
+  const apply = async (operation: WriteOperation, signal: AbortSignal): Promise<Result> => {
+    const request = toUpdateRequest(operation, maxValueBytes);
+    // Rate limiters create keys all the time. Any other key may be a lock, whose fencing tokens
+    // could go down if a replica returned with a tombstone that the others had purged.
+    request.mayLeaveShortTombstone = operation.op === "increment" && allowsSloppyUpdate;
+
+    const result = allowsSloppyUpdate
+      ? await updates.submitWithFallback(request, signal)
+      : await updates.submit(request, { signal, awaitsAllReplicas: w === undefined });
+    // A delete that finds nothing needs no write, because the replicas have confirmed the absence.
+    const isConfirmed = result.status !== "applied" || result.acked >= required;
+    const acked = isConfirmed ? Math.max(result.acked, required) : await confirm(result.committed);
+
+    const { outcome, entry } = result;
+    if (outcome.status === "rejected" || operation.op === "modify") {
+      return outcome;
+    }
+    const replicas = placement.preferenceList(partitionOf(key)).length;
+    const existed = outcome.value === true;
+    const ack: WriteAck = { entry: toClientEntry(entry), existed, acked, required, replicas };
+    return { status: "fulfilled", value: ack };
+  };
 
   try {
-    return await updateExactly(context, request, options);
+    if (!allowsSloppyUpdate) {
+      required = await awaitReplicas(context, key, options);
+    }
+    return await applyUntilFailure(run, apply, options.signal);
   } catch (error) {
-    if (
-      options.w === undefined &&
-      error instanceof DndError &&
-      error.code === "quorum-unavailable"
-    ) {
+    if (w === undefined && error instanceof DndError && error.code === "quorum-unavailable") {
       const remedy =
         "At the consistency level one (w=one), updates go on without a majority, but may be lost";
       throw new DndError(error.code, `${error.message}. ${remedy}`, error);
@@ -80,19 +87,16 @@ export async function update(
   }
 }
 
-function allowsSloppyUpdate({ w }: UpdateOptions): boolean {
-  return w !== undefined && !needsQuorum(w);
-}
-
-async function updateExactly(
-  context: UpdateContext,
-  request: UpdateRequest,
-  { w, signal, awaitTurn }: UpdateOptions,
-): Promise<CommittedResult & { required: number }> {
-  const { map, placement, updates } = context;
-  const { key } = request;
-  const required = await requiredResponses(placement, w ?? "quorum", partitionOf(key), signal);
-  const majority = await requiredResponses(placement, "quorum", partitionOf(key), signal);
+/** Waits until a round may begin, and returns how many replicas must store its result. */
+async function awaitReplicas(
+  context: NodeContext,
+  key: string,
+  { w, signal }: UpdateOptions,
+): Promise<number> {
+  const { map, placement } = context;
+  await awaitJoined(placement, signal);
+  const required = requiredResponses(placement, w ?? "quorum", partitionOf(key));
+  const majority = requiredResponses(placement, "quorum", partitionOf(key));
 
   if (required > majority || map.clock.isAlone) {
     // If too few replicas are up, this fails before the update has had any effect.
@@ -100,14 +104,49 @@ async function updateExactly(
     // Ballots and expiry go by the time, and this node's clock alone may be wrong.
     await awaitSecondClock(context, signal);
   }
+  return required;
+}
 
-  await awaitTurn?.();
-  const result = await updates.submit(request, { signal, awaitsAllReplicas: w === undefined });
-  if (result.status !== "applied" || result.acked >= required) {
-    return { ...result, required };
+/**
+ * Submits all operations at once. They may still be spread over several rounds, so the first
+ * failure withdraws the rest, which would otherwise overtake the retry of the failed ones.
+ *
+ * @throws if all of them have failed with the same outcome
+ */
+async function applyUntilFailure(
+  run: readonly WriteOperation[],
+  apply: (operation: WriteOperation, signal: AbortSignal) => Promise<Result>,
+  signal: AbortSignal,
+): Promise<Result[]> {
+  if (run.length === 1 || signal.aborted) {
+    return Promise.all(run.map((operation) => apply(operation, signal)));
   }
 
-  // Updates of all levels share rounds, which wait for a majority. Each awaits the rest alone.
-  const acks = await replicateToQuorum(context, result.committed, required, signal);
-  return { ...result, acked: countAcks(key, acks, required), required };
+  const rest = new AbortController();
+  const withdraw = () => rest.abort();
+  const failures: DndError[] = [];
+  const fail = (error: DndError): Result => {
+    // The queue reports a withdrawn update as a timeout.
+    const [cause] = failures;
+    const wasWithdrawn = cause instanceof DndError && hasCode(error, "timeout");
+    const reason = wasWithdrawn
+      ? new DndError(cause.code, cause.message, { outcome: error.outcome })
+      : error;
+    failures.push(reason);
+    withdraw();
+    return { status: "rejected", reason };
+  };
+
+  onAbort(signal, withdraw);
+  const results = await Promise.all(
+    run.map((operation) => apply(operation, rest.signal).catch(fail)),
+  );
+  offAbort(signal, withdraw);
+
+  const [first] = failures;
+  const alike = failures.filter(({ outcome }) => outcome === first?.outcome);
+  if (first !== undefined && alike.length === run.length) {
+    throw first;
+  }
+  return results;
 }

@@ -22,7 +22,7 @@ import { type Entry, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
 import { hasJoined, hasResponsiveMajority } from "../coordinator/quorum.ts";
 import type { UpdateRequest } from "./change.ts";
-import type { Command, CommandResult, Decided } from "./evaluate.ts";
+import type { PendingUpdate, CommandResult, Decided } from "./evaluate.ts";
 import { propose } from "./proposer.ts";
 import { sloppyUpdate } from "./sloppy_update.ts";
 
@@ -40,7 +40,7 @@ interface SubmitOptions {
   fallBack?: () => void;
 }
 
-interface QueuedCommand extends Command, Omit<SubmitOptions, "signal"> {
+interface QueuedCommand extends PendingUpdate, Omit<SubmitOptions, "signal"> {
   /** Fails the update while its batch carries on. */
   abandon(reason: unknown): void;
 }

@@ -1,6 +1,8 @@
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import {
+  put,
+  applyOperation,
   blackhole,
   briefly,
   failureOf,
@@ -10,11 +12,9 @@ import {
   textOf,
 } from "../_test_utils.ts";
 import { read } from "../coordinator/read.ts";
-import { write } from "../coordinator/write.ts";
-import { applyOperation } from "./update.ts";
 
 describe("applyOperation", () => {
-  const touch = { key: "k", touch: {} };
+  const touch = { op: "touch", key: "k" } as const;
   let cluster: StaticCluster;
   let roles: ReturnType<StaticCluster["rolesFor"]>;
   let version: string;
@@ -22,7 +22,7 @@ describe("applyOperation", () => {
   beforeEach(async () => {
     cluster = await StaticCluster.create(5);
     roles = cluster.rolesFor("k");
-    const { entry } = await write(roles.first, textEntry("k", "old"), { w: "all", ...patiently() });
+    const { entry } = await put(roles.first, textEntry("k", "old"), { w: "all", ...patiently() });
     version = entry.version;
   });
   afterEach(() => cluster[Symbol.asyncDispose]());
@@ -31,8 +31,8 @@ describe("applyOperation", () => {
     const writes = cluster.nodes.map((node) =>
       applyOperation(
         node,
-        { key: "k", replace: textEntry("k", node.id) },
-        { ifMatch: version, ...patiently() },
+        { op: "put", ...textEntry("k", node.id), ifMatch: version },
+        patiently(),
       ),
     );
     const results = await Promise.allSettled(writes);
@@ -98,13 +98,13 @@ describe("applyOperation", () => {
     const { first } = roles;
     first.map.merge = blackhole;
 
-    await applyOperation(first, { key: "k", replace: textEntry("k", "new") }, patiently());
+    await applyOperation(first, { op: "put", ...textEntry("k", "new") }, patiently());
 
     expect(textOf(await read(first, "k", patiently()))).to.equal("new");
   });
 
   it("does not create a key by touching it", async () => {
-    const request = applyOperation(roles.outsider, { key: "absent", touch: {} }, patiently());
+    const request = applyOperation(roles.outsider, { op: "touch", key: "absent" }, patiently());
     expect(await failureOf(request)).to.include({ code: "not-found", outcome: "not-applied" });
   });
 });

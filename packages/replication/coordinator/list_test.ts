@@ -1,5 +1,6 @@
 import { expect } from "chai";
 import {
+  put,
   failureOf,
   patiently,
   type RecordedRpc,
@@ -7,7 +8,6 @@ import {
   textEntry,
 } from "../_test_utils.ts";
 import { list } from "./list.ts";
-import { write } from "./write.ts";
 
 describe("list", () => {
   const keys = Array.from({ length: 50 }, (_, index) => `user/${index}`).sort();
@@ -18,7 +18,7 @@ describe("list", () => {
     cluster = await StaticCluster.create(5);
     const options = { w: "all", ...patiently() } as const;
     for (const key of keys) {
-      await write(cluster.node(0), textEntry(key, "value"), options);
+      await put(cluster.node(0), textEntry(key, "value"), options);
     }
   });
   afterEach(() => cluster[Symbol.asyncDispose]());

@@ -9,13 +9,16 @@
 // learn the state of a member. Once too many replicas are known to have failed, it gives up.
 import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
 import { offAbort, onAbort, sleep } from "@dnd/async";
+import { assertInvariant } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
-import { displayName, type Peer } from "../peer.ts";
+import { displayName } from "../peer.ts";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import { SILENCE_THRESHOLD_MS } from "../rpc/circuit_breaker.ts";
 import type { ReplicaResponse } from "../rpc/peer_channel.ts";
 import { isOverload, isRpcError } from "../rpc/transport.ts";
+import { type Replica, replicaOf } from "./replica.ts";
+import { countQuorum, isQuorum } from "./tally.ts";
 
 export interface QuorumResult<T = ReplicaResponse> {
   responses: T[];
@@ -29,7 +32,7 @@ export interface QuorumResult<T = ReplicaResponse> {
 }
 
 /** What has become of the request on each replica, by member id. */
-interface Tally {
+interface Outcomes {
   responses: Map<string, ReplicaResponse>;
   /** The error of the latest attempt, if that has failed. */
   errors: Map<string, Error>;
@@ -48,10 +51,8 @@ interface QuorumRequest<T = ReplicaResponse> extends QuorumHooks {
   /** How many in-sync replicas must respond. */
   required: number;
   signal: AbortSignal;
-  /** Executes the request on this node. */
-  local: () => Promise<T>;
-  /** Sends the request to a peer. It may be repeated, so it must be idempotent. */
-  remote: (peer: Peer) => Promise<T>;
+  /** Sends the request to one replica. It may be repeated. */
+  send: (replica: Replica, memberId: string) => Promise<T>;
   /**
    * Contacts only as many replicas as needed at first, and the rest after this delay or a failure
    * (Dean and Barroso, "The Tail at Scale", 2013). Default: all of them at once.
@@ -83,30 +84,17 @@ export function majorityOf(replicaCount: number): number {
 }
 
 /**
- * Converts a consistency level to a number of replicas. A new node first waits until it has learned
- * the replication factor.
+ * Converts a consistency level to a number of replicas. The node must have joined its cluster.
  *
- * @throws {DndError} `invalid-argument`; `quorum-unavailable` if the node has not joined
+ * @throws {DndError} `invalid-argument` if the partition has fewer replicas
  */
-export async function requiredResponses(
+export function requiredResponses(
   placement: Placement,
   level: ConsistencyLevel,
   partition: number,
-  signal: AbortSignal,
-): Promise<number> {
+): number {
   if (!needsQuorum(level)) {
     return 1;
-  }
-
-  const isPositiveInteger = Number.isInteger(Number(level)) && Number(level) >= 1;
-  if (level !== "quorum" && level !== "all" && !isPositiveInteger) {
-    const remedy = "use one, quorum, all, or an integer from 1";
-    const message = `Cannot use the consistency level ${String(level)}: ${remedy}`;
-    throw new DndError("invalid-argument", message);
-  }
-
-  if (!hasJoined(placement)) {
-    await awaitJoined(placement, signal);
   }
 
   const replicaCount = placement.preferenceList(partition).length;
@@ -128,124 +116,189 @@ export async function requiredResponses(
  * has become impossible, or the signal aborts. Replicas that fail or are not in sync yet are
  * retried, and replicas that enter the routing table in the meantime are included.
  */
-export async function awaitQuorum<T extends ReplicaResponse>(
+export function awaitQuorum<T extends ReplicaResponse>(
   context: NodeContext,
   request: QuorumRequest<T>,
 ): Promise<QuorumResult<T>> {
-  const { placement } = context;
-  const { partition, required, signal, hedgeDelayMs, alsoAwaits, onNoMajority } = request;
-  const responses = new Map<string, T>();
-  const errors = new Map<string, Error>();
-  const tally = { responses, errors };
+  return new Promise((resolve, reject) =>
+    new QuorumCall(context, request, resolve, reject).advance(),
+  );
+}
+
+/** Feeds {@linkcode countQuorum} with the responses to one request. */
+class QuorumCall<T extends ReplicaResponse> implements Outcomes {
+  readonly responses = new Map<string, T>();
+  readonly errors = new Map<string, Error>();
+  readonly #context: NodeContext;
+  readonly #request: QuorumRequest<T>;
   /** When each replica may be contacted again. That is never while its request is outstanding. */
-  const retryAt = new Map<string, number>();
-  let outstanding = 0;
-  let isOverdue = false;
-  let isFinished = false;
-  let wakeUp = (): void => {};
-
-  const replicaIds = () => placement.routingTable.replicasOf(partition);
-  const reachedQuorum = () => isQuorum(responses, replicaIds(), required);
-
+  readonly #retryAt = new Map<string, number>();
+  /** Covers hedging, retries, and a routing table that changes while nothing is outstanding. */
+  readonly #recheckTimer: NodeJS.Timeout;
+  #graceTimer: NodeJS.Timeout | undefined;
+  /** Undefined once the call has ended. */
+  #caller: { resolve(result: QuorumResult<T>): void; reject(error: unknown): void } | undefined;
   /** The replicas to contact first. Undefined once the request goes to all of them. */
-  let firstChoice =
-    hedgeDelayMs === undefined ? undefined : chooseQuorum(context, partition, required);
+  #firstChoice: string[] | undefined;
+  #outstanding = 0;
+  #isOverdue = false;
+  #hasGraceEnded = false;
 
-  const contact = async (id: string) => {
-    retryAt.set(id, Infinity);
-    outstanding++;
-    const outcome = await sendTo(placement, id, request);
-    outstanding--;
-    if (isFinished) {
+  constructor(
+    context: NodeContext,
+    request: QuorumRequest<T>,
+    resolve: (result: QuorumResult<T>) => void,
+    reject: (error: unknown) => void,
+  ) {
+    const { partition, required, signal, hedgeDelayMs } = request;
+    this.#context = context;
+    this.#request = request;
+    this.#caller = { resolve, reject };
+    if (hedgeDelayMs !== undefined) {
+      this.#firstChoice = chooseQuorum(context, partition, required);
+    }
+    this.#recheckTimer = setInterval(this.#recheck, hedgeDelayMs ?? RETRY_DELAY_MS / 2);
+    onAbort(signal, this.#recheck);
+  }
+
+  /** Ends the call if it is decided, and otherwise contacts the replicas that are due. */
+  advance(): void {
+    const { placement, rpc } = this.#context;
+    const { partition, required, signal, send } = this.#request;
+    const registered = placement.routingTable.replicasOf(partition);
+    const assigned = placement.preferenceList(partition);
+
+    // Responses that are on their way get a moment, so that the error blames no healthy replica.
+    const canJudge = this.#isOverdue || (this.errors.size > 0 && this.#outstanding === 0);
+    const suspects = canJudge ? [...new Set([...registered, ...assigned])] : [];
+    const failed = suspects.filter((id) => hasFailed(this.#context, id, this));
+    const verdict = countQuorum(
+      { registered, assigned, responses: this.responses, failed },
+      required,
+    );
+
+    const isDecided =
+      verdict === "lost" || (verdict === "won" && !this.#awaitsStragglers(registered));
+    if (isDecided || signal.aborted || (canJudge && rpc.isClosed)) {
+      this.#finish(verdict === "won");
+      return;
+    }
+    if (verdict === "won") {
+      this.#graceTimer ??= setTimeout(() => {
+        this.#hasGraceEnded = true;
+        this.#recheck();
+      }, SILENCE_THRESHOLD_MS);
+    }
+
+    for (const id of this.#firstChoice ?? registered) {
+      const dueAt = this.#retryAt.get(id);
+      if (dueAt === undefined || (dueAt !== Infinity && dueAt <= performance.now())) {
+        this.#retryAt.set(id, Infinity);
+        this.#outstanding++;
+        const replica = replicaOf(this.#context, id);
+        const response = replica === undefined ? Promise.resolve(NOT_CONTACTED) : send(replica, id);
+        const record = (outcome: T | Error) => this.#record(id, outcome);
+        response.then(record, (error: unknown) =>
+          record(error instanceof Error ? error : new Error(String(error))),
+        );
+      }
+    }
+  }
+
+  /** A member that fails still counts in the size of the quorum, and is retried. */
+  #record(id: string, outcome: T | Error): void {
+    this.#outstanding--;
+    if (this.#caller === undefined) {
       return;
     }
 
     if (outcome instanceof Error) {
-      errors.set(id, outcome);
+      this.errors.set(id, outcome);
     } else {
-      errors.delete(id);
-      responses.set(id, outcome);
+      this.errors.delete(id);
+      this.responses.set(id, outcome);
     }
 
     const counts = !(outcome instanceof Error) && outcome.isInSync;
     if (!counts) {
-      retryAt.set(id, performance.now() + RETRY_DELAY_MS);
+      this.#retryAt.set(id, performance.now() + RETRY_DELAY_MS);
     }
-    if (!counts || outstanding === 0) {
-      firstChoice = undefined;
+    if (!counts || this.#outstanding === 0) {
+      this.#firstChoice = undefined;
     }
-    wakeUp();
+    this.#reconsider();
+  }
+
+  readonly #recheck = (): void => {
+    this.#isOverdue = true;
+    this.#firstChoice = undefined;
+    this.#reconsider();
   };
 
-  // The timer also covers retries, and a routing table that changes while nothing is outstanding.
-  const recheck = () => {
-    isOverdue = true;
-    firstChoice = undefined;
-    wakeUp();
-  };
-  const recheckTimer = setInterval(recheck, hedgeDelayMs ?? RETRY_DELAY_MS / 2);
-  onAbort(signal, recheck);
-
-  let graceTimer: NodeJS.Timeout | undefined;
-  let hasGraceEnded = false;
-  const isStraggler = (id: string) =>
-    alsoAwaits?.(id) === true && !responses.has(id) && !errors.has(id) && isResponsive(context, id);
-  const awaitsStragglers = () =>
-    alsoAwaits !== undefined && !hasGraceEnded && replicaIds().some(isStraggler);
-
-  while (!signal.aborted) {
-    if (reachedQuorum()) {
-      if (!awaitsStragglers()) {
-        break;
+  #reconsider(): void {
+    const { partition, onNoMajority } = this.#request;
+    try {
+      if (onNoMajority !== undefined && !hasResponsiveMajority(this.#context, partition, this)) {
+        onNoMajority();
       }
-      graceTimer ??= setTimeout(() => {
-        hasGraceEnded = true;
-        wakeUp();
-      }, SILENCE_THRESHOLD_MS);
+      // That hook may have aborted the signal, which ends the call.
+      if (this.#caller !== undefined) {
+        this.advance();
+      }
+    } catch (error) {
+      this.#caller?.reject(error);
+      this.#finish(false);
+    }
+  }
+
+  #awaitsStragglers(replicaIds: readonly string[]): boolean {
+    const { alsoAwaits } = this.#request;
+    if (alsoAwaits === undefined || this.#hasGraceEnded) {
+      return false;
+    }
+    return replicaIds.some(
+      (id) =>
+        alsoAwaits(id) &&
+        !this.responses.has(id) &&
+        !this.errors.has(id) &&
+        isResponsive(this.#context, id),
+    );
+  }
+
+  #finish(reachedQuorum: boolean): void {
+    const { placement } = this.#context;
+    const { partition, required, signal } = this.#request;
+    clearInterval(this.#recheckTimer);
+    clearTimeout(this.#graceTimer);
+    offAbort(signal, this.#recheck);
+
+    const responses = [...this.responses.values()];
+    if (reachedQuorum) {
+      const silent = placement.routingTable
+        .replicasOf(partition)
+        .filter((id) => !this.responses.has(id));
+      const inSyncCount = countInSync(responses);
+      assertInvariant(inSyncCount >= required, "a quorum has the required in-sync replicas");
+      assertInvariant(
+        inSyncCount > silent.length,
+        "the silent replicas cannot form another quorum",
+      );
     }
 
-    for (const id of firstChoice ?? replicaIds()) {
-      const dueAt = retryAt.get(id);
-      if (dueAt === undefined || (dueAt !== Infinity && dueAt <= performance.now())) {
-        void contact(id);
-      }
-    }
-    await new Promise<void>((resolve) => {
-      wakeUp = resolve;
+    const isFull =
+      !reachedQuorum && [...this.errors.values()].some((error) => hasCode(error, "storage-full"));
+    this.#caller?.resolve({
+      responses,
+      reachedQuorum,
+      includesSelf: this.responses.has(placement.self.id),
+      shortfall: reachedQuorum ? "" : describeShortfall(this.#context, partition, this),
+      errorCode: isFull ? "storage-full" : "quorum-unavailable",
     });
 
-    if (onNoMajority !== undefined && !hasResponsiveMajority(context, partition, tally)) {
-      onNoMajority();
-    }
-
-    // Responses that are on their way get a moment, so that the error blames no healthy replica.
-    const canJudge = isOverdue || (errors.size > 0 && outstanding === 0);
-    if (canJudge && isHopeless(context, request, tally)) {
-      break;
-    }
+    // A request to a slow replica outlives this call, and must not keep the values in memory.
+    this.#caller = undefined;
+    this.responses.clear();
   }
-
-  clearInterval(recheckTimer);
-  clearTimeout(graceTimer);
-  offAbort(signal, recheck);
-  const result: QuorumResult<T> = {
-    responses: [...responses.values()],
-    reachedQuorum: reachedQuorum(),
-    includesSelf: responses.has(placement.self.id),
-    shortfall: "",
-    errorCode: "quorum-unavailable",
-  };
-  if (!result.reachedQuorum) {
-    result.shortfall = describeShortfall(context, partition, tally);
-    if ([...errors.values()].some((error) => hasCode(error, "storage-full"))) {
-      result.errorCode = "storage-full";
-    }
-  }
-
-  // A request to a slow replica outlives this call, and must not keep the values in memory.
-  isFinished = true;
-  responses.clear();
-  return result;
 }
 
 /**
@@ -279,12 +332,8 @@ function chooseQuorum(
 }
 
 /** Whether a member, which may be this node, can be expected to respond promptly. */
-function isResponsive({ map, placement, rpc }: NodeContext, id: string): boolean {
-  if (id === placement.self.id) {
-    return !map.writer.isStalled;
-  }
-  const peer = placement.findPeer(id);
-  return peer?.isAlive === true && rpc.to(peer).isResponsive;
+function isResponsive(context: NodeContext, id: string): boolean {
+  return replicaOf(context, id)?.isResponsive === true;
 }
 
 /**
@@ -293,17 +342,17 @@ function isResponsive({ map, placement, rpc }: NodeContext, id: string): boolean
 export function hasResponsiveMajority(
   context: NodeContext,
   partition: number,
-  tally?: Tally,
+  outcomes?: Outcomes,
 ): boolean {
   const { placement } = context;
   const replicaIds = placement.routingTable.replicasOf(partition);
   // If this node is the only replica, giving up on its stalled disk would gain nothing.
   const isSoleReplica = replicaIds.every((id) => id === placement.self.id);
-  const expected = new Map(tally?.responses);
+  const expected = new Map(outcomes?.responses);
   for (const id of replicaIds) {
     if (
       !expected.has(id) &&
-      tally?.errors.has(id) !== true &&
+      outcomes?.errors.has(id) !== true &&
       (isSoleReplica || isResponsive(context, id))
     ) {
       expected.set(id, { isInSync: true });
@@ -314,43 +363,6 @@ export function hasResponsiveMajority(
 
 export function countInSync(responses: readonly ReplicaResponse[]): number {
   return responses.filter(({ isInSync }) => isInSync).length;
-}
-
-/** A member that fails still counts in the size of the quorum, and is retried. Never rejects. */
-async function sendTo<T>(
-  placement: Placement,
-  id: string,
-  request: QuorumRequest<T>,
-): Promise<T | Error> {
-  try {
-    if (id === placement.self.id) {
-      return await request.local();
-    }
-    const peer = placement.findPeer(id);
-    return peer?.isAlive === true ? await request.remote(peer) : NOT_CONTACTED;
-  } catch (error) {
-    return error as Error;
-  }
-}
-
-/**
- * Whether the in-sync responses are a majority of the replicas that may be in sync. A replica that
- * has not responded may be, so it stays in the denominator. A response from a member that has
- * released the partition since is ignored.
- */
-export function isQuorum(
-  responses: ReadonlyMap<string, ReplicaResponse>,
-  replicaIds: readonly string[],
-  required: number,
-): boolean {
-  if (responses.size < required) {
-    return false;
-  }
-
-  const inSync = replicaIds.filter((id) => responses.get(id)?.isInSync === true).length;
-  const notInSync = replicaIds.filter((id) => responses.get(id)?.isInSync === false).length;
-  const possiblyInSync = replicaIds.length - notInSync;
-  return inSync >= required && inSync > possiblyInSync / 2;
 }
 
 /** Like {@linkcode isQuorum}, for the pages of a list or a scan, which cover many partitions. */
@@ -366,36 +378,9 @@ export function isCoveredByQuorum(
   return isQuorum(responses, routingTable.replicasOf(partition), required);
 }
 
-/**
- * Whether there can be no quorum, even if all replicas respond that have not failed. A bootstrap
- * cannot help if half of the replicas that may be in sync have failed, as it needs a majority too.
- */
-function isHopeless(
-  context: NodeContext,
-  { partition, required }: QuorumRequest,
-  tally: Tally,
-): boolean {
-  const { placement, rpc } = context;
-  if (rpc.isClosed) {
-    return true;
-  }
-
-  const registered = placement.routingTable.replicasOf(partition);
-  const candidates = [...new Set([...registered, ...placement.preferenceList(partition)])];
-  const failed = candidates.filter((id) => hasFailed(context, id, tally));
-  if (failed.length === 0) {
-    return false;
-  }
-
-  const possiblyInSync = registered.filter((id) => tally.responses.get(id)?.isInSync !== false);
-  const lost = possiblyInSync.filter((id) => failed.includes(id));
-  const isMajorityLost = lost.length > 0 && lost.length >= possiblyInSync.length / 2;
-  return isMajorityLost || candidates.length - failed.length < required;
-}
-
 /** Whether it is pointless to wait for a replica. Overload and transfers pass, so they are not. */
-function hasFailed({ placement, rpc }: NodeContext, id: string, tally: Tally): boolean {
-  if (tally.responses.get(id)?.isInSync === true) {
+function hasFailed({ placement, rpc }: NodeContext, id: string, outcomes: Outcomes): boolean {
+  if (outcomes.responses.get(id)?.isInSync === true) {
     return false;
   }
 
@@ -404,14 +389,18 @@ function hasFailed({ placement, rpc }: NodeContext, id: string, tally: Tally): b
     return true;
   }
 
-  const error = tally.errors.get(id);
+  const error = outcomes.errors.get(id);
   if (isRpcError(error)) {
     return error.code === "internal" || error.code === "storage-full";
   }
   return id === placement.self.id && error !== undefined && !isOverload(error);
 }
 
-function describeShortfall({ placement }: NodeContext, partition: number, tally: Tally): string {
+function describeShortfall(
+  { placement }: NodeContext,
+  partition: number,
+  outcomes: Outcomes,
+): string {
   const describe = (id: string) => {
     const peer = placement.findPeer(id);
     if (peer === undefined && id !== placement.self.id) {
@@ -419,13 +408,13 @@ function describeShortfall({ placement }: NodeContext, partition: number, tally:
     }
 
     const name = peer === undefined ? "this node" : displayName(peer);
-    const status = tally.responses.has(id) ? "not in sync" : "no response";
-    return `${name}: ${peer?.isAlive === false ? "down" : (tally.errors.get(id)?.message ?? status)}`;
+    const status = outcomes.responses.has(id) ? "not in sync" : "no response";
+    return `${name}: ${peer?.isAlive === false ? "down" : (outcomes.errors.get(id)?.message ?? status)}`;
   };
 
   const registered = placement.routingTable.replicasOf(partition);
   const candidates = new Set([...registered, ...placement.preferenceList(partition)]);
-  const missing = [...candidates].filter((id) => tally.responses.get(id)?.isInSync !== true);
+  const missing = [...candidates].filter((id) => outcomes.responses.get(id)?.isInSync !== true);
   return missing.map(describe).join("; ");
 }
 
@@ -434,7 +423,8 @@ export function hasJoined(placement: Placement): boolean {
   return placement.isInitialized && !placement.awaitsFirstPeer;
 }
 
-async function awaitJoined(placement: Placement, signal: AbortSignal): Promise<void> {
+/** @throws {DndError} `quorum-unavailable` if this node does not join its cluster in time */
+export async function awaitJoined(placement: Placement, signal: AbortSignal): Promise<void> {
   while (!hasJoined(placement) && !placement.isProvisional && !signal.aborted) {
     await sleep(JOIN_POLL_INTERVAL_MS);
   }

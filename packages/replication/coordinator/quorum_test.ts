@@ -1,14 +1,7 @@
 import type { ConsistencyLevel } from "@dnd/api";
 import { partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
-import {
-  blackhole,
-  briefly,
-  failureOf,
-  patiently,
-  StaticCluster,
-  type TestNode,
-} from "../_test_utils.ts";
+import { blackhole, briefly, patiently, StaticCluster, type TestNode } from "../_test_utils.ts";
 import { awaitQuorum, requiredResponses } from "./quorum.ts";
 
 const partition = partitionOf("k");
@@ -22,18 +15,16 @@ describe("Quorums", () => {
 
   describe("requiredResponses", () => {
     const requiredFor = (level: ConsistencyLevel) =>
-      requiredResponses(cluster.node(0).placement, level, partition, patiently().signal);
+      requiredResponses(cluster.node(0).placement, level, partition);
 
-    it("counts the replicas of the partition, not the members of the cluster", async () => {
+    it("counts the replicas of the partition, not the members of the cluster", () => {
       const levels: ConsistencyLevel[] = ["one", 2, "quorum", "all"];
-      expect(await Promise.all(levels.map(requiredFor))).to.deep.equal([1, 2, 2, 3]);
+      expect(levels.map(requiredFor)).to.deep.equal([1, 2, 2, 3]);
     });
 
-    for (const level of [0, -1, 1.5, 4]) {
-      it(`rejects the level ${level}`, async () => {
-        expect(await failureOf(requiredFor(level))).to.include({ code: "invalid-argument" });
-      });
-    }
+    it("rejects more replicas than the key has", () => {
+      expect(() => requiredFor(4)).to.throw("has only 3");
+    });
   });
 
   describe("a hedged quorum", () => {
@@ -48,8 +39,7 @@ describe("Quorums", () => {
         required: 2,
         ...patiently(),
         hedgeDelayMs: delayMs,
-        local: () => Promise.reject(new Error("The coordinator is not a replica")),
-        remote: async ({ id }) => ({
+        send: async (_replica, id) => ({
           entry: undefined,
           isInSync: await respond(contacted.push(id)),
         }),
@@ -83,8 +73,7 @@ describe("Quorums", () => {
         partition,
         required: 2,
         signal,
-        local: () => Promise.reject(new Error("The coordinator is not a replica")),
-        remote: async ({ id }) => ({ entry: undefined, isInSync: respond(id) }),
+        send: async (_replica, id) => ({ entry: undefined, isInSync: respond(id) }),
       });
       return reachedQuorum;
     }

@@ -3,33 +3,29 @@
 import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
 import { resultWithin, withTimeout } from "@dnd/async";
 import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
-import {
-  checkKey,
-  hasValue,
-  isLive,
-  type RecordForm,
-  type Records,
-  supersedes,
-} from "@dnd/store/replica";
+import { hasValue, isLive, type RecordForm, type Records, supersedes } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { gatherResponses } from "../gather_responses.ts";
 import type { Peer } from "../peer.ts";
 import type { ReadResponse } from "../rpc/peer_channel.ts";
 import { toClientEntry } from "./client_entry.ts";
 import {
+  awaitJoined,
   awaitQuorum,
   countInSync,
-  isQuorum,
+  hasJoined,
   MIN_STALE_REPLICAS,
   needsQuorum,
   requiredResponses,
 } from "./quorum.ts";
 import { readRepair } from "./read_repair.ts";
+import { LocalReplica } from "./replica.ts";
+import { isQuorum } from "./tally.ts";
 
 /** How long the coordinator waits for its preferred replica before it also uses the others. */
 export const HEDGE_DELAY_MS = 100;
 
-/** Options of `Replicator.read`. */
+/** Options of a read or a scan. */
 export interface CoordinatorReadOptions {
   /** How many replicas must respond. Default: `one`. */
   r?: ConsistencyLevel;
@@ -49,7 +45,6 @@ export async function read(
   key: string,
   { r = "one", signal }: CoordinatorReadOptions & { signal: AbortSignal },
 ): Promise<Entry | undefined> {
-  checkKey(key);
   const record = needsQuorum(r)
     ? await readQuorum(context, key, r, signal)
     : await readOne(context, key, signal);
@@ -63,7 +58,10 @@ async function readQuorum(
   r: ConsistencyLevel,
   signal: AbortSignal,
 ): Promise<Entry | undefined> {
-  const required = await requiredResponses(context.placement, r, partitionOf(key), signal);
+  if (!hasJoined(context.placement)) {
+    await awaitJoined(context.placement, signal);
+  }
+  const required = requiredResponses(context.placement, r, partitionOf(key));
   let refusedVersion: string | undefined;
 
   while (true) {
@@ -116,10 +114,8 @@ export async function readOne(
     isQuorum(responses, placement.routingTable.replicasOf(partition), MIN_STALE_REPLICAS);
   const peers = placement.liveReplicas(partition).filter((peer) => rpc.to(peer).isResponsive);
   const requests = [placement.self, ...peers].map(async (member) => {
-    const response = placement.isPeer(member)
-      ? await rpc.to(member).read(key, "entry", { signal })
-      : await readLocal(context, key, "entry", signal);
-    responses.set(member.id, response);
+    const replica = placement.isPeer(member) ? rpc.to(member) : new LocalReplica(context);
+    responses.set(member.id, await replica.read(key, "entry", { signal }));
   });
   await gatherResponses(requests, { isSufficient: hasQuorum, signal });
 
@@ -152,8 +148,7 @@ export async function queryQuorum<F extends RecordForm>(
     partition: partitionOf(key),
     required,
     signal,
-    local: () => unlessRefused(readLocal(context, key, form, signal)),
-    remote: (peer) => unlessRefused(context.rpc.to(peer).read(key, form, readOptions)),
+    send: (replica) => unlessRefused(replica.read(key, form, readOptions)),
     hedgeDelayMs: HEDGE_DELAY_MS,
   });
   isDecided = true;
@@ -204,7 +199,7 @@ export async function queryOne<F extends RecordForm>(
     return { record: cached.record, isInSync: true };
   }
 
-  const localRead = readLocal(context, key, form, signal);
+  const localRead = new LocalReplica(context).read(key, form, { signal });
   const promptLocalRead = resultWithin(localRead, HEDGE_DELAY_MS);
   if (wasCaughtUp) {
     const local = await promptLocalRead;
@@ -237,20 +232,6 @@ export async function queryOne<F extends RecordForm>(
     responses.push({ record: local.record, isInSync: wasCaughtUp && isCaughtUp() });
   }
   return { record: newestRecord(responses), isInSync: countInSync(responses) > 0 };
-}
-
-/** Reads a key's record from the local store. */
-export async function readLocal<F extends RecordForm>(
-  { map, placement }: NodeContext,
-  key: string,
-  form: F,
-  signal?: AbortSignal,
-): Promise<ReadResponse<Records[F]>> {
-  // A bootstrap may finish during the read, and the read itself may detect corruption.
-  const partition = partitionOf(key);
-  const wasInSync = placement.states.isInSync(partition);
-  const record = await map.reader.read(key, form, signal);
-  return { record, isInSync: wasInSync && placement.states.isInSync(partition) };
 }
 
 /** Queries the preferred replica. If it is slow or not in sync, queries the others as well. */

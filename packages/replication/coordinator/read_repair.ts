@@ -23,7 +23,7 @@ export async function readRepair(
   hooks?: QuorumHooks,
 ): Promise<void> {
   const partition = partitionOf(newest.key);
-  const required = await requiredResponses(context.placement, "quorum", partition, signal);
+  const required = requiredResponses(context.placement, "quorum", partition);
 
   context.events.emit("readRepair");
   const { reachedQuorum, shortfall, errorCode } = await replicateToQuorum(

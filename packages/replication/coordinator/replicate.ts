@@ -1,7 +1,6 @@
 // The ways of sending an entry to the replicas of its partition.
 import { type Entry, partitionOf } from "@dnd/protocol";
-import { mergeReplicated, type NodeContext } from "../context.ts";
-import { drainingError } from "../rpc/transport.ts";
+import type { NodeContext } from "../context.ts";
 import { awaitQuorum, type QuorumHooks, type QuorumResult } from "./quorum.ts";
 
 /** Sends an entry to all replicas, and waits until a quorum has stored it. */
@@ -12,7 +11,7 @@ export function replicateToQuorum(
   signal: AbortSignal,
   hooks?: QuorumHooks,
 ): Promise<QuorumResult> {
-  const { placement, rpc, hints, changeFeed } = context;
+  const { hints } = context;
   const partition = partitionOf(entry.key);
   hints.addForDownReplicas(entry.key);
 
@@ -20,15 +19,8 @@ export function replicateToQuorum(
     partition,
     required,
     signal,
+    send: (replica) => replica.replicate(entry),
     ...hooks,
-    remote: (peer) => rpc.to(peer).replicate(entry),
-    async local() {
-      if (placement.states.isDraining(partition)) {
-        throw drainingError(partition);
-      }
-      changeFeed.publish(await mergeReplicated(context, [entry]));
-      return { isInSync: placement.states.isInSync(partition) };
-    },
   });
 }
 
@@ -41,7 +33,7 @@ export async function commitToQuorum(
   entry: Entry,
   required: number,
   signal: AbortSignal,
-  { onNoMajority }: QuorumHooks,
+  { onNoMajority }: QuorumHooks = {},
 ): Promise<QuorumResult> {
   const { placement } = context;
   const alsoAwaits = (id: string) => id === placement.self.id;

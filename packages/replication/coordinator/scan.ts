@@ -13,7 +13,9 @@ import type { NodeContext } from "../context.ts";
 import { gatherResponses } from "../gather_responses.ts";
 import type { Peer } from "../peer.ts";
 import { inSyncPartitionsOf } from "../rpc/peer_channel.ts";
+import { checkLevel } from "./operation.ts";
 import {
+  awaitJoined,
   awaitQuorum,
   isCoveredByQuorum,
   MIN_STALE_REPLICAS,
@@ -72,7 +74,11 @@ export async function scan(
   const start = Math.max(0, position);
   const limit = pageLimit(count);
   const request = { prefix, position: start, count: limit, requireCaughtUp: !needsQuorum(r) };
-  const required = await requiredResponses(context.placement, r, partitionAt(start), signal);
+  checkLevel(r);
+  if (needsQuorum(r)) {
+    await awaitJoined(context.placement, signal);
+  }
+  const required = requiredResponses(context.placement, r, partitionAt(start));
   let query: Query = { request, r, required, signal };
 
   let coverage = await queryAllNodes(context, query);
@@ -159,8 +165,12 @@ async function awaitFirstPartition(context: NodeContext, query: Query): Promise<
     partition,
     required,
     signal,
-    local: () => scanLocal(context, request).then(toResponse),
-    remote: (peer) => scanRemote(context, peer, query).then(toResponse),
+    send(_replica, id) {
+      const peer = context.placement.findPeer(id);
+      const page =
+        peer === undefined ? scanLocal(context, request) : scanRemote(context, peer, query);
+      return page.then(toResponse);
+    },
   });
   if (!reachedQuorum) {
     const message = `Cannot scan: no quorum for partition ${partition} (${shortfall})`;

@@ -4,6 +4,7 @@ import { bucketOf, partitionOf, positionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import {
+  put,
   blackhole,
   failureOf,
   fill,
@@ -16,7 +17,6 @@ import {
 import { update } from "../atomic/update.ts";
 import { scan, type ScanResult } from "./scan.ts";
 import type { ScanRequest } from "./scan_page.ts";
-import { write } from "./write.ts";
 
 function numbered(prefix: string, count: number): string[] {
   return Array.from({ length: count }, (_, index) => `${prefix}${index}`).sort();
@@ -65,7 +65,7 @@ describe("scan", () => {
 
   async function writeAll(keys: string[]): Promise<void> {
     const options = { w: "all", ...patiently() } as const;
-    await Promise.all(keys.map((key) => write(cluster.node(0), textEntry(key, "1"), options)));
+    await Promise.all(keys.map((key) => put(cluster.node(0), textEntry(key, "1"), options)));
   }
 
   for (const r of ["one", "quorum"] as const) {
@@ -143,7 +143,10 @@ describe("scan", () => {
     const keys = numbered("k", 9).map((key) => key.padEnd(MAX_KEY_BYTES, "-"));
     const change = () => ({ next: { value: Buffer.from("1") }, result: undefined });
     for (const key of keys) {
-      await update(cluster.node(0), { key, change }, { w: "quorum", ...patiently() });
+      await update(cluster.node(0), key, [{ op: "modify", key, change }], {
+        w: "quorum",
+        ...patiently(),
+      });
     }
 
     expect(await keysOf("", "quorum")).to.deep.equal(keys);
@@ -211,14 +214,16 @@ describe("Replicator.scan", () => {
     const { replicator } = (await cluster.addBalanced(3))[0] ?? expect.fail();
     const w = "quorum";
     const keys = numbered("lasting/", 100);
-    await Promise.all(keys.map((key) => replicator.write(textEntry(key, "1"), { w })));
+    await Promise.all(
+      keys.map((key) => replicator.execute({ op: "put", ...textEntry(key, "1") }, { w })),
+    );
 
     await cluster.add();
     await cluster.add();
     do {
       const pages = await allPages(async (position, index) => {
-        await replicator.write(textEntry(`passing/${index}`, "1"), { w });
-        await replicator.write({ key: `passing/${index - 1}` }, { w });
+        await replicator.execute({ op: "put", ...textEntry(`passing/${index}`, "1") }, { w });
+        await replicator.execute({ op: "delete", key: `passing/${index - 1}` }, { w });
         const node = cluster.nodes[index % cluster.nodes.length] ?? expect.fail();
         return node.replicator.scan({ prefix: "", position, count: 10 }, { r: w });
       });

@@ -11,6 +11,7 @@ import { type Entry, partitionOf } from "@dnd/protocol";
 import { isDiskError, type NodeContext } from "../context.ts";
 import { gatherResponses } from "../gather_responses.ts";
 import { HEDGE_DELAY_MS } from "./read.ts";
+import { LocalReplica } from "./replica.ts";
 
 /** Sends an entry to every replica, and waits until one node, ideally this one, has stored it. */
 export async function sloppyWrite(
@@ -25,7 +26,8 @@ export async function sloppyWrite(
 
   const peers = placement.liveReplicas(partition);
   if (isReplica && peers.length === 0) {
-    return applyLocal(context, entry);
+    await new LocalReplica(context).replicate(entry);
+    return;
   }
 
   // Only before the entry is sent anywhere can an overload be reported as having had no effect.
@@ -44,7 +46,8 @@ export async function sloppyWrite(
 
   if (isWritingLocally) {
     try {
-      return await applyLocal(context, entry);
+      await new LocalReplica(context).replicate(entry);
+      return;
     } catch (error) {
       // If only this node's disk is at fault, another replica can still acknowledge the write.
       if (!isDiskError(error)) {
@@ -108,7 +111,8 @@ async function writeToFallback(
       }
     } else if (!placement.states.isDraining(partition)) {
       try {
-        return await applyLocal(context, entry);
+        await new LocalReplica(context).replicate(entry);
+        return;
       } catch (error) {
         throw withUnknownOutcome(error);
       }
@@ -118,11 +122,6 @@ async function writeToFallback(
   const reason = `no reachable node accepts partition ${partition}`;
   const message = `Cannot write ${JSON.stringify(entry.key)}: ${reason}`;
   throw new DndError("not-ready", message, { outcome: "unknown" });
-}
-
-/** Stores a write that this node coordinates, and publishes it to watchers. */
-async function applyLocal({ map, changeFeed }: NodeContext, entry: Entry): Promise<void> {
-  changeFeed.publish(await map.merge([entry]));
 }
 
 /** Once a write was sent to a peer, a local storage error does not prove that it had no effect. */

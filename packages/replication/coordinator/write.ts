@@ -3,110 +3,99 @@
 //
 // The version is fixed before the entry is sent to any replica. A request that is delayed in the
 // network is therefore still the same, old write when it arrives.
-import { type ConsistencyLevel, DndError } from "@dnd/api";
+import { DndError } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { createEntry, isLive } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { awaitSecondClock, firstVersion } from "./absent_key.ts";
-import { countInSync, needsQuorum, type QuorumResult, requiredResponses } from "./quorum.ts";
+import type { ExecuteOptions, WriteAck, WriteOperation } from "./operation.ts";
+import {
+  awaitJoined,
+  hasJoined,
+  countInSync,
+  needsQuorum,
+  type QuorumResult,
+  requiredResponses,
+} from "./quorum.ts";
 import { queryOne, queryQuorum } from "./read.ts";
-import { replicateToQuorum } from "./replicate.ts";
+import { commitToQuorum } from "./replicate.ts";
 import { sloppyWrite } from "./sloppy_write.ts";
 
-/** Options of `Replicator.write` and `Replicator.touch`. */
-export interface CoordinatorWriteOptions {
-  /** Time to live in milliseconds. Default: no expiry. */
-  ttlMs?: number;
-  /** For a conditional write without `ttlMs`: keeps the key's expiry time. Default: false. */
-  keepTtl?: boolean;
-  /**
-   * How many replicas must have stored the write before it is acknowledged. Default: `one`, or a
-   * majority for an update.
-   */
-  w?: ConsistencyLevel;
-  /** Write only if the current version is one of these (comma-separated), or `*` for any. */
-  ifMatch?: string;
-  /** Write only if the current version is none of these. `*` requires the key to be absent. */
-  ifNoneMatch?: string;
-  /** Ends the wait for replicas, but does not undo the write. Default: a timeout of 10 s. */
-  signal?: AbortSignal;
-  /** Orders an unconditional write after others of its key that are still in progress. */
-  pipeline?: WritePipeline;
-  /** Awaited just before a read-modify-write is submitted, so that a caller can order several. */
-  awaitTurn?: () => Promise<void>;
-}
+export type PlainWrite = WriteOperation & { op: "put" | "delete" };
 
-/**
- * Lets writes of one key overlap in a fixed order. All of them must have been requested before the
- * first one starts, because only that one looks up the stored version.
- */
-export interface WritePipeline {
-  /** The entry of the previous write, which this one supersedes. Absent for the first write. */
-  previous: Entry | undefined;
-  /** Receives the entry once it has its version. The next write may start then. */
-  onVersioned(entry: Entry): void;
-}
-
-/** An acknowledged write. */
-export interface WriteResult {
-  /** The stored entry or tombstone, with its new version. */
-  entry: Entry;
-  /** Whether the key had a value before. */
-  existed: boolean;
-  /** How many replicas had stored the write when it was acknowledged. */
-  acked: number;
-  /** How many the consistency level required. */
-  required: number;
-  /** How many replicas the key has. */
-  replicas: number;
-}
-
-/** A key and its new value. Without a value, the key is deleted. */
-export type NewEntry = Pick<Entry, "key" | "value" | "contentType">;
-
-/** Coordinates a client's unconditional write or delete. */
+/** Coordinates a run of plain writes of one key. They share both phases, and their outcome. */
 export async function write(
   context: NodeContext,
-  newEntry: NewEntry,
-  options: Pick<CoordinatorWriteOptions, "w" | "ttlMs" | "pipeline"> & { signal: AbortSignal },
-): Promise<WriteResult> {
-  const { key } = newEntry;
+  key: string,
+  run: readonly PlainWrite[],
+  { w = "one", signal }: ExecuteOptions & { signal: AbortSignal },
+): Promise<PromiseFulfilledResult<WriteAck>[]> {
   const { map, placement } = context;
-  const { w = "one", ttlMs, signal, pipeline } = options;
   const requestedAt = map.clock.now();
   const partition = partitionOf(key);
-  const required = await requiredResponses(placement, w, partition, signal);
+  if (needsQuorum(w) && !hasJoined(placement)) {
+    await awaitJoined(placement, signal);
+  }
+  const required = requiredResponses(placement, w, partition);
 
-  const replaces =
-    pipeline?.previous ??
-    (needsQuorum(w)
-      ? (await queryQuorum(context, key, "header", required, signal)).newest
-      : (await queryOne(context, key, "header", { signal, isBestEffort: true })).record);
-  const isFirstQuorumWrite = needsQuorum(w) && replaces === undefined;
+  const stored = needsQuorum(w)
+    ? (await queryQuorum(context, key, "header", required, signal)).newest
+    : (await queryOne(context, key, "header", { signal, isBestEffort: true })).record;
+  const isFirstQuorumWrite = needsQuorum(w) && stored === undefined;
   if (isFirstQuorumWrite) {
     await awaitSecondClock(context, signal);
   }
   if (signal.aborted) {
-    // `replaces` may be a write that the client made after it gave up on this one.
+    // `stored` may be a write that the client made after it gave up on this one.
     const message = `Cannot write ${JSON.stringify(key)}: timed out reading its current version`;
     throw new DndError("timeout", message, { outcome: "not-applied" });
   }
-  const entry = createEntry(newEntry, requestedAt, { ttlMs, replaces });
-  if (isFirstQuorumWrite) {
-    entry.version = firstVersion(map.clock, requestedAt);
-  }
-  pipeline?.onVersioned(entry);
 
-  let acked = 1;
-  if (needsQuorum(w)) {
-    const result = await replicateToQuorum(context, entry, required, signal);
-    acked = countAcks(key, result, required);
-  } else {
-    await sloppyWrite(context, entry, signal);
+  const entries: Entry[] = [];
+  for (const operation of run) {
+    const replaces = entries.at(-1) ?? stored;
+    const content = operation.op === "put" ? operation : { key };
+    const entry = createEntry(content, requestedAt, { ttlMs: operation.ttlMs, replaces });
+    if (isFirstQuorumWrite && replaces === undefined) {
+      entry.version = firstVersion(map.clock, requestedAt);
+    }
+    entries.push(entry);
   }
 
-  const existed = isLive(replaces, map.clock.now());
-  return { entry, existed, acked, required, replicas: placement.preferenceList(partition).length };
+  // The last entry supersedes the others, which are only sent so that watchers see them.
+  const writes = entries.map((entry) =>
+    needsQuorum(w)
+      ? commitToQuorum(context, entry, required, signal).then((acks) =>
+          countAcks(key, acks, required),
+        )
+      : sloppyWrite(context, entry, signal).then(() => 1),
+  );
+  const acked = await (writes.length === 1 ? (writes[0] as Promise<number>) : lastOf(writes));
+
+  const replicas = placement.preferenceList(partition).length;
+  return entries.map((entry, position) => {
+    const existed = isLive(position === 0 ? stored : entries[position - 1], map.clock.now());
+    return { status: "fulfilled", value: { entry, existed, acked, required, replicas } };
+  });
+}
+
+/** Settles like the last write of a run, but claims `not-applied` only if that holds for all. */
+async function lastOf(writes: Promise<number>[]): Promise<number> {
+  const results = await Promise.allSettled(writes);
+  const last = results.at(-1) as PromiseSettledResult<number>;
+  if (last.status === "fulfilled") {
+    return last.value;
+  }
+
+  const error = last.reason as DndError;
+  const hadNoEffect = (result: PromiseSettledResult<number>) =>
+    result.status === "rejected" && (result.reason as DndError).outcome === "not-applied";
+  if (hadNoEffect(last) && !results.every(hadNoEffect)) {
+    // `too-many-requests` promises that there was no effect.
+    const code = error.code === "too-many-requests" ? "not-ready" : error.code;
+    throw new DndError(code, error.message, { outcome: "unknown" });
+  }
+  throw error;
 }
 
 /**

@@ -3,6 +3,7 @@ import { partitionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import {
+  put,
   blackhole,
   briefly,
   failureOf,
@@ -13,7 +14,6 @@ import {
   until,
 } from "../_test_utils.ts";
 import { read } from "./read.ts";
-import { write } from "./write.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -32,7 +32,7 @@ describe("write", () => {
   describe("at the consistency level one", () => {
     it("reaches every replica and no other peer", async () => {
       const { first, second, third, outsider } = roles;
-      await write(outsider, entry, patiently());
+      await put(outsider, entry, patiently());
 
       // If the replicas are slow, the coordinator also stores the entry itself, as a fallback.
       const peersWithKey = () => nodesWithKey().filter((node) => node !== outsider);
@@ -43,7 +43,7 @@ describe("write", () => {
     it("goes to a fallback node if all replicas are down, and can be read back", async () => {
       const { first, second, third, outsider } = roles;
       cluster.stop(first, second, third);
-      await write(outsider, entry, patiently());
+      await put(outsider, entry, patiently());
 
       expect(nodesWithKey()).not.to.have.length(0);
       expect(textOf(await read(outsider, "k", patiently()))).to.equal("value");
@@ -55,7 +55,7 @@ describe("write", () => {
       outsider.events.on("rpc", () => failedRpcs++);
       cluster.network.intercept = blackhole;
 
-      await write(outsider, entry, patiently());
+      await put(outsider, entry, patiently());
       expect(nodesWithKey()).to.deep.equal([outsider]);
       expect(failedRpcs).to.equal(0);
     });
@@ -63,7 +63,7 @@ describe("write", () => {
     it("goes to the other replicas if one is silent", async () => {
       const { first, second, third, outsider } = roles;
       cluster.network.intercept = ({ to }) => (to === first.id ? blackhole() : undefined);
-      await write(outsider, entry, patiently());
+      await put(outsider, entry, patiently());
 
       await until("both have the key", () =>
         [second, third].every((node) => nodesWithKey().includes(node)),
@@ -74,7 +74,7 @@ describe("write", () => {
       const { first } = roles;
       first.map.merge = () => Promise.reject(new DndError("storage-failed", "I/O error"));
 
-      await write(first, entry, patiently());
+      await put(first, entry, patiently());
 
       expect(nodesWithKey()).not.to.have.length(0);
       expect(first.placement.states.stateOf(partitionOf("k"))).to.equal("stale");
@@ -86,7 +86,7 @@ describe("write", () => {
         placement.states.startDraining([partitionOf("k")]);
       }
 
-      const error = await failureOf(write(outsider, entry, patiently()));
+      const error = await failureOf(put(outsider, entry, patiently()));
       expect(error).to.include({ code: "not-ready", outcome: "unknown" });
     });
   });
@@ -95,7 +95,7 @@ describe("write", () => {
     it("is on a majority of the replicas when it is acknowledged", async () => {
       const { first, second, third, outsider } = roles;
       cluster.stop(first);
-      const result = await write(outsider, entry, { w: "quorum", ...patiently() });
+      const result = await put(outsider, entry, { w: "quorum", ...patiently() });
 
       expect(result).to.include({ acked: 2, required: 2, replicas: 3, existed: false });
       expect(nodesWithKey()).to.have.members([second, third]);
@@ -104,7 +104,7 @@ describe("write", () => {
     it("sends nothing to a replica that is down", async () => {
       const { first, outsider } = roles;
       cluster.stop(first);
-      await write(outsider, entry, { w: "quorum", ...patiently() });
+      await put(outsider, entry, { w: "quorum", ...patiently() });
 
       expect(cluster.network.rpcs.map(({ to }) => to)).not.to.include(first.id);
     });
@@ -115,7 +115,7 @@ describe("write", () => {
       const future = createEntry(textEntry("k", "future"), requestedAt);
       await Promise.all([first.map.merge([future]), second.map.merge([future])]);
 
-      await write(outsider, entry, { w: "all", ...patiently() });
+      await put(outsider, entry, { w: "all", ...patiently() });
       expect(nodesWithKey()).to.have.length(3);
     });
 
@@ -123,7 +123,7 @@ describe("write", () => {
       const { first, second, third } = roles;
       cluster.stop(second, third);
 
-      const error = await failureOf(write(first, entry, { w: "quorum", ...briefly() }));
+      const error = await failureOf(put(first, entry, { w: "quorum", ...briefly() }));
       expect(error).to.include({ code: "quorum-unavailable", outcome: "not-applied" });
       expect(nodesWithKey()).to.deep.equal([]);
     });
@@ -137,7 +137,7 @@ describe("write", () => {
         }
       };
 
-      const failure = failureOf(write(first, entry, { w: "quorum", signal: client.signal }));
+      const failure = failureOf(put(first, entry, { w: "quorum", signal: client.signal }));
       await until("the coordinator has stored the key", () => nodesWithKey().length === 1);
       await first.map.writer.flush();
       client.abort();

@@ -4,6 +4,7 @@ import { PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import {
+  put,
   LiveCluster,
   type LiveNode,
   patiently,
@@ -12,7 +13,6 @@ import {
   textEntry,
   until,
 } from "../_test_utils.ts";
-import { write } from "../coordinator/write.ts";
 import type { Peer } from "../peer.ts";
 import { notDeliveredError } from "../rpc/transport.ts";
 
@@ -32,7 +32,7 @@ describe("HintDelivery", () => {
 
   async function missWrite(through: TestNode): Promise<void> {
     cluster.stop(target);
-    await write(through, textEntry(KEY, "missed"), { w: "quorum", ...patiently() });
+    await put(through, textEntry(KEY, "missed"), { w: "quorum", ...patiently() });
     cluster.network.update(target.id, { isAlive: true });
   }
 
@@ -108,7 +108,7 @@ describe("HintDelivery", () => {
   it("keeps the hints for a peer with a full disk, and retries with one entry", async () => {
     const keys = Array.from({ length: 20 }, (_, index) => `key${index}`);
     for (const key of keys) {
-      await write(coordinator, textEntry(key, "missed"), { w: "all", ...patiently() });
+      await put(coordinator, textEntry(key, "missed"), { w: "all", ...patiently() });
       coordinator.hints.add(target.id, key);
     }
     const hintCount = coordinator.hints.size;
@@ -168,7 +168,9 @@ describe("Hinted handoff", () => {
       keyByPartition.set(partitionOf(`old/${index}`), `old/${index}`);
     }
     const entries = [...keyByPartition.values()].map((key) => textEntry(key, "old"));
-    await Promise.all(entries.map((entry) => absent.replicator.write(entry, { w: "all" })));
+    await Promise.all(
+      entries.map((entry) => absent.replicator.execute({ op: "put", ...entry }, { w: "all" })),
+    );
   });
   afterEach(() => cluster[Symbol.asyncDispose]());
 
@@ -178,9 +180,9 @@ describe("Hinted handoff", () => {
       for (const w of ["one", "quorum"] as const) {
         for (const suffix of ["a", "b", "c"]) {
           const prefix = `${id}/${w}/${suffix}`;
-          await replicator.write(textEntry(`${prefix}/put`, "value"), { w });
-          await replicator.write({ key: `${prefix}/delete` }, { w });
-          await replicator.increment({ key: `${prefix}/increment`, by: 1 }, { w });
+          await replicator.execute({ op: "put", ...textEntry(`${prefix}/put`, "value") }, { w });
+          await replicator.execute({ op: "delete", key: `${prefix}/delete` }, { w });
+          await replicator.execute({ op: "increment", key: `${prefix}/increment`, by: 1 }, { w });
         }
       }
     }

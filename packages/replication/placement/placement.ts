@@ -8,12 +8,7 @@
 // needs no recovery protocol of its own.
 import { isDeepStrictEqual } from "node:util";
 import { DndError } from "@dnd/api";
-import {
-  decode,
-  encode,
-  partitionOf,
-  type RoutingTable as RoutingTableMessage,
-} from "@dnd/protocol";
+import { decode, encode, partitionOf, type RoutingTableMessage } from "@dnd/protocol";
 import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS, PartitionSet } from "./partition_set.ts";
 import { PartitionStates, type Transition } from "./partition_state.ts";

@@ -14,7 +14,7 @@
 // clears it again.
 import { hash } from "node:crypto";
 import { DndError } from "@dnd/api";
-import type { RoutingTable as RoutingTableMessage } from "@dnd/protocol";
+import type { RoutingTableMessage } from "@dnd/protocol";
 import { nextVersion } from "@dnd/store/replica";
 import { PartitionSet } from "./partition_set.ts";
 import type { ReplicationFactor } from "./consistent_hashing.ts";

@@ -9,6 +9,7 @@
 // assigned members, drains the partition, and deletes its copy. This covers both the previous
 // replicas after a membership change and the fallbacks of sloppy writes.
 import { BUCKETS_PER_PARTITION, type KeyVersion } from "@dnd/protocol";
+import { assertInvariant } from "@dnd/store/replica";
 import type { SyncResult } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
@@ -140,6 +141,22 @@ export class Rebalancer {
     this.#orphans = new Set(orphans.map(({ partition }) => partition));
     const initialized = bootstrapped.filter((partition) => this.#orphans.has(partition));
     const damaged = initialized.filter((partition) => placement.states.isDamaged(partition));
+
+    for (const partition of bootstrapped) {
+      const hasSource = this.#orphans.has(partition) || transfers.get(partition)?.synced.size !== 0;
+      assertInvariant(hasSource, "only the first replica gets in sync without copying another");
+    }
+    for (const partition of handedOff) {
+      const { synced, full, digest } = transfers.get(partition) as PartitionTransfer;
+      const hasHeir = placement
+        .preferenceList(partition)
+        .some((id) => synced.has(id) && !full.has(id));
+      assertInvariant(hasHeir, "an assigned member has the data of a released replica");
+      assertInvariant(
+        digest === map.digests.partitions[partition],
+        "a released replica has no write that came after its last sync",
+      );
+    }
 
     placement.transition("finishBootstrap", bootstrapped);
     if (initialized.length > 0) {

@@ -61,7 +61,7 @@ describe("Rebalancing", () => {
     const [replicaId = ""] = nodes[0]?.replicator.preferenceList(partitionOf("k")) ?? [];
     const fallback = nodes.find(({ id }) => id !== replicaId);
     cluster.network.update(replicaId, { isAlive: false });
-    await fallback?.replicator.write(textEntry("k", "value"));
+    await fallback?.replicator.execute({ op: "put", ...textEntry("k", "value") });
     cluster.network.update(replicaId, { isAlive: true });
 
     await until("only the replica has the key", () => nodesWith(cluster, "k").join() === replicaId);

@@ -46,13 +46,12 @@ const handlers: Handlers = {
   },
 
   async Replicate(context, { update }) {
-    const { placement, changeFeed } = context;
+    const { placement } = context;
     const entries = update?.entries ?? [];
     // The response must name these even if they stop draining before it is sent.
     const wereDraining = placement.states.draining;
     const accepted = entries.filter(({ key }) => !placement.states.isDraining(partitionOf(key)));
-    const { stored, refused } = await mergeWhatFits(context, accepted);
-    changeFeed.publish(stored);
+    const { stored, refused } = await mergeWhatFits(context, accepted, "write");
 
     for (const entry of stored) {
       // The coordinator may not know yet which replicas are taking over from this node.
@@ -71,15 +70,18 @@ const handlers: Handlers = {
     return { storedCount: stored.length, status: replicaStatus(context.placement) };
   },
 
-  async Read({ map, placement }, { keys, headersOnly, requireCaughtUp }) {
+  async Read({ map, placement }, { keys, headerKeys, requireCaughtUp }) {
     const { states } = placement;
     const eligiblePartitions = () => (requireCaughtUp ? states.caughtUp : states.inSync);
 
     // A partition counts only if it was eligible both before and after the read.
     const before = eligiblePartitions();
-    const batch = headersOnly ? await readHeaders(map, keys) : await readBatch(map, keys);
+    const [batch, { headers }] = await Promise.all([
+      readBatch(map, keys),
+      readHeaders(map, headerKeys),
+    ]);
     const inSync = before.intersection(eligiblePartitions());
-    return { status: replicaStatus(placement, inSync), ...batch };
+    return { status: replicaStatus(placement, inSync), headers, ...batch };
   },
 
   async FetchPartitions({ map, placement }, { partitions, after }) {

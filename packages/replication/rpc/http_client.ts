@@ -15,7 +15,7 @@ import {
 } from "@dnd/protocol";
 import { displayName, type Peer } from "../peer.ts";
 import { type PeerIdentity, readResponseBody, TLS_OPTIONS } from "./http.ts";
-import { notDeliveredError, type Transport, type TransportRequest } from "./transport.ts";
+import { notDeliveredError, type PeerTransport, type TransportRequest } from "./transport.ts";
 
 /** Shorter than the server's timeout, so that it never closes a connection about to be reused. */
 const IDLE_TIMEOUT_MS = 30_000;
@@ -35,11 +35,11 @@ export class PeerClient {
   }
 
   /**
-   * The {@linkcode Transport} for a `Replicator`.
+   * The {@linkcode PeerTransport} for a `Replicator`.
    *
    * @throws {DndError} if a dnd node refused the request; other errors come from the network
    */
-  readonly send: Transport = async (peer, request) => {
+  readonly send: PeerTransport = async (peer, request) => {
     const { body, signal } = request;
     signal.throwIfAborted();
     const outgoing = this.#createRequest(peer, request);

@@ -12,7 +12,7 @@ import {
   type RpcResponse,
   type Vote,
 } from "@dnd/protocol";
-import { diskFullError, headerOf, type RecordForm, type Records } from "@dnd/store/replica";
+import { diskFullError, type RecordForm, type Records } from "@dnd/store/replica";
 import { registerKey } from "../atomic/registers.ts";
 import type { ReplicationEmitter } from "../events.ts";
 import type { HintStore } from "../hints/hint_store.ts";
@@ -21,7 +21,7 @@ import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { Quarantine } from "../rebalance/quarantine.ts";
 import { CircuitBreaker } from "./circuit_breaker.ts";
-import { drainingError, type Transport } from "./transport.ts";
+import { drainingError, type PeerTransport } from "./transport.ts";
 
 export const RPC_TIMEOUT_MS = 5_000;
 
@@ -70,7 +70,7 @@ interface ReplicaReadOptions {
 
 export interface ChannelOptions {
   placement: Placement;
-  transport: Transport;
+  transport: PeerTransport;
   events: ReplicationEmitter;
   quarantine: Quarantine;
   hints: HintStore;
@@ -88,7 +88,7 @@ export function inSyncPartitionsOf({ status }: { status?: ReplicaStatus }): Part
 export class PeerChannel {
   #peer: Peer;
   readonly #placement: Placement;
-  readonly #transport: Transport;
+  readonly #transport: PeerTransport;
   readonly #events: ReplicationEmitter;
   readonly #quarantine: Quarantine;
   readonly #hints: HintStore;
@@ -261,7 +261,7 @@ export class PeerChannel {
     form: F,
     options?: ReplicaReadOptions,
   ): Promise<ReadResponse<Records[F]>>;
-  async read(
+  read(
     key: string,
     form: RecordForm,
     { requireCaughtUp = false, signal, isNeeded }: ReplicaReadOptions = {},
@@ -270,8 +270,9 @@ export class PeerChannel {
       return this.#enqueueQuorumRead({ key, form }, { signal, isNeeded });
     }
 
-    await this.awaitPendingWrites(key, signal);
-    return this.#enqueuePlainRead({ key, form }, { signal, isNeeded });
+    return this.awaitPendingWrites(key, signal).then(() =>
+      this.#enqueuePlainRead({ key, form }, { signal, isNeeded }),
+    );
   }
 
   /** Sends a Prepare or an Accept. One that fails leaves a hint for its register. */
@@ -315,25 +316,25 @@ export class PeerChannel {
     requests: KeyRequest[],
     { requireCaughtUp }: { requireCaughtUp: boolean },
   ): Promise<ItemResult<ReadResponse>[]> {
-    const headersOnly = requests.every(({ form }) => form === "header");
-    const keys = [...new Set(requests.map(({ key }) => key))];
-    const response = await this.call("Read", { keys, headersOnly, requireCaughtUp });
-    if (response.remainingKeys.length >= keys.length) {
+    const wanted = { entry: new Set<string>(), header: new Set<string>() };
+    requests.forEach(({ key, form }) => wanted[form].add(key));
+    const keys = [...wanted.entry];
+    const response = await this.call("Read", {
+      keys,
+      headerKeys: [...wanted.header],
+      requireCaughtUp,
+    });
+    if (keys.length > 0 && response.remainingKeys.length >= keys.length) {
       throw new Error(`${displayName(this.#peer)} read none of ${keys.length} requested keys`);
     }
 
     const inSync = inSyncPartitionsOf(response);
     const entries = new Map(response.entries.map((entry) => [entry.key, entry]));
-    const headers = new Map(
-      [...response.headers, ...response.entries.map(headerOf)].map((header) => [
-        header.key,
-        header,
-      ]),
-    );
+    const headers = new Map(response.headers.map((header) => [header.key, header]));
     const records = { entry: entries, header: headers };
     const remaining = new Set(response.remainingKeys);
     return requests.map(({ key, form }) =>
-      remaining.has(key)
+      form === "entry" && remaining.has(key)
         ? DEFERRED
         : { record: records[form].get(key), isInSync: inSync.has(partitionOf(key)) },
     );

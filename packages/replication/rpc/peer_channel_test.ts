@@ -1,8 +1,15 @@
 import { decode } from "@dnd/protocol";
 import { expect } from "chai";
-import { failureOf, patiently, StaticCluster, textEntry, textOf, until } from "../_test_utils.ts";
+import {
+  put,
+  failureOf,
+  patiently,
+  StaticCluster,
+  textEntry,
+  textOf,
+  until,
+} from "../_test_utils.ts";
 import { read } from "../coordinator/read.ts";
-import { write } from "../coordinator/write.ts";
 import type { Peer } from "../peer.ts";
 
 describe("PeerChannel", () => {
@@ -15,6 +22,16 @@ describe("PeerChannel", () => {
   const rpcsTo = (id: string, rpcName: string) =>
     cluster.network.rpcs.filter(({ to, name }) => to === id && name === rpcName);
 
+  it("fetches only the header of a key whose read shares an RPC with that of a value", async () => {
+    const { outsider, first } = cluster.rolesFor("key");
+    const channel = outsider.rpc.to(outsider.placement.findPeer(first.id) as Peer);
+
+    await Promise.all([channel.read("a", "entry"), channel.read("b", "header")]);
+
+    const request = decode("ReadRequest", rpcsTo(first.id, "Read").at(-1)?.body as Uint8Array);
+    expect(request).to.deep.include({ keys: ["a"], headerKeys: ["b"] });
+  });
+
   it("drops the reads for a slow replica once a quorum has responded, but no write", async () => {
     const { outsider } = cluster.rolesFor("key");
     let resume = () => {};
@@ -24,7 +41,7 @@ describe("PeerChannel", () => {
     cluster.network.intercept = ({ to }) => (to === (slowId ??= to) ? resumed : undefined);
 
     for (const text of ["1", "2", "3"]) {
-      await write(outsider, textEntry("key", text), { w: "quorum", ...patiently() });
+      await put(outsider, textEntry("key", text), { w: "quorum", ...patiently() });
       await read(outsider, "key", { r: "quorum", ...patiently() });
     }
     resume();
@@ -56,7 +73,7 @@ describe("PeerChannel", () => {
     const { first, second } = cluster.rolesFor("key");
     first.map.writer.hasRoomFor = () => false;
 
-    const error = await failureOf(write(first, textEntry("key", "1"), patiently()));
+    const error = await failureOf(put(first, textEntry("key", "1"), patiently()));
 
     expect(error).to.include({ code: "too-many-requests", outcome: "not-applied" });
     await first.rpc.to(first.placement.findPeer(second.id) as Peer).awaitPendingWrites();

@@ -45,7 +45,10 @@ const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
   SyncRoutingTable: { maxBytes: 4 * MIB, shape: { 1: { 1: {} } } },
   Replicate: UPDATE_LIMITS,
   Repair: UPDATE_LIMITS,
-  Read: { maxBytes: MIB, check: ({ keys }) => checkCount(keys, "keys") },
+  Read: {
+    maxBytes: MIB,
+    check: ({ keys, headerKeys }) => checkCount([...keys, ...headerKeys], "keys"),
+  },
   FetchPartitions: PARTITIONS_LIMITS,
   List: { maxBytes: 64 * KIB },
   Scan: { maxBytes: 64 * KIB, check: ({ position }) => checkRange([position], END_POSITION) },

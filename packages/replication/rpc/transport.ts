@@ -20,7 +20,7 @@ export interface TransportRequest {
  * Delivers a request to a peer and resolves to its encoded response. `PeerClient.send` does this
  * over HTTP; tests and the simulator call the peer's `Replicator.handleRpc` directly.
  */
-export type Transport = (peer: Peer, request: TransportRequest) => Promise<Uint8Array>;
+export type PeerTransport = (peer: Peer, request: TransportRequest) => Promise<Uint8Array>;
 
 /**
  * Resolves to the encoded response to an encoded request.

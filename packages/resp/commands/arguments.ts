@@ -4,7 +4,7 @@ import { BINARY_TYPE, TEXT_TYPE } from "@dnd/api";
 import type { StoredValue } from "../host.ts";
 import { databasePrefix, escapeKey } from "../keys.ts";
 import { ReplyError, toText } from "../reply.ts";
-import type { Client } from "./command.ts";
+import type { ClientState } from "./command.ts";
 
 const INTEGER = /^(0|-?[1-9]\d*)$/;
 const MAX_INTEGER_LENGTH = "-9223372036854775808".length;
@@ -43,7 +43,7 @@ export function toInteger(bytes: Uint8Array): bigint {
 }
 
 /** Returns the store's key for a key in the client's database. */
-export function toKey(key: Buffer, { database, host }: Client): string {
+export function toKey(key: Buffer, { database, host }: ClientState): string {
   const { maxKeyBytes } = host.keyspace;
   const storeKey = databasePrefix(database) + escapeKey(key.subarray(0, maxKeyBytes));
   if (Buffer.byteLength(storeKey) > maxKeyBytes) {
@@ -56,7 +56,7 @@ export function toKey(key: Buffer, { database, host }: Client): string {
   return storeKey;
 }
 
-export function checkValueSize(bytes: number, { host }: Client): void {
+export function checkStringLength(bytes: number, { host }: ClientState): void {
   const { maxValueBytes } = host.keyspace;
   if (bytes > maxValueBytes) {
     throw new ReplyError(

@@ -3,7 +3,7 @@ import { compileGlob } from "../glob.ts";
 import { DATABASE_COUNT } from "../keys.ts";
 import { OK, type ProtocolVersion, type Reply, ReplyError, toText } from "../reply.ts";
 import { arityError, quote, syntaxError, toInteger, toKeyword } from "./arguments.ts";
-import { type Client, type Command, replyWith } from "./command.ts";
+import { type ClientState, type Command, replyWith } from "./command.ts";
 
 /** Clients choose their commands by this version, whose replies and error texts are followed. */
 const REDIS_VERSION = "7.2.0";
@@ -14,7 +14,7 @@ const MAX_PARAMETER_BYTES = 64;
 const MAX_CONFIG_PATTERNS = 64;
 
 /** There are no users, so the name is ignored if the server requires a password. */
-function authenticate(client: Client, user: string, argument: Buffer): void {
+function authenticate(client: ClientState, user: string, argument: Buffer): void {
   const password = toText(argument);
   const isOpen = client.host.authenticate(undefined) !== undefined;
   if (isOpen ? user !== "default" : client.host.authenticate(password) === undefined) {
@@ -49,7 +49,7 @@ function toProtocol(argument: Buffer): ProtocolVersion {
   return version;
 }
 
-function hello([version, ...options]: readonly Buffer[], client: Client): Reply {
+function hello([version, ...options]: readonly Buffer[], client: ClientState): Reply {
   const protocol = version === undefined ? client.protocol : toProtocol(version);
   let credentials: { user: string; password: Buffer } | undefined;
   let { name } = client;
@@ -92,7 +92,7 @@ function hello([version, ...options]: readonly Buffer[], client: Client): Reply 
 }
 
 /** To a client, every node looks like a primary without replicas. */
-function info(requested: string[], { host }: Client): Reply {
+function info(requested: string[], { host }: ClientState): Reply {
   const sections = {
     Server: {
       redis_version: REDIS_VERSION,
@@ -119,7 +119,7 @@ function info(requested: string[], { host }: Client): Reply {
   return { verbatim: texts.join("\r\n") };
 }
 
-function getConfig(patterns: readonly Buffer[], { host }: Client): Reply {
+function getConfig(patterns: readonly Buffer[], { host }: ClientState): Reply {
   if (patterns.length > MAX_CONFIG_PATTERNS) {
     throw arityError("config|get");
   }

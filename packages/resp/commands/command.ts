@@ -1,7 +1,7 @@
 // A command does no I/O. It turns its arguments into a plan, mostly of pure functions from the
 // state of one key to the next. Several of those compose into one, which is all that a transaction
 // needs to be atomic on that key.
-import type { Change, Host, Reserve, ScanPage, StoredValue } from "../host.ts";
+import type { ChangeFunction, Host, Reserve, ScanPage, StoredValue } from "../host.ts";
 import type { ProtocolVersion, Reply } from "../reply.ts";
 
 /** What a command does to one key. `change` may throw a `ReplyError`, and then has no effect. */
@@ -9,7 +9,7 @@ export interface Step {
   key: string;
   /** A `read` changes nothing, and a `write` ignores the old state. Neither needs consensus. */
   kind: "read" | "write" | "modify";
-  change: Change<Reply>;
+  change: ChangeFunction<Reply>;
 }
 
 export interface KeyPlan {
@@ -37,7 +37,7 @@ export interface DatabasePlan {
 export type Plan = KeyPlan | DatabasePlan;
 
 /** The settings of one connection. */
-export interface Client {
+export interface ClientState {
   readonly id: number;
   readonly host: Host;
   protocol: ProtocolVersion;
@@ -67,11 +67,11 @@ export interface Command extends CommandSpec {
   /** Set if `plan` can take far more time or memory than the size of its request suggests. */
   isCostly?: boolean;
   /** @throws {ReplyError} if an argument is invalid */
-  plan(args: Args, client: Client): Plan;
+  plan(args: Args, client: ClientState): Plan;
 }
 
 export const FIRST_KEY: CommandSpec["keys"] = [1, 1, 1];
-export const ALL_KEYS: CommandSpec["keys"] = [1, -1, 1];
+export const EVERY_ARGUMENT: CommandSpec["keys"] = [1, -1, 1];
 
 /** The plan of a command that needs no key. */
 export function replyWith(reply: Reply): Plan {
@@ -90,6 +90,6 @@ export function read(
   return { key, kind: "read", change: (current, now) => ({ result: replyOf(current, now) }) };
 }
 
-export function modify(key: string, change: Change<Reply>): Step {
+export function modify(key: string, change: ChangeFunction<Reply>): Step {
   return { key, kind: "modify", change };
 }

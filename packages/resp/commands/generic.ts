@@ -5,8 +5,8 @@ import { DATABASE_COUNT, databasePrefix, escapePrefix, unescapeKey } from "../ke
 import { OK, type Reply, ReplyError, toText } from "../reply.ts";
 import { syntaxError, toInteger, toKey, toKeyword } from "./arguments.ts";
 import {
-  ALL_KEYS,
-  type Client,
+  EVERY_ARGUMENT,
+  type ClientState,
   type Command,
   type Databases,
   FIRST_KEY,
@@ -30,7 +30,7 @@ type ListPage = (position: number, count: number) => Promise<{ keys: string[]; n
 
 /** The plan of a command that lists the matching keys of the client's database. */
 function listing(
-  client: Client,
+  client: ClientState,
   pattern: string,
   run: (listPage: ListPage, databases: Databases) => Promise<Reply>,
 ): Plan {
@@ -147,7 +147,7 @@ const DELETE: Command = {
   summary: "Deletes keys, each on its own, and returns how many existed.",
   arity: -2,
   access: "write",
-  keys: ALL_KEYS,
+  keys: EVERY_ARGUMENT,
   plan: (keys, client) => ({
     type: "keys",
     steps: keys.map((key) =>
@@ -169,7 +169,7 @@ export const GENERIC_COMMANDS: Command[] = [
     summary: "Returns how many of the keys exist.",
     arity: -2,
     access: "read",
-    keys: ALL_KEYS,
+    keys: EVERY_ARGUMENT,
     plan: (keys, client) => ({
       type: "keys",
       steps: keys.map((key) => read(toKey(key, client), (current) => (current ? 1 : 0))),

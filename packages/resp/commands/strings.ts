@@ -3,15 +3,15 @@ import type { StoredValue } from "../host.ts";
 import { OK } from "../reply.ts";
 import {
   arityError,
-  checkValueSize,
+  checkStringLength,
   syntaxError,
   toKey,
   toKeyword,
   toStoredValue,
 } from "./arguments.ts";
 import {
-  ALL_KEYS,
-  type Client,
+  EVERY_ARGUMENT,
+  type ClientState,
   type Command,
   FIRST_KEY,
   modify,
@@ -73,10 +73,10 @@ function set(
   commandName: string,
   [key, value]: readonly [Buffer, Buffer],
   options: Options,
-  client: Client,
+  client: ClientState,
 ): Step {
   const expiry = expiryOf(options, commandName, client.host.keyspace.now());
-  checkValueSize(value.length, client);
+  checkStringLength(value.length, client);
 
   const { condition, reply } = options;
   const isBlind = !condition && !reply && [undefined, "ex", "px"].includes(options.expiry);
@@ -124,7 +124,7 @@ export const STRING_COMMANDS: Command[] = [
     name: "mget",
     summary: "Returns the values of several keys, each read on its own.",
     arity: -2,
-    keys: ALL_KEYS,
+    keys: EVERY_ARGUMENT,
     plan: (keys, client) => ({
       type: "keys",
       steps: keys.map((key) => read(toKey(key, client), valueOf)),
@@ -230,7 +230,7 @@ export const STRING_COMMANDS: Command[] = [
     plan: ([key, suffix], client) =>
       onKey(
         modify(toKey(key, client), (current) => {
-          checkValueSize((current?.value.length ?? 0) + suffix.length, client);
+          checkStringLength((current?.value.length ?? 0) + suffix.length, client);
           const value = current === undefined ? suffix : Buffer.concat([current.value, suffix]);
           return { next: toStoredValue(value, current?.expiresAt), result: value.length };
         }),

@@ -135,7 +135,7 @@ export const SUPPORTED_COMMANDS: readonly CommandSpec[] = [
 
 const COMMANDS = new Map([...SUPPORTED_COMMANDS, ...CONTAINERS].map((spec) => [spec.name, spec]));
 
-export interface Lookup {
+export interface CommandLookup {
   name: string;
   /** Absent if the command is not supported. */
   spec: CommandSpec | Command | undefined;
@@ -143,7 +143,7 @@ export interface Lookup {
   args: Buffer[];
 }
 
-export function lookUp(request: readonly Buffer[]): Lookup {
+export function lookUp(request: readonly Buffer[]): CommandLookup {
   const [first = Buffer.alloc(0), second] = request;
   const name = toKeyword(first);
 

@@ -54,14 +54,11 @@ function batchSamples(key: string): Sample[] {
     ...["get", "delete", "touch", "increment"].map((op) => ({ op, key })),
     ...["put", "patch"].map((op) => ({ op, key, value: 2 })),
   ];
-  return operations.flatMap((operation) =>
-    ["application/json", "application/x-ndjson"].map((accept) => ({
-      role: operation.op === "get" ? "read" : "write",
-      body: { ops: [operation, operation] },
-      headers: { accept },
-      isPerOperation: true,
-    })),
-  );
+  return operations.map((operation) => ({
+    role: operation.op === "get" ? "read" : "write",
+    body: { ops: [operation, operation] },
+    isPerOperation: true,
+  }));
 }
 
 /** The requests that reach a key, by route. */
@@ -175,7 +172,7 @@ describe("Access by route and credential", function () {
         it(`allows ${route} exactly for the keys of the token @slow`, async () => {
           // Both setups share the access control, so one credential suffices for the second.
           const tokens = setup === "mounted" ? ["write-app"] : Object.keys(CREDENTIALS);
-          const { watchCursor } = await node.list();
+          const { watchCursor = "" } = await node.list({ watch: true });
 
           for (const key of KEYS) {
             await node.put(key, 1);
@@ -235,19 +232,17 @@ describe("Access by route and credential", function () {
       { op: "get", key },
     ]);
 
-    for (const accept of ["application/json", "application/x-ndjson"]) {
-      const request = { token: "write-app-read-other", body: { ops }, headers: { accept } };
-      const { text } = await send(baseUrls.standalone, "POST /batch", request);
+    const request = { token: "write-app-read-other", body: { ops } };
+    const { text } = await send(baseUrls.standalone, "POST /batch", request);
 
-      expect(
-        text
-          .match(/"status":\d+/g)
-          ?.sort()
-          .join(),
-      ).to.match(/^("status":200,){3}"status":403$/);
-      expect(text).to.include('"outcome":"not-applied"').and.to.include('"value":1');
-      expect([await node.get("other/b"), await node.get("app/b")]).to.deep.equal([1, 2]);
-    }
+    expect(
+      text
+        .match(/"status":\d+/g)
+        ?.sort()
+        .join(),
+    ).to.match(/^("status":200,){3}"status":403$/);
+    expect(text).to.include('"outcome":"not-applied"').and.to.include('"value":1');
+    expect([await node.get("other/b"), await node.get("app/b")]).to.deep.equal([1, 2]);
   });
 
   it("reports the role that a token has for the whole cluster", async () => {

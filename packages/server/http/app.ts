@@ -1,6 +1,6 @@
 // Assembles the middleware and the routes. A request passes through three stages:
 //
-//   1. Common middleware: connection limits, request id and metrics, caching, errors, target.
+//   1. `handleRequest`: connection limits, refusal under overload, errors and metrics.
 //   2. Access control, except on public routes: Host, CORS, authentication, authorization.
 //   3. The resource limits, which read and validate the input and call the route's handler.
 //
@@ -10,12 +10,11 @@
 import { DndError } from "@dnd/api";
 import Router from "@koa/router";
 import Koa from "koa";
-import compose from "koa-compose";
 import type { ApiContext } from "./api_context.ts";
-import { cors } from "./middleware/cors.ts";
-import { handleErrors } from "./middleware/errors.ts";
+import { checkOrigin } from "./middleware/cors.ts";
+import { respondWithError } from "./middleware/errors.ts";
 import { checkHost, checkRequestTarget } from "./middleware/host.ts";
-import { observeRequests } from "./middleware/observability.ts";
+import { identifyRequest, recordRequest } from "./middleware/observability.ts";
 import { openApiRoute } from "./openapi.ts";
 import type { Middleware, RequestContext, RequestState } from "./request_context.ts";
 import type { Route } from "./route.ts";
@@ -36,10 +35,9 @@ export function createApp(api: ApiContext): Koa<RequestState> {
   const { keyRoutes, otherRoutes } = createRoutes(api);
   const app = new Koa<RequestState>();
 
-  app.use(api.limits.shedEarly(api.core.id, api.metrics.traffic));
-  for (const middleware of commonMiddleware(api)) {
-    app.use(middleware);
-  }
+  app.use((ctx, next) =>
+    handleRequest(api, ctx as RequestContext, ctx.url.split("?", 1)[0] ?? "", next),
+  );
 
   // A router tests every one of its routes against each request. Most requests address a single
   // key, so those routes get a small router of their own.
@@ -56,26 +54,56 @@ export function createApp(api: ApiContext): Koa<RequestState> {
 /** Creates the API as router middleware, which another Koa app or router can mount. */
 export function createMountableApi(api: ApiContext): Middleware {
   const { keyRoutes, otherRoutes } = createRoutes(api);
-  return createRouter(api, [...keyRoutes, ...otherRoutes], commonMiddleware(api)).routes();
+  return createRouter(api, [...keyRoutes, ...otherRoutes], { isMounted: true }).routes();
 }
 
-function commonMiddleware(api: ApiContext): Middleware[] {
-  return [
-    api.limits.connections.guard,
-    observeRequests(api),
-    forbidCaching,
-    handleErrors(api.core),
-    checkRequestTarget,
-  ];
-}
+/**
+ * What happens to every request, before and after its route.
+ *
+ * @param path the path within the API, or its template
+ */
+async function handleRequest(
+  api: ApiContext,
+  ctx: RequestContext,
+  path: string,
+  serve: () => unknown,
+): Promise<void> {
+  const { core, limits, access, metrics } = api;
+  const { req, res } = ctx;
 
-/** A proxy may cache whatever does not forbid it, even a 404. A route can replace the header. */
-const forbidCaching: Middleware = ({ req, res }, next) => {
+  // Node.js gives a response its socket once the previous responses have been flushed.
+  if (res.socket === null) {
+    await limits.connections.awaitPipeline(ctx);
+    if (ctx.socket.destroyed) {
+      ctx.respond = false;
+      return;
+    }
+  }
+  limits.connections.closeIfStalled(ctx);
+  identifyRequest(api, ctx);
+  // A proxy may cache whatever does not forbid it, even a 404. A route can replace the header.
   if (req.method === "GET" || req.method === "HEAD") {
     res.setHeader("Cache-Control", "no-store");
   }
-  return next();
-};
+
+  const startedAt = performance.now();
+  try {
+    checkRequestTarget(ctx);
+    if (limits.refuseIfOverloaded(ctx, path)) {
+      // Without the CORS headers, a browser would hide from its page that it may retry.
+      checkOrigin(core.settings, ctx);
+      metrics.traffic.record({ requests: 1, errors: 1 });
+      return;
+    }
+    await serve();
+  } catch (error) {
+    respondWithError(core, ctx, error);
+  } finally {
+    access.release(ctx);
+    limits.connections.disposeOfUnreadBody(ctx);
+  }
+  recordRequest(api, ctx, performance.now() - startedAt);
+}
 
 function createRoutes(api: ApiContext): { keyRoutes: Route[]; otherRoutes: Route[] } {
   const keyRoutes = [...kvRoutes(api), ...atomicRoutes(api)];
@@ -94,30 +122,41 @@ function createRoutes(api: ApiContext): { keyRoutes: Route[]; otherRoutes: Route
   return { keyRoutes, otherRoutes };
 }
 
-/** @param before middleware to run first on each route */
 function createRouter(
   api: ApiContext,
   routes: readonly Route[],
-  before: Middleware[] = [],
+  { isMounted = false } = {},
 ): Router<RequestState> {
   const { settings } = api.core;
-  const browserChecks = [checkHost(settings), cors(settings)];
+  const checkHostOf = checkHost(settings);
+  const checkBrowser = (ctx: RequestContext) => {
+    checkHostOf(ctx);
+    checkOrigin(settings, ctx);
+  };
+  const toMiddleware = (path: string, serve: (ctx: RequestContext) => unknown): Middleware =>
+    isMounted ? (ctx) => handleRequest(api, ctx, path, () => serve(ctx)) : serve;
 
   // By default, the router would treat `/KV/a` as `/kv/a`, and `/kv/` (an empty key) as `/kv`.
   const router = new Router<RequestState>({ sensitive: true, strict: true });
 
   for (const route of routes) {
-    const accessControl =
-      route.role === "public" ? [] : [...browserChecks, api.access.authorize(route, route.role)];
-
-    // Compose the middleware once here. Otherwise the router would do it for every request.
-    const middleware = compose([...before, ...accessControl, api.limits.middleware(route)]);
-    router[route.method](toRouterPath(route), middleware);
+    const serveRoute = (ctx: RequestContext) => {
+      if (route.role !== "public") {
+        checkBrowser(ctx);
+        api.access.authorize(ctx, route, route.role);
+      }
+      return api.limits.serve(route, ctx);
+    };
+    router[route.method](toRouterPath(route), toMiddleware(route.path, serveRoute));
   }
 
   // `router.allowedMethods()` would answer a CORS preflight without checking its origin.
   for (const path of new Set(routes.map(toRouterPath))) {
-    router.options(path, compose([...before, ...browserChecks, respondToOptions]));
+    const serveOptions = (ctx: RequestContext) => {
+      checkBrowser(ctx);
+      respondToOptions(ctx);
+    };
+    router.options(path, toMiddleware(path, serveOptions));
   }
 
   return router;

@@ -49,7 +49,7 @@ const PATH_SCHEMA = {
 
 /** Returns the route that serves the OpenAPI document for `routes` and for itself. */
 export function openApiRoute(routes: readonly Route[]): Route {
-  let cachedDocument: string | undefined;
+  let cachedDocument: Buffer | undefined;
 
   const route = defineRoute({
     operationId: "getOpenApiDocument",
@@ -61,7 +61,7 @@ export function openApiRoute(routes: readonly Route[]): Route {
       200: { description: "An OpenAPI 3.1 document", contentType: "application/json" },
     },
     handle(ctx) {
-      cachedDocument ??= JSON.stringify(buildDocument([...routes, route]));
+      cachedDocument ??= Buffer.from(JSON.stringify(buildDocument([...routes, route])));
       ctx.type = "application/json";
       ctx.body = cachedDocument;
     },

@@ -104,7 +104,7 @@ describe("The round trip of a value", function () {
     let acceptedCount = 0;
 
     const property = fc.asyncProperty(cases, async ({ write, path, overHttp }) => {
-      const { watchCursor } = await node.list({ limit: 1 });
+      const { watchCursor = "" } = await node.list({ watch: true, limit: 1 });
       const errorCode = await WRITE_PATHS[path](overHttp ? client : node, write).catch(codeOf);
       if (errorCode !== undefined) {
         assert.match(errorCode, VALIDATION_ERROR);

@@ -21,11 +21,8 @@ export interface Route<Query = unknown, Headers = unknown, Body = unknown> {
   role: Role | "public";
   /** The keys for which the client needs that role. Only a `public` route may leave it out. */
   scope?: Scope<Query>;
-  /**
-   * What the handler needs, if that is more than its request body and one value. An `exempt` route
-   * is never queued.
-   */
-  cost?: Cost<RouteInput<Query, Headers, Body>> | "exempt";
+  /** How many slots of its queue a request takes. With `none` it is never queued. Default: 1. */
+  slots?: number | "none";
   /** The meaning of `{key}`, if it is not a key of the store. */
   pathParameterDescription?: string;
   /** The query parameters. By default, the route accepts none. */
@@ -59,15 +56,6 @@ export interface Route<Query = unknown, Headers = unknown, Body = unknown> {
  */
 type Scope<Query> = "cluster" | "path" | "operations" | { keysOf(query: Query): string };
 
-interface Cost<Input> {
-  /** The most memory that one request uses while its handler runs, including the response. */
-  bytes(input: Input): number;
-  /** How many requests may run at once, if they can take arbitrarily long. */
-  maxRunning?: number;
-  /** Whether the request is or contains an update, which by default waits for a majority. */
-  hasUpdates?(input: Input): boolean;
-}
-
 /** The validated parts of a request. */
 export interface RouteInput<Query, Headers, Body> {
   query: Query;
@@ -79,6 +67,8 @@ export interface RouteInput<Query, Headers, Body> {
   lines: () => AsyncGenerator<string | DndError, void>;
   /** Returns whether the handler may keep this many more bytes, which it could not foresee. */
   tryReserve: (bytes: number) => boolean;
+  /** What is left of the timeout, which began when the request had been received. */
+  timeoutMs: number;
 }
 
 /** The documentation of one response of a route. */

@@ -11,9 +11,9 @@ import {
   DRAIN_TIMEOUT_MS,
   listen,
   rejectConnection,
+  STALL_TIMEOUT_MS,
   TOO_MANY_CONNECTIONS,
 } from "../limits/client_port.ts";
-import { STALL_TIMEOUT_MS } from "./limits/connections.ts";
 import { rawProblemResponse } from "./problem.ts";
 
 const KEEP_ALIVE_TIMEOUT_MS = 75_000;

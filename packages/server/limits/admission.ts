@@ -1,39 +1,53 @@
-// Admission control: excess requests are rejected before they start, so that the accepted ones
-// stay fast.
+// Admission control: excess requests are refused before they start, so that the accepted ones stay
+// fast.
 //
-// A request starts when its lane has a free slot, the byte budget has room for its cost, and the
-// current event-loop iteration has not run for too long. Otherwise it waits in its lane's queue.
+// A request starts when its queue has a free slot, and the current event-loop iteration has not run
+// for too long. A slot pays for loading one value, so the slots bound the memory of running work.
+// Requests are queued by the replicas that they wait for, so that a hung replica holds up only
+// those that need it, and large ones are queued apart from small ones.
 //
-// Queue length cannot distinguish a burst, which should be absorbed, from overload, which should
-// be shed. As in CoDel (Nichols and Jacobson, "Controlling Queue Delay", 2012), the signal is a
-// standing delay: a lane is overloaded if requests keep arriving while its oldest one is overdue.
-import { DndError } from "@dnd/api";
-import type { Lease } from "./byte_budget.ts";
+// Length alone cannot distinguish a burst, which should be absorbed, from overload. As in CoDel
+// (Nichols and Jacobson, "Controlling Queue Delay", 2012), the queue must also have a delay.
+import { type BatchOptions, DndError } from "@dnd/api";
+import { needsQuorum, type OperationKind } from "@dnd/replication";
 
-const MIB = 1024 * 1024;
+export const SLOTS_PER_QUEUE = 128;
+
+/** The queues, each with the fewest slots that one of its requests takes. */
+const MIN_SLOTS = {
+  one: 0,
+  quorum: 0,
+  all: 0,
+  "large one": SLOTS_PER_QUEUE / 8,
+  "large quorum": SLOTS_PER_QUEUE / 8,
+  "large all": SLOTS_PER_QUEUE / 8,
+  /** Imports and prefix deletes, which can take arbitrarily long. */
+  bulk: SLOTS_PER_QUEUE / 4,
+  /** Apart from imports, which may be waiting for their output. */
+  export: SLOTS_PER_QUEUE / 4,
+  /** Monitoring and administration, which ask every member and must work under overload. */
+  cluster: 0,
+};
+
+export type QueueName = keyof typeof MIN_SLOTS;
+
+/** A larger value is copied for the log and for each replica, so few are handled at once. */
+export const LARGE_REQUEST_BYTES = 256 * 1024;
 
 export const ADMISSION_LIMITS = {
-  /** A request is overdue after waiting this long. */
+  /** A queue is overloaded if its oldest request has waited this long... */
   targetDelayMs: 100,
-  /** How many requests per slot may arrive behind an overdue one before a lane sheds load. */
-  burstPerSlot: 8,
-  /** That allowance is restored after this long without a late arrival. */
-  recoveryMs: 2_000,
+  /** ...and its waiting requests need this many slots. */
+  burstSlots: 8 * SLOTS_PER_QUEUE,
   /** A request that has not started after this long is rejected. */
   maxDelayMs: 5_000,
   /** After this long, no more requests are started until the event loop has polled for I/O. */
   timeSliceMs: 10,
   /** How long requests may be held back so that pending connections are accepted. */
   acceptPauseMs: 100,
-  /** The total cost of the running requests of a lane, so that a stuck one leaves room. */
-  maxLaneBytes: 64 * MIB,
-  /** No lease is enlarged beyond this size, so that any request can start on an idle node. */
-  maxLeaseBytes: 48 * MIB,
-  /** The total of the bodies that wait for more memory, which could otherwise take all of it. */
-  maxQueuedBytes: 48 * MIB,
 };
 
-/** How often queues are checked for expired requests, and for memory that was freed. */
+/** How often queues are checked for expired requests. */
 const SWEEP_INTERVAL_MS = 25;
 
 /**
@@ -55,54 +69,46 @@ export const REJECTIONS = {
   ),
 };
 
-/** The slots of an ordinary lane. Each of its requests may load one value without a lease. */
-export const MAX_RUNNING_REQUESTS = 128;
-
-/** A larger value is copied for the log and for each replica, so few are handled at once. */
-export const UPLOAD_THRESHOLD_BYTES = 256 * 1024;
-export const MAX_RUNNING_UPLOADS = 8;
-
-/** A group of requests that share a queue. */
-export interface Lane {
-  name: string;
-  maxRunning: number;
-  /** Whether an unresponsive replica can hold its requests up. It then gets half the memory. */
-  mayStall?: boolean;
+/** Returns the queue for an operation that carries this many bytes. */
+export function queueFor(kind: OperationKind, { r, w }: BatchOptions, bytes: number): QueueName {
+  const level = (kind === "read" ? r : w) ?? (kind === "update" ? "quorum" : "one");
+  let awaited: "one" | "quorum" | "all" = "one";
+  if (needsQuorum(level)) {
+    awaited = level === "quorum" ? "quorum" : "all";
+  }
+  return bytes > LARGE_REQUEST_BYTES ? `large ${awaited}` : awaited;
 }
 
 export interface AdmissionRequest {
-  lane: Lane;
-  lease: Lease;
-  /** The memory that the request needs while it runs, in addition to what its lease holds. */
-  costBytes: number;
-  /** The client's own deadline, if it has one. */
-  timeoutMs?: number;
+  queue: QueueName;
+  /** Default: 1. */
+  slots?: number;
+  /** The time until the request's deadline. */
+  timeoutMs: number;
   /** Whether the client has gone, in which case the request is dropped. */
   isAbandoned: () => boolean;
 }
 
 interface Waiter {
   request: AdmissionRequest;
+  slots: number;
   queuedAt: number;
   start: () => void;
   reject: (error: DndError) => void;
 }
 
-interface LaneState {
-  running: number;
-  runningBytes: number;
-  queue: Waiter[];
-  /** How many requests have recently arrived behind an overdue one. */
-  lateArrivals: number;
-  lastLateArrivalAt: number;
+interface Queue {
+  runningSlots: number;
+  waitingSlots: number;
+  waiters: Waiter[];
 }
 
 /** Decides when each request starts, or that it is rejected. */
 export class Admission {
   readonly #limits: typeof ADMISSION_LIMITS;
-  readonly #lanes = new Map<string, LaneState>();
-  /** The lanes whose queues are not empty, in the order of their turns. */
-  readonly #backlog = new Set<LaneState>();
+  readonly #queues: Partial<Record<QueueName, Queue>> = {};
+  /** The queues that have waiters, in the order of their turns. */
+  readonly #backlog = new Set<Queue>();
   #sliceStartedAt: number | undefined;
   /** When the current run of iterations that each accepted a connection began. */
   #acceptingSince: number | undefined;
@@ -115,71 +121,52 @@ export class Admission {
 
   /** The number of requests that are waiting to start. */
   get queuedCount(): number {
-    return [...this.#backlog].reduce((count, { queue }) => count + queue.length, 0);
+    return [...this.#backlog].reduce((count, { waiters }) => count + waiters.length, 0);
   }
 
-  /** Whether any request has waited too long. Otherwise no lane is overloaded. */
-  get hasOverdueRequests(): boolean {
-    for (const state of this.#backlog) {
-      if (this.#isOverdue(state)) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /** Like `shouldShed`, but records the arrival only if the lane is overloaded already. */
-  isOverloaded(lane: Lane): boolean {
-    const lateArrivals = this.#lanes.get(lane.name)?.lateArrivals ?? 0;
-    return lateArrivals > this.#limits.burstPerSlot * lane.maxRunning && this.shouldShed(lane);
-  }
-
-  /** Records the arrival of a request, and returns whether its lane is overloaded. */
-  shouldShed(lane: Lane): boolean {
-    const { recoveryMs, burstPerSlot } = this.#limits;
-    const state = this.#stateOf(lane);
-    if (!this.#isOverdue(state)) {
-      return false;
-    }
-
-    const now = performance.now();
-    const hasRecovered = now - state.lastLateArrivalAt > recoveryMs;
-    state.lateArrivals = hasRecovered ? 1 : state.lateArrivals + 1;
-    state.lastLateArrivalAt = now;
-    return state.lateArrivals > burstPerSlot * lane.maxRunning;
+  /** Whether new requests for a queue should be refused. */
+  isOverloaded(name: QueueName): boolean {
+    const { burstSlots, targetDelayMs } = this.#limits;
+    const {
+      waitingSlots,
+      waiters: [oldest],
+    } = this.#queueOf(name);
+    return (
+      oldest !== undefined &&
+      waitingSlots >= burstSlots &&
+      performance.now() - oldest.queuedAt > targetDelayMs
+    );
   }
 
   /**
-   * Calls `work` once the request is admitted.
+   * Calls `work` once the request is admitted, with the time that is left until its deadline.
    *
    * @throws {DndError} `too-many-requests`, without having called `work`
    */
-  run<T>(work: () => Promise<T>, request: AdmissionRequest): Promise<T> {
-    const state = this.#stateOf(request.lane);
-    const runInLane = async () => {
-      state.running++;
-      state.runningBytes += request.costBytes;
+  run<T>(work: (timeoutMs: number) => Promise<T>, request: AdmissionRequest): Promise<T> {
+    const queue = this.#queueOf(request.queue);
+    const slots = Math.min(Math.max(request.slots ?? 1, MIN_SLOTS[request.queue]), SLOTS_PER_QUEUE);
+    const runInSlots = async (waitedMs: number) => {
+      queue.runningSlots += slots;
       this.#openTimeSlice();
       try {
-        return await work();
+        return await work(request.timeoutMs - waitedMs);
       } finally {
-        state.running--;
-        state.runningBytes -= request.costBytes;
+        queue.runningSlots -= slots;
         this.#openTimeSlice();
       }
     };
 
-    if (state.queue.length === 0 && this.#tryReserve(state, request)) {
-      return runInLane();
-    }
-    if (!this.#mayQueue(request)) {
-      return Promise.reject(REJECTIONS.overloaded);
+    if (queue.waiters.length === 0 && this.#canStart(queue, slots)) {
+      return runInSlots(0);
     }
 
     return new Promise((resolve, reject) => {
-      const start = () => resolve(runInLane());
-      state.queue.push({ request, queuedAt: performance.now(), start, reject });
-      this.#backlog.add(state);
+      const queuedAt = performance.now();
+      const start = () => resolve(runInSlots(performance.now() - queuedAt));
+      queue.waiters.push({ request, slots, queuedAt, start, reject });
+      queue.waitingSlots += slots;
+      this.#backlog.add(queue);
       this.#sweepTimer ??= setInterval(() => this.#sweep(), SWEEP_INTERVAL_MS);
     });
   }
@@ -209,48 +196,14 @@ export class Admission {
     });
   }
 
-  #isOverdue({ queue: [oldest] }: LaneState): boolean {
-    return oldest !== undefined && performance.now() - oldest.queuedAt > this.#limits.targetDelayMs;
+  #queueOf(name: QueueName): Queue {
+    return (this.#queues[name] ??= { runningSlots: 0, waitingSlots: 0, waiters: [] });
   }
 
-  #stateOf({ name }: Lane): LaneState {
-    let state = this.#lanes.get(name);
-    if (state === undefined) {
-      state = { running: 0, runningBytes: 0, queue: [], lateArrivals: 0, lastLateArrivalAt: 0 };
-      this.#lanes.set(name, state);
-    }
-    return state;
-  }
-
-  #tryReserve({ running, runningBytes }: LaneState, request: AdmissionRequest): boolean {
-    const { timeSliceMs, maxLaneBytes } = this.#limits;
+  #canStart({ runningSlots }: Queue, slots: number): boolean {
     const sliceMs = performance.now() - (this.#sliceStartedAt ?? Infinity);
-    const isLoopBusy = sliceMs > timeSliceMs || this.#acceptingSince !== undefined;
-    const shareBytes = request.lane.mayStall === true ? maxLaneBytes / 2 : maxLaneBytes;
-    const exceedsShare = running > 0 && runningBytes + request.costBytes > shareBytes;
-    if (isLoopBusy || running >= request.lane.maxRunning || exceedsShare) {
-      return false;
-    }
-    return request.lease.tryResize(request.lease.bytes + this.#missingBytes(request));
-  }
-
-  /** How much the lease of a request has to grow before the request can start. */
-  #missingBytes({ lease, costBytes }: AdmissionRequest): number {
-    return Math.max(0, Math.min(costBytes, this.#limits.maxLeaseBytes - lease.bytes));
-  }
-
-  #mayQueue(request: AdmissionRequest): boolean {
-    if (this.#missingBytes(request) === 0) {
-      return true;
-    }
-
-    let queuedBytes = request.lease.bytes;
-    for (const { queue } of this.#backlog) {
-      for (const { request: queued } of queue) {
-        queuedBytes += this.#missingBytes(queued) > 0 ? queued.lease.bytes : 0;
-      }
-    }
-    return queuedBytes <= this.#limits.maxQueuedBytes;
+    const isLoopBusy = sliceMs > this.#limits.timeSliceMs || this.#acceptingSince !== undefined;
+    return !isLoopBusy && runningSlots + slots <= SLOTS_PER_QUEUE;
   }
 
   /** A time slice ends with the event-loop iteration. Queued requests then get their turn. */
@@ -266,47 +219,49 @@ export class Admission {
     });
   }
 
-  /** Takes requests from the lanes in turn, so that a busy lane cannot use every time slice. */
+  /** Takes requests from the queues in turn, so that a busy one cannot use every time slice. */
   #startWaiters(): void {
-    // The loop reaches a lane again after it has been moved to the end of the set.
-    for (const state of this.#backlog) {
-      if (this.#advance(state)) {
-        this.#backlog.delete(state);
-        if (state.queue.length > 0) {
-          this.#backlog.add(state);
+    // The loop reaches a queue again after it has been moved to the end of the set.
+    for (const queue of this.#backlog) {
+      if (this.#advance(queue)) {
+        this.#backlog.delete(queue);
+        if (queue.waiters.length > 0) {
+          this.#backlog.add(queue);
         }
       }
     }
   }
 
   /** Starts or drops the first request of a queue. Returns false if it has to keep waiting. */
-  #advance(state: LaneState): boolean {
-    const [next] = state.queue;
-    if (next === undefined || this.#rejectIfExpired(next)) {
-      state.queue.shift();
+  #advance(queue: Queue): boolean {
+    const [next] = queue.waiters;
+    if (next === undefined || this.#rejectIfExpired(queue, next)) {
+      queue.waiters.shift();
       return true;
     }
-    if (!this.#tryReserve(state, next.request)) {
+    if (!this.#canStart(queue, next.slots)) {
       return false;
     }
 
-    state.queue.shift();
+    queue.waiters.shift();
+    queue.waitingSlots -= next.slots;
     next.start();
     return true;
   }
 
-  #rejectIfExpired({ request, queuedAt, reject }: Waiter): boolean {
-    const maxDelayMs = Math.min(this.#limits.maxDelayMs, request.timeoutMs ?? Infinity);
+  #rejectIfExpired(queue: Queue, { request, slots, queuedAt, reject }: Waiter): boolean {
+    const maxDelayMs = Math.min(this.#limits.maxDelayMs, request.timeoutMs);
     const hasExpired = request.isAbandoned() || performance.now() - queuedAt > maxDelayMs;
     if (hasExpired) {
+      queue.waitingSlots -= slots;
       reject(REJECTIONS["queue-timeout"]);
     }
     return hasExpired;
   }
 
   #sweep(): void {
-    for (const state of this.#backlog) {
-      state.queue = state.queue.filter((waiter) => !this.#rejectIfExpired(waiter));
+    for (const queue of this.#backlog) {
+      queue.waiters = queue.waiters.filter((waiter) => !this.#rejectIfExpired(queue, waiter));
     }
     this.#startWaiters();
 

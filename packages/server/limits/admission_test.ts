@@ -1,20 +1,22 @@
-import { EventEmitter, once } from "node:events";
+import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
-import { Admission, ADMISSION_LIMITS, type AdmissionRequest, REJECTIONS } from "./admission.ts";
-import { BUDGET_LIMITS, ByteBudget } from "./byte_budget.ts";
-
-type SubmitOptions = Partial<AdmissionRequest> & { bodyBytes?: number };
+import {
+  Admission,
+  ADMISSION_LIMITS,
+  type AdmissionRequest,
+  REJECTIONS,
+  SLOTS_PER_QUEUE,
+} from "./admission.ts";
 
 /**
  * Each request resolves to "done" or to the reason for its rejection. No limit depends on time
  * unless a test sets it.
  */
 function createAdmission(limits: Partial<typeof ADMISSION_LIMITS> = {}) {
-  const budget = new ByteBudget({ ...BUDGET_LIMITS, totalBytes: 100, headroomBytes: 0 });
   const admission = new Admission({
     ...ADMISSION_LIMITS,
     targetDelayMs: Infinity,
-    recoveryMs: Infinity,
+
     maxDelayMs: Infinity,
     timeSliceMs: Infinity,
     ...limits,
@@ -25,27 +27,24 @@ function createAdmission(limits: Partial<typeof ADMISSION_LIMITS> = {}) {
     unblock = resolve;
   });
 
-  async function submit(work: () => Promise<void>, options: SubmitOptions = {}) {
-    const { bodyBytes = 0, ...request } = options;
-    const lease = budget.lease(() => {});
-    lease.forceResize(bodyBytes);
-    const lane = { name: "default", maxRunning: 1 };
+  async function submit(
+    work: (timeoutMs: number) => Promise<unknown>,
+    request: Partial<AdmissionRequest> = {},
+  ) {
     try {
-      if (admission.shouldShed(request.lane ?? lane)) {
+      if (admission.isOverloaded(request.queue ?? "one")) {
         return "overloaded";
       }
       await admission.run(work, {
-        lane,
-        lease,
-        costBytes: 0,
+        queue: "one",
+        slots: SLOTS_PER_QUEUE,
+        timeoutMs: Infinity,
         isAbandoned: () => false,
         ...request,
       });
       return "done";
     } catch (error) {
       return Object.entries(REJECTIONS).find(([, rejection]) => rejection === error)?.[0] ?? error;
-    } finally {
-      lease.release();
     }
   }
   return { submit, block: () => blocked, unblock };
@@ -57,12 +56,12 @@ const mustNotRun = () => Promise.reject(new Error("the request has started"));
 describe("Admission", () => {
   it("absorbs a burst, and starts its requests in order", async () => {
     const { submit } = createAdmission({ targetDelayMs: -1 });
-    const lane = { name: "default", maxRunning: 128 };
+
     const started: number[] = [];
     const indexes = Array.from({ length: 1000 }, (_, index) => index);
 
     const results = await Promise.all(
-      indexes.map((index) => submit(() => Promise.resolve(void started.push(index)), { lane })),
+      indexes.map((index) => submit(() => Promise.resolve(void started.push(index)), { slots: 1 })),
     );
 
     expect(new Set(results)).to.deep.equal(new Set(["done"]));
@@ -70,7 +69,10 @@ describe("Admission", () => {
   });
 
   it("sheds load once too many requests have arrived behind an overdue one", async () => {
-    const { submit, block, unblock } = createAdmission({ targetDelayMs: -1, burstPerSlot: 1 });
+    const { submit, block, unblock } = createAdmission({
+      targetDelayMs: -1,
+      burstSlots: 2 * SLOTS_PER_QUEUE,
+    });
     const accepted = [submit(block), submit(finishAtOnce), submit(finishAtOnce)];
 
     expect(await submit(mustNotRun)).to.equal("overloaded");
@@ -78,34 +80,11 @@ describe("Admission", () => {
     expect(await Promise.all(accepted)).to.deep.equal(["done", "done", "done"]);
   });
 
-  it("does not count a request twice that is checked early and then again", async () => {
-    const lane = { name: "default", maxRunning: 1 };
-    const admission = new Admission({ ...ADMISSION_LIMITS, targetDelayMs: -1, burstPerSlot: 1 });
-    const request = { lane, lease: new ByteBudget().lease(() => {}), costBytes: 0 };
-    const gate = new EventEmitter();
-    const running = [async () => void (await once(gate, "open")), async () => {}].map((work) =>
-      admission.run(work, { ...request, isAbandoned: () => false }),
-    );
-
-    const verdicts = [1, 2, 3].map(() => [
-      admission.isOverloaded(lane),
-      admission.shouldShed(lane),
-    ]);
-
-    expect(verdicts).to.deep.equal([
-      [false, false],
-      [false, true],
-      [true, true],
-    ]);
-    gate.emit("open");
-    await Promise.all(running);
-  });
-
-  it("serves one lane while another is stuck", async () => {
+  it("serves one queue while another is stuck", async () => {
     const { submit, block, unblock } = createAdmission();
     void submit(block);
 
-    expect(await submit(finishAtOnce, { lane: { name: "other", maxRunning: 1 } })).to.equal("done");
+    expect(await submit(finishAtOnce, { queue: "all" })).to.equal("done");
     unblock();
   });
 
@@ -118,39 +97,13 @@ describe("Admission", () => {
     unblock();
   });
 
-  it("does not let queued bodies take the memory that their requests need to start", async () => {
-    const { submit, block, unblock } = createAdmission({ maxQueuedBytes: 50 });
-    void submit(block);
+  it("deducts the wait from the timeout of a request", async () => {
+    const { submit } = createAdmission();
+    let remainingMs = Infinity;
+    void submit(() => setTimeout(1).then(() => setTimeout(50)));
 
-    const request = { bodyBytes: 20, costBytes: 30 };
-    const results = Array.from({ length: 5 }, () => submit(finishAtOnce, request));
-    unblock();
+    await submit(async (timeoutMs) => (remainingMs = timeoutMs), { timeoutMs: 60_000 });
 
-    expect((await Promise.all(results)).join()).to.equal(
-      "done,done,overloaded,overloaded,overloaded",
-    );
-  });
-
-  it("leaves memory for other lanes while one is stuck", async () => {
-    const { submit, block, unblock } = createAdmission({ maxLaneBytes: 50 });
-    const lane = { name: "stuck", maxRunning: 10 };
-    for (let count = 0; count < 5; count++) {
-      void submit(block, { lane, costBytes: 20 });
-    }
-
-    const result = await submit(finishAtOnce, { costBytes: 20 });
-    unblock();
-    expect(result).to.equal("done");
-  });
-
-  it("holds a request back until the budget has room for it", async () => {
-    const { submit, block, unblock } = createAdmission();
-    const request = { lane: { name: "bulk", maxRunning: 10 }, costBytes: 60 };
-    void submit(block, request);
-
-    expect(await submit(mustNotRun, { ...request, timeoutMs: 1 })).to.equal("queue-timeout");
-    const waiting = submit(finishAtOnce, request);
-    unblock();
-    expect(await waiting).to.equal("done");
+    expect(remainingMs).to.be.below(59_960);
   });
 });

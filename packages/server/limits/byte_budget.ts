@@ -1,10 +1,7 @@
-// One memory budget for everything that a node holds on behalf of its clients.
-//
-// A shared budget is easy to monopolize, so two rules protect well-behaved clients:
-//
-//   - The last part of the budget is headroom, which only small requests may use.
-//   - Bytes that wait for a slow client can be reclaimed, by rejecting its request or, if the
-//     response has begun, by closing its connection.
+// One counter for the bytes that a node holds for its clients: requests that are arriving or
+// waiting, and responses that have not been read. The last part of the budget is headroom, which
+// only small requests may use, so that large ones cannot lock them out.
+import type { MemoryLease } from "@dnd/resp";
 
 const MIB = 1024 * 1024;
 
@@ -14,142 +11,52 @@ export const BUDGET_LIMITS = {
   smallLeaseBytes: 64 * 1024,
   /** A larger lease must leave this much free for the small ones. */
   headroomBytes: 32 * MIB,
-  /** When the budget runs out, slow clients may keep this much in total. */
-  slowClientBytes: 32 * MIB,
-  /** A client is slow once the node has waited this long for it to send or to read. */
-  slowClientMs: 1_000,
 };
 
-/** The part of the budget that one request holds. */
-export interface Lease {
-  readonly bytes: number;
-  /** Changes the size of the lease if the budget allows it. Shrinking always succeeds. */
-  tryResize(bytes: number): boolean;
-  /** Changes the size of the lease even beyond the budget, for work that cannot be refused. */
-  forceResize(bytes: number): void;
-  /**
-   * Starts or restarts a wait for the client, during which the lease may be reclaimed.
-   *
-   * @param onReclaim frees the lease's memory. Default: closes the connection
-   */
-  startWaiting(onReclaim?: () => void): void;
-  stopWaiting(): void;
-  /** Returns the bytes to the budget. The lease is not charged afterwards. */
-  release(): void;
-}
-
-/** A lease as the budget sees it. */
-interface Account extends Lease {
-  bytes: number;
-  isReleased: boolean;
-}
-
-/** Accounts for the bytes that requests hold. */
 export class ByteBudget {
-  readonly #limits: typeof BUDGET_LIMITS;
-  /** The accounts that wait for their clients, longest wait first. */
-  readonly #waits = new Map<Account, { startedAt: number; onReclaim: () => void }>();
-  #usedBytes = 0;
-  #waitingBytes = 0;
+  usedBytes = 0;
 
-  constructor(limits = BUDGET_LIMITS) {
-    this.#limits = limits;
+  /** Whether responses that could not be refused have taken more than half of the headroom. */
+  get isOverdrawn(): boolean {
+    return this.usedBytes > BUDGET_LIMITS.totalBytes - BUDGET_LIMITS.headroomBytes / 2;
   }
 
-  get usedBytes(): number {
-    return this.#usedBytes;
+  /** Opens an empty lease, which may use the headroom for as long as it is within `smallBytes`. */
+  lease(smallBytes: number = BUDGET_LIMITS.smallLeaseBytes): MemoryLease {
+    return new BudgetLease(this, smallBytes);
+  }
+}
+
+class BudgetLease implements MemoryLease {
+  bytes = 0;
+  readonly #budget: ByteBudget;
+  readonly #smallBytes: number;
+  #isReleased = false;
+
+  constructor(budget: ByteBudget, smallBytes: number) {
+    this.#smallBytes = smallBytes;
+    this.#budget = budget;
   }
 
-  /**
-   * Opens an empty lease.
-   *
-   * @param disconnect closes the client's connection, when the lease is reclaimed
-   */
-  lease(disconnect: () => void): Lease {
-    const account: Account = {
-      bytes: 0,
-      isReleased: false,
-      tryResize: (bytes) => this.#tryResize(account, bytes),
-      forceResize: (bytes) => {
-        this.#resize(account, bytes);
-        this.#makeRoom(0, this.#limits.totalBytes, { isEmergency: false });
-      },
-      startWaiting: (onReclaim = disconnect) => {
-        this.#stopWaiting(account);
-        if (!account.isReleased) {
-          this.#waits.set(account, { startedAt: performance.now(), onReclaim });
-          this.#waitingBytes += account.bytes;
-        }
-      },
-      stopWaiting: () => this.#stopWaiting(account),
-      release: () => {
-        this.#stopWaiting(account);
-        this.#resize(account, 0);
-        account.isReleased = true;
-      },
-    };
-    return account;
-  }
-
-  #tryResize(account: Account, bytes: number): boolean {
-    const { totalBytes, smallLeaseBytes, headroomBytes } = this.#limits;
-    const isSmall = bytes <= smallLeaseBytes;
-    const ceiling = isSmall ? totalBytes : totalBytes - headroomBytes;
-    const heldBytes = account.bytes;
-    const hasRoom =
-      bytes <= heldBytes || this.#makeRoom(bytes - heldBytes, ceiling, { isEmergency: isSmall });
-
-    // Making room may have reclaimed this very lease.
-    if (!hasRoom || account.bytes !== heldBytes) {
-      return false;
+  tryResize(bytes: number): boolean {
+    const { totalBytes, headroomBytes } = BUDGET_LIMITS;
+    const ceiling = bytes <= this.#smallBytes ? totalBytes : totalBytes - headroomBytes;
+    const hasRoom = bytes <= this.bytes || this.#budget.usedBytes + bytes - this.bytes <= ceiling;
+    if (hasRoom) {
+      this.forceResize(bytes);
     }
-    this.#resize(account, bytes);
-    return true;
+    return hasRoom;
   }
 
-  #resize(account: Account, bytes: number): void {
-    if (account.isReleased) {
-      return;
+  forceResize(bytes: number): void {
+    if (!this.#isReleased) {
+      this.#budget.usedBytes += bytes - this.bytes;
+      this.bytes = bytes;
     }
-
-    this.#usedBytes += bytes - account.bytes;
-    if (this.#waits.has(account)) {
-      this.#waitingBytes += bytes - account.bytes;
-    }
-    account.bytes = bytes;
   }
 
-  /**
-   * Reclaims the leases of slow clients until `extraBytes` fit, if that is possible. In an
-   * emergency, when not even a small request fits, every waiting lease may be reclaimed, however
-   * small it is and however briefly it has waited.
-   */
-  #makeRoom(
-    extraBytes: number,
-    ceiling: number,
-    { isEmergency }: { isEmergency: boolean },
-  ): boolean {
-    const { slowClientBytes, slowClientMs, smallLeaseBytes } = this.#limits;
-    const hasRoom = () => this.#usedBytes + extraBytes <= ceiling;
-
-    for (const [account, { startedAt, onReclaim }] of this.#waits) {
-      const isSlow = isEmergency || performance.now() - startedAt >= slowClientMs;
-      if (hasRoom() || !isSlow || this.#waitingBytes <= slowClientBytes) {
-        break;
-      }
-
-      if (account.bytes > (isEmergency ? 0 : smallLeaseBytes)) {
-        this.#stopWaiting(account);
-        this.#resize(account, 0);
-        onReclaim();
-      }
-    }
-    return hasRoom();
-  }
-
-  #stopWaiting(account: Account): void {
-    if (this.#waits.delete(account)) {
-      this.#waitingBytes -= account.bytes;
-    }
+  release(): void {
+    this.forceResize(0);
+    this.#isReleased = true;
   }
 }

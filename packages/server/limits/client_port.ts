@@ -3,7 +3,7 @@ import type { AddressInfo, Server } from "node:net";
 import type { Duplex } from "node:stream";
 import { DndError, type DndErrorCode } from "@dnd/api";
 import { formatHostPort } from "@dnd/gossip";
-import { DEFAULT_TIMEOUT_MS } from "../services/deadline.ts";
+import { DEFAULT_TIMEOUT_MS } from "../services/execute.ts";
 
 const MAX_CONNECTIONS = 16_384;
 
@@ -11,6 +11,9 @@ export const TOO_MANY_CONNECTIONS = new DndError(
   "too-many-requests",
   `The port has reached its limit of ${MAX_CONNECTIONS} connections`,
 );
+
+/** A connection is closed if the node has waited this long for the client to send or read. */
+export const STALL_TIMEOUT_MS = 30_000;
 
 /** How long a closing port waits for a client to send its request or to read its response. */
 export const CLIENT_DRAIN_TIMEOUT_MS = 3_000;

@@ -66,7 +66,7 @@ async function useCluster(): Promise<void> {
   const joiner = await start("joiner", { ...options, seeds: [seed.gossipAddress] });
   await joiner.ready(GENEROUS_TIMEOUT);
 
-  const changes = joiner.watch({ after: (await joiner.list()).watchCursor });
+  const changes = joiner.watch({ after: (await joiner.list({ watch: true })).watchCursor });
   await seed.put("a", 1, { w: "quorum", ...GENEROUS_TIMEOUT });
   await joiner.increment("a", { w: "quorum", ...GENEROUS_TIMEOUT });
   await changes.next();

@@ -1,30 +1,30 @@
 // The services work on encoded entries, and `KeyValue` on decoded values. These conversions make an
 // embedded node return exactly what the HTTP client returns.
 import type * as client from "@dnd/api";
-import { encodePatch, encodeValue } from "@dnd/api";
-import type { ListedEntry, WriteResult } from "@dnd/replication";
-import type { Operation, OperationResult } from "../services/batch.ts";
+import { encodePatch, encodeValue, invalidArgument } from "@dnd/api";
+import type { ListedEntry, Operation, WriteAck } from "@dnd/replication";
+import type { OperationResult } from "../services/batch.ts";
 import type { WatchEvent } from "../services/watch/watch_event.ts";
 import { toDecodedItem, toItem } from "../services/item.ts";
 
 /** The status of a successful delete, the only operation that reports `existed`. */
 const NO_CONTENT = 204;
 
-export function toWriteResult(result: WriteResult): client.WriteResult {
+export function toWriteResult(result: WriteAck): client.WriteResult {
   const { entry, acked, required, replicas } = result;
   return { version: entry.version, acked, required, replicas };
 }
 
 export function toUpdateResult<T>(
-  result: WriteResult,
+  result: WriteAck,
   options: { raw?: boolean } = {},
 ): client.UpdateResult<T> {
   const value = toDecodedItem<T>(result.entry, options).value as T;
-  return { ...toWriteResult(result), value, ...toExpiry(result) };
+  return { ...toWriteResult(result), value, ...toExpiryProperty(result) };
 }
 
 /** Returns the property `expiresAt`, which is absent without a TTL. */
-export function toExpiry({ entry: { expiresAt } }: WriteResult): { expiresAt?: number } {
+export function toExpiryProperty({ entry: { expiresAt } }: WriteAck): { expiresAt?: number } {
   return expiresAt === undefined ? {} : { expiresAt };
 }
 
@@ -36,15 +36,19 @@ export function toListedItem<T>(
 }
 
 export function toOperation(operation: client.BatchOperation): Operation {
+  // A change function is not part of `KeyValue`, and its result would escape the size limit.
+  if ((operation as Operation).op === "modify") {
+    throw invalidArgument('Unknown operation "modify": use update() instead');
+  }
   if (operation.op === "patch") {
-    return { ...operation, patch: () => encodePatch(operation.value) };
+    return { ...operation, value: encodePatch(operation.value) };
   }
   if (operation.op !== "put") {
     return operation;
   }
 
   const { value, contentType } = operation;
-  return { ...operation, value: () => encodeValue(value, contentType) };
+  return { ...operation, ...encodeValue(value, contentType) };
 }
 
 export function toBatchResult<T>(result: OperationResult): client.BatchResult<T> {
@@ -60,7 +64,12 @@ export function toBatchResult<T>(result: OperationResult): client.BatchResult<T>
 
   const version = write?.entry.version;
   if (write?.entry.value !== undefined) {
-    return { status, version, value: toDecodedItem<T>(write.entry).value, ...toExpiry(write) };
+    return {
+      status,
+      version,
+      value: toDecodedItem<T>(write.entry).value,
+      ...toExpiryProperty(write),
+    };
   }
   return status === NO_CONTENT ? { status, version, existed: write?.existed } : { status, version };
 }

@@ -1,15 +1,8 @@
 import type { RequestListener } from "node:http";
 import type * as client from "@dnd/api";
-import {
-  checkAmount,
-  checkIncrementOptions,
-  hasCode,
-  DndError,
-  encodePatch,
-  encodeValue,
-} from "@dnd/api";
-import { acquireLock, runUpdate } from "@dnd/async";
-import type { WriteResult } from "@dnd/replication";
+import { checkIncrementOptions, hasCode, DndError, encodePatch, encodeValue } from "@dnd/api";
+import { acquireLock, runUpdate } from "@dnd/concurrency";
+import type { WriteAck } from "@dnd/replication";
 import pLimit from "p-limit";
 import type { Credentials } from "../access/credentials.ts";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
@@ -18,19 +11,18 @@ import { exportLines, importLines } from "../services/backup.ts";
 import { runBatch } from "../services/batch.ts";
 import type { ChangeLog } from "../services/watch/change_log.ts";
 import { describeCluster, forgetMember, joinCluster, leaveCluster } from "../services/cluster.ts";
-import { DEFAULT_TIMEOUT_MS, withDeadline } from "../services/deadline.ts";
+import { DEFAULT_TIMEOUT_MS, execute, withDeadline } from "../services/execute.ts";
 import { explainKey } from "../services/explain.ts";
 import { describeHistory } from "../services/history.ts";
 import { toDecodedItem } from "../services/item.ts";
 import { deletePrefix, listPage, scanEntries } from "../services/list.ts";
 import type { Metrics } from "../metrics/metrics.ts";
 import { describeRing, updateRing } from "../services/ring.ts";
-import { checkValueSize } from "../services/validation.ts";
 import { watchEvents } from "../services/watch/watch.ts";
 import {
   toBatchResult,
   toChange,
-  toExpiry,
+  toExpiryProperty,
   toListedItem,
   toOperation,
   toUpdateResult,
@@ -118,7 +110,6 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     value: unknown,
     options: client.PutOptions = {},
   ): Promise<client.WriteResult> {
-    checkKeyType(key);
     return toWriteResult(await this.#write(key, value, options));
   }
 
@@ -131,20 +122,12 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     key: string,
     options: client.ReadOptions = {},
   ): Promise<client.Item<T> | undefined> {
-    checkKeyType(key);
-    const entry = await withDeadline(
-      (signal) => this.#core.replicator.read(key, { r: options.r, signal }),
-      options,
-    );
+    const entry = await execute(this.#core, { op: "get", key }, options);
     return entry && toDecodedItem<T>(entry, { raw: options.raw });
   }
 
   async delete(key: string, options: client.WriteOptions = {}): Promise<client.DeleteResult> {
-    checkKeyType(key);
-    const result = await withDeadline(
-      (signal) => this.#core.replicator.write({ key }, { ...options, signal }),
-      options,
-    );
+    const result = await execute(this.#core, { ...options, op: "delete", key }, options);
     return { ...toWriteResult(result), existed: result.existed };
   }
 
@@ -152,12 +135,8 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     key: string,
     options: client.TouchOptions = {},
   ): Promise<client.WriteResult | undefined> {
-    checkKeyType(key);
     try {
-      const result = await withDeadline(
-        (signal) => this.#core.replicator.touch(key, { ...options, signal }),
-        options,
-      );
+      const result = await execute(this.#core, { ...options, op: "touch", key }, options);
       return toWriteResult(result);
     } catch (error) {
       if (hasCode(error, "not-found")) {
@@ -171,14 +150,8 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     key: string,
     options: client.IncrementOptions = {},
   ): Promise<client.UpdateResult<number>> {
-    checkKeyType(key);
     checkIncrementOptions(options);
-    const { by = 1 } = options;
-    checkAmount(by);
-    const result = await withDeadline(
-      (signal) => this.#core.replicator.increment({ key, by }, { ...options, signal }),
-      options,
-    );
+    const result = await execute(this.#core, { ...options, op: "increment", key }, options);
     return toUpdateResult(result);
   }
 
@@ -187,14 +160,8 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     patch: unknown,
     options: client.PatchOptions = {},
   ): Promise<client.UpdateResult<T>> {
-    checkKeyType(key);
-    const { maxValueBytes } = this.#core.settings;
-    const request = { key, patch: encodePatch(patch), maxValueBytes };
-    checkValueSize(request.patch, maxValueBytes);
-    const result = await withDeadline(
-      (signal) => this.#core.replicator.patch(request, { ...options, signal }),
-      options,
-    );
+    const value = encodePatch(patch);
+    const result = await execute(this.#core, { ...options, op: "patch", key, value }, options);
     return toUpdateResult(result, options);
   }
 
@@ -205,7 +172,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   ): Promise<client.UpdateResult<T>> {
     const write = async (value: unknown, writeOptions: client.PutOptions) => {
       const result = await this.#write(key, value, { ...writeOptions, keepTtl: true });
-      return { ...toWriteResult(result), ...toExpiry(result) };
+      return { ...toWriteResult(result), ...toExpiryProperty(result) };
     };
 
     const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
@@ -222,15 +189,13 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   }
 
   async list<T = unknown>(options: client.ListOptions = {}): Promise<client.Page<T>> {
-    // The cursor is taken first, so that a watch from it also sees changes made during the listing.
-    const watchCursor = await this.#changes.cursor();
     const { entries, ...page } = await withDeadline(
-      (signal) => listPage(this.#core, { ...options, signal }),
+      (signal) => listPage(this.#core, this.#changes, { ...options, signal }),
       options,
     );
 
     const items = entries.map((entry) => toListedItem<T>(entry, options));
-    return { ...page, items, watchCursor };
+    return { ...page, items };
   }
 
   async *entries<T = unknown>(
@@ -243,12 +208,9 @@ export class DndNode implements client.KeyValue, client.AdminApi {
 
   async batch<T = unknown>(
     operations: readonly client.BatchOperation[],
-    options?: client.CallOptions,
+    options?: client.BatchOptions,
   ): Promise<client.BatchResult<T>[]> {
-    const results = await withDeadline(
-      (signal) => runBatch(this.#core, operations.map(toOperation), { signal }),
-      options,
-    );
+    const results = await runBatch(this.#core, operations, toOperation, options);
     return results.map(toBatchResult<T>);
   }
 
@@ -362,14 +324,9 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     key: string,
     value: unknown,
     options: client.PutOptions & { keepTtl?: boolean },
-  ): Promise<WriteResult> {
-    const { replicator, settings } = this.#core;
-    const { bytes, contentType } = encodeValue(value, options.contentType);
-    checkValueSize(bytes, settings.maxValueBytes);
-    return withDeadline(
-      (signal) => replicator.write({ key, value: bytes, contentType }, { ...options, signal }),
-      options,
-    );
+  ): Promise<WriteAck> {
+    const content = encodeValue(value, options.contentType);
+    return execute(this.#core, { ...options, op: "put", key, ...content }, options);
   }
 
   async #close(reason?: DndError): Promise<void> {
@@ -378,12 +335,5 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     await Promise.all([this.#http.close(), this.#redis.close()]);
     await this.#core.close();
     this.#resolveClosed?.(reason);
-  }
-}
-
-/** Guards against JavaScript callers, whose arguments no compiler has checked. */
-function checkKeyType(key: unknown): void {
-  if (typeof key !== "string") {
-    throw new DndError("invalid-key", `Invalid key ${String(key)}: expected a string`);
   }
 }

@@ -1,18 +1,33 @@
-// An embedded node and an HTTP client must be interchangeable, so both run the same test suite.
+import { once } from "node:events";
+import type { AddressInfo } from "node:net";
 import { keyValueContract } from "@dnd/api/contract";
 import { createClient } from "@dnd/client";
+import Router from "@koa/router";
+import Koa from "koa";
 import { createNode } from "./create_node.ts";
-import type { DndNode } from "./dnd_node.ts";
 
 describe("DndNode", () => {
-  const httpNodes: DndNode[] = [];
-  after(() => Promise.all(httpNodes.map((node) => node.close())));
+  const resources: AsyncDisposable[] = [];
+  after(() => Promise.all(resources.map(async (resource) => resource[Symbol.asyncDispose]())));
 
   keyValueContract("an embedded node", () => createNode());
 
-  keyValueContract("a client over HTTP", async () => {
-    const node = await createNode({ http: {} });
-    httpNodes.push(node);
-    return createClient({ urls: [`http://${node.httpAddress}`] });
+  for (const autoBatch of [true, false]) {
+    keyValueContract(`a client ${autoBatch ? "with" : "without"} batching`, async () => {
+      const node = await createNode({ http: {} });
+      resources.push(node);
+      return createClient({ urls: [`http://${node.httpAddress}`], autoBatch });
+    });
+  }
+
+  keyValueContract("a mounted API", async () => {
+    const node = await createNode();
+    const router = new Router().use("/dnd", node.routes());
+    const server = new Koa().use(router.routes()).listen(0, "127.0.0.1");
+    resources.push(node, server);
+    await once(server, "listening");
+    return createClient({
+      urls: [`http://127.0.0.1:${(server.address() as AddressInfo).port}/dnd`],
+    });
   });
 });

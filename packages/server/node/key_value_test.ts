@@ -1,4 +1,3 @@
-import { rejects } from "node:assert/strict";
 import type { BatchOperation, KeyValue } from "@dnd/api";
 import { keyValueContract } from "@dnd/api/contract";
 import { createClient } from "@dnd/client";
@@ -47,7 +46,7 @@ for (const [name, connect] of Object.entries(IMPLEMENTATIONS)) {
       it(`delivers each ${size} value exactly once to a watcher on another node`, async () => {
         const prefix = `${size}/`;
         const written = new Map(generateKeys(100).map((key) => [prefix + key, key + padding]));
-        const { watchCursor } = await dnd.list();
+        const { watchCursor } = await dnd.list({ watch: true });
         const writing = putEach(written);
 
         const received: [key: string, value: unknown][] = [];
@@ -68,7 +67,7 @@ for (const [name, connect] of Object.entries(IMPLEMENTATIONS)) {
     }
 
     it("delivers only the successor of a large value that has been overwritten", async () => {
-      const { watchCursor } = await dnd.list();
+      const { watchCursor } = await dnd.list({ watch: true });
       await otherNode.put("hot", `${LARGE_VALUE}1`, { w: "all", ...GENEROUS_TIMEOUT });
       await otherNode.put("hot", `${LARGE_VALUE}2`, { w: "all", ...GENEROUS_TIMEOUT });
 
@@ -98,13 +97,6 @@ for (const [name, connect] of Object.entries(IMPLEMENTATIONS)) {
       const [result] = await dnd.batch([{ op: "delete", key: "" }]);
 
       expect(result?.error).to.include({ outcome: "not-applied" });
-    });
-
-    it("rejects a consistency level that is not a positive integer", async () => {
-      for (const level of [0, -1, 1.5]) {
-        await rejects(dnd.put("level", 1, { w: level }), { code: "invalid-argument" });
-        await rejects(dnd.get("level", { r: level }), { code: "invalid-argument" });
-      }
     });
 
     keyValueContract(name, async () => dnd);

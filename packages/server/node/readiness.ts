@@ -9,7 +9,7 @@ import type { Replicator } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
 import type { Core } from "./core.ts";
 import type { Lifecycle } from "./startup/lifecycle.ts";
-import type { Membership } from "./membership/membership.ts";
+import type { NodeMembership } from "./membership/membership.ts";
 
 const POLL_INTERVAL_MS = 20;
 const LOG_INTERVAL_MS = 10_000;
@@ -24,7 +24,7 @@ const UNREADY_CODES: readonly IssueCode[] = [
 interface ReadinessSources {
   map: VersionedMap;
   replicator: Replicator;
-  membership: Membership;
+  membership: NodeMembership;
 }
 
 /** Reports whether the node is ready. A ready node that has no live peer is marked `alone`. */

@@ -2,7 +2,7 @@
 // and the protections that the HTTP API has.
 //
 // Clients keep pools of idle connections, so no timeout closes one. TCP keep-alive finds those
-// whose peer has gone, and the memory budget reclaims what a stalled one holds.
+// whose peer has gone, and only one that stalls while it holds memory is closed.
 import net, { type Socket } from "node:net";
 import tls, { type SecureContextOptions } from "node:tls";
 import { Connection, Session } from "@dnd/resp";
@@ -12,6 +12,7 @@ import {
   DRAIN_TIMEOUT_MS,
   listen,
   rejectConnection,
+  STALL_TIMEOUT_MS,
   TOO_MANY_CONNECTIONS,
 } from "../limits/client_port.ts";
 import type { NodeSettings } from "../options.ts";
@@ -162,6 +163,8 @@ export class RedisServer {
       budget,
       onDrop: (reason) => metrics.disconnections.inc({ reason }),
     });
+
+    socket.setTimeout(STALL_TIMEOUT_MS).on("timeout", () => connection.closeIfStalled());
 
     this.#clients.set(socket, { connection, session });
     metrics.connections.inc();

@@ -48,7 +48,7 @@ describe("The Redis port", function () {
 
   it("shows its writes to watches", async () => {
     const { node, connect } = await start();
-    const { watchCursor } = await node.list(GENEROUS_TIMEOUT);
+    const { watchCursor } = await node.list({ watch: true, ...GENEROUS_TIMEOUT });
     const changes = node.watch({ prefix: "redis/0/", after: watchCursor });
 
     await connect().call("SET", "a", "1");

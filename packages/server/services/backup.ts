@@ -11,10 +11,10 @@ import {
   writeEtag,
 } from "@dnd/api";
 import type { ListedEntry } from "@dnd/protocol";
+import type { Operation } from "@dnd/replication";
 import { z } from "zod";
 import type { Core } from "../node/core.ts";
-import type { Operation } from "./batch.ts";
-import { type BulkOptions, runBulkBatch } from "./bulk_batch.ts";
+import { runBulkBatch } from "./bulk_batch.ts";
 import { toDndError } from "./errors.ts";
 import { exportEntrySchema, parseImportLine } from "./import_line.ts";
 import { toItem } from "./item.ts";
@@ -65,7 +65,7 @@ function toExportLine(entry: ListedEntry): ExportLine {
 export async function importLines(
   core: Core,
   lines: AsyncIterable<ExportLine | string | DndError> | Iterable<ExportLine | string>,
-  options?: BulkOptions,
+  options?: CallOptions & { authorize?: (operation: Operation) => void },
 ): Promise<ImportResult> {
   const result: ImportResult = { imported: 0, failed: [] };
   const verifier = new ExportVerifier(result);
@@ -112,11 +112,11 @@ export async function importLines(
     }
 
     try {
-      const { key, value, expiresAt } = parseImportLine(text, core.settings.maxValueBytes);
+      const { expiresAt, ...content } = parseImportLine(text, core.settings.maxValueBytes);
       const ttlMs = expiresAt === undefined ? undefined : expiresAt - core.map.clock.now();
-      const operation: Operation = { op: "put", key, value: () => value, ttlMs };
+      const operation: Operation = { op: "put", ttlMs, ...content };
+      options?.authorize?.(operation);
       if (ttlMs !== undefined && ttlMs <= 0) {
-        options?.authorize?.(operation);
         result.skipped = (result.skipped ?? 0) + 1;
       } else {
         batch.push({ ...operation, lineNumber });

@@ -1,61 +1,41 @@
+// A batch runs its keys concurrently, and the operations on one key in order, in *runs*: adjacent
+// operations of one kind, which share their round trips. They were all requested before the first
+// one starts, so no caller can tell. If a run fails in a way that invites a retry, the later
+// operations on its key do not start, so that the retry keeps their order.
 import { setImmediate } from "node:timers/promises";
-import { checkAmount, DndError, type EncodedValue, hasCode } from "@dnd/api";
+import { type BatchOptions, DndError, invalidArgument } from "@dnd/api";
+import { Deadline } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
-import type {
-  CoordinatorReadOptions,
-  CoordinatorWriteOptions,
-  WriteResult,
+import {
+  checkLevel,
+  checkOperation,
+  kindOf,
+  type Operation,
+  type WriteAck,
 } from "@dnd/replication";
-import { checkKey } from "@dnd/store/replica";
+import pLimit, { type LimitFunction } from "p-limit";
+import { type Admission, queueFor, REJECTIONS, SLOTS_PER_QUEUE } from "../limits/admission.ts";
 import type { Core } from "../node/core.ts";
 import { keyNotFoundError, toDndError } from "./errors.ts";
-import { type ReadAhead, ReadLimiter } from "./read_limiter.ts";
-import { checkValueSize } from "./validation.ts";
+import { DEFAULT_TIMEOUT_MS, GRACE_MS } from "./execute.ts";
 
 export const MAX_OPERATIONS = 1000;
 
+const MIB = 1024 * 1024;
+
 /** The limit on the total size of the values that one batch returns. */
-const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
+const MAX_RESPONSE_BYTES = 16 * MIB;
 
-/** The approximate memory use of a running operation, apart from its value. */
-const OPERATION_WORKING_BYTES = 8 * 1024;
+/** A value's size is unknown until it is loaded, so each counts against this as the largest. */
+const MAX_LOADING_BYTES = SLOTS_PER_QUEUE * MIB;
 
-/** A batch yields to the event loop after starting this many operations. */
-export const OPERATIONS_PER_TICK = 50;
+/** What an operation takes that loads no value of its own. */
+const SLOTS_PER_OPERATION = 1 / 8;
 
-/** In a streamed batch, a larger value would delay the results behind it. */
-const MAX_STREAMED_VALUE_BYTES = 64 * 1024;
+/** A run that needed most slots would hold its queue up until every slow request had ended. */
+const MAX_SLOTS_PER_RUN = 16;
 
-interface OperationBase extends Pick<CoordinatorWriteOptions, "ifMatch" | "ifNoneMatch" | "ttlMs"> {
-  key: string;
-}
-
-interface PutOperation extends OperationBase {
-  op: "put";
-  /** Encodes the value. This is deferred so that an invalid value fails only its own operation. */
-  value: () => EncodedValue;
-  keepTtl?: boolean;
-}
-
-interface PatchOperation extends OperationBase {
-  op: "patch";
-  /** Encodes the patch as JSON text. This is deferred, like the value of a put. */
-  patch: () => Uint8Array;
-}
-
-export interface IncrementOperation extends OperationBase {
-  op: "increment";
-  by?: number;
-}
-
-interface KeyOperation extends OperationBase {
-  op: "get" | "delete" | "touch";
-}
-
-/** One operation of a batch. */
-export type Operation = PutOperation | PatchOperation | IncrementOperation | KeyOperation;
-
-type OperationKind = Pick<Operation, "op" | "ifMatch" | "ifNoneMatch">;
+const KEYS_PER_TICK = 50;
 
 /** The result of one operation. Exactly one of `entry`, `write` and `error` is set. */
 export interface OperationResult {
@@ -64,248 +44,249 @@ export interface OperationResult {
   /** The entry that a get found. */
   entry?: Entry;
   /** The result of a write. Its entry has a value only after an increment or a patch. */
-  write?: WriteResult;
+  write?: WriteAck;
   error?: DndError;
 }
 
-/** The consistency levels, the signal and the memory limits of a batch. */
-export interface BatchOptions extends CoordinatorReadOptions, Pick<CoordinatorWriteOptions, "w"> {
-  /** Limits the values that are loaded at a time. Default: as many as fit into the response. */
-  readAhead?: ReadAhead;
-  /** Reserves memory for results, or returns it if `bytes` is negative. Default: no limit. */
-  tryReserve?: (bytes: number) => boolean;
-  /** Returns whether the caller has left. No further operation starts then. Default: never. */
-  isAbandoned?: () => boolean;
-  /** Throws if the caller may not run an operation, which then fails. Default: all may run. */
-  authorize?: (operation: Operation) => void;
+/** The limits of a batch from the network. An embedded caller has none. */
+interface ClientLimits {
+  /** Admits each run like a request of its own. */
+  admission: Admission;
+  /** Reserves memory for a result. */
+  tryReserve: (bytes: number) => boolean;
+  /** Whether the client has left. No further run starts then. */
+  isAbandoned: () => boolean;
 }
 
-/** What an operation takes over from the previous write of its key. */
-export interface Predecessor extends Pick<CoordinatorWriteOptions, "pipeline" | "awaitTurn"> {
-  /** The acknowledged entry, which a get returns without reading it again. */
-  written?: Entry | undefined;
+type Options = BatchOptions & { limits?: ClientLimits };
+
+/** An operation and its position in the batch. */
+interface Step {
+  operation: Operation;
+  index: number;
 }
 
 /**
- * Runs operations concurrently, so that their writes share disk flushes. Operations on the same key
- * run in the given order. A batch is not atomic: each operation succeeds or fails separately.
+ * Runs a batch. It is not atomic: each operation succeeds or fails separately.
  *
- * @returns one result per operation, in the same order
- * @throws {DndError} `invalid-argument` if there are more than 1,000 operations
+ * @param parse converts and authorizes one input. An error fails only that operation.
+ * @returns one result per input, in the same order
+ * @throws {DndError} `invalid-argument` for a malformed level, or more than 1,000 operations
+ * @throws the reason of the caller's signal, if that signal aborts
  */
-export async function runBatch(
+export async function runBatch<Input extends { op: string }>(
   core: Core,
-  operations: readonly Operation[],
-  options: BatchOptions = {},
+  inputs: readonly Input[],
+  parse: (input: Input, index: number) => Operation,
+  options: Options = {},
 ): Promise<OperationResult[]> {
-  if (operations.length > MAX_OPERATIONS) {
-    throw new DndError(
-      "invalid-argument",
-      `Cannot run a batch of ${operations.length} operations: the limit is ${MAX_OPERATIONS}`,
+  if (inputs.length > MAX_OPERATIONS) {
+    throw invalidArgument(
+      `Cannot run a batch of ${inputs.length} operations: the limit is ${MAX_OPERATIONS}`,
     );
   }
+  checkLevel(options.r);
+  checkLevel(options.w);
 
-  const { run, schedule } = createRunner(core, options, { isStreamed: false });
-  const lastResultByKey = new Map<string, Promise<OperationResult>>();
-  const results: Promise<OperationResult>[] = [];
-  for (const operation of operations) {
-    const previous = lastResultByKey.get(operation.key);
-    const start = () => schedule(operation, () => run(operation));
-    const result = previous === undefined ? start() : previous.then(start);
-    lastResultByKey.set(operation.key, result);
-    results.push(result);
-
-    if (results.length % OPERATIONS_PER_TICK === 0) {
-      await setImmediate();
+  const results: OperationResult[] = [];
+  const stepsByKey = new Map<string, Step[]>();
+  for (const [index, input] of inputs.entries()) {
+    try {
+      const operation = parse(input, index);
+      checkOperation(operation, core.settings.maxValueBytes);
+      const steps = stepsByKey.get(operation.key) ?? [];
+      stepsByKey.set(operation.key, steps);
+      steps.push({ operation, index });
+    } catch (error) {
+      results[index] = toFailedResult(input, toDndError(error));
     }
   }
-  return Promise.all(results);
+
+  await new Batch(core, options, results).run(stepsByKey.values());
+  options.signal?.throwIfAborted();
+  return results;
 }
 
-/** Creates the functions that keep one batch within its memory limits. */
-export function createRunner(
-  core: Core,
-  options: BatchOptions,
-  { isStreamed }: { isStreamed: boolean },
-) {
-  const maxReadBytes = isStreamed ? MAX_STREAMED_VALUE_BYTES : Infinity;
-  // The size of a value is unknown until it has been read, so only as many are read at a time as
-  // would fit into the rest of the response.
-  const { readAhead = { spareReads: Infinity }, tryReserve = () => true } = options;
-  const largestBytes = Math.min(core.settings.maxValueBytes, maxReadBytes);
-  let remainingBytes = MAX_RESPONSE_BYTES;
-  const limiter = new ReadLimiter(readAhead, () => Math.floor(remainingBytes / largestBytes));
+class Batch {
+  readonly #core: Core;
+  readonly #options: Options;
+  readonly #results: OperationResult[];
+  readonly #deadline: Deadline;
+  readonly #endsAt: number;
+  readonly #limitLoading: LimitFunction;
+  #responseBytes = 0;
 
-  const addToResponse = (bytes: number) => {
-    remainingBytes -= bytes;
-    if (remainingBytes < 0) {
-      const message = `The batch response would exceed ${MAX_RESPONSE_BYTES} bytes: read this key separately`;
-      throw new DndError("body-too-large", message);
-    }
-  };
+  constructor(core: Core, options: Options, results: OperationResult[]) {
+    const { timeoutMs = DEFAULT_TIMEOUT_MS, signal } = options;
+    this.#core = core;
+    this.#options = options;
+    this.#results = results;
+    this.#deadline = new Deadline({ timeoutMs, signal, graceMs: GRACE_MS });
+    this.#endsAt = performance.now() + timeoutMs;
+    this.#limitLoading = pLimit(Math.ceil(MAX_LOADING_BYTES / core.settings.maxValueBytes));
+  }
 
-  // A streamed patch always returns its document, so it starts only if the largest one would fit.
-  const runStreamedPatch = async (operation: Operation): Promise<OperationResult> => {
-    const { maxValueBytes } = core.settings;
-    if (maxValueBytes > remainingBytes || !tryReserve(maxValueBytes)) {
-      throw new DndError("body-too-large", "The document may not fit: patch this key separately");
-    }
-    remainingBytes -= maxValueBytes;
-    let unusedBytes = maxValueBytes;
-
-    try {
-      const result = await runOperation(core, operation, options);
-      unusedBytes -= result.write?.entry.value?.length ?? 0;
-      return result;
-    } finally {
-      remainingBytes += unusedBytes;
-      tryReserve(-unusedBytes);
-    }
-  };
-
-  const run = async (operation: Operation, predecessor?: Predecessor): Promise<OperationResult> => {
-    try {
-      if (operation.op === "get") {
-        // Once the response is full, the remaining keys are not even read.
-        addToResponse(0);
-        const result = await runOperation(core, operation, options, predecessor);
-        const bytes = result.entry?.value?.length ?? 0;
-        if (bytes > maxReadBytes) {
-          throw new DndError("body-too-large", "The value is large: read this key separately");
-        }
-        addToResponse(bytes);
-        if (!tryReserve(bytes)) {
-          throw new DndError("too-many-requests", "The node has no memory to spare; retry later");
-        }
-        return result;
+  async run(keys: Iterable<Step[]>): Promise<void> {
+    const running: Promise<void>[] = [];
+    for (const steps of keys) {
+      running.push(this.#runKey(steps));
+      // Without admission control, nothing else would keep the event loop responsive.
+      if (this.#options.limits === undefined && running.length % KEYS_PER_TICK === 0) {
+        await setImmediate();
       }
-      if (operation.op === "patch" && isStreamed) {
-        return await runStreamedPatch(operation);
-      }
-
-      const result = await runOperation(core, operation, options, predecessor);
-      const bytes = result.write?.entry.value?.length ?? 0;
-      // A patch has been applied by now, so a full response drops the document instead of failing.
-      if (operation.op === "patch" && bytes <= remainingBytes && tryReserve(bytes)) {
-        addToResponse(bytes);
-        return result;
-      }
-      return operation.op === "increment" ? result : withoutValue(result);
-    } catch (thrown) {
-      const error = toDndError(thrown);
-      // If the caller has cancelled the batch, the remaining operations are not failures.
-      if (error.status >= 500 && !isCancelled(options)) {
-        core.failures.report("batch operation", error, { op: operation.op });
-      }
-      return toFailedResult(operation, error);
     }
-  };
+    await Promise.all(running).finally(() => this.#deadline.release());
+  }
 
-  return {
-    run,
-    /** Calls `start` once the operation may load a value. */
-    schedule: <T>(operation: Operation, start: () => Promise<T>): Promise<T> =>
-      readsValue(operation) ? limiter.run(start) : start(),
-    limiter,
-  };
-}
+  async #runKey(steps: Step[]): Promise<void> {
+    while (steps.length > 0) {
+      const run = takeRun(steps, MAX_RESPONSE_BYTES / this.#core.settings.maxValueBytes);
+      const operations = run.map(({ operation }) => operation);
+      let results: OperationResult[];
+      try {
+        const loadsValue = kindOf(operations[0] as Operation) !== "write";
+        results = await (loadsValue
+          ? this.#limitLoading(() => this.#admit(operations))
+          : this.#admit(operations));
+      } catch (error) {
+        results = operations.map((operation) => toFailedResult(operation, toDndError(error)));
+      }
+      run.forEach(({ index }, position) => {
+        this.#results[index] = results[position] as OperationResult;
+      });
 
-function isCancelled({ signal, isAbandoned }: BatchOptions): boolean {
-  return (
-    isAbandoned?.() === true || (signal?.aborted === true && !hasCode(signal.reason, "timeout"))
-  );
-}
+      const failure = results.find(({ status }) => status === 429 || status >= 500)?.error;
+      if (failure !== undefined) {
+        this.#skip(steps, failure);
+        return;
+      }
+    }
+  }
 
-/** Estimates the memory that a batch needs apart from the values that it reads, in bytes. */
-export function batchWorkingBytes(operations: readonly OperationKind[]): number {
-  return operations.length * OPERATION_WORKING_BYTES;
-}
+  #skip(steps: Step[], failure: DndError): void {
+    const { signal, limits } = this.#options;
+    const isCancelled = signal?.aborted === true || limits?.isAbandoned() === true;
+    if (failure.status >= 500 && !isCancelled) {
+      this.#core.failures.report("batch operation", failure);
+    }
 
-/** Whether an operation loads the stored value. A plain put or delete needs only its version. */
-export function readsValue(operation: OperationKind): boolean {
-  return (operation.op !== "put" && operation.op !== "delete") || isConditional(operation);
-}
+    const message = `An earlier operation on the key failed: ${failure.message}`;
+    const error = new DndError(failure.code, message, { outcome: "not-applied" });
+    for (const { operation, index } of steps) {
+      this.#results[index] = toFailedResult(operation, error);
+    }
+  }
 
-export function isConditional({ ifMatch, ifNoneMatch }: OperationKind): boolean {
-  return ifMatch !== undefined || ifNoneMatch !== undefined;
-}
+  #admit(run: Operation[]): Promise<OperationResult[]> {
+    const { limits } = this.#options;
+    if (limits === undefined) {
+      return this.#execute(run);
+    }
 
-/** Whether an operation is a write that depends on the stored value. */
-export function isReadModifyWrite(operation: OperationKind): boolean {
-  return operation.op !== "get" && readsValue(operation);
-}
+    const kind = kindOf(run[0] as Operation);
+    const bytes = run.reduce((sum, each) => sum + ("value" in each ? each.value.length : 0), 0);
+    const patchCount = run.filter(({ op }) => op === "patch").length;
+    const slots = Math.max(run.length * SLOTS_PER_OPERATION, kind === "write" ? 0 : 1, patchCount);
+    const queue = queueFor(kind, this.#options, bytes);
+    // Before routing, nothing showed that this batch would wait for a majority.
+    if (
+      kind === "update" &&
+      this.#options.w === undefined &&
+      limits.admission.isOverloaded(queue)
+    ) {
+      throw REJECTIONS.overloaded;
+    }
 
-/** A touch returns the whole entry, which the batch must not keep until it ends. */
-function withoutValue({ status, write }: OperationResult): OperationResult {
-  return { status, write: write && { ...write, entry: { ...write.entry, value: undefined } } };
-}
-
-async function runOperation(
-  { replicator, settings: { maxValueBytes } }: Core,
-  operation: Operation,
-  { r, w, signal, isAbandoned, authorize }: BatchOptions,
-  { pipeline, awaitTurn, written }: Predecessor = {},
-): Promise<OperationResult> {
-  if (signal?.aborted === true || isAbandoned?.() === true) {
-    throw new DndError("timeout", "The batch timed out before this operation started", {
-      outcome: "not-applied",
+    return limits.admission.run(() => this.#execute(run), {
+      queue,
+      slots: Math.min(slots, MAX_SLOTS_PER_RUN),
+      timeoutMs: this.#endsAt - performance.now(),
+      isAbandoned: limits.isAbandoned,
     });
   }
 
-  const { key, ttlMs, ifMatch, ifNoneMatch } = operation;
-  const options = { r, w, signal, ttlMs, ifMatch, ifNoneMatch, pipeline, awaitTurn };
-  // Embedded callers are not validated by a request schema.
-  checkKey(key);
-  authorize?.(operation);
+  async #execute(run: Operation[]): Promise<OperationResult[]> {
+    const {
+      replicator,
+      settings: { maxValueBytes },
+    } = this.#core;
+    const { r, w, limits } = this.#options;
+    const { signal } = this.#deadline;
+    if (signal.aborted || limits?.isAbandoned() === true) {
+      const message = "The batch timed out before this operation started";
+      throw new DndError("timeout", message, { outcome: "not-applied" });
+    }
+    if (run[0]?.op === "get" && this.#responseBytes > MAX_RESPONSE_BYTES) {
+      throw responseFullError();
+    }
 
-  switch (operation.op) {
-    case "get": {
-      const entry = written ?? (await replicator.read(key, options));
-      if (entry?.value === undefined) {
-        throw keyNotFoundError(key);
+    const outcomes = await this.#deadline.wait(
+      replicator.executeRun(run, { r, w, maxValueBytes, signal }),
+    );
+    return outcomes.map((outcome, position) => {
+      const operation = run[position] as Operation;
+      if (outcome.status === "rejected") {
+        return toFailedResult(operation, toDndError(outcome.reason));
       }
-      return { status: 200, entry };
+      return operation.op === "get"
+        ? this.#toReadResult(operation, outcome.value as Entry | undefined)
+        : this.#toWriteResult(operation, outcome.value as WriteAck);
+    });
+  }
+
+  #toReadResult(get: Operation, entry: Entry | undefined): OperationResult {
+    const error = entry?.value === undefined ? keyNotFoundError(get.key) : this.#keep(entry.value);
+    return error === undefined ? { status: 200, entry } : toFailedResult(get, error);
+  }
+
+  #toWriteResult({ op }: Operation, write: WriteAck): OperationResult {
+    const { entry } = write;
+    // A patch has been applied by now, so a full response drops the document instead of failing.
+    const returnsValue =
+      op === "increment" ||
+      (op === "patch" && entry.value !== undefined && this.#keep(entry.value) === undefined);
+    return {
+      status: op === "delete" ? 204 : 200,
+      write: returnsValue ? write : { ...write, entry: { ...entry, value: undefined } },
+    };
+  }
+
+  /** Accounts for a value in the response, or returns the reason why it does not fit. */
+  #keep({ length }: Uint8Array): DndError | undefined {
+    this.#responseBytes += length;
+    if (this.#responseBytes > MAX_RESPONSE_BYTES) {
+      return responseFullError();
     }
-    case "put": {
-      const { bytes: value, contentType } = operation.value();
-      checkValueSize(value, maxValueBytes);
-      const putOptions = { ...options, keepTtl: operation.keepTtl };
-      return {
-        status: 200,
-        write: await replicator.write({ key, value, contentType }, putOptions),
-      };
-    }
-    case "increment": {
-      const { by = 1 } = operation;
-      checkAmount(by);
-      return { status: 200, write: await replicator.increment({ key, by }, options) };
-    }
-    case "patch": {
-      const patch = operation.patch();
-      checkValueSize(patch, maxValueBytes);
-      return { status: 200, write: await replicator.patch({ key, patch, maxValueBytes }, options) };
-    }
-    case "delete":
-      return { status: 204, write: await replicator.write({ key }, options) };
-    case "touch":
-      return { status: 200, write: await replicator.touch(key, options) };
-    default: {
-      const name = JSON.stringify((operation as Operation).op);
-      throw new DndError(
-        "invalid-argument",
-        `Unknown operation ${name}: expected get, put, delete, touch, increment or patch`,
-      );
-    }
+    return this.#options.limits?.tryReserve(length) === false ? REJECTIONS.memory : undefined;
   }
 }
 
-/** Converts an error into the result of an operation. */
-export function toFailedResult({ op }: OperationKind, error: DndError): OperationResult {
-  const { code, message, status, retryAfterMs } = error;
+/** Removes the next run. Each patch yields a whole document, so a run has only a few of them. */
+function takeRun(steps: Step[], maxPatches: number): Step[] {
+  const kind = kindOf((steps[0] as Step).operation);
+  let length = 0;
+  let patchCount = 0;
+  for (const { operation } of steps) {
+    if (kindOf(operation) !== kind || patchCount >= maxPatches) {
+      break;
+    }
+    length++;
+    patchCount += Number(operation.op === "patch");
+  }
+  return steps.splice(0, length);
+}
+
+function responseFullError(): DndError {
+  const message = `The batch response would exceed ${MAX_RESPONSE_BYTES} bytes: read this key separately`;
+  return new DndError("body-too-large", message);
+}
+
+function toFailedResult({ op }: { op: string }, error: DndError): OperationResult {
+  const { code, message, status, retryAfterMs, cause } = error;
 
   if (op === "get") {
     // `outcome` says whether a write was applied, so the error of a read is rebuilt without it.
-    return { status, error: new DndError(code, message, { status, retryAfterMs }) };
+    return { status, error: new DndError(code, message, { status, retryAfterMs, cause }) };
   }
   return { status, error };
 }

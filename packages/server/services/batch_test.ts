@@ -1,173 +1,100 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
 import { type BatchOperation, DndError } from "@dnd/api";
-import type { Entry } from "@dnd/protocol";
-import type { CoordinatorWriteOptions } from "@dnd/replication";
+import type { Operation } from "@dnd/replication";
+import { Admission } from "../limits/admission.ts";
 import type { Core } from "../node/core.ts";
 import { createNode } from "../node/create_node.ts";
-import { type Operation, runBatch } from "./batch.ts";
-import { streamBatch } from "./stream_batch.ts";
+import { runBatch } from "./batch.ts";
 
 describe("runBatch", () => {
-  it("keeps only the values for which there is room", async () => {
-    const value = new Uint8Array(1024 * 1024);
-    let loadedBytes = 0;
-    const read = (key: string) => {
-      loadedBytes += value.length;
-      return setImmediate({ key, value });
+  const value = new Uint8Array(1024 * 1024);
+
+  /** Runs operations such as "get a" over a scripted replicator, and lists the runs that it got. */
+  async function run(
+    script: string[],
+    onRun: (run: string) => unknown,
+    options?: Parameters<typeof runBatch>[3],
+  ) {
+    const runs: string[] = [];
+    const executeRun = async (operations: Operation[]) => {
+      const text = operations.map(({ op, key }) => `${op} ${key}`).join(", ");
+      runs.push(text);
+      await onRun(text);
+      return operations.map(() => ({ status: "fulfilled", value: { value, entry: {} } }));
     };
     const core = {
-      replicator: { read },
+      replicator: { executeRun },
       settings: { maxValueBytes: value.length },
+      failures: { report() {} },
     } as unknown as Core;
-    const gets = Array.from({ length: 50 }, (_, key): Operation => ({ op: "get", key: `${key}` }));
+    const operations = script
+      .map((text) => text.split(" "))
+      .map(([op, key]) => ({ op, key }) as Operation);
 
-    let room = 3;
-    const results = await runBatch(core, gets, {
-      readAhead: { spareReads: 0 },
-      tryReserve: () => room-- > 0,
-    });
-
-    const statuses = results.map(({ status }) => status);
-    assert.deepEqual(statuses.slice(2, 5), [200, 429, 429]);
-    assert.equal(loadedBytes, 17 * value.length);
-  });
-});
-
-describe("streamBatch", () => {
-  /** Streams a batch over a scripted replicator, and lists the results as they are reported. */
-  function stream(replicator: object, operations: Operation[], onResult = () => {}) {
-    const core = { replicator, settings: { maxValueBytes: 1024 * 1024 } } as Core;
-    const results: string[] = [];
-    return streamBatch(core, operations, {
-      readAhead: { spareReads: 0 },
-      onResult(index, result) {
-        results.push(`${index}: ${result === "declined" ? result : result.status}`);
-        onResult();
-      },
-    }).then(() => results);
+    const results = await runBatch(core, operations, (operation) => operation, options);
+    return { runs, results: results.map(({ status, error }) => error?.outcome ?? status) };
   }
 
-  it("declines the read of a large value", async () => {
-    const read = async (key: string) => ({ key, value: new Uint8Array(Number(key)) });
+  it("joins the adjacent operations of one kind on a key", async () => {
+    const { runs } = await run(
+      ["get a", "get b", "get a", "delete a", "delete a", "touch a", "increment a", "get a"],
+      () => {},
+    );
 
-    const results = await stream({ read }, [
-      { op: "get", key: "100000" },
-      { op: "get", key: "10" },
+    assert.deepEqual(runs, [
+      "get a, get a",
+      "get b",
+      "delete a, delete a",
+      "touch a, increment a",
+      "get a",
     ]);
-
-    assert.deepEqual(results, ["0: declined", "1: 200"]);
   });
 
-  it("declines a read that waits behind an unavailable key", async () => {
-    let recover = () => {};
-    const read = () => new Promise<void>((resolve) => (recover = resolve));
-    const gets = ["unavailable", "other"].map((key): Operation => ({ op: "get", key }));
-
-    const results = await stream({ read }, gets, () => recover());
-
-    assert.deepEqual(results, ["1: declined", "0: 404"]);
-  });
-
-  it("hands out the results of equal increments in order", async () => {
-    const counts = [undefined, 2, 1];
-    const increment = async () => {
-      const count = counts.shift();
-      if (count === undefined) {
-        throw new DndError("too-many-requests", "Busy");
+  it("starts nothing on a key after a run has failed", async () => {
+    const { results } = await run(["delete a", "touch a", "touch b"], (text) => {
+      if (text === "delete a") {
+        throw new DndError("storage-failed", "The disk has failed");
       }
-      return { entry: { value: Buffer.from(`${count}`) } };
-    };
-    const core = { replicator: { increment }, settings: { maxValueBytes: 1 } } as unknown as Core;
-    const operation: Operation = { op: "increment", key: "a" };
-    const values: unknown[] = [];
-
-    await streamBatch(core, [operation, operation, operation], {
-      onResult(index, result) {
-        values[index] = result === "declined" ? result : result.write?.entry.value?.toString();
-      },
     });
 
-    assert.deepEqual(values, ["1", "2", undefined]);
+    assert.deepEqual(results, ["unknown", "not-applied", 200]);
   });
 
-  it("overlaps increments by different amounts", async () => {
-    const waiting: (() => void)[] = [];
-    const increment = async () => {
-      await new Promise<void>((resolve) => {
-        if (waiting.push(resolve) === 3) {
-          waiting.forEach((finish) => finish());
-        }
-      });
-      return { entry: {} };
+  it("reports the other keys although one ignores the deadline", async () => {
+    const hang = (text: string) => text === "delete a" && new Promise(() => {});
+
+    const { results } = await run(["delete a", "delete b"], hang, { timeoutMs: 10 });
+
+    assert.deepEqual(results, ["unknown", 204]);
+  });
+
+  it("keeps only the values for which there is room, and then stops reading", async () => {
+    let room = 3;
+    const limits = {
+      admission: new Admission(),
+      tryReserve: () => room-- > 0,
+      isAbandoned: () => false,
     };
-    const core = { replicator: { increment }, settings: { maxValueBytes: 1 } } as unknown as Core;
-    const operations = [1, 2, 3].map((by): Operation => ({ op: "increment", key: "a", by }));
+    const gets = Array.from({ length: 1000 }, (_, key) => `get ${key}`);
 
-    await streamBatch(core, operations, { onResult() {} });
+    const { runs, results } = await run(gets, () => setImmediate(), { limits });
 
-    assert.equal(waiting.length, 3);
+    assert.deepEqual(results.slice(2, 5), [200, 429, 429]);
+    assert.ok(runs.length < 200);
   });
 
-  it("overlaps writes, and does not invite the retry of one that a later one has passed", async () => {
-    const events: string[] = [];
-    const write = async (entry: Entry, { pipeline }: CoordinatorWriteOptions) => {
-      events.push("start");
-      pipeline?.onVersioned(entry);
-      await setImmediate();
-      events.push("end");
-      if (pipeline?.previous === undefined) {
-        throw new DndError("too-many-requests", "Busy");
-      }
-      return { entry };
+  it("starts no run once the caller has left", async () => {
+    let hasLeft = false;
+    const limits = {
+      admission: new Admission(),
+      tryReserve: () => true,
+      isAbandoned: () => hasLeft,
     };
-    const core = { replicator: { write }, settings: { maxValueBytes: 1 } } as unknown as Core;
-    const operation: Operation = { op: "delete", key: "a" };
-    const outcomes: unknown[] = [];
 
-    await streamBatch(core, [operation, operation, { op: "get", key: "a" }], {
-      onResult(index, result) {
-        outcomes[index] = result === "declined" ? result : (result.error?.outcome ?? result.status);
-      },
-    });
+    const { runs } = await run(["touch a", "delete a"], () => (hasLeft = true), { limits });
 
-    assert.deepEqual(events, ["start", "start", "end", "end"]);
-    assert.deepEqual(outcomes, ["unknown", 204, 404]);
-  });
-
-  it("declines a patch whose document might not fit into the response", async () => {
-    const patch = async () => ({ entry: { value: new Uint8Array(1024 * 1024) } });
-    const operation: Operation = { op: "patch", key: "a", patch: () => new Uint8Array(1) };
-
-    const results = await stream({ patch }, Array<Operation>(17).fill(operation));
-
-    assert.deepEqual(results.slice(15), ["15: 200", "16: declined"]);
-  });
-
-  it("starts no operation once the caller has left", async () => {
-    let touchCount = 0;
-    const touch = async () => ({ entry: { version: ++touchCount } });
-    const core = { replicator: { touch }, settings: { maxValueBytes: 1 } } as unknown as Core;
-    const operation: Operation = { op: "touch", key: "a" };
-
-    const isAbandoned = () => touchCount > 0;
-    await streamBatch(core, [operation, operation], { isAbandoned, onResult() {} });
-
-    assert.equal(touchCount, 1);
-  });
-
-  it("does not let a write overtake one that will be retried", async () => {
-    let writeCount = 0;
-    const write = async () => {
-      writeCount++;
-      throw new DndError("too-many-requests", "Busy");
-    };
-    const operation: Operation = { op: "delete", key: "a" };
-
-    const results = await stream({ write }, [operation, operation]);
-
-    assert.deepEqual(results, ["0: 429", "1: 429"]);
-    assert.equal(writeCount, 1);
+    assert.deepEqual(runs, ["touch a"]);
   });
 });
 
@@ -176,6 +103,7 @@ describe("DndNode.batch", () => {
     await using node = await createNode();
     const operations = [
       { op: "remove", key: "a" },
+      { op: "modify", key: "a" },
       { op: "delete", key: 5 },
       { op: "put", key: "a", value: 1 },
     ] as unknown as BatchOperation[];
@@ -185,6 +113,7 @@ describe("DndNode.batch", () => {
     assert.deepEqual(
       results.map(({ status, error }) => [status, error?.code, error?.outcome]),
       [
+        [400, "invalid-argument", "not-applied"],
         [400, "invalid-argument", "not-applied"],
         [400, "invalid-key", "not-applied"],
         [200, undefined, undefined],

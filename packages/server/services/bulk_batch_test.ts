@@ -7,14 +7,17 @@ describe("an import on an overloaded node", () => {
   it("retries rejected lines, and keeps the order of each key", async () => {
     const stored: string[] = [];
     let rejectionsLeft = 2;
-    const write = ({ key, value }: { key: string; value: Uint8Array }) => {
-      if (key === "a" && rejectionsLeft-- > 0) {
+    const executeRun = async (run: { key: string; value: Uint8Array }[]) => {
+      if (run[0]?.key === "a" && rejectionsLeft-- > 0) {
         throw new DndError("too-many-requests", "Overloaded");
       }
-      stored.push(key + Buffer.from(value).toString());
-      return Promise.resolve({ entry: { key } });
+      stored.push(...run.map(({ key, value }) => key + Buffer.from(value).toString()));
+      return run.map((entry) => ({ status: "fulfilled", value: { entry } }));
     };
-    const core = { replicator: { write }, settings: { maxValueBytes: 100 } } as unknown as Core;
+    const core = {
+      replicator: { executeRun },
+      settings: { maxValueBytes: 100 },
+    } as unknown as Core;
     const lines = ["a", "b", "a"].map((key, index) => JSON.stringify({ key, value: `${index}` }));
 
     expect(await importLines(core, lines)).to.deep.equal({ imported: 3, failed: [] });

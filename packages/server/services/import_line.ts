@@ -1,9 +1,10 @@
 // One line of an import. It is an entry of an export, or an item of a list with values: in the form
 // of the HTTP API, or in that of the client and of `dnd ls --values --json`.
-import { DndError, type EncodedValue, encodeValue, isJsonType, scanJson } from "@dnd/api";
+import { DndError, type StoredValue, encodeValue, isJsonType, scanJson } from "@dnd/api";
+import { checkValueSize } from "@dnd/replication";
 import { z } from "zod";
 import { decodeBytes } from "./item.ts";
-import { checkValueSize, type JsonLimits, parseJson, validate } from "./validation.ts";
+import { type JsonLimits, parseBoundedJson, validate } from "./validation.ts";
 
 /** An entry has about twenty tokens. The margin lets the schema explain ordinary mistakes. */
 const LINE_LIMITS: JsonLimits = { maxTokens: 1_000, remedy: "each line must be one entry" };
@@ -29,17 +30,13 @@ const importLineSchema = exportEntrySchema.extend({
   modifiedAt: z.number().optional(),
 });
 
-export interface ImportedEntry {
-  key: string;
-  value: EncodedValue;
-  /** In milliseconds since the Unix epoch. */
-  expiresAt: number | undefined;
-}
-
 /** @throws {DndError} if the line is not a valid entry */
-export function parseImportLine(text: string, maxValueBytes: number): ImportedEntry {
+export function parseImportLine(
+  text: string,
+  maxValueBytes: number,
+): StoredValue & { key: string } {
   const { fields, valueText } = cutOutValue(text);
-  const line = validate(importLineSchema, parseJson(fields, LINE_LIMITS));
+  const line = validate(importLineSchema, parseBoundedJson(fields, LINE_LIMITS));
   const { key, contentType, expires, version } = line;
   if (valueText === undefined) {
     const message = "The entry has no value: list with values=true, or with `dnd ls --values`";
@@ -55,7 +52,7 @@ export function parseImportLine(text: string, maxValueBytes: number): ImportedEn
   checkValueSize(bytes, maxValueBytes);
 
   const expiresAt = expires === undefined ? line.expiresAt : Date.parse(expires);
-  return { key, value: encodeValue(bytes, contentType), expiresAt };
+  return { key, ...encodeValue(bytes, contentType), expiresAt };
 }
 
 /** Separates the text of the value from the other fields, because parsing would round numbers. */
@@ -91,5 +88,5 @@ function parseString(valueText: string, encoding: string): string {
     const message = `Invalid value: expected a string of ${encoding} text, or "encoding": "json"`;
     throw new DndError("invalid-argument", message);
   }
-  return parseJson(valueText, LINE_LIMITS) as string;
+  return parseBoundedJson(valueText, LINE_LIMITS) as string;
 }

@@ -8,14 +8,15 @@ import {
   type CallOptions,
   type DeletePrefixOptions,
   DndError,
+  type ListOptions,
   MAX_KEY_BYTES,
 } from "@dnd/api";
-import type { ListedEntry } from "@dnd/replication";
+import type { ListedEntry, Operation } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
-import type { Operation } from "./batch.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
-import { withDeadline } from "./deadline.ts";
+import { withDeadline } from "./execute.ts";
 import { valueSize } from "./item.ts";
+import type { ChangeLog } from "./watch/change_log.ts";
 
 const DEFAULT_PAGE_SIZE = 100;
 const MAX_PAGE_SIZE = 1000;
@@ -26,30 +27,11 @@ const MAX_RETURNED_BYTES = 4 * 1024 * 1024;
 /** A page without values is limited too, because the replicas still read the values from disk. */
 const MAX_SCANNED_BYTES = 64 * 1024 * 1024;
 
-const ITEM_WORKING_BYTES = 4 * MAX_KEY_BYTES;
-
-/** Values are held as the pages of the replicas, and as the response. */
-const VALUE_COPIES = 3;
-
 /** Fetches with a delimiter start small, since only one key per common prefix is needed. */
 const MIN_FETCH_SIZE = 32;
 
 /** Sorts after the rest of any key: the greatest code point, repeated beyond the size limit. */
 const MAX_KEY_SUFFIX = "\u{10ffff}".repeat(MAX_KEY_BYTES / 4 + 1);
-
-export interface ListQuery {
-  prefix?: string;
-  /** The cursor of the previous page. */
-  cursor?: string;
-  /** The maximum number of keys and common prefixes, from 1 to 1,000. Defaults to 100. */
-  limit?: number;
-  /** Rolls up the keys that contain this string after the prefix into common prefixes. */
-  delimiter?: string;
-  /** Whether the entries include their values. Defaults to false. */
-  values?: boolean;
-  /** Aborts the wait for a node that is still starting. */
-  signal?: AbortSignal;
-}
 
 export interface EntryPage {
   entries: ListedEntry[];
@@ -57,6 +39,7 @@ export interface EntryPage {
   prefixes: string[];
   /** Continues the listing. Absent on the last page. */
   cursor?: string;
+  watchCursor?: string;
 }
 
 /**
@@ -64,7 +47,11 @@ export interface EntryPage {
  *
  * @throws {DndError} `invalid-argument` if the limit is out of range
  */
-export async function listPage({ replicator }: Core, query: ListQuery): Promise<EntryPage> {
+export async function listPage(
+  { replicator }: Core,
+  changes: ChangeLog,
+  query: ListOptions,
+): Promise<EntryPage> {
   const { prefix = "", delimiter = "", limit = DEFAULT_PAGE_SIZE, values = false, signal } = query;
   if (!Number.isInteger(limit) || limit < 1 || limit > MAX_PAGE_SIZE) {
     throw new DndError(
@@ -79,6 +66,11 @@ export async function listPage({ replicator }: Core, query: ListQuery): Promise<
   };
   const maxBytes = values ? MAX_RETURNED_BYTES : MAX_SCANNED_BYTES;
   const page: EntryPage = { entries: [], prefixes: [] };
+  if (query.watch === true) {
+    // The cursor is taken first, so that a watch also replays the writes that race with the
+    // listing.
+    page.watchCursor = await changes.cursor();
+  }
   let pageBytes = 0;
   /** The last key or common prefix that the listing has covered. */
   let position = decodeCursor(query.cursor ?? "", prefix);
@@ -126,13 +118,6 @@ export async function listPage({ replicator }: Core, query: ListQuery): Promise<
       fetchSize = added > 1 ? Math.min(2 * fetchSize, MAX_PAGE_SIZE) : MIN_FETCH_SIZE;
     }
   }
-}
-
-/** Estimates the most memory that listing and serializing one page can take, in bytes. */
-export function pageWorkingBytes({ settings }: Core, query: ListQuery): number {
-  const { limit = DEFAULT_PAGE_SIZE, values = false } = query;
-  const valueBytes = Math.min(limit * settings.maxValueBytes, MAX_RETURNED_BYTES);
-  return limit * ITEM_WORKING_BYTES + (values ? VALUE_COPIES * valueBytes : 0);
 }
 
 function pageSize({ entries, prefixes }: EntryPage): number {

@@ -25,18 +25,6 @@ export function validate<T>(schema: z.ZodType<T>, input: unknown): T {
   throw new DndError("invalid-argument", message);
 }
 
-/**
- * Call this before validating an untrusted value, because validating JSON means parsing it.
- *
- * @throws {DndError} `value-too-large` if the value exceeds the `maxValueBytes` setting
- */
-export function checkValueSize(bytes: Uint8Array, maxValueBytes: number): void {
-  if (bytes.length > maxValueBytes) {
-    const message = `Cannot store a value of ${bytes.length} bytes: the limit is ${maxValueBytes} bytes`;
-    throw new DndError("value-too-large", message);
-  }
-}
-
 /** The limit on the cost of parsing a JSON text. */
 export interface JsonLimits {
   /** The most brackets, property names and scalar values that the text may have. */
@@ -53,7 +41,10 @@ export interface JsonLimits {
  *
  * @throws {DndError} `invalid-json`; `body-too-large` if the text has too many tokens
  */
-export function parseJson(text: string, { maxTokens, remedy, beforeParse }: JsonLimits): unknown {
+export function parseBoundedJson(
+  text: string,
+  { maxTokens, remedy, beforeParse }: JsonLimits,
+): unknown {
   let tokenCount = 0;
   scanJson(text, (start) => {
     if (text[start] !== "," && text[start] !== ":" && ++tokenCount > maxTokens) {

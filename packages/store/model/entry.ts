@@ -1,4 +1,5 @@
 // How entries are created, and how a conflict between two entries of one key is resolved.
+import type { StoredValue } from "@dnd/api";
 import type { Entry, EntryHeader } from "@dnd/protocol";
 import type { Clock } from "./clock.ts";
 import { hasValue } from "./header.ts";
@@ -8,13 +9,11 @@ import {
   hasExpiredEarly,
   restartGraceIfLate,
 } from "./tombstone.ts";
-import { checkContent, checkTtl, type EntryContent } from "./validation.ts";
-import { derivedVersion, nextVersion } from "./version.ts";
+import { checkContent, checkTtl } from "./validation.ts";
+import { nextVersion } from "./version.ts";
 
 /** An entry that is neither deleted nor expired. */
-export interface LiveEntry extends Entry {
-  value: Uint8Array;
-}
+export type LiveEntry = Entry & StoredValue;
 
 /** Determines the version and the expiry time of a new entry. */
 export interface NewEntryOptions {
@@ -22,8 +21,6 @@ export interface NewEntryOptions {
   ttlMs?: number;
   /** The entry or tombstone that the new entry must supersede. */
   replaces?: Entry | EntryHeader;
-  /** Whether the write depends on `replaces`, and must be ordered directly after it. */
-  isReadModifyWrite?: boolean;
 }
 
 /**
@@ -33,17 +30,14 @@ export interface NewEntryOptions {
  * @throws {DndError} `invalid-key`, `key-too-large` or `invalid-value`
  */
 export function createEntry(
-  content: EntryContent,
+  content: Omit<Entry, "version">,
   requestedAt: number,
-  { ttlMs, replaces, isReadModifyWrite }: NewEntryOptions = {},
+  { ttlMs, replaces }: NewEntryOptions = {},
 ): Entry {
   const { key, value, contentType } = content;
   checkContent(content);
 
-  const version =
-    isReadModifyWrite && replaces !== undefined && hasValue(replaces)
-      ? derivedVersion(requestedAt, replaces.version)
-      : nextVersion(requestedAt, replaces?.version);
+  const version = nextVersion(requestedAt, replaces?.version);
 
   let expiresAt: number | undefined;
   if (ttlMs !== undefined) {

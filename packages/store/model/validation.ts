@@ -1,7 +1,7 @@
 // The limits on keys, values and entries. Everything is checked before it is written, because a
 // stored entry is replicated to every replica and must remain readable there.
 import { isUint8Array } from "node:util/types";
-import { DndError, encodeValue, isWellFormed, MAX_KEY_BYTES } from "@dnd/api";
+import { DndError, encodeValue, isWellFormed, MAX_KEY_BYTES, type StoredValue } from "@dnd/api";
 import { type Entry, isInternalKey, ownerOf } from "@dnd/protocol";
 import { isVersion } from "./version.ts";
 
@@ -18,9 +18,6 @@ const MAX_EXPIRES_AT = Date.UTC(5000, 0);
 
 /** How much of an invalid key an error message quotes. */
 const MAX_QUOTED_KEY_LENGTH = 100;
-
-/** The parts of an entry that the writer supplies. Content without a value is a delete. */
-export type EntryContent = Pick<Entry, "key" | "value" | "contentType">;
 
 /**
  * Checks that a key is well-formed text of 1 to 2,048 bytes in UTF-8, and is not an internal key.
@@ -56,7 +53,7 @@ export function checkTtl(ttlMs: number): void {
 
 /** Checks the key, the value and the content type. */
 export function checkContent(
-  { key, value, contentType = "" }: EntryContent,
+  { key, value, contentType = "" }: Omit<Entry, "version">,
   maxValueBytes: number = MAX_VALUE_BYTES,
 ): void {
   checkKey(key);
@@ -101,13 +98,9 @@ export function checkEntry(entry: Entry): void {
 }
 
 /** Encodes a user's value with the shared codec, and reports a rejection as `invalid-value`. */
-export function encodeContent(
-  value: unknown,
-  contentType?: string,
-): { value: Uint8Array; contentType: string } {
+export function encodeContent(value: unknown, contentType?: string): StoredValue {
   try {
-    const encoded = encodeValue(value, contentType);
-    return { value: encoded.bytes, contentType: encoded.contentType };
+    return encodeValue(value, contentType);
   } catch (cause) {
     if (cause instanceof DndError) {
       throw new DndError("invalid-value", cause.message, { cause });

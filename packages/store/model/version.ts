@@ -13,6 +13,8 @@
 // These are the carstamps of Burke, Cheng and Lloyd, "Gryff: Unifying Consensus and Shared
 // Registers", NSDI 2020, section 3. They replace Dynamo's vector clocks: of two concurrent writes
 // the greater version wins, and the other is discarded.
+import { assertInvariant } from "./invariant.ts";
+
 const TIME_DIGITS = 11;
 const WRITER_DIGITS = 8;
 const STAMP_LENGTH = TIME_DIGITS + WRITER_DIGITS;
@@ -33,7 +35,9 @@ let writerId = Math.random() * WRITER_ID_COUNT;
  */
 export function nextVersion(now: number, replaced?: string): string {
   const previousStamp = replaced ? firstStamp(replaced) : undefined;
-  return stampAfter(previousStamp, now);
+  const version = stampAfter(previousStamp, now);
+  assertInvariant(version > (replaced ?? ""), "a write supersedes the version that it replaces");
+  return version;
 }
 
 /**
@@ -44,7 +48,9 @@ export function nextVersion(now: number, replaced?: string): string {
  * @param base the version of the value that was read
  */
 export function derivedVersion(now: number, base: string): string {
-  return firstStamp(base) + ballotOf(base) + stampAfter(lastStamp(base), now);
+  const version = firstStamp(base) + ballotOf(base) + stampAfter(lastStamp(base), now);
+  assertInvariant(version > base, "an update supersedes the version that it has read");
+  return version;
 }
 
 /** Returns the ballot in a version, or an empty string if it has none. */

@@ -1,13 +1,6 @@
 // Requests that are large, endless or malformed.
 import { awaitStatuses, openClients, requestHead } from "./raw_sockets.ts";
-import {
-  batchRequest,
-  putLargeValues,
-  READ_TOKEN,
-  sendRequest,
-  type Status,
-  statusOf,
-} from "./requests.ts";
+import { batchRequest, READ_TOKEN, sendRequest, type Status, statusOf } from "./requests.ts";
 import { hold, type Row, tally } from "./row.ts";
 
 const JSON_TYPE = "Content-Type: application/json";
@@ -43,9 +36,6 @@ export const REQUEST_ROWS: Record<string, Row> = {
         clients.forEach(({ socket }) => socket.write(" "));
       }
       context.note(`responses: ${tally(clients.map(({ status }) => status))}`);
-
-      // The probe's small values could fit into what is left of an exhausted budget.
-      await putLargeValues(context.node, 3);
     },
   },
 

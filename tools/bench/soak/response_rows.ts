@@ -47,6 +47,20 @@ export const RESPONSE_ROWS: Record<string, Row> = {
   "unread-lists": unreadResponses("/kv?values=true", { count: 200, values: 50 }),
   "unread-exports": unreadResponses("/export", { count: 200, values: 50 }),
 
+  "unread-patches": {
+    description: "1,000 sockets that patch a document of 1 MB and never read",
+    async run(context) {
+      const body = JSON.stringify({ text: "x".repeat(1e6) });
+      await statusOf(context.node, "/kv/document", {
+        method: "PATCH",
+        body,
+      });
+      const send = [requestHead("PATCH /kv/document", { headers: ["Content-Length: 2"] }), "{}"];
+      await openClients(context, { count: 1000, send });
+      await hold(context, 8000);
+    },
+  },
+
   "unread-watches": {
     description: "2,000 watchers with values that never read, and one PUT of 1 MB",
     async run(context) {

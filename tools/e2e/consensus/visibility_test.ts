@@ -42,7 +42,7 @@ describe("What clients see of quorum updates", function () {
 
   async function startWatches(): Promise<void> {
     for (const [{ client }, changes] of watched) {
-      const { watchCursor } = await client.list();
+      const { watchCursor } = await client.list({ watch: true });
       const watch = async () => {
         for await (const change of client.watch({
           after: watchCursor,

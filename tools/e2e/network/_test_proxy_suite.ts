@@ -203,7 +203,7 @@ export function describeProxy(program: ProxyProgram): void {
         const urls = [`https://${balancer.address}/dnd`];
         await using dnd = createClient({ urls, timeoutMs: DEADLINE_MS, ca: CA });
 
-        const { watchCursor } = await dnd.list();
+        const { watchCursor } = await dnd.list({ watch: true });
         const changes = dnd.watch({ after: watchCursor });
         expect((await changes.next()).value).to.include({ type: "reset" });
         await dnd.put("watched", 1);

@@ -66,7 +66,7 @@ async function streamMessages(response: ServerResponse): Promise<void> {
 
   // Take the watch cursor before reading the history, so that no message falls between the two.
   // A message written in the meantime may be sent twice; the page drops duplicates by key.
-  const { watchCursor } = await node.list({ limit: 1 });
+  const { watchCursor } = await node.list({ watch: true, limit: 1 });
   for await (const entry of node.entries<Message>({ prefix: KEY_PREFIX, values: true })) {
     send(entry);
   }

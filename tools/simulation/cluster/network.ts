@@ -1,5 +1,5 @@
 import type { RpcName } from "@dnd/protocol";
-import type { Replicator, Transport, TransportRequest } from "@dnd/replication";
+import type { Replicator, PeerTransport, TransportRequest } from "@dnd/replication";
 import { chance, randomInt } from "../prng.ts";
 import { sleep } from "../virtual_time.ts";
 
@@ -103,7 +103,7 @@ export class SimulatedNetwork {
    *
    * @param assertRunning throws once that process has ended, which drops its requests in flight
    */
-  createTransport(senderId: string, assertRunning: () => void): Transport {
+  createTransport(senderId: string, assertRunning: () => void): PeerTransport {
     return async (peer, request) => {
       const { name, signal } = request;
       const rpc = { name, from: senderId, to: peer.id, body: request.body };

@@ -1,6 +1,7 @@
 import { DndError } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
-import type { Change, Replicator } from "@dnd/replication";
+import type { ChangeFunction, Replicator } from "@dnd/replication";
+import { putOrDelete } from "../scenarios/fixtures.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertFitForClients } from "../cluster/registers.ts";
 import { invariant } from "../invariant_violation.ts";
@@ -81,23 +82,26 @@ export class History {
 
     switch (operation.kind) {
       case "read":
-        return replicator.read(key, { r: "quorum", signal });
+        return replicator.execute({ op: "get", key }, { r: "quorum", signal });
       case "touch":
-        return (await replicator.touch(key, options)).entry;
+        return (await replicator.execute({ op: "touch", key }, options)).entry;
       case "increment":
-        return (await replicator.increment({ key, by: operation.by }, options)).entry;
+        return (await replicator.execute({ op: "increment", key, by: operation.by }, options))
+          .entry;
       case "modify":
-        return replicator.modify(key, changeFor(operation), options);
+        return replicator.execute({ op: "modify", key, change: changeFor(operation) }, options);
       case "write": {
         const { ifMatch, ifNoneMatch } = operation;
         const value = operation.value === undefined ? undefined : Buffer.from(`${operation.value}`);
-        return (await replicator.write({ key, value }, { ...options, ifMatch, ifNoneMatch })).entry;
+        return (
+          await replicator.execute({ ...putOrDelete(key, value), ifMatch, ifNoneMatch }, options)
+        ).entry;
       }
     }
   }
 }
 
-function changeFor({ effect }: Operation & { kind: "modify" }): Change<number | undefined> {
+function changeFor({ effect }: Operation & { kind: "modify" }): ChangeFunction<number | undefined> {
   return (current) => {
     const result = current && Number(Buffer.from(current.value));
     if (typeof effect === "string") {

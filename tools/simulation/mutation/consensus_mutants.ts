@@ -260,9 +260,9 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "votes-while-draining",
   },
   "consensus: a proposer counts its own vote although it is not in sync": {
-    file: "replication/atomic/poll.ts",
-    original: "wasInSync && placement.states.isInSync(partition)",
-    replacement: "true",
+    file: "replication/coordinator/replica.ts",
+    original: "vote, isInSync: wasInSync && placement.states.isInSync(partition)",
+    replacement: "vote, isInSync: true",
     caughtBy: "lost-registers",
   },
   "consensus: a proposer counts the vote of a peer that is not in sync": {
@@ -272,9 +272,9 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "lost-registers",
   },
   "consensus: a local vote counts if the replica is in sync only afterwards": {
-    file: "replication/atomic/poll.ts",
-    original: "wasInSync && ",
-    replacement: "",
+    file: "replication/coordinator/replica.ts",
+    original: "vote, isInSync: wasInSync &&",
+    replacement: "vote, isInSync:",
     caughtBy: "in-sync-during-local-vote",
   },
   "consensus: a remote vote counts if the replica is in sync only afterwards": {

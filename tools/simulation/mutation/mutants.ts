@@ -194,7 +194,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   // Quorums
   "a coordinator waits for a quorum that is impossible": {
     file: "replication/coordinator/quorum.ts",
-    original: "canJudge && isHopeless(context, request, tally)",
+    original: 'verdict === "lost"',
     replacement: "false",
     caughtBy: "impossible-quorum",
   },
@@ -253,6 +253,26 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     original: "listings.get(key) !== pagesOf(key).length",
     replacement: "false",
     caughtBy: "scan-through-stale-replica",
+  },
+
+  // Runs
+  "a run of updates continues after a failure": {
+    file: "replication/atomic/update.ts",
+    original: "withdraw();",
+    replacement: "",
+    caughtBy: "refused-update-in-run",
+  },
+  "each write of a run reports on the stored value": {
+    file: "replication/coordinator/write.ts",
+    original: "position === 0",
+    replacement: "true",
+    caughtBy: "run-of-writes",
+  },
+  "a coordinator stays caught up without its own write": {
+    file: "replication/coordinator/replicate.ts",
+    original: "!result.includesSelf",
+    replacement: "false",
+    caughtBy: "quorum-write-visibility",
   },
 
   // Updates

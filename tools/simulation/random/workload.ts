@@ -6,6 +6,7 @@
 //     session/*    touched and saved concurrently: a read-modify-write never undoes a later write
 //     expiring/*   counters whose TTL outlasts the run: no clock makes them start over
 import type { Replicator, ScanRequest } from "@dnd/replication";
+import { putOrDelete } from "../scenarios/fixtures.ts";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertFitForClients } from "../cluster/registers.ts";
@@ -40,11 +41,14 @@ export class Workload {
   /** Writes the permanent keys to all replicas. From then on, every read must find them. */
   async createPermanentKeys(): Promise<void> {
     for (const key of PERMANENT_KEYS) {
-      await this.#randomCoordinator().write({ key, value: randomValue() }, { w: "all" });
+      await this.#randomCoordinator().execute(
+        { op: "put", key, value: randomValue() },
+        { w: "all" },
+      );
     }
     for (const key of EXPIRING_KEYS) {
       const options = { w: "all", ttlMs: HOUR_MS } as const;
-      await this.#randomCoordinator().increment({ key, by: INITIAL_COUNT }, options);
+      await this.#randomCoordinator().execute({ op: "increment", key, by: INITIAL_COUNT }, options);
     }
     this.#hasCreatedPermanentKeys = true;
   }
@@ -82,7 +86,11 @@ export class Workload {
       invariant(Date.now() <= deadline, "Rebalancing did not finish under continuous writes");
       await sleep(HOT_KEY_INTERVAL_MS);
 
-      const write = this.#randomCoordinator().write({ key: "hot", value: randomValue() });
+      const write = this.#randomCoordinator().execute({
+        op: "put",
+        key: "hot",
+        value: randomValue(),
+      });
       this.#checker.trackPlainWrite(write).catch(() => {
         // A write may fail while its partition is being transferred.
       });
@@ -111,11 +119,11 @@ export class Workload {
   async #plainWrite({ replicator }: SimulatedNode, key: string): Promise<void> {
     const isDelete = !PERMANENT_KEYS.includes(key) && chance(1 / 3);
     const value = isDelete ? undefined : randomValue();
-    await this.#checker.trackPlainWrite(replicator.write({ key, value }));
+    await this.#checker.trackPlainWrite(replicator.execute(putOrDelete(key, value)));
   }
 
   async #plainRead({ id, replicator }: SimulatedNode, key: string): Promise<void> {
-    const entry = await replicator.read(key);
+    const entry = await replicator.execute({ op: "get", key });
     if (this.#hasCreatedPermanentKeys && PERMANENT_KEYS.includes(key)) {
       invariant(entry !== undefined, `${id} reported "${key}" as absent`);
     }
@@ -156,7 +164,7 @@ export class Workload {
 
   async #increment({ replicator }: SimulatedNode): Promise<void> {
     const key = pick(EXPIRING_KEYS);
-    const { entry } = await replicator.increment({ key, by: 1 }, { w: "quorum" });
+    const { entry } = await replicator.execute({ op: "increment", key, by: 1 }, { w: "quorum" });
 
     const count = Number(Buffer.from(entry.value ?? []).toString());
     invariant(count > INITIAL_COUNT, `"${key}" expired early: an increment returned ${count}`);
@@ -167,17 +175,20 @@ export class Workload {
   async #raceSession(): Promise<void> {
     const key = `session/${randomInt(2 ** 32)}`;
     const write = (value: Uint8Array | undefined) =>
-      this.#randomCoordinator().write({ key, value }, { w: "quorum" });
+      this.#randomCoordinator().execute(putOrDelete(key, value), { w: "quorum" });
     const { entry } = await write(randomValue());
 
     const refresh = async () => {
       await sleep(randomInt(50));
       const update = { key, value: randomValue() };
-      await this.#randomCoordinator().write(update, { ifMatch: entry.version, w: "one" });
-      await this.#randomCoordinator().touch(key, { w: "one" });
+      await this.#randomCoordinator().execute(
+        { op: "put", ...update, ifMatch: entry.version },
+        { w: "one" },
+      );
+      await this.#randomCoordinator().execute({ op: "touch", key }, { w: "one" });
     };
     // These may fail or execute late. Neither may affect the final value.
-    void Promise.allSettled([this.#randomCoordinator().touch(key), refresh()]);
+    void Promise.allSettled([this.#randomCoordinator().execute({ op: "touch", key }), refresh()]);
 
     const isLogout = chance(1 / 2);
     const finalValue = isLogout ? undefined : randomValue();

@@ -22,7 +22,7 @@ export function assertStored(
 
 /** Checks that a plain read returns exactly this entry. */
 export async function assertReads(node: SimulatedNode, { key, version }: Entry): Promise<void> {
-  const actual = await node.replicator.read(key);
+  const actual = await node.replicator.execute({ op: "get", key });
   invariant(
     actual?.version === version,
     `${node.id} read ${actual?.version ?? "nothing"} for "${key}" instead of ${version}`,
@@ -35,7 +35,7 @@ export async function assertNotReportedAbsent(
   { key, signal }: { key: string; signal?: AbortSignal },
 ): Promise<void> {
   try {
-    const entry = await node.replicator.read(key, { signal });
+    const entry = await node.replicator.execute({ op: "get", key }, { signal });
     invariant(entry !== undefined, `${node.id} reported "${key}" as absent`);
   } catch (error) {
     rethrowUnless("not-ready", error);
@@ -47,7 +47,7 @@ export async function assertQuorumReads(
   node: SimulatedNode,
   { key, version }: Entry,
 ): Promise<void> {
-  const actual = await node.replicator.read(key, { r: "quorum" });
+  const actual = await node.replicator.execute({ op: "get", key }, { r: "quorum" });
   invariant(
     actual !== undefined && actual.version >= version,
     `A quorum read of "${key}" returned ${actual?.version ?? "nothing"} instead of ${version}`,

@@ -18,7 +18,10 @@ export const CLOCK_SCENARIOS: readonly Scenario[] = [
     clockOffsetsMs: EXTREME_CLOCK_OFFSETS_MS,
     async run({ nodes }) {
       for (const coordinator of nodes) {
-        await coordinator.replicator.write(textEntry(KEY, coordinator.id), { w: "all" });
+        await coordinator.replicator.execute(
+          { op: "put", ...textEntry(KEY, coordinator.id) },
+          { w: "all" },
+        );
         assertStored(nodes, { key: KEY, value: coordinator.id });
       }
     },
@@ -31,7 +34,7 @@ export const CLOCK_SCENARIOS: readonly Scenario[] = [
     async run({ nodes }) {
       for (const coordinator of nodes) {
         await put(coordinator, { key: KEY, w: "all" });
-        await coordinator.replicator.write({ key: KEY }, { w: "all" });
+        await coordinator.replicator.execute({ op: "delete", key: KEY }, { w: "all" });
         assertStored(nodes, { key: KEY, value: undefined });
       }
     },
@@ -132,7 +135,7 @@ export const CLOCK_SCENARIOS: readonly Scenario[] = [
 
       await away.stop();
       await restartWithOffset(slow, -8 * DAY_MS);
-      await slow.replicator.write({ key: KEY }, { w: "quorum" });
+      await slow.replicator.execute({ op: "delete", key: KEY }, { w: "quorum" });
 
       // Only the replica with the right clock can pass the delete on.
       await slow.stop();
@@ -157,7 +160,9 @@ export const CLOCK_SCENARIOS: readonly Scenario[] = [
         await sleep(10 * SECOND_MS);
         assertStored([first, second], { key: KEY, value: undefined });
       }
-      const [read] = await Promise.allSettled([first.replicator.read(KEY, { r: "quorum" })]);
+      const [read] = await Promise.allSettled([
+        first.replicator.execute({ op: "get", key: KEY }, { r: "quorum" }),
+      ]);
       invariant(read.status === "rejected", "Replicas that have lost a value formed a quorum");
 
       cluster.network.heal();
@@ -198,8 +203,10 @@ class Counter {
 
   async assertIncrements(coordinators: readonly SimulatedNode[]): Promise<void> {
     for (const { id, replicator } of coordinators) {
-      const options = { w: "quorum", ttlMs: TTL_MS } as const;
-      const { entry } = await replicator.increment({ key: this.#key, by: 1 }, options);
+      const { entry } = await replicator.execute(
+        { op: "increment", key: this.#key, ttlMs: TTL_MS },
+        { w: "quorum" },
+      );
 
       const count = Number(Buffer.from(entry.value ?? []).toString());
       this.#expected++;

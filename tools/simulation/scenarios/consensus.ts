@@ -129,8 +129,8 @@ export const CONSENSUS_SCENARIOS: readonly Scenario[] = [
           includeValues: true,
         });
         const records = [
-          await replicator.read(KEY),
-          await replicator.read(KEY, { r: "quorum" }),
+          await replicator.execute({ op: "get", key: KEY }),
+          await replicator.execute({ op: "get", key: KEY }, { r: "quorum" }),
           await replicator.changeFeed.fetchEntry(entry),
           ...(await replicator.inspectKey(KEY)).map((report) =>
             "header" in report ? report.header : undefined,
@@ -315,8 +315,8 @@ export const CONSENSUS_SCENARIOS: readonly Scenario[] = [
       const version = derivedVersion(Date.now() + HOUR_MS, entry.version);
       await Promise.all(nodes.map(({ map }) => map.merge([{ ...entry, version }])));
 
-      await first.replicator.increment({ key: KEY, by: 1 }, { w: "quorum" });
-      const stored = await first.replicator.read(KEY, { r: "quorum" });
+      await first.replicator.execute({ op: "increment", key: KEY, by: 1 }, { w: "quorum" });
+      const stored = await first.replicator.execute({ op: "get", key: KEY }, { r: "quorum" });
       invariant(stored?.version !== version, "An acknowledged increment was lost");
     },
   },
@@ -340,7 +340,10 @@ class SharedCounter {
   readonly #counts: number[] = [];
 
   async increment({ replicator }: SimulatedNode): Promise<void> {
-    const { entry } = await replicator.increment({ key: KEY, by: 1 }, { w: "quorum" });
+    const { entry } = await replicator.execute(
+      { op: "increment", key: KEY, by: 1 },
+      { w: "quorum" },
+    );
     this.#counts.push(Number(Buffer.from(entry.value ?? [])));
   }
 

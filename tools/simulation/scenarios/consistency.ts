@@ -70,9 +70,9 @@ export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
       for (const { replicator } of [survivor, outsider]) {
         const startedAt = Date.now();
         const results = await Promise.allSettled([
-          replicator.read(KEY, { r: "quorum" }),
-          replicator.write(textEntry(KEY), { w: "quorum" }),
-          replicator.increment({ key: KEY, by: 1 }, { w: "all" }),
+          replicator.execute({ op: "get", key: KEY }, { r: "quorum" }),
+          replicator.execute({ op: "put", ...textEntry(KEY) }, { w: "quorum" }),
+          replicator.execute({ op: "increment", key: KEY, by: 1 }, { w: "all" }),
         ]);
 
         invariant(Date.now() - startedAt < SECOND_MS / 2, "A request waited for dead replicas");

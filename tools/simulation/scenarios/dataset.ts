@@ -32,7 +32,10 @@ export class Dataset {
       [...deletes, ...writes].map(async (entry) => {
         const signal = abortAfter(REQUEST_TIMEOUT_MS);
         this.#expected.delete(entry.key);
-        await coordinator.replicator.write(entry, { w: "quorum", signal });
+        await coordinator.replicator.execute(
+          entry.value === undefined ? { op: "delete", key: entry.key } : { op: "put", ...entry },
+          { w: "quorum", signal },
+        );
         this.#expected.set(entry.key, entry.value === undefined ? undefined : VALUE);
       }),
     );

@@ -1,11 +1,18 @@
 // Keys, entries and setup steps that the scenarios share.
 import { type Entry, partitionOf } from "@dnd/protocol";
-import { type CoordinatorWriteOptions, type NewEntry, preferenceList } from "@dnd/replication";
+import {
+  type ExecuteOptions,
+  type StoredValue,
+  type WriteOperation,
+  preferenceList,
+} from "@dnd/replication";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
 import type { Nodes } from "./scenario.ts";
+
+type WriteOptions = ExecuteOptions & { ttlMs?: number; ifMatch?: string; ifNoneMatch?: string };
 
 /** The key of the scenarios that do not depend on where it is placed. */
 export const KEY = "k";
@@ -13,16 +20,26 @@ export const KEY = "k";
 /** The value that {@linkcode put} writes. */
 export const VALUE = "value";
 
-export function textEntry(key: string, text: string = VALUE): NewEntry {
+export function textEntry(key: string, text: string = VALUE): StoredValue & { key: string } {
   return { key, value: Buffer.from(text), contentType: "text/plain" };
+}
+
+export function putOrDelete(
+  key: string,
+  value: Uint8Array | undefined,
+): WriteOperation & { op: "put" | "delete" } {
+  return value === undefined ? { op: "delete", key } : { op: "put", key, value };
 }
 
 /** Writes {@linkcode VALUE} through a coordinator, and returns the stored entry. */
 export async function put(
   coordinator: SimulatedNode,
-  { key, ...options }: CoordinatorWriteOptions & { key: string },
+  { key, ...options }: WriteOptions & { key: string },
 ): Promise<Entry> {
-  const { entry } = await coordinator.replicator.write(textEntry(key), options);
+  const { entry } = await coordinator.replicator.execute(
+    { ...options, op: "put", ...textEntry(key) },
+    options,
+  );
   return entry;
 }
 
@@ -30,9 +47,12 @@ export async function put(
 export async function assertCounts(
   { id, replicator }: SimulatedNode,
   expected: number,
-  options?: CoordinatorWriteOptions,
+  options?: WriteOptions,
 ): Promise<void> {
-  const { entry } = await replicator.increment({ key: KEY, by: 1 }, options);
+  const { entry } = await replicator.execute(
+    { ...options, op: "increment", key: KEY, by: 1 },
+    options,
+  );
   const count = Number(Buffer.from(entry.value ?? []));
   invariant(count === expected, `${id} counted ${count} instead of ${expected}`);
 }

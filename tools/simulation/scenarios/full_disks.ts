@@ -29,9 +29,12 @@ export const FULL_DISK_SCENARIOS: readonly Scenario[] = [
         await assertReads(node, entry);
         await assertLists(node, [KEY]);
       }
-      await coordinator.replicator.write({ key: KEY }, { w: "all" });
+      await coordinator.replicator.execute({ op: "delete", key: KEY }, { w: "all" });
       for (const node of nodes) {
-        invariant((await node.replicator.read(KEY)) === undefined, "The key was not deleted");
+        invariant(
+          (await node.replicator.execute({ op: "get", key: KEY })) === undefined,
+          "The key was not deleted",
+        );
       }
     },
   },
@@ -45,7 +48,7 @@ export const FULL_DISK_SCENARIOS: readonly Scenario[] = [
       await assertFails(put(coordinator, { key: KEY, w: "all" }), "storage-full");
       network.hold(({ name, to }) => to === outdated.id && ["Replicate", "Repair"].includes(name));
 
-      await coordinator.replicator.write({ key: KEY }, { w: "quorum" });
+      await coordinator.replicator.execute({ op: "delete", key: KEY }, { w: "quorum" });
 
       await assertLists(outdated, []);
     },
@@ -58,7 +61,7 @@ export const FULL_DISK_SCENARIOS: readonly Scenario[] = [
       setFull(nodes, true);
       await Promise.all([
         assertFails(put(coordinator, { key: "other", w: "all" }), "storage-full"),
-        coordinator.replicator.write({ key: KEY }, { w: "all" }),
+        coordinator.replicator.execute({ op: "delete", key: KEY }, { w: "all" }),
       ]);
     },
   },
@@ -71,7 +74,10 @@ export const FULL_DISK_SCENARIOS: readonly Scenario[] = [
       await put(other, { key: KEY, w: "all" });
       full.isDiskFull = true;
 
-      const { entry } = await other.replicator.write(textEntry(KEY, "new"), { w: "quorum" });
+      const { entry } = await other.replicator.execute(
+        { op: "put", ...textEntry(KEY, "new") },
+        { w: "quorum" },
+      );
       await sleep(5 * SECOND_MS);
       await assertReads(full, entry);
 

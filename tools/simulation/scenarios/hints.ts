@@ -47,7 +47,10 @@ export const HINT_SCENARIOS: readonly Scenario[] = [
       await fillAllPartitions(cluster);
       cluster.network.shouldDrop = ({ from, to }) => from === blocked.id || to === blocked.id;
       await put(coordinator, { key: KEY, w: "quorum" });
-      await coordinator.replicator.increment({ key: "counter", by: 1 }, { w: "quorum" });
+      await coordinator.replicator.execute(
+        { op: "increment", key: "counter", by: 1 },
+        { w: "quorum" },
+      );
       await sleep(20 * SECOND_MS);
 
       const scans = countScans(cluster);
@@ -118,7 +121,7 @@ async function writeInEveryWay(
 
       const deleted = findKey(`${coordinator.id}/${w}/deleted`);
       await put(coordinator, { key: deleted, w });
-      await coordinator.replicator.write({ key: deleted }, { w });
+      await coordinator.replicator.execute({ op: "delete", key: deleted }, { w });
 
       const created = findKey(`${coordinator.id}/${w}/created`);
       await put(coordinator, { key: created, w, ifNoneMatch: "*" });

@@ -11,6 +11,7 @@ import { REBALANCING_SCENARIOS } from "./rebalancing.ts";
 import { REGISTER_SCENARIOS } from "./registers.ts";
 import { REPLACEMENT_SCENARIOS } from "./replacement.ts";
 import type { Scenario } from "./scenario.ts";
+import { RUN_SCENARIOS } from "./runs.ts";
 import { SLOPPY_UPDATE_SCENARIOS } from "./sloppy_updates.ts";
 import { STARTUP_SCENARIOS } from "./startup.ts";
 import { STORAGE_SCENARIOS } from "./storage.ts";
@@ -21,6 +22,7 @@ import { WITHDRAWAL_SCENARIOS } from "./withdrawal.ts";
 export const SCENARIOS: readonly Scenario[] = [
   ...CONSISTENCY_SCENARIOS,
   ...UPDATE_SCENARIOS,
+  ...RUN_SCENARIOS,
   ...SLOPPY_UPDATE_SCENARIOS,
   ...CONSENSUS_SCENARIOS,
   ...REGISTER_SCENARIOS,

@@ -115,7 +115,7 @@ export const NODE_REMOVAL_SCENARIOS: readonly Scenario[] = [
       await sleep(20 * SECOND_MS);
 
       const newerEntry = await put(survivor, { key: overwritten, w: "quorum" });
-      await survivor.replicator.write({ key: deleted }, { w: "quorum" });
+      await survivor.replicator.execute({ op: "delete", key: deleted }, { w: "quorum" });
       await cluster.rejoin(forgotten);
       await sleep(20 * SECOND_MS);
 
@@ -123,7 +123,7 @@ export const NODE_REMOVAL_SCENARIOS: readonly Scenario[] = [
         await assertReads(node, keptEntry);
         await assertReads(node, newerEntry);
         for (const key of [deleted, expired]) {
-          const entry = await node.replicator.read(key);
+          const entry = await node.replicator.execute({ op: "get", key });
           invariant(entry === undefined, `${node.id} resurrected "${key}"`);
         }
       }

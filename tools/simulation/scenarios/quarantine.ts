@@ -17,7 +17,7 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       await absent.stop();
       cluster.removeNode(absent);
       await sleep(10 * SECOND_MS);
-      await first.replicator.write({ key: KEY }, { w: "all" });
+      await first.replicator.execute({ op: "delete", key: KEY }, { w: "all" });
 
       // Eight days pass in one step of all clocks. Tombstones are purged on the next full hour
       // that is at least an hour after the step.

@@ -250,7 +250,7 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
 
         const options = { w: "quorum", ttlMs: 2 * MINUTE_MS } as const;
         await (kind === "touch"
-          ? first.replicator.touch(KEY, options)
+          ? first.replicator.execute({ op: "touch", key: KEY, ttlMs: options.ttlMs }, options)
           : put(first, { key: KEY, ...options }));
         // The value and the registers expire, and then a short tombstone would be purged.
         for (const durationMs of [20 * MINUTE_MS, 3 * HOUR_MS]) {

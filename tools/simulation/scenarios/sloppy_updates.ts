@@ -22,7 +22,7 @@ export const SLOPPY_UPDATE_SCENARIOS: readonly Scenario[] = [
       cluster.network.shouldDrop = ({ from, to }) => [from, to].includes(isolated.id);
 
       await Promise.all([
-        assertFails(isolated.replicator.touch(KEY), "quorum-unavailable"),
+        assertFails(isolated.replicator.execute({ op: "touch", key: KEY }), "quorum-unavailable"),
         assertWithin(400, assertCounts(isolated, 2, ONE)),
         assertWithin(
           400,
@@ -55,11 +55,14 @@ export const SLOPPY_UPDATE_SCENARIOS: readonly Scenario[] = [
     async run(_cluster, [node]) {
       const options = { signal: abortAfter(MINUTE_MS), ...ONE };
       // The disk stalls between the Prepare and the Accept of the first create.
-      const first = node.replicator.modify(
-        KEY,
-        () => {
-          node.disk.extraLatencyMs = 10 * SECOND_MS;
-          return { next: { value: Buffer.from("1") }, result: undefined };
+      const first = node.replicator.execute(
+        {
+          op: "modify",
+          key: KEY,
+          change: () => {
+            node.disk.extraLatencyMs = 10 * SECOND_MS;
+            return { next: { value: Buffer.from("1") }, result: undefined };
+          },
         },
         options,
       );
@@ -79,11 +82,14 @@ export const SLOPPY_UPDATE_SCENARIOS: readonly Scenario[] = [
     ...FIVE_NODES,
     async run(cluster) {
       const [replica, , , outsider] = rankNodes(cluster, KEY);
-      await replica.replicator.write({ key: KEY, value: Buffer.from('{"a":1}') }, { w: "all" });
+      await replica.replicator.execute(
+        { op: "put", key: KEY, value: Buffer.from('{"a":1}') },
+        { w: "all" },
+      );
       cluster.network.isolate([outsider]);
 
-      const patch = { key: KEY, patch: Buffer.from('{"b":2}'), maxValueBytes: 100 };
-      await assertFails(outsider.replicator.patch(patch, ONE), "not-ready");
+      const patch = { key: KEY, value: Buffer.from('{"b":2}') };
+      await assertFails(outsider.replicator.execute({ op: "patch", ...patch }, ONE), "not-ready");
     },
   },
   {
@@ -116,8 +122,8 @@ export const SLOPPY_UPDATE_SCENARIOS: readonly Scenario[] = [
       await put(coordinator, { key: KEY, w: "all" });
 
       cluster.network.isolate([isolated]);
-      await coordinator.replicator.write({ key: KEY }, { w: "quorum" });
-      await isolated.replicator.touch(KEY, ONE);
+      await coordinator.replicator.execute({ op: "delete", key: KEY }, { w: "quorum" });
+      await isolated.replicator.execute({ op: "touch", key: KEY }, ONE);
 
       await heal(cluster);
       assertStored(cluster.nodes, { key: KEY, value: undefined });
@@ -136,7 +142,7 @@ export const SLOPPY_UPDATE_SCENARIOS: readonly Scenario[] = [
       await wrong.start();
       await sleep(20 * SECOND_MS);
 
-      await assertFails(wrong.replicator.touch(KEY, ONE), "not-found");
+      await assertFails(wrong.replicator.execute({ op: "touch", key: KEY }, ONE), "not-found");
 
       await heal(cluster);
       assertStored([wrong, second, third], { key: KEY, value: VALUE });

@@ -44,8 +44,12 @@ export const STORAGE_SCENARIOS: readonly Scenario[] = [
       await put(coordinator, { key: KEY, w: "all" });
       await outdated.stop();
 
-      await coordinator.replicator.write({ key: KEY });
-      await coordinator.replicator.write(textEntry(KEY, "short-lived"), { ttlMs: 10 * SECOND_MS });
+      await coordinator.replicator.execute({ op: "delete", key: KEY });
+      await coordinator.replicator.execute({
+        op: "put",
+        ...textEntry(KEY, "short-lived"),
+        ttlMs: 10 * SECOND_MS,
+      });
       await sleep(HOUR_MS + 12 * MINUTE_MS);
 
       await outdated.start();

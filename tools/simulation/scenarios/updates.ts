@@ -21,7 +21,11 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
       cluster.network.maxLatencyMs = 2;
       coordinator.disk.extraLatencyMs = 50;
 
-      await coordinator.replicator.write(textEntry(KEY, "new"), { ifNoneMatch: "*" });
+      await coordinator.replicator.execute({
+        op: "put",
+        ...textEntry(KEY, "new"),
+        ifNoneMatch: "*",
+      });
 
       assertStored([coordinator], { key: KEY, value: "new" });
     },
@@ -39,7 +43,7 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
 
       for (const coordinator of others) {
         for (const w of [undefined, "one"] as const) {
-          const { entry } = await writer.replicator.write(HUNDRED);
+          const { entry } = await writer.replicator.execute({ op: "put", ...HUNDRED });
           await assertCounts(coordinator, 101, { w, ifMatch: entry.version });
         }
       }
@@ -53,7 +57,7 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
       const [, , , outsider] = rankNodes(cluster, KEY);
       new Stage(cluster).holdAntiEntropy();
       cluster.network.isolate([outsider]);
-      await outsider.replicator.write(HUNDRED);
+      await outsider.replicator.execute({ op: "put", ...HUNDRED });
       cluster.network.heal();
       await sleep(6 * SECOND_MS);
 
@@ -77,7 +81,7 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
         const endsAt = Date.now() + 5 * SECOND_MS;
         const clients = [skewed, other].map(async ({ replicator }) => {
           while (Date.now() < endsAt) {
-            await assertWithin(750, replicator.increment({ key: KEY, by: 1 }));
+            await assertWithin(750, replicator.execute({ op: "increment", key: KEY, by: 1 }));
             await sleep(50);
           }
         });
@@ -94,17 +98,23 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
       await put(other, { key: KEY, w: "all", ttlMs: 4 * SECOND_MS });
       const stage = new Stage(cluster);
       const releases = [stage.holdAntiEntropy(), stage.hold("accept", proposer)];
-      void Promise.allSettled([proposer.replicator.touch(KEY, { ttlMs: DAY_MS })]);
+      void Promise.allSettled([
+        proposer.replicator.execute({ op: "touch", key: KEY, ttlMs: DAY_MS }),
+      ]);
       await sleep(STEP_MS);
       proposer.crash();
       releases.forEach((release) => release());
 
       await sleep(10 * SECOND_MS);
-      await other.replicator.modify(KEY, () => ({ next: null, result: undefined }));
+      await other.replicator.execute({
+        op: "modify",
+        key: KEY,
+        change: () => ({ next: null, result: undefined }),
+      });
 
       await proposer.start();
       await sleep(10 * SECOND_MS);
-      await assertFails(other.replicator.touch(KEY), "not-found");
+      await assertFails(other.replicator.execute({ op: "touch", key: KEY }), "not-found");
     },
   },
   {
@@ -134,10 +144,9 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
     title: "purges an expired counter early that competing nodes have incremented at the level one",
     size: 3,
     async run(cluster) {
-      const options = { w: "one", ttlMs: MINUTE_MS } as const;
       const clients = cluster.nodes.map(async ({ replicator }) => {
         for (let hit = 0; hit < 40; hit++) {
-          await replicator.increment({ key: KEY, by: 1 }, options);
+          await replicator.execute({ op: "increment", key: KEY, ttlMs: MINUTE_MS }, { w: "one" });
         }
       });
       await Promise.all(clients);
@@ -160,7 +169,7 @@ export const UPDATE_SCENARIOS: readonly Scenario[] = [
         await sleep(5 * SECOND_MS);
 
         for (const coordinator of [other, skewed, other, skewed]) {
-          await skewed.replicator.write(HUNDRED);
+          await skewed.replicator.execute({ op: "put", ...HUNDRED });
           let voteCount = 0;
           network.onResponse = ({ name }) => (voteCount += Number(name === "Paxos"));
 
@@ -194,7 +203,7 @@ async function assertHeldFor(node: SimulatedNode, ttlMs: number): Promise<void> 
   await sleep(ttlMs - 100);
   await assertFails(put(node, { key: KEY, ifNoneMatch: "*" }), "precondition-failed");
   await sleep(200);
-  await assertFails(node.replicator.touch(KEY), "not-found");
+  await assertFails(node.replicator.execute({ op: "touch", key: KEY }), "not-found");
 }
 
 /** Advances all clocks in steps so small that the garbage collector does not distrust them. */

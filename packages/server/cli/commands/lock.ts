@@ -1,6 +1,7 @@
 import process from "node:process";
 import { DndError, type Lock, parseDuration } from "@dnd/api";
-import { DEFAULT_LOCK_TTL_MS, withTimeout } from "@dnd/async";
+import { withTimeout } from "@dnd/async";
+import { DEFAULT_LOCK_TTL_MS } from "@dnd/concurrency";
 import { type Command, InvalidArgumentError } from "commander";
 import {
   addClientCommand,

@@ -2,11 +2,9 @@
 // body that the node does not want.
 import type { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
+import { STALL_TIMEOUT_MS } from "../../limits/client_port.ts";
 import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
-import type { Middleware, RequestContext } from "../request_context.ts";
-
-/** A connection is closed if the node has waited this long for the client to send or read. */
-export const STALL_TIMEOUT_MS = 30_000;
+import type { RequestContext } from "../request_context.ts";
 
 /** A connection with more waiting requests is closed. */
 export const MAX_PIPELINE_DEPTH = 256;
@@ -49,21 +47,6 @@ export class Connections {
     return this.#pipelinedBytes;
   }
 
-  readonly guard: Middleware = async (ctx, next) => {
-    // Node.js gives a response its socket once the previous responses have been flushed.
-    if (ctx.res.socket === null) {
-      await this.#awaitTurn(ctx);
-      if (ctx.socket.destroyed) {
-        ctx.respond = false;
-        return;
-      }
-    }
-
-    this.#closeIfStalled(ctx);
-    await next();
-    this.#disposeOfUnreadBody(ctx);
-  };
-
   close(socket: Socket, reason: "memory" | "stalled"): void {
     if (!socket.destroyed) {
       this.#metrics.disconnections.inc({ reason });
@@ -72,7 +55,7 @@ export class Connections {
   }
 
   /** Node.js would run all pipelined requests at once, and buffer all of their responses. */
-  async #awaitTurn({ socket, request, res }: RequestContext): Promise<void> {
+  async awaitPipeline({ socket, request, res }: RequestContext): Promise<void> {
     const bytes = WAITING_REQUEST_BYTES + Math.min(request.length ?? 0, SOCKET_READ_BYTES);
     if ((this.#pipelines.get(socket)?.size ?? 0) >= MAX_PIPELINE_DEPTH) {
       this.close(socket, "memory");
@@ -114,7 +97,7 @@ export class Connections {
     await setImmediate();
   }
 
-  #closeIfStalled({ req, res }: RequestContext): void {
+  closeIfStalled({ req, res }: RequestContext): void {
     const { socket } = req;
     // The server of a program that embeds the node has no socket timeout by default.
     if ((socket.timeout ?? 0) === 0) {
@@ -139,7 +122,7 @@ export class Connections {
    * reads only after it has sent everything see the response. But discarding costs nearly as much
    * CPU as receiving, so beyond an allowance, the connections of shed uploads are closed.
    */
-  #disposeOfUnreadBody(ctx: RequestContext): void {
+  disposeOfUnreadBody(ctx: RequestContext): void {
     const { req, res } = ctx;
     const hasBody = "content-length" in req.headers || "transfer-encoding" in req.headers;
     if (!hasBody || req.complete) {

@@ -2,11 +2,11 @@
 // for byte, so the routes need the raw body rather than the output of a body parser.
 import { isUtf8 } from "node:buffer";
 import { DndError, isJsonType } from "@dnd/api";
-import { parseJson, validate } from "../../services/validation.ts";
+import type { MemoryLease } from "@dnd/resp";
+import { parseBoundedJson, validate } from "../../services/validation.ts";
 import type { RequestContext } from "../request_context.ts";
 import { bodyContentType, type Route } from "../route.ts";
 import { REJECTIONS } from "../../limits/admission.ts";
-import type { Lease } from "../../limits/byte_budget.ts";
 
 const DEFAULT_MAX_BODY_BYTES = 64 * 1024;
 const NO_BYTES = Buffer.alloc(0);
@@ -27,7 +27,7 @@ const JSON_TOKEN_BYTES = 32;
 const MAX_LINE_BYTES = 24 * 1024 * 1024;
 const PARTS_PER_MERGE = 1_024;
 
-/** The cost of an import covers this much of a line. The rest is charged. */
+/** The slots of an import cover this much of a line. The rest is charged. */
 const PREPAID_LINE_BYTES = 2 * 1024 * 1024;
 
 /** A line is in memory both as bytes and as text. */
@@ -49,7 +49,7 @@ interface BodyLimit {
 export async function readBody(
   route: Route,
   ctx: RequestContext,
-  lease: Lease,
+  lease: MemoryLease,
 ): Promise<{ bytes: Buffer; body?: unknown }> {
   const { body: schema, maxBodyBytes = DEFAULT_MAX_BODY_BYTES, maxValueBytes } = route;
   if (maxValueBytes !== undefined) {
@@ -71,12 +71,12 @@ export async function readBody(
   return { bytes, body: validate(schema, bytes.length === 0 ? undefined : toJson(bytes, lease)) };
 }
 
-function toJson(bytes: Buffer, lease: Lease): unknown {
+function toJson(bytes: Buffer, lease: MemoryLease): unknown {
   if (!isUtf8(bytes)) {
     throw new DndError("invalid-json", "Invalid JSON: the request body is not valid UTF-8");
   }
 
-  return parseJson(bytes.toString(), {
+  return parseBoundedJson(bytes.toString(), {
     maxTokens: MAX_JSON_TOKENS,
     remedy: "split the batch, or send the values as text with the encoding utf8",
     beforeParse(tokenCount) {
@@ -88,7 +88,7 @@ function toJson(bytes: Buffer, lease: Lease): unknown {
 }
 
 /** The raw-body package is not used here, because it cannot be told to give up halfway. */
-function receiveBody(ctx: RequestContext, lease: Lease, limit: BodyLimit): Promise<Buffer> {
+function receiveBody(ctx: RequestContext, lease: MemoryLease, limit: BodyLimit): Promise<Buffer> {
   const { req } = ctx;
   rejectContentEncoding(ctx);
 
@@ -110,7 +110,6 @@ function receiveBody(ctx: RequestContext, lease: Lease, limit: BodyLimit): Promi
       finish(new DndError("timeout", message, { outcome: "not-applied" }));
     }, BODY_TIMEOUT_MS);
     const onClose = () => finish(connectionClosedError());
-    lease.startWaiting(() => finish(REJECTIONS.memory));
     req.on("data", onData).on("end", finish).on("close", onClose);
 
     function onData(chunk: Buffer): void {
@@ -125,7 +124,6 @@ function receiveBody(ctx: RequestContext, lease: Lease, limit: BodyLimit): Promi
 
     function finish(error?: DndError): void {
       clearTimeout(timer);
-      lease.stopWaiting();
       req.off("data", onData).off("end", finish).off("close", onClose);
       if (error === undefined) {
         resolve(Buffer.concat(chunks));
@@ -144,12 +142,12 @@ function receiveBody(ctx: RequestContext, lease: Lease, limit: BodyLimit): Promi
  */
 export async function* readLines(
   ctx: RequestContext,
-  lease: Lease,
+  lease: MemoryLease,
 ): AsyncGenerator<string | DndError, void> {
   rejectContentEncoding(ctx);
 
   const bufferedBody = bodyFromUpstreamParser(ctx);
-  const chunks = bufferedBody === undefined ? receiveChunks(ctx, lease) : [bufferedBody];
+  const chunks = bufferedBody === undefined ? receiveChunks(ctx) : [bufferedBody];
 
   const line = new LineBuffer(lease);
   for await (const chunk of chunks) {
@@ -164,25 +162,20 @@ export async function* readLines(
   yield line.flush();
 }
 
-async function* receiveChunks({ req }: RequestContext, lease: Lease): AsyncGenerator<Buffer, void> {
+async function* receiveChunks({ req }: RequestContext): AsyncGenerator<Buffer, void> {
   try {
-    lease.startWaiting();
     for await (const chunk of req.iterator({ destroyOnReturn: false })) {
-      lease.stopWaiting();
       yield chunk as Buffer;
-      lease.startWaiting();
     }
   } catch {
     // A request stream fails only if its connection does, which is not an error of the node.
     throw connectionClosedError();
-  } finally {
-    lease.stopWaiting();
   }
 }
 
 /** Collects a line that may span chunks, within `MAX_LINE_BYTES` and the byte budget. */
 class LineBuffer {
-  readonly #lease: Lease;
+  readonly #lease: MemoryLease;
   /** The size of the lease without a line. */
   readonly #baseBytes: number;
   #parts: Buffer[] = [];
@@ -192,7 +185,7 @@ class LineBuffer {
   /** Why the rest of the line is being discarded. */
   #error: DndError | undefined;
 
-  constructor(lease: Lease) {
+  constructor(lease: MemoryLease) {
     this.#lease = lease;
     this.#baseBytes = lease.bytes;
   }

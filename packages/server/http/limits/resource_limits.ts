@@ -2,60 +2,41 @@
 //
 // A client can make a node hold memory in three ways: by sending a body, by asking for work, and by
 // not reading the response. Limiting each request is not enough, because there may be thousands.
-// Four rules bound the total:
+// Three rules bound the total:
 //
-//   1. Every request holds a lease on one byte budget, from the first byte of its body until its
-//      response is flushed. A body is charged as it arrives, so merely declaring one costs nothing.
-//   2. A handler starts only once the budget has room for the cost that its route declares. It is
-//      never interrupted afterwards, so a 429 always means that the request had no effect.
-//   3. The size of a value is unknown until it has been read, so each handler may load one value
-//      for free, and only so many handlers run at once. The response to a read is dropped if it
-//      does not fit. The response to a write overdraws the budget, which stops further admissions.
-//   4. Memory that waits for a slow client is taken back when others need it, and the last part of
-//      the budget is kept for small requests. Otherwise a few idle sockets could hold all of it.
+//   1. A body is charged to the byte budget as it arrives, and a response until it is flushed. The
+//      response to a read is dropped if it does not fit. The response to a write overdraws the
+//      budget instead, so that a 429 always means that the request had no effect.
+//   2. Work runs in the slots of a queue (admission.ts). An overloaded queue refuses new requests
+//      before they are routed, because a refusal must cost far less than an accepted request.
+//   3. A connection runs one request at a time, and is closed if it stalls (connections.ts).
 //
-// A request that cannot start waits in a queue (admission.ts), and a queue that does not drain
-// rejects new requests before their bodies are read. Because a connection runs one request at a
-// time (connections.ts), the limit on connections bounds everything that the budget does not see.
-import { randomUUID } from "node:crypto";
-import { Readable } from "node:stream";
-import type { ConsistencyLevel } from "@dnd/api";
-import { needsQuorum } from "@dnd/replication";
-import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
-import type { TrafficHistory } from "../../metrics/traffic_history.ts";
-import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";
-import type { Middleware, RequestContext } from "../request_context.ts";
-import { parseHead, type Route } from "../route.ts";
+// A public route reads no body and sends small or shared responses, so it takes neither bytes nor
+// a slot. A client without a token therefore cannot cause a 429 for others.
+import type { BatchOptions } from "@dnd/api";
+import type { MemoryLease } from "@dnd/resp";
 import {
   Admission,
-  type Lane,
-  MAX_RUNNING_REQUESTS,
-  MAX_RUNNING_UPLOADS,
+  LARGE_REQUEST_BYTES,
+  queueFor,
+  type QueueName,
   REJECTIONS,
-  UPLOAD_THRESHOLD_BYTES,
 } from "../../limits/admission.ts";
-import { ByteBudget, type Lease } from "../../limits/byte_budget.ts";
+import { ByteBudget } from "../../limits/byte_budget.ts";
+import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
+import { DEFAULT_TIMEOUT_MS } from "../../services/execute.ts";
+import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";
+import type { RequestContext } from "../request_context.ts";
+import { parseHead, type Route } from "../route.ts";
 import { Connections } from "./connections.ts";
 import { readBody, readLines } from "./request_body.ts";
 
-/** A client has made progress each time it has read this much of a response. */
-const PROGRESS_BYTES = 1024 * 1024;
+/** The client's automatic batches stand in for small requests, and may use their headroom. */
+const SMALL_BATCH_LEASE_BYTES = 2 * 1024 * 1024;
 
-/** A larger body is not simply discarded (see connections.ts). */
-const MAX_EARLY_SHED_BYTES = 16 * 1024;
-
-const SHED_READ_BODY = JSON.stringify(toProblem(REJECTIONS.overloaded, { isWrite: false }));
-const SHED_WRITE_BODY = JSON.stringify(toProblem(REJECTIONS.overloaded, { isWrite: true }));
-
-/** The query parameters that determine how long a request may wait, and for whom. */
-interface WaitParameters {
-  r?: ConsistencyLevel;
-  w?: ConsistencyLevel;
-  timeout?: number;
-}
-
-/** The replicas whose failure would hold a request up. */
-type AwaitedReplicas = "one" | "quorum" | "all";
+const [REFUSED_READ, REFUSED_WRITE] = [false, true].map((isWrite) =>
+  Buffer.from(JSON.stringify(toProblem(REJECTIONS.overloaded, { isWrite }))),
+);
 
 /** The limits of all HTTP requests of one node. Redis clients share `admission` and `budget`. */
 export class ResourceLimits {
@@ -73,160 +54,126 @@ export class ResourceLimits {
     });
   }
 
-  /**
-   * Sheds small requests for single keys before they are routed, authenticated or measured. Under
-   * overload these rejections compete with the accepted requests for CPU, and must cost far less.
-   */
-  shedEarly(nodeId: string, traffic: TrafficHistory): Middleware {
-    return (ctx, next) => {
-      if (!this.admission.hasOverdueRequests) {
-        return next();
-      }
+  /** Responds with 429 if the queue of a request is overloaded, and returns whether it did. */
+  refuseIfOverloaded(ctx: RequestContext, path: string): boolean {
+    if (this.admission.queuedCount === 0) {
+      return false;
+    }
+    const queue = dataQueueOf(ctx, path, peekLevels(ctx.querystring), ctx.request.length ?? 0);
+    if (queue === undefined || !this.admission.isOverloaded(queue)) {
+      return false;
+    }
 
-      const { method, url, headers } = ctx;
-      const isSimple =
-        ctx.res.socket !== null &&
-        url.startsWith("/kv/") &&
-        Number(headers["content-length"] ?? 0) <= MAX_EARLY_SHED_BYTES &&
-        headers["transfer-encoding"] === undefined &&
-        headers.origin === undefined;
-      const route = { method: method.toLowerCase(), path: "/kv/{key}" };
-      const lane = createLane(route, awaitedReplicas(ctx, ctx.query), { isUpload: false });
-      if (!isSimple || !this.admission.isOverloaded(lane)) {
-        return next();
-      }
+    this.#metrics.rejections.inc({ reason: "overloaded" });
+    ctx.res.setHeader("Retry-After", "1").setHeader("Content-Type", PROBLEM_CONTENT_TYPE);
+    ctx.status = 429;
+    ctx.body = ctx.method === "GET" ? REFUSED_READ : REFUSED_WRITE;
+    return true;
+  }
 
-      const body = method === "GET" ? SHED_READ_BODY : SHED_WRITE_BODY;
-      this.#metrics.rejections.inc({ reason: "overloaded" });
-      traffic.record({ requests: 1, errors: 1 });
-      ctx.respond = false;
-      ctx.res.writeHead(429, {
-        "Dnd-Node": nodeId,
-        "X-Request-Id": randomUUID(),
-        "Retry-After": "1",
-        "Cache-Control": "no-store",
-        "Content-Type": PROBLEM_CONTENT_TYPE,
-        "Content-Length": body.length,
+  /** Reads a request, and calls the route's handler when it may run. */
+  async serve(route: Route, ctx: RequestContext): Promise<void> {
+    ctx.state.routePath = route.path;
+    const head = parseHead(route, ctx);
+    const query = head.query as BatchOptions & { timeout?: number };
+    const isSmallBatch = route.path === "/batch" && ctx.request.length <= LARGE_REQUEST_BYTES;
+    const lease = this.budget.lease(isSmallBatch ? SMALL_BATCH_LEASE_BYTES : undefined);
+
+    try {
+      // The body is read before admission, so that a slow client cannot occupy a slot.
+      const { body, bytes } = await readBody(route, ctx, lease);
+      const lines = () => readLines(ctx, lease);
+      const tryReserve = (extraBytes: number) => lease.tryResize(lease.bytes + extraBytes);
+      const handle = async (timeoutMs: number) => {
+        // Queued patches would otherwise go on producing documents that their clients never read.
+        if (route.method === "patch" && this.budget.isOverdrawn) {
+          throw REJECTIONS.memory;
+        }
+
+        const input = { query, headers: head.headers, body, bytes, lines, tryReserve, timeoutMs };
+        const chunks = await route.handle(ctx, input);
+        if (chunks !== undefined) {
+          await stream(ctx, chunks);
+          lease.release();
+        } else if (route.role !== "public") {
+          holdUntilFlushed(ctx, lease);
+        }
+      };
+
+      const timeoutMs = query.timeout ?? DEFAULT_TIMEOUT_MS;
+      if (route.role === "public" || route.slots === "none") {
+        await handle(timeoutMs);
+        return;
+      }
+      await this.admission.run(handle, {
+        queue: dataQueueOf(ctx, route.path, query, bytes.length) ?? "cluster",
+        slots: route.slots,
+        timeoutMs,
+        isAbandoned: () => !ctx.response.writable,
       });
-      ctx.res.end(body);
-      return undefined;
-    };
-  }
-
-  /** Returns the middleware that reads a request, and calls the route's handler when it may run. */
-  middleware(route: Route): Middleware {
-    const lanes = createLanes(route, { isUpload: false });
-    const uploadLanes = createLanes(route, { isUpload: true });
-    const laneOf = (awaited: AwaitedReplicas, bodyBytes: number) =>
-      (bodyBytes > UPLOAD_THRESHOLD_BYTES ? uploadLanes : lanes)[awaited];
-
-    return async (ctx) => {
-      ctx.state.routePath = route.path;
-      const head = parseHead(route, ctx);
-      const query = head.query as WaitParameters;
-      const awaited = awaitedReplicas(ctx, query);
-      const lease = this.budget.lease(() => this.connections.close(ctx.socket, "memory"));
-
-      try {
-        if (this.admission.shouldShed(laneOf(awaited, ctx.request.length ?? 0))) {
-          throw REJECTIONS.overloaded;
+    } catch (error) {
+      lease.release();
+      for (const [reason, rejection] of Object.entries(REJECTIONS)) {
+        if (error === rejection) {
+          this.#metrics.rejections.inc({ reason });
         }
-
-        // The body is read before admission, so that a slow client cannot occupy a slot.
-        const { body, bytes } = await readBody(route, ctx, lease);
-        const lines = () => readLines(ctx, lease);
-        const tryReserve = (extraBytes: number) => lease.tryResize(lease.bytes + extraBytes);
-        const input = { query, headers: head.headers, body, bytes, lines, tryReserve };
-        const handle = async () => {
-          const chunks = await route.handle(ctx, input);
-          if (chunks === undefined) {
-            holdUntilFlushed(ctx, lease, {
-              mayDrop: ctx.req.method === "GET" && route.cost !== "exempt",
-            });
-          } else {
-            await stream(ctx, lease, chunks);
-          }
-        };
-
-        if (route.cost === "exempt") {
-          await handle();
-          return;
-        }
-        const hasUpdates = route.cost?.hasUpdates?.(input);
-        await this.admission.run(handle, {
-          lane: laneOf(awaitedReplicas(ctx, query, hasUpdates), bytes.length),
-          lease,
-          costBytes: route.cost?.bytes(input) ?? 0,
-          timeoutMs: query.timeout,
-          isAbandoned: () => !ctx.response.writable,
-        });
-      } catch (error) {
-        lease.release();
-        for (const [reason, rejection] of Object.entries(REJECTIONS)) {
-          if (error === rejection) {
-            this.#metrics.rejections.inc({ reason });
-          }
-        }
-        throw error;
       }
-    };
+      throw error;
+    }
   }
 }
 
-/**
- * Each route has its own queue, so that a flood of one kind of request does not delay the others.
- * Uploads are kept apart, and so are requests that the failure of different replicas can hold up.
- */
-function createLane(
-  { method, path, cost }: Pick<Route, "path" | "cost"> & { method: string },
-  awaited: AwaitedReplicas,
-  { isUpload }: { isUpload: boolean },
-): Lane {
-  const name = `${method} ${path} ${awaited}`;
-  const mayStall = awaited !== "one";
-
-  if (typeof cost === "object" && cost.maxRunning !== undefined) {
-    return { name, mayStall, maxRunning: cost.maxRunning };
-  }
-  if (isUpload && cost !== "exempt") {
-    return { name: `${name} upload`, mayStall, maxRunning: MAX_RUNNING_UPLOADS };
-  }
-  return { name, mayStall, maxRunning: MAX_RUNNING_REQUESTS };
-}
-
-function createLanes(route: Route, options: { isUpload: boolean }): Record<AwaitedReplicas, Lane> {
-  return {
-    one: createLane(route, "one", options),
-    quorum: createLane(route, "quorum", options),
-    all: createLane(route, "all", options),
-  };
-}
-
-function awaitedReplicas(
+/** Returns the queue of a request for data. It needs no router, only the head of the request. */
+function dataQueueOf(
   { req: { method, headers } }: RequestContext,
-  { r = "one", w }: WaitParameters,
-  hasUpdates = false,
-): AwaitedReplicas {
-  const isConditionalWrite =
-    method !== "GET" && ("if-match" in headers || "if-none-match" in headers);
-  const defaultW = hasUpdates || isConditionalWrite ? "quorum" : "one";
-  const levels = [r, w ?? defaultW].filter(needsQuorum);
-  if (levels.length === 0) {
-    return "one";
+  path: string,
+  levels: BatchOptions,
+  bodyBytes: number,
+): QueueName | undefined {
+  const isRead = method === "GET" || method === "HEAD";
+  if (method === "OPTIONS") {
+    return undefined;
   }
-  return levels.every((level) => level === "quorum") ? "quorum" : "all";
+  if (path.startsWith("/kv/")) {
+    const isUpdate = method === "PATCH" || "if-match" in headers || "if-none-match" in headers;
+    const writeKind = isUpdate ? "update" : "write";
+    return queueFor(isRead ? "read" : writeKind, levels, bodyBytes);
+  }
+  if (path.startsWith("/increment/")) {
+    return queueFor("update", levels, bodyBytes);
+  }
+
+  switch (path) {
+    case "/batch":
+      // Each of its runs is queued by itself. Most of them will be small, and at this level.
+      return queueFor("write", { w: levels.w ?? levels.r }, 0);
+    case "/kv":
+      return isRead ? "large one" : "bulk";
+    case "/export":
+      return "export";
+    case "/import":
+      return "bulk";
+    default:
+      return undefined;
+  }
+}
+
+/** Reads the levels from a query that has not been validated. A malformed one counts as `all`. */
+function peekLevels(queryString: string): BatchOptions {
+  const parameters = new URLSearchParams(queryString);
+  const [r, w] = ["r", "w"].map((name) => {
+    const text = parameters.get(name) ?? undefined;
+    return text === undefined || text === "one" || text === "quorum" ? text : Number(text);
+  });
+  return { r, w };
 }
 
 /**
- * Charges the response instead of the body and the cost, until the client has taken it.
+ * Charges the response instead of the body, until the client has taken it.
  *
  * @throws {DndError} `too-many-requests` if the response does not fit, and may be dropped
  */
-function holdUntilFlushed(
-  ctx: RequestContext,
-  lease: Lease,
-  { mayDrop }: { mayDrop: boolean },
-): void {
+function holdUntilFlushed(ctx: RequestContext, lease: MemoryLease): void {
   const { req, response } = ctx;
   if (!req.socket.writable) {
     lease.release();
@@ -240,7 +187,7 @@ function holdUntilFlushed(
   }
 
   const length = req.method === "HEAD" ? 0 : (response.length ?? 0);
-  if (mayDrop && !lease.tryResize(length)) {
+  if (req.method === "GET" && !lease.tryResize(length)) {
     // These headers describe the response that is being dropped.
     for (const name of ["ETag", "Last-Modified", "Dnd-Expires", "Content-Encoding"]) {
       ctx.remove(name);
@@ -248,21 +195,7 @@ function holdUntilFlushed(
     throw REJECTIONS.memory;
   }
   lease.forceResize(length);
-  lease.startWaiting();
   ctx.res.on("close", () => lease.release());
-
-  if (length > PROGRESS_BYTES && Buffer.isBuffer(ctx.body)) {
-    ctx.body = Readable.from(slices(ctx.body, lease), { objectMode: false });
-    ctx.length = length;
-  }
-}
-
-/** Node.js reports only whole writes, so without slices a prompt client would look slow. */
-function* slices(body: Buffer, lease: Lease): Generator<Buffer, void> {
-  for (let start = 0; start < body.length; start += PROGRESS_BYTES) {
-    lease.startWaiting();
-    yield body.subarray(start, start + PROGRESS_BYTES);
-  }
 }
 
 /**
@@ -273,7 +206,6 @@ function* slices(body: Buffer, lease: Lease): Generator<Buffer, void> {
  */
 async function stream(
   ctx: RequestContext,
-  lease: Lease,
   chunks: AsyncGenerator<string | Buffer, void>,
 ): Promise<void> {
   const { res } = ctx;
@@ -287,7 +219,6 @@ async function stream(
     }
 
     if (!res.write(chunk)) {
-      lease.startWaiting();
       await new Promise<void>((resolve) => {
         const finish = () => {
           res.off("drain", finish).off("close", finish);
@@ -295,11 +226,9 @@ async function stream(
         };
         res.on("drain", finish).on("close", finish);
       });
-      lease.stopWaiting();
     }
   }
 
   ctx.respond = false;
   res.end();
-  lease.release();
 }

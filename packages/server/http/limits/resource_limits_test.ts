@@ -11,6 +11,7 @@ import { LimitMetrics } from "../../metrics/limit_metrics.ts";
 import { openSocket, sendRaw, useNode } from "../_test_utils.ts";
 import type { RequestContext, RequestState } from "../request_context.ts";
 import type { Route } from "../route.ts";
+import { SLOTS_PER_QUEUE } from "../../limits/admission.ts";
 import { BUDGET_LIMITS } from "../../limits/byte_budget.ts";
 import { MAX_PIPELINE_DEPTH } from "./connections.ts";
 import { ResourceLimits } from "./resource_limits.ts";
@@ -28,25 +29,29 @@ describe("ResourceLimits", () => {
   let limits: ResourceLimits;
 
   /** Serves every request with one route, and returns a function that sends a request. */
-  async function serve(route: Pick<Route, "method" | "query" | "cost" | "handle">) {
+  async function serve(route: Pick<Route, "method" | "handle"> & Partial<Route>) {
     limits = new ResourceLimits(new LimitMetrics(new Registry()));
     const app = new Koa<RequestState>();
     app.silent = true;
-    app.use(
-      limits.middleware({
-        operationId: "",
-        path: "/",
-        summary: "",
-        role: "public",
-        responses: {},
-        ...route,
-      }),
+    app.use((ctx) =>
+      limits.serve(
+        {
+          operationId: "",
+          path: "/kv/{key}",
+          summary: "",
+          role: "write",
+          responses: {},
+          ...route,
+        },
+        ctx as RequestContext,
+      ),
     );
     server = app.listen(0, "127.0.0.1");
     await once(server, "listening");
 
     const { port } = server.address() as AddressInfo;
-    return (query = "") => fetch(`http://127.0.0.1:${port}${query}`, { method: route.method });
+    return (query = "") =>
+      fetch(`http://127.0.0.1:${port}${query}`, { method: route.method.toUpperCase() });
   }
 
   function respondBeyondBudget(ctx: RequestContext): void {
@@ -55,33 +60,12 @@ describe("ResourceLimits", () => {
 
   afterEach(() => server.close().closeAllConnections());
 
-  it("starts a handler only once there is room for its cost", async () => {
-    const gate = new EventEmitter();
-    let started = 0;
-    const send = await serve({
-      method: "post",
-      cost: { bytes: () => 40 * MIB },
-      async handle(ctx) {
-        if (++started === 1) {
-          await once(gate, "open");
-        }
-        ctx.body = "OK";
-      },
-    });
-
-    const responses = Promise.all([send(), send()]);
-    await eventually(() => expect([started, limits.admission.queuedCount]).to.deep.equal([1, 1]));
-    gate.emit("open");
-
-    expect((await responses).map(({ status }) => status)).to.deep.equal([200, 200]);
-  });
-
   it("serves quorum requests while those that need all replicas are stuck", async () => {
     const gate = new EventEmitter().setMaxListeners(0);
     const send = await serve({
       method: "post",
       query: z.object({ w: z.string() }),
-      cost: { bytes: () => 30 * MIB },
+
       async handle(ctx) {
         if (ctx.query["w"] === "all") {
           await once(gate, "open");
@@ -89,29 +73,10 @@ describe("ResourceLimits", () => {
         ctx.body = "OK";
       },
     });
-    void Promise.allSettled([send("?w=all"), send("?w=all")]);
+    void Promise.allSettled(Array.from({ length: SLOTS_PER_QUEUE + 1 }, () => send("?w=all")));
     await eventually(() => expect(limits.admission.queuedCount).to.equal(1));
 
     expect((await send("?w=quorum")).status).to.equal(200);
-  });
-
-  it("serves plain requests while those whose bodies need a majority are stuck", async () => {
-    const gate = new EventEmitter().setMaxListeners(0);
-    const send = await serve({
-      method: "post",
-      query: z.object({ stuck: z.string().optional() }),
-      cost: { bytes: () => 30 * MIB, hasUpdates: ({ query }) => "stuck" in (query as object) },
-      async handle(ctx) {
-        if ("stuck" in ctx.query) {
-          await once(gate, "open");
-        }
-        ctx.body = "OK";
-      },
-    });
-    void Promise.allSettled([send("?stuck=1"), send("?stuck=1")]);
-    await eventually(() => expect(limits.admission.queuedCount).to.equal(1));
-
-    expect((await send()).status).to.equal(200);
   });
 
   it("drops the response to a read if it does not fit", async () => {
@@ -120,8 +85,15 @@ describe("ResourceLimits", () => {
     expect((await send()).status).to.equal(429);
   });
 
-  it("never drops the response of an exempt route", async () => {
-    const send = await serve({ method: "get", cost: "exempt", handle: respondBeyondBudget });
+  it("starts no patch while unread responses overdraw the budget", async () => {
+    const send = await serve({ method: "patch", handle: respondBeyondBudget });
+    const unread = await send();
+
+    expect([(await send()).status, unread.status]).to.deep.equal([429, 200]);
+  });
+
+  it("never drops the response of a public route", async () => {
+    const send = await serve({ method: "get", role: "public", handle: respondBeyondBudget });
 
     expect((await send()).status).to.equal(200);
   });
@@ -179,7 +151,7 @@ describe("a node with abusive clients", () => {
     expect(await metric('dnd_http_rejections_total{reason="memory"}')).to.equal(0);
   });
 
-  it("counts chunked bodies as they arrive, and reclaims those that stall", async () => {
+  it("counts chunked bodies as they arrive, and leaves room for small requests", async () => {
     const head = "POST /batch HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n";
     openAbusiveSockets(12, `${head}${(15 * MIB).toString(16)}\r\n`, Buffer.alloc(15 * MIB, " "));
 
@@ -187,7 +159,11 @@ describe("a node with abusive clients", () => {
       expect(await metric('dnd_http_rejections_total{reason="memory"}')).to.be.above(0);
     });
     expect(await metric("dnd_http_buffered_bytes")).to.be.at.most(BUDGET_LIMITS.totalBytes);
-    await expectWritesToSucceed();
+    expect((await api.request("PUT /kv/a", { body: "1" })).status).to.equal(200);
+    const ops = Array.from({ length: 250 }, (_, key) => ({ op: "delete", key: `${key}` }));
+    expect((await api.request("POST /batch", { body: JSON.stringify({ ops }) })).status).to.equal(
+      200,
+    );
   });
 
   it("stops serving a connection that pipelines requests without reading", async () => {
@@ -299,18 +275,6 @@ describe("a node with abusive clients", () => {
     });
   });
 
-  it("imports while exports are not being read", async () => {
-    for (let index = 0; index < 12; index++) {
-      await api.node.put(`export/${index}`, "x".repeat(MIB - 2));
-    }
-    openAbusiveSockets(4, "GET /export?prefix=export/ HTTP/1.1\r\nHost: localhost\r\n\r\n");
-    await Promise.all(sockets.map((socket) => once(socket, "readable")));
-
-    const response = await api.request("POST /import", { body: '{"key":"a","value":"1"}' });
-
-    expect(response.status).to.equal(200);
-  });
-
   it("closes a malformed connection even if the client keeps its side open", async () => {
     const socket = openSocket(api.address).resume();
     socket.allowHalfOpen = true;
@@ -323,5 +287,27 @@ describe("a node with abusive clients", () => {
       expect(socket.destroyed).to.equal(true);
     });
     await failed;
+  });
+});
+
+describe("an overloaded node", () => {
+  const api = useNode();
+
+  it("refuses requests for the full queue at once, and serves the others", async () => {
+    // Four imports run and never end, and the rest wait.
+    const head = "POST /import HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\n";
+    const sockets = Array.from({ length: 40 }, () => openSocket(api.address));
+    sockets.forEach((socket) => socket.write(head));
+
+    try {
+      await eventually(async () => {
+        const { body, headers } = await api.request("DELETE /kv?prefix=a&timeout=1ms");
+        expect(body).to.include("overloaded").and.to.include("not-applied");
+        expect(headers["retry-after"]).to.equal("1");
+      });
+      expect((await api.request("PUT /kv/a", { body: "1" })).status).to.equal(200);
+    } finally {
+      sockets.forEach((socket) => socket.destroy());
+    }
   });
 });

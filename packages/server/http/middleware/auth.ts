@@ -5,6 +5,7 @@
 // changed: after a reload, and as certificates expire.
 import type { Socket } from "node:net";
 import { DndError } from "@dnd/api";
+import type { Operation } from "@dnd/replication";
 import { type Credentials, EXPIRY_CHECK_INTERVAL_MS } from "../../access/credentials.ts";
 import {
   ALL_GRANTS,
@@ -15,9 +16,8 @@ import {
   type Role,
 } from "../../access/grants.ts";
 import type { Tokens } from "../../access/tokens.ts";
-import type { Operation } from "../../services/batch.ts";
 import { toDndError } from "../../services/errors.ts";
-import type { Middleware, RequestContext } from "../request_context.ts";
+import type { RequestContext } from "../request_context.ts";
 import { keyFromPath, parseHead, type Route } from "../route.ts";
 
 /** A batch can have a thousand errors, so each one quotes only a few prefixes. */
@@ -40,19 +40,32 @@ export class AccessControl {
     credentials.onChange(() => this.#enforcePolicy());
   }
 
-  /** Returns middleware that requires a role for a route's scope, for the whole of a request. */
-  authorize(route: Route, required: Role): Middleware {
+  /**
+   * Requires a role for a route's scope. Later policies apply too, until {@linkcode release}.
+   *
+   * @throws {DndError} `unauthorized` or `forbidden`
+   */
+  authorize(ctx: RequestContext, route: Route, required: Role): void {
     const scope = scopeOf(route);
+    this.#admit(ctx, scope, required);
+    ctx.state.revocation = new AbortController();
 
-    return (ctx, next) => {
-      this.#admit(ctx, scope, required);
-      ctx.state.revocation = new AbortController();
+    // A reload can replace credentials, but cannot make an open node require them.
+    const { tokens, clientCa } = this.#credentials;
+    if (tokens !== undefined || clientCa !== undefined) {
+      this.#requests.set(ctx, scope);
+      this.#trackConnection(ctx.socket);
+    }
+  }
 
-      // A reload can replace credentials, but cannot make an open node require them.
-      const { tokens, clientCa } = this.#credentials;
-      const isOpen = tokens === undefined && clientCa === undefined;
-      return isOpen ? next() : this.#track(ctx, scope, next);
-    };
+  /** Forgets a request whose handler has ended, as soon as its response has been flushed. */
+  release(ctx: RequestContext): void {
+    const { res, socket } = ctx;
+    if (res.writableFinished || socket.destroyed) {
+      this.#requests.delete(ctx);
+    } else if (this.#requests.has(ctx)) {
+      res.on("close", () => this.#requests.delete(ctx));
+    }
   }
 
   /**
@@ -61,7 +74,10 @@ export class AccessControl {
    *
    * @throws {DndError} `unauthorized` or `forbidden`
    */
-  authorizeOperations(ctx: RequestContext, required: Role): (operation: Operation) => void {
+  authorizeOperations(
+    ctx: RequestContext,
+    required: Role,
+  ): (operation: Pick<Operation, "op" | "key">) => void {
     this.#admit(ctx, "operations", required);
     const { grants } = ctx.state;
 
@@ -90,26 +106,6 @@ export class AccessControl {
       ctx.set("Connection", "close");
     }
     throw decision;
-  }
-
-  /** Subjects a request to later policies, until its response has been flushed. */
-  async #track(
-    ctx: RequestContext,
-    scope: RequestScope,
-    run: () => Promise<unknown>,
-  ): Promise<void> {
-    const { res, socket } = ctx;
-    this.#requests.set(ctx, scope);
-    this.#trackConnection(socket);
-    try {
-      await run();
-    } finally {
-      if (res.writableFinished || socket.destroyed) {
-        this.#requests.delete(ctx);
-      } else {
-        res.on("close", () => this.#requests.delete(ctx));
-      }
-    }
   }
 
   /** Returns what the client is allowed, or the reason to refuse its request. */

@@ -155,7 +155,7 @@ describe("token authentication", () => {
     });
 
     it("ends only the watches that a new prefix does not cover", async () => {
-      const { watchCursor } = await node.list();
+      const { watchCursor } = await node.list({ watch: true });
       await node.put("other/a", "secret");
       const watch = (query: string) => start("readtoken", `GET /watch?${query}`).response;
       const wider = await Promise.all(["", "prefix=app", "key=other/a"].map(watch));
@@ -226,8 +226,12 @@ describe("token authentication", () => {
     });
 
     it("stops a running batch, even if its client has disconnected", async () => {
-      const ops = Array.from({ length: 1000 }, () => ({ op: "increment", key: "count" }));
-      const changes = node.watch({ after: (await node.list()).watchCursor });
+      // The gets keep the increments from sharing a round.
+      const ops = Array.from({ length: 1000 }, (_, index) => ({
+        op: index % 2 === 0 ? "increment" : "get",
+        key: "count",
+      }));
+      const changes = node.watch({ after: (await node.list({ watch: true })).watchCursor });
       const { outgoing, response } = start("writetoken", "POST /batch");
       outgoing.end(JSON.stringify({ ops }));
       await changes.next();
@@ -239,7 +243,7 @@ describe("token authentication", () => {
       await waitUntil("the batch has ended", async () =>
         /route="\/batch"/.test(await node.metrics()),
       );
-      expect(await node.get("count")).to.be.below(ops.length);
+      expect(await node.get("count")).to.be.below(ops.length / 2);
     });
   });
 });

@@ -1,6 +1,6 @@
 import { DndError } from "@dnd/api";
 import type { NodeSettings } from "../../options.ts";
-import type { Middleware, RequestContext } from "../request_context.ts";
+import type { RequestContext } from "../request_context.ts";
 
 const ALLOWED_METHODS = "GET, HEAD, PUT, POST, PATCH, DELETE";
 
@@ -33,31 +33,28 @@ const PREFLIGHT_MAX_AGE_SECONDS = 600;
  * Merely omitting the CORS headers, as @koa/cors does, would not be enough. Browsers send a form
  * POST without a preflight, so any web page could write to the store (cross-site request forgery).
  */
-export function cors({ allowOrigin }: NodeSettings): Middleware {
-  return (ctx, next) => {
-    if (!isCrossOrigin(ctx)) {
-      return next();
-    }
+export function checkOrigin({ allowOrigin }: NodeSettings, ctx: RequestContext): void {
+  if (!isCrossOrigin(ctx)) {
+    return;
+  }
 
-    const origin = ctx.get("origin");
-    if (!allowOrigin.includes(origin)) {
-      const source = origin === "" ? "other sites" : `the origin ${JSON.stringify(origin)}`;
-      throw new DndError(
-        "origin-not-allowed",
-        `Requests from ${source} are not allowed; add the origin to --allow-origin (allowOrigin)`,
-      );
-    }
+  const origin = ctx.get("origin");
+  if (!allowOrigin.includes(origin)) {
+    const source = origin === "" ? "other sites" : `the origin ${JSON.stringify(origin)}`;
+    throw new DndError(
+      "origin-not-allowed",
+      `Requests from ${source} are not allowed; add the origin to --allow-origin (allowOrigin)`,
+    );
+  }
 
-    ctx.vary("Origin");
-    ctx.set("Access-Control-Allow-Origin", origin);
-    ctx.set("Access-Control-Expose-Headers", EXPOSED_HEADERS);
-    if (ctx.method === "OPTIONS") {
-      ctx.set("Access-Control-Allow-Methods", ALLOWED_METHODS);
-      ctx.set("Access-Control-Allow-Headers", ALLOWED_HEADERS);
-      ctx.set("Access-Control-Max-Age", String(PREFLIGHT_MAX_AGE_SECONDS));
-    }
-    return next();
-  };
+  ctx.vary("Origin");
+  ctx.set("Access-Control-Allow-Origin", origin);
+  ctx.set("Access-Control-Expose-Headers", EXPOSED_HEADERS);
+  if (ctx.method === "OPTIONS") {
+    ctx.set("Access-Control-Allow-Methods", ALLOWED_METHODS);
+    ctx.set("Access-Control-Allow-Headers", ALLOWED_HEADERS);
+    ctx.set("Access-Control-Max-Age", String(PREFLIGHT_MAX_AGE_SECONDS));
+  }
 }
 
 function isCrossOrigin(ctx: RequestContext): boolean {

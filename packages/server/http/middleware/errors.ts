@@ -1,36 +1,34 @@
 import type { Core } from "../../node/core.ts";
 import { toDndError } from "../../services/errors.ts";
 import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";
-import type { Middleware } from "../request_context.ts";
+import type { RequestContext } from "../request_context.ts";
 
 const SAFE_METHODS = new Set(["GET", "HEAD", "OPTIONS"]);
 
-/** Logs any error from downstream middleware, and responds with a problem document. */
-export function handleErrors({ logger, failures }: Core): Middleware {
-  return async (ctx, next) => {
-    try {
-      await next();
-    } catch (thrown) {
-      const error = toDndError(thrown);
-      const { requestId, routePath } = ctx.state;
-      logger.debug({ code: error.code, detail: error.message, requestId }, "request rejected");
-      if (error.status >= 500) {
-        failures.report("request", error, { requestId, method: ctx.method, route: routePath });
-      }
+/** Logs an error, and responds with a problem document. */
+export function respondWithError(
+  { logger, failures }: Core,
+  ctx: RequestContext,
+  thrown: unknown,
+): void {
+  const error = toDndError(thrown);
+  const { requestId, routePath } = ctx.state;
+  logger.debug({ code: error.code, detail: error.message, requestId }, "request rejected");
+  if (error.status >= 500) {
+    failures.report("request", error, { requestId, method: ctx.method, route: routePath });
+  }
 
-      if (ctx.headerSent) {
-        // Abort the connection, so that the client can tell that the response is truncated.
-        ctx.res.destroy();
-        return;
-      }
+  if (ctx.headerSent) {
+    // Abort the connection, so that the client can tell that the response is truncated.
+    ctx.res.destroy();
+    return;
+  }
 
-      if (error.retryAfterMs !== undefined) {
-        ctx.set("Retry-After", String(Math.ceil(error.retryAfterMs / 1000)));
-      }
-      ctx.status = error.status;
-      ctx.set("Content-Type", PROBLEM_CONTENT_TYPE);
-      const problem = toProblem(error, { isWrite: !SAFE_METHODS.has(ctx.method) });
-      ctx.body = Buffer.from(JSON.stringify(problem));
-    }
-  };
+  if (error.retryAfterMs !== undefined) {
+    ctx.set("Retry-After", String(Math.ceil(error.retryAfterMs / 1000)));
+  }
+  ctx.status = error.status;
+  ctx.set("Content-Type", PROBLEM_CONTENT_TYPE);
+  const problem = toProblem(error, { isWrite: !SAFE_METHODS.has(ctx.method) });
+  ctx.body = Buffer.from(JSON.stringify(problem));
 }

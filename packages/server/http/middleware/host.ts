@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import { DndError } from "@dnd/api";
 import type { NodeSettings } from "../../options.ts";
-import type { Middleware } from "../request_context.ts";
+import type { RequestContext } from "../request_context.ts";
 
 /** A path with an optional query, but no authority or fragment (RFC 9112, section 3.2.1). */
 const ORIGIN_FORM_TARGET = /^\/[^#]*$/;
@@ -11,7 +11,7 @@ const HOST_HEADER = /^(?:\[(?<ipv6>[\da-f:.]+)\]|(?<name>[\w.-]+))(?::\d*)?$/i;
 const LOOPBACK_ADDRESS = /^(127\.|::1$)/;
 
 /** Rejects ambiguous requests, which a proxy and this server might interpret differently. */
-export const checkRequestTarget: Middleware = (ctx, next) => {
+export function checkRequestTarget(ctx: RequestContext): void {
   // `rawHeaders` alternates between names and values, and preserves duplicates.
   const hostHeaders = ctx.req.rawHeaders.filter(
     (text, index) => index % 2 === 0 && text.toLowerCase() === "host",
@@ -24,8 +24,7 @@ export const checkRequestTarget: Middleware = (ctx, next) => {
     const message = "Invalid request target: expected a path, without a host or a fragment";
     throw new DndError("invalid-argument", message);
   }
-  return next();
-};
+}
 
 /**
  * Protects a node that listens on a loopback address from DNS rebinding.
@@ -34,7 +33,11 @@ export const checkRequestTarget: Middleware = (ctx, next) => {
  * same-origin requests. Those requests still carry the page's domain in the Host header, so the
  * node accepts only IP addresses, localhost and the names that it is configured with.
  */
-export function checkHost({ serverAddress, advertise = "", allowHost }: NodeSettings): Middleware {
+export function checkHost({
+  serverAddress,
+  advertise = "",
+  allowHost,
+}: NodeSettings): (ctx: RequestContext) => void {
   const listensOnLoopback = LOOPBACK_ADDRESS.test(serverAddress);
   const configuredNames = new Set([...allowHost, advertise].map(parseHostname));
 
@@ -48,7 +51,7 @@ export function checkHost({ serverAddress, advertise = "", allowHost }: NodeSett
     );
   }
 
-  return (ctx, next) => {
+  return (ctx) => {
     const hostname = parseHostname(ctx.get("host"));
     if (hostname === undefined) {
       throw new DndError("host-not-allowed", "The Host header is missing or malformed");
@@ -57,7 +60,6 @@ export function checkHost({ serverAddress, advertise = "", allowHost }: NodeSett
       const message = `The host "${hostname}" is not allowed; add it to --allow-host (allowHost)`;
       throw new DndError("host-not-allowed", message);
     }
-    return next();
   };
 }
 

@@ -1,9 +1,9 @@
 // `POST /increment/{key}` and `PATCH /kv/{key}`: updates that depend on the key's current value.
 import { DndError, encodePatch, isJsonType } from "@dnd/api";
-import type { WriteResult } from "@dnd/replication";
+import type { WriteAck } from "@dnd/replication";
 import { z } from "zod";
 import type { Core } from "../../node/core.ts";
-import { withDeadline } from "../../services/deadline.ts";
+import { execute } from "../../services/execute.ts";
 import { asBuffer } from "../../services/item.ts";
 import type { ApiContext } from "../api_context.ts";
 import type { RequestContext } from "../request_context.ts";
@@ -15,8 +15,6 @@ import {
   toPreconditions,
   WRITE_RESULT_HEADERS,
 } from "./kv.ts";
-
-const UPDATE_COST = { bytes: () => 0, hasUpdates: () => true };
 
 const MERGE_PATCH_TYPE = "application/merge-patch+json";
 
@@ -42,7 +40,6 @@ export function atomicRoutes({ core }: ApiContext): Route[] {
 function incrementRoute(core: Core): Route {
   return defineRoute({
     operationId: "incrementValue",
-    cost: UPDATE_COST,
     method: "post",
     path: "/increment/{key}",
     summary: "Increment a counter",
@@ -61,17 +58,17 @@ function incrementRoute(core: Core): Route {
     }),
     headers: preconditionsSchema,
     responses: { 200: { ...jsonResponse("The new number", z.int()), headers: UPDATE_HEADERS } },
-    async handle(ctx, { query, headers, bytes }) {
+    async handle(ctx, { query, headers, bytes, timeoutMs }) {
       const key = keyFromPath(ctx);
       // Ignoring a body such as {"by": 5} would silently add the wrong amount.
       if (bytes.length > 0) {
         throw new DndError("invalid-argument", "An increment has no body: pass the amount as ?by=");
       }
 
-      const options = { ttlMs: query.ttl, w: query.w, ...toPreconditions(headers) };
-      const result = await withDeadline(
-        (signal) => core.replicator.increment({ key, by: query.by ?? 1 }, { signal, ...options }),
-        { timeoutMs: query.timeout },
+      const result = await execute(
+        core,
+        { op: "increment", key, by: query.by, ttlMs: query.ttl, ...toPreconditions(headers) },
+        { w: query.w, timeoutMs },
       );
       respondWithValue(ctx, result);
     },
@@ -81,7 +78,6 @@ function incrementRoute(core: Core): Route {
 function patchRoute(core: Core): Route {
   return defineRoute({
     operationId: "patchValue",
-    cost: UPDATE_COST,
     method: "patch",
     path: "/kv/{key}",
     summary: "Patch a JSON value",
@@ -106,19 +102,15 @@ function patchRoute(core: Core): Route {
     responses: {
       200: { ...jsonResponse("The new document", z.unknown()), headers: UPDATE_HEADERS },
     },
-    async handle(ctx, { query, headers, bytes }) {
+    async handle(ctx, { query, headers, bytes, timeoutMs }) {
       const key = keyFromPath(ctx);
       checkPatchType(ctx);
-      const request = {
-        key,
-        patch: encodePatch(bytes),
-        maxValueBytes: core.settings.maxValueBytes,
-      };
+      const value = encodePatch(bytes);
 
-      const options = { ttlMs: query.ttl, w: query.w, ...toPreconditions(headers) };
-      const result = await withDeadline(
-        (signal) => core.replicator.patch(request, { signal, ...options }),
-        { timeoutMs: query.timeout },
+      const result = await execute(
+        core,
+        { op: "patch", key, value, ttlMs: query.ttl, ...toPreconditions(headers) },
+        { w: query.w, timeoutMs },
       );
       respondWithValue(ctx, result);
     },
@@ -134,7 +126,7 @@ function checkPatchType(ctx: RequestContext): void {
   }
 }
 
-function respondWithValue(ctx: RequestContext, result: WriteResult): void {
+function respondWithValue(ctx: RequestContext, result: WriteAck): void {
   const { value = new Uint8Array(), expiresAt } = result.entry;
 
   setWriteResultHeaders(ctx, result);

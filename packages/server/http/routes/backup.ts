@@ -10,9 +10,6 @@ import { errorCodeSchema, nameSchemas, outcomeSchema, prefixParam } from "../sch
 const NDJSON = "application/x-ndjson";
 const BINARY_TYPE = "application/octet-stream";
 
-/** One page of an export or one batch of an import, both as text and as entries. */
-const COST = { bytes: () => 8 * 1024 * 1024, maxRunning: 4 };
-
 const importResultSchema = z.toZod<ImportResult>()(
   z.strictObject({
     imported: z.int().describe("Number of entries stored"),
@@ -49,7 +46,6 @@ function exportRoute(core: Core): Route {
       "number of entries. An export is not a snapshot: it may include concurrent writes.",
     role: "read",
     scope: { keysOf: ({ prefix }) => prefix },
-    cost: COST,
     query: z.strictObject({ prefix: prefixParam }),
     responses: {
       200: {
@@ -76,7 +72,6 @@ function importRoute({ core, access }: ApiContext): Route {
       "`failed`. A truncated export results in 400, but earlier lines may already be stored.",
     role: "write",
     scope: "operations",
-    cost: COST,
     rawBody: {
       description:
         "The output of `GET /export`, or the items of a list with values, one per line. It may " +

@@ -1,36 +1,22 @@
 // `POST /batch`: many independent operations in one request.
-import { setImmediate } from "node:timers/promises";
 import {
   DndError,
   type DndErrorCode,
-  type EncodedValue,
   encodeValue,
   isJsonType,
-  type StreamedResult,
+  type StoredValue,
   type WireResult,
   writeEtag,
 } from "@dnd/api";
+import { checkValueSize, type Operation } from "@dnd/replication";
 import { z } from "zod";
+import { REJECTIONS } from "../../limits/admission.ts";
 import { isServerFailure } from "../../metrics/traffic_history.ts";
 import type { Core } from "../../node/core.ts";
-import {
-  type BatchOptions,
-  batchWorkingBytes,
-  isReadModifyWrite,
-  MAX_OPERATIONS,
-  type Operation,
-  type OperationResult,
-  runBatch,
-  toFailedResult,
-} from "../../services/batch.ts";
-import { type ResultListener, streamBatch } from "../../services/stream_batch.ts";
-import { withDeadline } from "../../services/deadline.ts";
-import { toDndError } from "../../services/errors.ts";
+import { MAX_OPERATIONS, type OperationResult, runBatch } from "../../services/batch.ts";
 import { asBuffer, decodeBytes, toItem, toWireItem, toWireValue } from "../../services/item.ts";
-import { checkValueSize } from "../../services/validation.ts";
 import type { ApiContext } from "../api_context.ts";
 import { toProblem } from "../problem.ts";
-import type { RequestContext } from "../request_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   ackedSchema,
@@ -47,20 +33,11 @@ import {
 } from "../schemas.ts";
 import { findInexactValues } from "./inexact_values.ts";
 
-const NDJSON = "application/x-ndjson";
-
 const MAX_BODY_BYTES = 16 * 1024 * 1024;
 
-/** All batches that are not streamed share this much for loading more than one value each. */
-const READ_AHEAD_BYTES = 64 * 1024 * 1024;
-
-/** Streamed batches stand in for single requests, of which this many may each load a value. */
-const STREAMED_READ_AHEAD = 128;
-
-/** A streamed response is serialized in chunks of about this many characters. */
-const CHUNK_LENGTH = 64 * 1024;
-
-const DECLINED = { declined: true } as const;
+/** The approximate memory use of a batch that waits for its turn, apart from its values. */
+const WAITING_KEY_BYTES = 3 * 1024;
+const WAITING_OPERATION_BYTES = 512;
 
 const DEFAULT_CONTENT_TYPE = {
   json: "application/json",
@@ -171,12 +148,7 @@ nameSchemas({
   OperationResult: resultSchema,
 });
 
-export function batchRoute({ core, access }: ApiContext): Route {
-  const bufferedReadAhead = {
-    spareReads: Math.floor(READ_AHEAD_BYTES / core.settings.maxValueBytes),
-  };
-  const streamedReadAhead = { spareReads: STREAMED_READ_AHEAD };
-
+export function batchRoute({ core, access, limits: { admission } }: ApiContext): Route {
   return defineRoute({
     operationId: "runBatch",
     method: "post",
@@ -189,19 +161,12 @@ export function batchRoute({ core, access }: ApiContext): Route {
       "`value`, but a patched document is left out if the response would exceed 16 MiB or the " +
       "node is short of memory. A batch " +
       "with any operation other than `get` also needs the `write` role. " +
-      "With `Accept: application/x-ndjson`, each result is sent as soon as it is ready, as a " +
-      "line with the `index` of its operation. An operation that would delay others or be " +
-      "delayed by them, such as a `get` of more than 64 KiB, then gets `declined: true` and " +
-      "should be sent separately. After an operation that is declined or may be retried (status " +
-      "429 or 5xx, unless a write may have been applied), later operations on its key do not " +
-      "start: they are declined, or share the error of a write. Operations that have not started " +
-      "when the client disconnects are skipped.",
+      "If an operation fails with status 429 or 5xx, the later ones on its key that have not " +
+      "started fail as `not-applied`, so that a retry keeps their order. Operations that have " +
+      "not started when the client disconnects are skipped.",
     role: "read",
     scope: "operations",
-    cost: {
-      bytes: ({ body }) => batchWorkingBytes(body.ops),
-      hasUpdates: ({ body }) => body.ops.some(isReadModifyWrite),
-    },
+    slots: "none",
     maxBodyBytes: MAX_BODY_BYTES,
     query: z.strictObject({
       w: writeConsistencyParam,
@@ -215,107 +180,35 @@ export function batchRoute({ core, access }: ApiContext): Route {
         z.strictObject({ results: z.array(resultSchema) }),
       ),
     },
-    handle(ctx, { query, body: { ops }, bytes, tryReserve }) {
+    async handle(ctx, { query: { r, w }, body: { ops }, bytes, tryReserve, timeoutMs }) {
       const isReadOnly = ops.every(({ op }) => op === "get");
       const authorize = access.authorizeOperations(ctx, isReadOnly ? "read" : "write");
 
       const sourceTexts = ops.some(embedsJson) ? findInexactValues(bytes.toString()) : undefined;
-      const operations = ops.map((op, index) => toOperation(core, op, sourceTexts?.get(index)));
-      const isStreamed = ctx.get("accept") === NDJSON;
+      const parse = (operation: WireOperation, index: number) => {
+        authorize(operation);
+        return toOperation(core, operation, sourceTexts?.get(index));
+      };
+      const limits = { admission, tryReserve, isAbandoned: () => !ctx.response.writable };
+      const { signal } = ctx.state.revocation;
 
-      const readAhead = isStreamed ? streamedReadAhead : bufferedReadAhead;
-      const isAbandoned = () => !ctx.response.writable;
-      const limits = { readAhead, tryReserve, isAbandoned, authorize };
-      const withinLimits = <T>(run: (options: BatchOptions) => Promise<T>): Promise<T> =>
-        withDeadline((signal) => run({ w: query.w, r: query.r, ...limits, signal }), {
-          timeoutMs: query.timeout,
-          signal: ctx.state.revocation.signal,
-        });
-
-      if (isStreamed) {
-        ctx.set("Content-Type", NDJSON);
-        return streamResults(ops, (onResult) =>
-          withinLimits((options) =>
-            streamBatch(core, operations, {
-              ...options,
-              onResult(index, result) {
-                countResult(ctx, result);
-                onResult(index, result);
-              },
-            }),
-          ),
-        );
+      const keyCount = new Set(ops.map(({ key }) => key)).size;
+      if (!tryReserve(keyCount * WAITING_KEY_BYTES + ops.length * WAITING_OPERATION_BYTES)) {
+        throw REJECTIONS.memory;
       }
+      const results = await runBatch(core, ops, parse, { r, w, timeoutMs, signal, limits });
 
-      return withinLimits((options) => runBatch(core, operations, options)).then((results) => {
-        results.forEach((result) => countResult(ctx, result));
-        ctx.type = "json";
-        ctx.body = serializeResults(results, ops);
-      });
+      // The status of a batch says nothing about its operations, so each is counted by itself.
+      const errors = results.filter(({ status }) => isServerFailure(status)).length;
+      ctx.state.batch = { requests: results.length, errors };
+      ctx.type = "json";
+      ctx.body = serializeResults(results, ops);
     },
   });
 }
 
-/** The status of a batch says nothing about its operations, so each is counted by itself. */
-function countResult({ state }: RequestContext, result: Parameters<ResultListener>[1]): void {
-  state.batch ??= { requests: 0, errors: 0 };
-  if (result !== "declined") {
-    state.batch.requests++;
-    state.batch.errors += Number(isServerFailure(result.status));
-  }
-}
-
 function embedsJson(operation: WireOperation): boolean {
   return "encoding" in operation && operation.encoding === "json";
-}
-
-/** Yields the results as lines. Those of one event-loop iteration share a chunk. */
-async function* streamResults(
-  operations: WireOperation[],
-  run: (onResult: ResultListener) => Promise<void>,
-): AsyncGenerator<string, void> {
-  const unfinished = new Map(operations.entries());
-  let ready: Parameters<ResultListener>[] = [];
-  let wake = () => {};
-
-  const onResult: ResultListener = (index, result) => {
-    if (unfinished.delete(index)) {
-      ready.push([index, result]);
-      wake();
-    }
-  };
-  const running = run(onResult).catch((error: unknown) => {
-    for (const [index, operation] of unfinished) {
-      onResult(index, toFailedResult(operation, toDndError(error)));
-    }
-  });
-
-  try {
-    while (unfinished.size > 0 || ready.length > 0) {
-      if (ready.length === 0) {
-        await new Promise<void>((resolve) => (wake = resolve));
-        await setImmediate();
-      }
-
-      const results = ready;
-      ready = [];
-      let chunk = "";
-      for (const [index, result] of results) {
-        const fields = result === "declined" ? DECLINED : toWireResult(result, operations[index]);
-        chunk += `${JSON.stringify({ index, ...fields } satisfies StreamedResult)}\n`;
-        if (chunk.length >= CHUNK_LENGTH) {
-          yield chunk;
-          chunk = "";
-        }
-      }
-      if (chunk !== "") {
-        yield chunk;
-      }
-    }
-  } finally {
-    // The operations count against the node's limits until they end, even if the client has left.
-    await running;
-  }
 }
 
 function toOperation(core: Core, operation: WireOperation, sourceText?: string): Operation {
@@ -328,16 +221,11 @@ function toOperation(core: Core, operation: WireOperation, sourceText?: string):
       return { ...operation, ttlMs: operation.ttl };
     case "patch": {
       const put = { ...operation, op: "put", contentType: "application/json" } as const;
-      const patch = () => encodePutValue(core, put, sourceText).bytes;
-      return { ...operation, ttlMs: operation.ttl, patch };
+      const { value } = encodePutValue(core, put, sourceText);
+      return { ...operation, ttlMs: operation.ttl, value };
     }
     case "put":
-      // Encode lazily, so that an invalid value fails its own operation and not the whole batch.
-      return {
-        ...operation,
-        ttlMs: operation.ttl,
-        value: () => encodePutValue(core, operation, sourceText),
-      };
+      return { ...operation, ttlMs: operation.ttl, ...encodePutValue(core, operation, sourceText) };
   }
 }
 
@@ -346,12 +234,8 @@ function encodePutValue(
   core: Core,
   put: z.output<typeof putSchema>,
   sourceText?: string,
-): EncodedValue {
+): StoredValue {
   const { encoding, value, contentType = DEFAULT_CONTENT_TYPE[encoding] } = put;
-
-  if (put.keepTtl === true && put.ifMatch === undefined && put.ifNoneMatch === undefined) {
-    throw new DndError("invalid-argument", "Invalid keepTtl: it requires ifMatch or ifNoneMatch");
-  }
 
   if (encoding !== "json") {
     if (typeof value !== "string") {
@@ -361,6 +245,7 @@ function encodePutValue(
       );
     }
     const bytes = decodeBytes({ encoding, value });
+    // Encoding parses a JSON value, which must not happen to one that is far too large.
     checkValueSize(bytes, core.settings.maxValueBytes);
     return encodeValue(bytes, contentType);
   }

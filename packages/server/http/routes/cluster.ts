@@ -3,7 +3,7 @@ import type { ClusterInfo, History } from "@dnd/api";
 import { z } from "zod";
 import { hostPortSchema } from "../../options_schema.ts";
 import { describeCluster, forgetMember, joinCluster } from "../../services/cluster.ts";
-import { withDeadline } from "../../services/deadline.ts";
+import { withDeadline } from "../../services/execute.ts";
 import { describeHistory } from "../../services/history.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";

@@ -47,12 +47,11 @@ describe("/cluster/history", () => {
   it("counts requests of both protocols, and only the node's failures as errors @slow", async () => {
     const redis = new RawClient(openSocket(api.node.redisAddress ?? ""));
     const body = JSON.stringify({ ops: ["a", "b"].map((key) => ({ op: "get", key })) });
-    const headers = { Accept: "application/x-ndjson" };
 
     await Promise.all([
       api.request("GET /kv/a?r=quorum"),
       api.request("POST /batch?r=quorum", { body }),
-      api.request("POST /batch?r=quorum", { body, headers }),
+      api.request("POST /batch?r=quorum", { body }),
       redis.call("GET", "a"),
     ]);
     await api.request("GET /kv/a?r=nonsense");

@@ -1,7 +1,7 @@
 // Liveness and readiness probes, and Prometheus metrics.
 import type { Readiness } from "@dnd/api";
 import { z } from "zod";
-import { withDeadline } from "../../services/deadline.ts";
+import { withDeadline } from "../../services/execute.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import { issueSchema, nameSchemas } from "../schemas.ts";
@@ -27,7 +27,6 @@ export function healthRoutes({ core, metrics }: ApiContext): Route[] {
       summary: "Check liveness",
       description: "Succeeds whenever the node is running, even if it is not ready.",
       role: "public",
-      cost: "exempt",
       responses: { 200: { description: "The node is running", contentType: "text/plain" } },
       handle(ctx) {
         ctx.body = "OK";
@@ -45,7 +44,6 @@ export function healthRoutes({ core, metrics }: ApiContext): Route[] {
         "never makes it unready; `GET /ring` reports the health of the cluster. Use it for " +
         "load balancer checks and rolling restarts.",
       role: "public",
-      cost: "exempt",
       responses: {
         200: jsonResponse("The node is ready", readinessSchema),
         503: jsonResponse("The node is not ready", readinessSchema),

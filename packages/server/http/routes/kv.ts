@@ -1,11 +1,11 @@
 // `/kv/{key}`: reads, writes and deletes of a single key. A handler receives validated input, and
-// calls the replicator under the request's deadline, as the embedded node does.
-import { encodeValue, writeEtag } from "@dnd/api";
+// executes an operation, as the embedded node does.
+import { encodeValue, type Preconditions, writeEtag } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
-import type { CoordinatorWriteOptions, WriteResult } from "@dnd/replication";
+import type { WriteAck } from "@dnd/replication";
 import { z } from "zod";
 import type { Core } from "../../node/core.ts";
-import { withDeadline } from "../../services/deadline.ts";
+import { execute } from "../../services/execute.ts";
 import { keyNotFoundError } from "../../services/errors.ts";
 import { asBuffer, toItem } from "../../services/item.ts";
 import type { ApiContext } from "../api_context.ts";
@@ -77,14 +77,14 @@ function putRoute(core: Core, method: keyof typeof PUT_VARIANTS): Route {
         headers: WRITE_RESULT_HEADERS,
       },
     },
-    async handle(ctx, { query, headers, bytes }) {
+    async handle(ctx, { query, headers, bytes, timeoutMs }) {
       const key = keyFromPath(ctx);
-      const { bytes: value, contentType } = encodeValue(bytes, bodyContentType(ctx));
+      const { value, contentType } = encodeValue(bytes, bodyContentType(ctx));
 
-      const options = { ttlMs: query.ttl, w: query.w, ...toPreconditions(headers) };
-      const result = await withDeadline(
-        (signal) => core.replicator.write({ key, value, contentType }, { signal, ...options }),
-        { timeoutMs: query.timeout },
+      const result = await execute(
+        core,
+        { op: "put", key, value, contentType, ttlMs: query.ttl, ...toPreconditions(headers) },
+        { w: query.w, timeoutMs },
       );
 
       setWriteResultHeaders(ctx, result);
@@ -121,13 +121,10 @@ function getRoute(core: Core): Route {
         headers: { ETag: "The version of the value" },
       },
     },
-    async handle(ctx, { query }) {
+    async handle(ctx, { query, timeoutMs }) {
       const key = keyFromPath(ctx);
 
-      const entry = await withDeadline(
-        (signal) => core.replicator.read(key, { r: query.r, signal }),
-        { timeoutMs: query.timeout },
-      );
+      const entry = await execute(core, { op: "get", key }, { r: query.r, timeoutMs });
       if (entry?.value === undefined) {
         throw keyNotFoundError(key);
       }
@@ -163,15 +160,12 @@ function deleteRoute(core: Core): Route {
         headers: { ...WRITE_RESULT_HEADERS, "Dnd-Existed": "`true` if the key had a value" },
       },
     },
-    async handle(ctx, { query, headers }) {
+    async handle(ctx, { query, headers, timeoutMs }) {
       const key = keyFromPath(ctx);
-      const options = { w: query.w, ...toPreconditions(headers) };
-      // An entry without a value is a tombstone.
-      const result = await withDeadline(
-        (signal) => core.replicator.write({ key }, { signal, ...options }),
-        {
-          timeoutMs: query.timeout,
-        },
+      const result = await execute(
+        core,
+        { op: "delete", key, ...toPreconditions(headers) },
+        { w: query.w, timeoutMs },
       );
 
       setWriteResultHeaders(ctx, result);
@@ -181,13 +175,11 @@ function deleteRoute(core: Core): Route {
   });
 }
 
-export function toPreconditions(
-  headers: z.output<typeof preconditionsSchema>,
-): CoordinatorWriteOptions {
+export function toPreconditions(headers: z.output<typeof preconditionsSchema>): Preconditions {
   return { ifMatch: headers["if-match"], ifNoneMatch: headers["if-none-match"] };
 }
 
-export function setWriteResultHeaders({ res }: RequestContext, result: WriteResult): void {
+export function setWriteResultHeaders({ res }: RequestContext, result: WriteAck): void {
   const { entry, acked, required, replicas } = result;
   res.setHeader("ETag", writeEtag(entry.version));
   res.setHeader("Dnd-Replicas", `acked=${acked}, required=${required}, replicas=${replicas}`);

@@ -1,8 +1,9 @@
 // `/kv`: operations on all keys that share a prefix.
 import { z } from "zod";
-import { withDeadline } from "../../services/deadline.ts";
+import { SLOTS_PER_QUEUE } from "../../limits/admission.ts";
+import { withDeadline } from "../../services/execute.ts";
 import { toItem, toWireItem } from "../../services/item.ts";
-import { deletePrefix, listPage, pageWorkingBytes } from "../../services/list.ts";
+import { deletePrefix, listPage } from "../../services/list.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
@@ -14,9 +15,6 @@ import {
   timeoutParam,
   writeConsistencyParam,
 } from "../schemas.ts";
-
-/** One page of keys, and the batch that deletes them. */
-const DELETE_PREFIX_WORKING_BYTES = 8 * 1024 * 1024;
 
 const listQuerySchema = z.strictObject({
   prefix: prefixParam,
@@ -33,6 +31,7 @@ const listQuerySchema = z.strictObject({
     .string()
     .default("")
     .describe("Group keys that contain this string after the prefix into `prefixes`, as S3 does"),
+  watch: booleanParam.default(false).describe("Return `Dnd-Watch-Cursor`. Default: false"),
   timeout: timeoutParam,
 });
 
@@ -70,23 +69,25 @@ function listRoute({ core, changes }: ApiContext): Route {
       "missing `cursor` marks the last page.",
     role: "read",
     scope: { keysOf: ({ prefix }) => prefix },
-    cost: { bytes: ({ query }) => pageWorkingBytes(core, query) },
+    // A page of values is in memory several times: from each replica, and as the response.
+    slots: SLOTS_PER_QUEUE / 4,
     query: listQuerySchema,
     responses: {
       200: {
         ...jsonResponse("A page of keys", pageSchema),
         headers: {
-          "Dnd-Watch-Cursor": "Pass it as `after` to `GET /watch` to receive all later changes",
+          "Dnd-Watch-Cursor":
+            "With `watch=true`. Pass it as `after` to `GET /watch` to receive all later changes",
         },
       },
     },
-    async handle(ctx, { query }) {
-      // Take the cursor first, so that a watch also replays the writes that race with the listing.
-      ctx.set("Dnd-Watch-Cursor", await changes.cursor());
-
-      const page = await withDeadline((signal) => listPage(core, { ...query, signal }), {
-        timeoutMs: query.timeout,
+    async handle(ctx, { query, timeoutMs }) {
+      const page = await withDeadline((signal) => listPage(core, changes, { ...query, signal }), {
+        timeoutMs,
       });
+      if (page.watchCursor !== undefined) {
+        ctx.set("Dnd-Watch-Cursor", page.watchCursor);
+      }
 
       const items = page.entries.map((entry) =>
         toWireItem(toItem(entry), query.values ? entry.value : undefined),
@@ -111,7 +112,6 @@ function deletePrefixRoute({ core }: ApiContext): Route {
       "atomic: after an error, some of the keys may already be deleted.",
     role: "write",
     scope: { keysOf: ({ prefix }) => prefix },
-    cost: { bytes: () => DELETE_PREFIX_WORKING_BYTES },
     query: deleteQuerySchema,
     responses: { 200: jsonResponse("The keys were deleted", deleteResultSchema) },
     async handle(ctx, { query }) {

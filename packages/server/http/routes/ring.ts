@@ -2,7 +2,7 @@
 import { type KeyDiagnostics, MAX_KEY_BYTES, type Ring } from "@dnd/api";
 import { z } from "zod";
 import { replicationFactorSchema } from "../../options_schema.ts";
-import { withDeadline } from "../../services/deadline.ts";
+import { withDeadline } from "../../services/execute.ts";
 import { explainKey } from "../../services/explain.ts";
 import { describeRing, ringUpdateSchema, updateRing } from "../../services/ring.ts";
 import type { ApiContext } from "../api_context.ts";

@@ -44,7 +44,7 @@ export function watchRoute(api: ApiContext): Route {
       "A client that reads too slowly is disconnected, and can resume after its last event.",
     role: "read",
     scope: { keysOf: ({ key, prefix }) => key ?? prefix },
-    cost: "exempt",
+    slots: "none",
     query: watchQuerySchema,
     headers: watchHeadersSchema,
     responses: {

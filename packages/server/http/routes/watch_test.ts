@@ -89,7 +89,7 @@ describe("GET /watch", () => {
       }
     }
 
-    let lastEventId = (await api.node.list()).watchCursor;
+    let lastEventId = (await api.node.list({ watch: true })).watchCursor ?? "";
     await putAll(keys.slice(0, 400));
     const concurrentWrites = putAll(keys.slice(400));
 

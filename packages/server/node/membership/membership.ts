@@ -15,9 +15,9 @@ import { readMetadata } from "./metadata.ts";
 
 /**
  * The members with which this node replicates. The replicator and the RPC server start before
- * gossip does, so until {@linkcode Membership.connect} is called, no peers are known.
+ * gossip does, so until {@linkcode NodeMembership.connect} is called, no peers are known.
  */
-export class Membership {
+export class NodeMembership {
   readonly #logger: Logger;
   #gossip: GossipNode | undefined;
   #peers: Peer[] = [];
@@ -107,7 +107,7 @@ export function createLastReplicaGuard(
     map,
     replicator,
     membership,
-  }: { map: VersionedMap; replicator: Replicator; membership: Membership },
+  }: { map: VersionedMap; replicator: Replicator; membership: NodeMembership },
   logger: Logger,
 ): (member: GossipMember) => Promise<boolean> {
   let warnedIds: string[] = [];

@@ -1,7 +1,7 @@
 // Starts the components of a node in dependency order: storage and replication, then gossip.
 //
 // Replication needs the member list from gossip, and gossip calls back into replication. To break
-// that cycle, the replicator reads its peers from a `Membership`, which is created first and is
+// that cycle, the replicator reads its peers from a `NodeMembership`, which is created first and is
 // connected to gossip last.
 import { open } from "node:fs/promises";
 import { devNull } from "node:os";

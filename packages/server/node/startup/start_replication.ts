@@ -14,7 +14,7 @@ import type { FailureLog } from "../failure_log.ts";
 import { storePath } from "../data_directory.ts";
 import { DataLossReport } from "../data_loss_report.ts";
 import { KeyCheck } from "../membership/key_check.ts";
-import { Membership } from "../membership/membership.ts";
+import { NodeMembership } from "../membership/membership.ts";
 import type { StartupContext } from "./startup_context.ts";
 
 const RESYNC_NOTICE =
@@ -36,7 +36,7 @@ const SNAPSHOT_PROBLEMS: Record<SnapshotProblem, { reason: string; isCorruption:
 
 export interface ReplicationComponents {
   map: VersionedMap;
-  membership: Membership;
+  membership: NodeMembership;
   replicator: Replicator;
   peerClient: PeerClient;
   peerServer: PeerServer;
@@ -59,7 +59,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
   let corruptionCount = 0;
   map.on("corruption", () => corruptionCount++);
 
-  const membership = new Membership(state.membership, logger);
+  const membership = new NodeMembership(state.membership, logger);
 
   const peerIdentity = {
     cluster,
@@ -177,7 +177,7 @@ function logRejoins(replicator: Replicator, dataDir: string | undefined, logger:
 
 function replacementOptions(
   { replaceAfter }: NodeSettings,
-  membership: Membership,
+  membership: NodeMembership,
 ): ReplacementOptions | undefined {
   const afterMs = replaceAfter === "off" ? undefined : parseDuration(replaceAfter);
   if (afterMs === undefined) {

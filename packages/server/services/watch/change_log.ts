@@ -9,7 +9,7 @@
 // numbers the changes in the order in which it happens to receive them.
 import { randomBytes } from "node:crypto";
 import { DndError, type Item } from "@dnd/api";
-import { type Change, ChangeType } from "@dnd/protocol";
+import { type ChangeMessage, ChangeType } from "@dnd/protocol";
 import type { ChangeFeed } from "@dnd/replication";
 import { versionTime } from "@dnd/store/replica";
 import { EventCache } from "./event_cache.ts";
@@ -219,7 +219,7 @@ export class ChangeLog {
     }
   }
 
-  #append(changes: readonly Change[]): void {
+  #append(changes: readonly ChangeMessage[]): void {
     for (const change of changes) {
       // An id holds the position after its event, which is where a watcher resumes.
       const event = toKeyEvent(change, this.#formatId(this.#end + 1));
@@ -280,7 +280,7 @@ function sizeOf({ item, value }: KeyEvent): number {
   return EVENT_OVERHEAD_BYTES + textBytes + (value?.length ?? 0);
 }
 
-function toKeyEvent(change: Change, id: string): KeyEvent {
+function toKeyEvent(change: ChangeMessage, id: string): KeyEvent {
   const { key, version, contentType, size, expiresAt, value } = change;
   const modifiedAt = Math.floor(versionTime(version));
 
@@ -291,7 +291,7 @@ function toKeyEvent(change: Change, id: string): KeyEvent {
   return { type: eventTypeOf(change), id, item, value };
 }
 
-function eventTypeOf({ type }: Change): KeyEvent["type"] {
+function eventTypeOf({ type }: ChangeMessage): KeyEvent["type"] {
   switch (type) {
     case ChangeType.put:
       return "put";

@@ -1,7 +1,7 @@
 import { EventEmitter } from "node:events";
 import { setImmediate } from "node:timers/promises";
 import type { DndError } from "@dnd/api";
-import { type Change, ChangeType } from "@dnd/protocol";
+import { type ChangeMessage, ChangeType } from "@dnd/protocol";
 import type { ChangeFeed } from "@dnd/replication";
 import { nextVersion } from "@dnd/store/replica";
 import { expect } from "chai";
@@ -22,7 +22,7 @@ describe("ChangeLog", () => {
     fetchCount = 0;
     feed = Object.assign(new EventEmitter(), {
       subscribe: () => Promise.resolve(),
-      fetchEntry({ key }: Change) {
+      fetchEntry({ key }: ChangeMessage) {
         fetchCount++;
         return Promise.resolve({ key, version, value: LARGE_VALUE });
       },

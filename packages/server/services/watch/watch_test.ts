@@ -39,7 +39,7 @@ describe("DndNode.watch", () => {
 
     it("reports every change once, including keys that the node does not store", async () => {
       const keys = numberedKeys("key", 20);
-      const { watchCursor } = await nodeAt(0).list();
+      const { watchCursor } = await nodeAt(0).list({ watch: true });
 
       for (const [index, key] of keys.entries()) {
         const coordinator = nodeAt(1 + (index % 3));
@@ -53,7 +53,7 @@ describe("DndNode.watch", () => {
     });
 
     it("starts with a reset if the cursor is from another node", async () => {
-      const { watchCursor } = await nodeAt(1).list();
+      const { watchCursor } = await nodeAt(1).list({ watch: true });
 
       const [event] = await takeEvents(nodeAt(0).watch({ after: watchCursor, signal }), 1);
 
@@ -88,7 +88,7 @@ describe("DndNode.watch", () => {
     }
 
     it("reports the writes of the new node to an existing watcher", async () => {
-      const { watchCursor } = await seed.list();
+      const { watchCursor } = await seed.list({ watch: true });
 
       await using joiningNode = await startJoiningNode();
       await writeNewKeys(joiningNode);

@@ -16,8 +16,8 @@
 //
 // This file acquires a lock, and lease.ts keeps it.
 import { DndError, hasCode, invalidArgument, type Lock, type LockOptions } from "@dnd/api";
-import { MAX_TIMEOUT_MS, withTimeout } from "./deadline.ts";
-import { sleep } from "./delay.ts";
+import { MAX_TIMEOUT_MS, withTimeout } from "@dnd/async";
+import { sleep } from "@dnd/async";
 import { Lease, leaseEnd } from "./lease.ts";
 import { closedError, isTransient, LockRecord, type LockTarget } from "./lock_record.ts";
 

@@ -5,8 +5,8 @@ import { once } from "node:events";
 import { DndError, type Item, type LockOptions, type PutOptions } from "@dnd/api";
 import { type Clock, install } from "@sinonjs/fake-timers";
 import { expect } from "chai";
-import { withTimeout } from "./deadline.ts";
-import { sleep } from "./delay.ts";
+import { withTimeout } from "@dnd/async";
+import { sleep } from "@dnd/async";
 import { acquireLock } from "./lock.ts";
 import type { LockTarget } from "./lock_record.ts";
 

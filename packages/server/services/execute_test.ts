@@ -1,7 +1,7 @@
 import { rejects } from "node:assert/strict";
 import { once } from "node:events";
 import { DndError } from "@dnd/api";
-import { withDeadline } from "./deadline.ts";
+import { withDeadline } from "./execute.ts";
 
 const hang = () => new Promise<never>(() => undefined);
 

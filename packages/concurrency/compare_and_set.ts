@@ -9,8 +9,8 @@ import {
   type Updater,
   type UpdateResult,
 } from "@dnd/api";
-import { Deadline } from "./deadline.ts";
-import { sleep } from "./delay.ts";
+import { Deadline } from "@dnd/async";
+import { sleep } from "@dnd/async";
 
 // A conflict clears within a round trip, so these are far shorter than the delays after a failure.
 const INITIAL_WINDOW_MS = 10;

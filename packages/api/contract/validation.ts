@@ -1,0 +1,77 @@
+import assert from "node:assert/strict";
+import { DndError } from "../errors.ts";
+import type { BatchOperation, KeyValue } from "../key_value.ts";
+import { MAX_KEY_BYTES } from "../limits.ts";
+import type { BatchOptions, ConsistencyLevel } from "../options.ts";
+
+type Call = (dnd: KeyValue, key: string, level: ConsistencyLevel) => Promise<unknown>;
+
+const CALLS: Record<string, Call> = {
+  get: (dnd, key, r) => dnd.get(key, { r }),
+  put: (dnd, key, w) => dnd.put(key, 1, { w }),
+  "conditional put": (dnd, key, w) => dnd.put(key, 1, { w, ifNoneMatch: "*" }),
+  delete: (dnd, key, w) => dnd.delete(key, { w }),
+  touch: (dnd, key, w) => dnd.touch(key, { w }),
+  increment: (dnd, key, w) => dnd.increment(key, { w }),
+  patch: (dnd, key, w) => dnd.patch(key, {}, { w }),
+  update: (dnd, key, w) => dnd.update(key, () => 1, { w }),
+  "get in a batch": (dnd, key, r) => runAlone(dnd, { op: "get", key }, { r }),
+  "put in a batch": (dnd, key, w) => runAlone(dnd, { op: "put", key, value: 1 }, { w }),
+};
+
+const INVALID_KEYS = [
+  ["", "invalid-key"],
+  ["\ud800", "invalid-key"],
+  ["\uffffinternal/a", "invalid-key"],
+  ["x".repeat(MAX_KEY_BYTES + 1), "key-too-large"],
+  ["x".repeat(100_000), "key-too-large"],
+] as const;
+
+/** The last one is well-formed, but exceeds the number of replicas. */
+const INVALID_LEVELS = [0, -1, 1.5, NaN, 256, "most", 99] as ConsistencyLevel[];
+
+/** Registers the tests that every method refuses the same arguments with the same codes. */
+export function describeValidation(subject: () => KeyValue): void {
+  describe("validation", () => {
+    it("refuses a delete with a TTL", async () => {
+      for (const key of ["validation", ".."]) {
+        const operation = { op: "delete", key, ttlMs: 5, w: "one" } as const;
+        await assert.rejects(subject().delete(key, operation), { code: "invalid-argument" });
+        await assert.rejects(runAlone(subject(), operation, {}), { code: "invalid-argument" });
+      }
+    });
+
+    for (const [name, call] of Object.entries(CALLS)) {
+      /** A client sends concurrent calls in another way than a single one. */
+      const assertRefused = async (key: string, level: ConsistencyLevel, code: string) => {
+        const attempt = () => assert.rejects(call(subject(), key, level), { code });
+        await attempt();
+        await Promise.all([attempt(), attempt()]);
+      };
+
+      it(`refuses invalid keys: ${name}`, async () => {
+        for (const [key, code] of INVALID_KEYS) {
+          await assertRefused(key, "quorum", code);
+        }
+      });
+
+      it(`refuses invalid levels: ${name}`, async () => {
+        for (const level of INVALID_LEVELS) {
+          await assertRefused("validation", level, "invalid-argument");
+        }
+        assert.equal(await subject().get("validation"), undefined);
+      });
+    }
+  });
+}
+
+async function runAlone(
+  dnd: KeyValue,
+  operation: BatchOperation,
+  options: BatchOptions,
+): Promise<void> {
+  const [result] = await dnd.batch([operation], options);
+  if (result?.error !== undefined) {
+    throw new DndError(result.error.code, result.error.detail);
+  }
+}

@@ -1,0 +1,28 @@
+/** A value that is neither deleted nor expired, with its metadata. */
+export interface StoredValue {
+  value: Uint8Array;
+  /** The media type. Default: `application/json`. */
+  contentType?: string | undefined;
+  /** When the value expires, in whole milliseconds since the Unix epoch. Default: never. */
+  expiresAt?: number | undefined;
+  /** The version, as in an ETag. The store assigns it, and ignores it in a new value. */
+  version?: string;
+}
+
+/** What a {@linkcode ChangeFunction} makes of a key. */
+export interface Changed<T> {
+  /**
+   * The new value, or `null` to delete the key. A new expiry time that is not after `now` deletes
+   * it as well. Return `null` even if there is no current value, to make the deletion of an expired
+   * one final. Default: the key stays as it is.
+   */
+  next?: StoredValue | null | undefined;
+  result: T;
+}
+
+/**
+ * Computes the next state of a key from its value and the time, in whole milliseconds since the
+ * Unix epoch. It may be called several times, so it must have no side effects, and must not modify
+ * `current`. While clocks disagree, `current` may have an expiry time before `now`.
+ */
+export type ChangeFunction<T> = (current: StoredValue | undefined, now: number) => Changed<T>;

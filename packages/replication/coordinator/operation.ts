@@ -1,0 +1,160 @@
+// What a client can do with one key. Every front end translates its requests into these operations,
+// and they are validated here, before any I/O.
+import {
+  type ChangeFunction,
+  checkAmount,
+  type ConsistencyLevel,
+  DndError,
+  invalidArgument,
+  type Preconditions,
+  type StoredValue,
+} from "@dnd/api";
+import type { Entry } from "@dnd/protocol";
+import { checkContent, checkKey, checkTtl } from "@dnd/store/replica";
+
+const MAX_LEVEL = 255;
+
+/** `ifMatch` and `ifNoneMatch` may list several versions, separated by commas. */
+interface WriteFields extends Preconditions {
+  key: string;
+  /** Time to live in milliseconds. An increment uses it only if it creates the key. */
+  ttlMs?: number;
+}
+
+interface Put extends WriteFields, Pick<StoredValue, "value" | "contentType"> {
+  op: "put";
+  /** With a precondition and without `ttlMs`: keeps the key's expiry time. Default: false. */
+  keepTtl?: boolean;
+}
+
+/**
+ * - `put` and `delete` replace the value and its TTL.
+ * - `touch` replaces only the TTL, and fails with `not-found` if the key is absent.
+ * - `increment` adds `by` (default: 1) to a JSON integer, or to 0 if the key is absent. It can fail
+ *   with `wrong-type` or `overflow`.
+ * - `patch` applies `value`, which must be valid JSON, as a merge patch (RFC 7396). It can fail
+ *   with `wrong-type` or `value-too-large`.
+ * - `modify` applies a change function, and fails with whatever that throws.
+ */
+export type WriteOperation =
+  | Put
+  | (WriteFields & { op: "delete" })
+  | (WriteFields & { op: "touch" })
+  | (WriteFields & { op: "increment"; by?: number })
+  | (WriteFields & { op: "patch"; value: Uint8Array })
+  | { op: "modify"; key: string; change: ChangeFunction<unknown> };
+
+/** A read or a write of one key. */
+export type Operation = { op: "get"; key: string } | WriteOperation;
+
+/** An `update` depends on the current value, and a plain `write` does not. */
+export type OperationKind = "read" | "write" | "update";
+
+/** Options of `Replicator.execute`. */
+export interface ExecuteOptions {
+  /** How many replicas must respond to a read. Default: `one`. */
+  r?: ConsistencyLevel;
+  /** How many replicas must store a write. Default: `one`, or a majority for an update. */
+  w?: ConsistencyLevel;
+  /** The largest value to put, or to produce by a patch. Default: the store's limit of 16 MiB. */
+  maxValueBytes?: number;
+  /** Ends the wait for replicas, but does not undo a write. Default: a timeout of 10 s. */
+  signal?: AbortSignal;
+}
+
+/** An acknowledged write. */
+export interface WriteAck {
+  /** The stored entry or tombstone, with its new version. */
+  entry: Entry;
+  /** Whether the key had a value before. */
+  existed: boolean;
+  /** How many replicas had stored the write when it was acknowledged. */
+  acked: number;
+  /** How many the consistency level required. */
+  required: number;
+  /** How many replicas the key has. */
+  replicas: number;
+}
+
+/** A get returns the live entry, if any, and a modify the result of its function. */
+export type ResultOf<T extends Operation> = T extends { op: "get" }
+  ? Entry | undefined
+  : T extends { change: ChangeFunction<infer Result> }
+    ? Result
+    : WriteAck;
+
+/** Returns the protocol that an operation needs. */
+export function kindOf(operation: Operation): OperationKind {
+  if (operation.op === "put" || operation.op === "delete") {
+    const isPlain = operation.ifMatch === undefined && operation.ifNoneMatch === undefined;
+    return isPlain ? "write" : "update";
+  }
+  return operation.op === "get" ? "read" : "update";
+}
+
+/** Returns the result of a run of one operation, or throws its error. */
+export function soleResult<T>([result]: PromiseSettledResult<T>[]): T {
+  if (result?.status !== "fulfilled") {
+    throw result?.reason;
+  }
+  return result.value;
+}
+
+/** @throws {DndError} if the key, the value or another field of an operation is invalid */
+export function checkOperation(operation: Operation, maxValueBytes: number = Infinity): void {
+  checkKey(operation.key);
+
+  switch (operation.op) {
+    case "get":
+    case "modify":
+      return;
+    case "put":
+    case "patch":
+      checkValueSize(operation.value, maxValueBytes);
+      checkContent(operation);
+      break;
+    case "increment":
+      checkAmount(operation.by);
+      break;
+    case "delete":
+      if (operation.ttlMs !== undefined) {
+        throw invalidArgument("Cannot delete with a TTL: use touch to let a key expire");
+      }
+      break;
+    case "touch":
+      break;
+    default: {
+      const name = JSON.stringify((operation as Operation).op);
+      throw invalidArgument(
+        `Unknown operation ${name}: expected get, put, delete, touch, increment or patch`,
+      );
+    }
+  }
+
+  if (operation.ttlMs !== undefined) {
+    checkTtl(operation.ttlMs);
+  }
+  if (operation.op === "put" && operation.keepTtl === true && kindOf(operation) === "write") {
+    throw invalidArgument("Invalid keepTtl: it requires ifMatch or ifNoneMatch");
+  }
+}
+
+/** @throws {DndError} `value-too-large` */
+export function checkValueSize(bytes: Uint8Array, maxValueBytes: number): void {
+  if (bytes.length > maxValueBytes) {
+    const message = `Cannot store a value of ${bytes.length} bytes: the limit is ${maxValueBytes} bytes`;
+    throw new DndError("value-too-large", message);
+  }
+}
+
+/** @throws {DndError} `invalid-argument` unless the level is absent or well-formed */
+export function checkLevel(level: ConsistencyLevel = "one"): void {
+  const isValid =
+    typeof level === "number"
+      ? Number.isInteger(level) && level >= 1 && level <= MAX_LEVEL
+      : level === "one" || level === "quorum" || level === "all";
+  if (!isValid) {
+    const remedy = `use one, quorum, all, or an integer from 1 to ${MAX_LEVEL}`;
+    throw invalidArgument(`Cannot use the consistency level ${String(level)}: ${remedy}`);
+  }
+}

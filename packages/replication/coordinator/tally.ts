@@ -1,0 +1,53 @@
+// Counting a quorum, as a pure function of the responses so far. quorum.ts collects them.
+import type { ReplicaResponse } from "../rpc/peer_channel.ts";
+
+/** What is known of one request to the replicas of a partition. Members are named by their ids. */
+export interface Tally {
+  /** The members that accept writes for the partition, old and new. */
+  registered: readonly string[];
+  /** The members that it is assigned to. They may still bootstrap, and then count. */
+  assigned: readonly string[];
+  responses: ReadonlyMap<string, ReplicaResponse>;
+  /** The members for which it is pointless to wait. */
+  failed: readonly string[];
+}
+
+/** A quorum is `lost` if it cannot form even when all members respond that have not failed. */
+export function countQuorum(
+  { registered, assigned, responses, failed }: Tally,
+  required: number,
+): "won" | "lost" | "pending" {
+  if (isQuorum(responses, registered, required)) {
+    return "won";
+  }
+  if (failed.length === 0) {
+    return "pending";
+  }
+
+  // A bootstrap cannot make up for a lost majority, because it needs one too.
+  const possiblyInSync = registered.filter((id) => responses.get(id)?.isInSync !== false);
+  const lost = possiblyInSync.filter((id) => failed.includes(id));
+  const isMajorityLost = lost.length > 0 && lost.length >= possiblyInSync.length / 2;
+  const remainingCount = new Set([...registered, ...assigned]).size - failed.length;
+  return isMajorityLost || remainingCount < required ? "lost" : "pending";
+}
+
+/**
+ * Whether the in-sync responses are a majority of the replicas that may be in sync. A replica that
+ * has not responded may be, so it stays in the denominator. A response from a member that has
+ * released the partition since is ignored.
+ */
+export function isQuorum(
+  responses: ReadonlyMap<string, ReplicaResponse>,
+  replicaIds: readonly string[],
+  required: number,
+): boolean {
+  if (responses.size < required) {
+    return false;
+  }
+
+  const inSync = replicaIds.filter((id) => responses.get(id)?.isInSync === true).length;
+  const notInSync = replicaIds.filter((id) => responses.get(id)?.isInSync === false).length;
+  const possiblyInSync = replicaIds.length - notInSync;
+  return inSync >= required && inSync > possiblyInSync / 2;
+}

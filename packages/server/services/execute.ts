@@ -1,0 +1,50 @@
+// Where the front ends meet. The HTTP routes, the embedded node and the Redis port parse, authorize
+// and format, and leave the rest of an operation to the replicator, under one deadline.
+import type { BatchOptions, CallOptions } from "@dnd/api";
+import { SharedDeadlines } from "@dnd/async";
+import { type Operation, type ResultOf, soleResult } from "@dnd/replication";
+import type { Core } from "../node/core.ts";
+import { toDndError } from "./errors.ts";
+
+export const DEFAULT_TIMEOUT_MS = 10_000;
+
+/**
+ * Time for an aborted operation to fail with its own, more precise error, such as one that says
+ * how many replicas acknowledged a write.
+ */
+export const GRACE_MS = 250;
+
+const deadlines = new SharedDeadlines({ timeoutMs: DEFAULT_TIMEOUT_MS, graceMs: GRACE_MS });
+
+/** Validates and executes one operation. It fails like {@linkcode withDeadline}. */
+export function execute<T extends Operation>(
+  { replicator, settings: { maxValueBytes } }: Core,
+  operation: T,
+  options: BatchOptions,
+): Promise<ResultOf<T>> {
+  const { r, w } = options;
+  return withDeadline(
+    (signal) =>
+      replicator.executeRun([operation], { r, w, maxValueBytes, signal }).then(soleResult),
+    options,
+  );
+}
+
+/**
+ * Runs a call under the caller's timeout and abort signal. The returned promise settles in time
+ * even if the call ignores its signal, for example because the disk has stalled.
+ *
+ * @throws {DndError} the error of the call, or `timeout`
+ * @throws the reason of the caller's signal, if that signal aborts
+ */
+export async function withDeadline<T>(
+  run: (signal: AbortSignal) => Promise<T>,
+  options: CallOptions = {},
+): Promise<T> {
+  try {
+    return await deadlines.run(run, options);
+  } catch (error) {
+    options.signal?.throwIfAborted();
+    throw toDndError(error);
+  }
+}
