@@ -104,7 +104,12 @@ export interface KeyValue {
   /** Iterates over all matching keys in key order, fetching one page at a time. */
   entries<T = unknown>(options?: EntriesOptions): AsyncIterableIterator<Item<T>>;
 
-  /** Runs up to 1,000 operations and returns a result for each, in the same order. Not atomic. */
+  /**
+   * Runs up to 1,000 operations and returns a result for each, in the same order. Not atomic.
+   *
+   * @throws {DndError} `invalid-argument` for a malformed level. The HTTP client also throws that,
+   * and runs nothing, if an operation has a malformed field, such as a negative TTL.
+   */
   batch<T = unknown>(
     operations: readonly BatchOperation[],
     options?: BatchOptions,

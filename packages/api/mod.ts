@@ -85,7 +85,13 @@ export {
 export { BulkWrite } from "./bulk_write.ts";
 export { addImportFailure } from "./import_failures.ts";
 export { MAX_KEY_BYTES } from "./limits.ts";
-export { checkAmount, checkIncrementOptions } from "./increment.ts";
+export {
+  checkAmount,
+  checkIncrementOptions,
+  checkKeyText,
+  checkLevel,
+  checkPrefix,
+} from "./arguments.ts";
 
 // The value codec.
 export { decodeUtf8, decodeValue, encodePatch, encodeValue, isWellFormed } from "./value/codec.ts";

@@ -12,7 +12,7 @@
 import { DndError, type Lock } from "@dnd/api";
 import { offAbort, onAbort } from "@dnd/async";
 import { sleep } from "@dnd/async";
-import { closedError, type LockRecord } from "./lock_record.ts";
+import { lockClosedError, type LockRecord } from "./lock_record.ts";
 
 const RENEWAL_SHARE = 1 / 6;
 const LEASE_SHARE = 2 / 3;
@@ -46,7 +46,7 @@ export class Lease implements Lock {
   constructor(record: LockRecord, sentAt: number) {
     const { key, closing } = record.target;
     if (closing.aborted) {
-      throw closedError(key);
+      throw lockClosedError(key);
     }
 
     this.token = String(record.version);
@@ -134,7 +134,7 @@ export class Lease implements Lock {
     this.#end(new DndError("lock-lost", message, { cause: this.#failure }));
   }
 
-  readonly #onClose = (): void => this.#end(closedError(this.#record.target.key));
+  readonly #onClose = (): void => this.#end(lockClosedError(this.#record.target.key));
 
   /** Leaves the key in place, because the holder may need the margin to stop its work. */
   #end(reason?: DndError): void {

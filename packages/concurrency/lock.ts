@@ -19,7 +19,7 @@ import { DndError, hasCode, invalidArgument, type Lock, type LockOptions } from 
 import { MAX_TIMEOUT_MS, withTimeout } from "@dnd/async";
 import { sleep } from "@dnd/async";
 import { Lease, leaseEnd } from "./lease.ts";
-import { closedError, isTransient, LockRecord, type LockTarget } from "./lock_record.ts";
+import { lockClosedError, isTransient, LockRecord, type LockTarget } from "./lock_record.ts";
 
 /** The `ttlMs` of a lock that does not set one. */
 export const DEFAULT_LOCK_TTL_MS = 15_000;
@@ -64,7 +64,7 @@ async function waitForLock(
   for (let attempt = 1; ; attempt++) {
     signal?.throwIfAborted();
     if (closing.aborted) {
-      throw closedError(key);
+      throw lockClosedError(key);
     }
 
     let failure: Error | undefined;

@@ -129,7 +129,7 @@ export function isTransient(error: unknown): boolean {
   );
 }
 
-export function closedError(key: string): DndError {
+export function lockClosedError(key: string): DndError {
   const message = `Cannot hold the lock ${JSON.stringify(key)}: the client or node is closed`;
   return new DndError("closed", message);
 }

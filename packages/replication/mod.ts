@@ -68,7 +68,6 @@ export type { CoordinatorReadOptions } from "./coordinator/read.ts";
 export type { ScanResult } from "./coordinator/scan.ts";
 export type { ScanRequest } from "./coordinator/scan_page.ts";
 export {
-  checkLevel,
   checkOperation,
   checkValueSize,
   type ExecuteOptions,

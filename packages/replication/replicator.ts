@@ -1,5 +1,5 @@
 import { EventEmitter } from "node:events";
-import { DndError, invalidArgument, type Issue } from "@dnd/api";
+import { checkLevel, DndError, invalidArgument, type Issue } from "@dnd/api";
 import { MAX_QUEUED_ITEMS, SharedDeadlines } from "@dnd/async";
 import { type Messages, partitionOf, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
@@ -10,7 +10,6 @@ import { ClockSync } from "./clock_sync.ts";
 import type { NodeContext } from "./context.ts";
 import { list, type ListRequest, type ListResult } from "./coordinator/list.ts";
 import {
-  checkLevel,
   checkOperation,
   type ExecuteOptions,
   kindOf,

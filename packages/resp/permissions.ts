@@ -5,7 +5,7 @@ import type { ScanPage } from "./host.ts";
 import { ReplyError } from "./reply.ts";
 
 /** Whether the prefixes cover a key, and so every key that starts with it. */
-export function covers(prefixes: readonly string[], keyOrPrefix: string): boolean {
+export function isUnderAny(prefixes: readonly string[], keyOrPrefix: string): boolean {
   return prefixes.some((prefix) => keyOrPrefix.startsWith(prefix));
 }
 
@@ -22,7 +22,7 @@ export function confine(plan: Plan, permitted: () => readonly string[]): Plan {
   }
 
   const prefixes = permitted();
-  if (!plan.steps.every(({ key }) => covers(prefixes, key))) {
+  if (!plan.steps.every(({ key }) => isUnderAny(prefixes, key))) {
     throw new ReplyError("NOPERM No permissions to access a key");
   }
   return plan;
@@ -40,7 +40,7 @@ function confineToPrefixes(plan: DatabasePlan, permitted: () => readonly string[
         async scan(prefix, position, count) {
           // A command on a large database can outlast its permissions.
           const current = permitted();
-          if (!prefixes.every((planned) => covers(current, planned))) {
+          if (!prefixes.every((planned) => isUnderAny(current, planned))) {
             throw new ReplyError("NOPERM the permissions changed while the command was running");
           }
           return scanInTurn(databases, intersect([prefix], prefixes), { cursor: position, count });
@@ -73,7 +73,7 @@ async function scanInTurn(
 
 /** Returns the prefixes of the keys that both lists cover. */
 function intersect(first: readonly string[], second: readonly string[]): string[] {
-  const inSecond = first.filter((prefix) => covers(second, prefix));
-  const inFirst = second.filter((prefix) => covers(first, prefix));
+  const inSecond = first.filter((prefix) => isUnderAny(second, prefix));
+  const inFirst = second.filter((prefix) => isUnderAny(first, prefix));
   return [...new Set([...inSecond, ...inFirst])];
 }

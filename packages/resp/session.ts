@@ -10,7 +10,7 @@ import {
 } from "./commands/command.ts";
 import { type CommandLookup, lookUp, unsupportedError } from "./commands/table.ts";
 import type { CommandStatus, Host, Reserve } from "./host.ts";
-import { confine, covers } from "./permissions.ts";
+import { confine, isUnderAny } from "./permissions.ts";
 import { encodeReply, OK, type Reply, ReplyError, toText } from "./reply.ts";
 import { OUT_OF_MEMORY, Scheduler } from "./scheduler.ts";
 import { runTransaction, StoreFailure } from "./transaction.ts";
@@ -160,7 +160,10 @@ export class Session {
 
     // As in Redis, a forbidden key is reported when its command is queued.
     const { client } = this.#queue;
-    if (name === "select" || (spec.keys !== undefined && !covers(this.#permitted(spec)(), ""))) {
+    if (
+      name === "select" ||
+      (spec.keys !== undefined && !isUnderAny(this.#permitted(spec)(), ""))
+    ) {
       this.#refuseOnError(name, () => this.#plan(spec, args, client));
     }
 

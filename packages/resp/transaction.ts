@@ -1,6 +1,6 @@
 // Runs the plans of a transaction. A command outside of MULTI is a transaction of one.
 import { DndError } from "@dnd/api";
-import { type DatabasePlan, modify, type Plan, read, type Step } from "./commands/command.ts";
+import { type DatabasePlan, modify, type Plan, readStep, type Step } from "./commands/command.ts";
 import type { Keyspace, Reserve } from "./host.ts";
 import { type Reply, ReplyError } from "./reply.ts";
 import { OUT_OF_MEMORY, type Scheduler } from "./scheduler.ts";
@@ -102,7 +102,7 @@ function stepsOnOwnKeys({ prefixes, deletesKeys }: DatabasePlan, ownKeys: Set<st
     .map((key) =>
       deletesKeys
         ? modify(key, () => ({ next: null, result: null }))
-        : read(key, (current) => (current === undefined ? null : key)),
+        : readStep(key, (current) => (current === undefined ? null : key)),
     );
 }
 

@@ -21,6 +21,8 @@ const CALLS: Record<string, Call> = {
 
 const INVALID_KEYS = [
   ["", "invalid-key"],
+  [5 as unknown as string, "invalid-key"],
+  [undefined as unknown as string, "invalid-key"],
   ["\ud800", "invalid-key"],
   ["\uffffinternal/a", "invalid-key"],
   ["x".repeat(MAX_KEY_BYTES + 1), "key-too-large"],
@@ -28,7 +30,7 @@ const INVALID_KEYS = [
 ] as const;
 
 /** The last one is well-formed, but exceeds the number of replicas. */
-const INVALID_LEVELS = [0, -1, 1.5, NaN, 256, "most", 99] as ConsistencyLevel[];
+const INVALID_LEVELS = [0, -1, 1.5, NaN, 256, "most", "1", 99] as ConsistencyLevel[];
 
 /** Registers the tests that every method refuses the same arguments with the same codes. */
 export function describeValidation(subject: () => KeyValue): void {
@@ -38,6 +40,39 @@ export function describeValidation(subject: () => KeyValue): void {
         const operation = { op: "delete", key, ttlMs: 5, w: "one" } as const;
         await assert.rejects(subject().delete(key, operation), { code: "invalid-argument" });
         await assert.rejects(runAlone(subject(), operation, {}), { code: "invalid-argument" });
+      }
+    });
+
+    it("refuses a malformed level even if there is nothing to write", async () => {
+      const options = { w: "most" as ConsistencyLevel };
+      await assert.rejects(subject().batch([], options), { code: "invalid-argument" });
+      await assert.rejects(subject().deletePrefix("none/", options), { code: "invalid-argument" });
+    });
+
+    it("refuses a version in quotes, which would never match", async () => {
+      const condition = { ifNoneMatch: '"1"' };
+      const put = { op: "put", key: "validation", value: 1, ...condition } as const;
+      await assert.rejects(subject().put(put.key, 1, condition), { code: "invalid-argument" });
+      await assert.rejects(runAlone(subject(), put, {}), { code: "invalid-argument" });
+    });
+
+    it("does not write when no time is left", async () => {
+      for (const timeoutMs of [0, -1]) {
+        const put = subject().put("validation", 1, { timeoutMs });
+        await assert.rejects(put, { code: "timeout", outcome: "not-applied" });
+      }
+      assert.equal(await subject().get("validation"), undefined);
+    });
+
+    it("refuses a prefix that no key can have", async () => {
+      for (const [prefix, code] of [
+        ["\ud800", "invalid-argument"],
+        ["x".repeat(MAX_KEY_BYTES + 1), "key-too-large"],
+        ["x".repeat(100_000), "key-too-large"],
+      ] as const) {
+        await assert.rejects(subject().list({ prefix }), { code });
+        await assert.rejects(subject().entries({ prefix }).next(), { code });
+        await assert.rejects(subject().deletePrefix(prefix), { code });
       }
     });
 

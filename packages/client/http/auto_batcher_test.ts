@@ -119,6 +119,22 @@ describe("AutoBatcher", () => {
     });
   }
 
+  it("holds explicit batches back too", async () => {
+    const { node } = fixture;
+    const client = createClient({ urls: [node.url] });
+    const deletes = Array.from(
+      { length: 1000 },
+      (_, key) => ({ op: "delete", key: `${key}` }) as const,
+    );
+    const batches = Array.from({ length: 20 }, () => rejectionOf(client.batch(deletes)));
+
+    await nextBatch(node);
+    await client.close();
+
+    const unsent = (await Promise.all(batches)).filter(({ outcome }) => outcome === "not-applied");
+    expect(unsent.length).to.be.within(15, 19);
+  });
+
   it("sends nothing once the client is closed", async () => {
     const { node, client } = fixture;
     const calls = [client.put("a", 1), client.put("b", 1)].map(rejectionOf);

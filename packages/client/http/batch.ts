@@ -2,6 +2,8 @@ import {
   type BatchOperation,
   bytesToText,
   checkAmount,
+  checkKeyText,
+  checkLevel,
   DndError,
   encodePatch,
   encodeValue,
@@ -17,15 +19,25 @@ import { withQuery } from "./paths.ts";
 import type { ApiRequest, BulkOptions } from "./request.ts";
 import type { Transport } from "./transport.ts";
 
+type PostBatch = (
+  operations: readonly WireOperation[],
+  options: BatchOptions & BulkOptions,
+) => Promise<WireResult[]>;
+
 /**
  * Sends `POST /batch`. A failed operation is reported in its result and does not throw. Operations
  * that an overloaded node has rejected are sent again. The node has run no later one on their keys.
+ *
+ * @param post sends one request. Default: at once, whatever else is in flight.
  */
 export async function sendBatch(
   transport: Transport,
   operations: readonly WireOperation[],
   options: BatchOptions & BulkOptions = {},
+  post: PostBatch = (operations, options) => postBatch(transport, operations, options),
 ): Promise<WireResult[]> {
+  checkLevel(options.r);
+  checkLevel(options.w);
   if (operations.length === 0) {
     return [];
   }
@@ -33,7 +45,7 @@ export async function sendBatch(
   const { signal, timeoutMs = transport.defaultTimeoutMs, overloadTimeoutMs } = options;
   const deadline = performance.now() + timeoutMs;
   const backoff = new Backoff(Math.max(timeoutMs, overloadTimeoutMs ?? 0));
-  const results = await postBatch(transport, operations, options);
+  const results = await post(operations, options);
 
   while (true) {
     const retries = new Map(
@@ -51,8 +63,8 @@ export async function sendBatch(
     }
 
     const retryOptions = { ...options, timeoutMs: remainingMs };
-    const retried = await postBatch(transport, [...retries.values()], retryOptions).catch(
-      (error: unknown) => [...retries.values()].map(({ op }) => toFailedResult(op, error)),
+    const retried = await post([...retries.values()], retryOptions).catch((error: unknown) =>
+      [...retries.values()].map(({ op }) => toFailedResult(op, error)),
     );
     for (const [position, index] of [...retries.keys()].entries()) {
       results[index] = retried[position] as WireResult;
@@ -112,6 +124,10 @@ export function throwIfFailed(result: WireResult): void {
 /** Converts an operation to its wire format. */
 export function encodeOperation(operation: BatchOperation): WireOperation {
   const { op, key } = operation;
+  // The node fails only the operation for any other invalid key, but cannot parse this one.
+  if (typeof key !== "string") {
+    checkKeyText(key);
+  }
   if (operation.op === "get") {
     return { op, key };
   }

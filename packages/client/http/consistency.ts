@@ -1,4 +1,5 @@
 import {
+  checkLevel,
   type ConsistencyLevel,
   formatDuration,
   type ReadOptions,
@@ -19,6 +20,8 @@ export type ConsistencyOptions = Pick<ReadOptions & WriteOptions, "r" | "w" | "t
 /** Builds the query parameters `w`, `r` and `timeout`. */
 export function consistencyQuery(options: ConsistencyOptions, defaultTimeoutMs: number): Query {
   const { r, w, timeoutMs = defaultTimeoutMs } = options;
+  checkLevel(r);
+  checkLevel(w);
 
   // A custom timeout matters even for one replica: a starting node queues requests, and must not
   // execute one that the client has abandoned.

@@ -4,6 +4,7 @@
 // A request of its own normally goes to `/kv/{key}`. It is a batch of one where that route cannot
 // express the call: for `touch` and `update`, for keys unsafe in a path, and for form types.
 import {
+  type BatchOptions,
   bytesToText,
   type ConsistencyLevel,
   DndError,
@@ -40,6 +41,9 @@ import type { RequestAttempt, Transport } from "./transport.ts";
 
 /** Only headers can reject or normalize any other precondition. */
 const PLAIN_PRECONDITION = /^(\*|\w{1,64})$/;
+
+/** Roughly what an operation costs a node beyond its text. Four full batches then fill a window. */
+const BATCHED_OPERATION_BYTES = 2 * 1024;
 
 /** One call on one key. */
 export interface KeyCall<T> {
@@ -81,12 +85,13 @@ export function getCall<T>(key: string, options: Options): KeyCall<Item<T>> {
     return operationCall(toOperation(), options, decodeResult);
   }
 
+  const request = keyRequest("GET", key, options);
   const { r, w, ttlMs } = options;
   return {
     key,
     level: r,
     sizeBytes: key.length,
-    request: keyRequest("GET", key, options),
+    request,
     decodeResponse: (response) => decodeEntry<T>(response, { key, raw }),
     // The route rejects the options of a write, which a batch would ignore.
     toOperation: w === undefined && ttlMs === undefined ? toOperation : undefined,
@@ -131,13 +136,14 @@ export function deleteCall(key: string, options: Options): KeyCall<WireWriteResu
     );
   }
 
+  const request = keyRequest("DELETE", key, options);
   const { w, ttlMs, ifMatch, ifNoneMatch } = options;
   const toOperation = (): WireOperation => ({ op: "delete", key, ifMatch, ifNoneMatch });
   return {
     key,
     level: w,
     sizeBytes: key.length,
-    request: keyRequest("DELETE", key, options),
+    request,
     decodeResponse: parseWriteHeaders,
     isUpdate: isConditional(options),
     toOperation: isPlainWrite(options) && ttlMs === undefined ? toOperation : undefined,
@@ -211,7 +217,7 @@ export function operationCall<T>(
     key: operation.key,
     level: operation.op === "get" ? r : w,
     sizeBytes: request.body.length,
-    isUpdate: isConditional(options) || !["get", "put", "delete"].includes(operation.op),
+    isUpdate: isUpdate(operation),
     request,
     decodeResponse(response) {
       const [result] = decodeResults(response);
@@ -226,6 +232,29 @@ export function operationCall<T>(
     toOperation: () => operation,
     decodeResult,
   };
+}
+
+/** Describes a batch that the caller has formed, so that it can wait its turn like other calls. */
+export function batchCall(
+  operations: readonly WireOperation[],
+  options: BatchOptions & { timeoutMs: number },
+): KeyCall<WireResult[]> {
+  const request = batchRequest(operations, options, options.timeoutMs);
+
+  return {
+    key: "",
+    level: request.isWrite === true ? options.w : options.r,
+    sizeBytes: request.body.length + operations.length * BATCHED_OPERATION_BYTES,
+    isUpdate: operations.some(isUpdate),
+    request,
+    decodeResponse: decodeResults,
+    toOperation: undefined,
+    decodeResult: (result) => [result],
+  };
+}
+
+function isUpdate(operation: WireOperation): boolean {
+  return isConditional(operation) || !["get", "put", "delete"].includes(operation.op);
 }
 
 /** Describes a request for a key in the path. `POST` stands for an increment. */

@@ -17,6 +17,7 @@ import { AutoBatcher } from "./auto_batcher.ts";
 import { encodeOperation, sendBatch } from "./batch.ts";
 import { decodeBatchResult, decodeExpiry, decodeWriteResult } from "./decode.ts";
 import {
+  batchCall,
   deleteCall,
   getCall,
   incrementCall,
@@ -52,6 +53,8 @@ export function createKeyValueApi(
 
 function createMethods(transport: Transport, batcher: AutoBatcher): Omit<KeyValueApi, "lock"> {
   const send = batcher.send.bind(batcher);
+  // Explicit batches have windows of their own, so that a bulk load does not hold up single calls.
+  const forBatches = new AutoBatcher(transport, { autoBatch: false, isBounded: true });
 
   function withDefaults<Options extends CallOptions>(options: Options) {
     return { ...options, timeoutMs: options.timeoutMs ?? transport.defaultTimeoutMs };
@@ -115,7 +118,12 @@ function createMethods(transport: Transport, batcher: AutoBatcher): Omit<KeyValu
     },
 
     async batch<T>(operations: readonly BatchOperation[], options?: BatchOptions) {
-      const results = await sendBatch(transport, operations.map(encodeOperation), options);
+      const results = await sendBatch(
+        transport,
+        operations.map(encodeOperation),
+        options,
+        (pending, limits) => forBatches.send(batchCall(pending, withDefaults(limits))),
+      );
       return results.map((result, index) => {
         return decodeBatchResult<T>(result, operations[index]?.key ?? "");
       });

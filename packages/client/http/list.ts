@@ -1,5 +1,7 @@
 import {
   BulkWrite,
+  checkLevel,
+  checkPrefix,
   type DeletePrefixOptions,
   type EntriesOptions,
   invalidArgument,
@@ -23,6 +25,7 @@ export async function listPage<T>(
   options: ListOptions & BulkOptions,
 ): Promise<Page<T>> {
   const { prefix, limit, cursor, values, delimiter, watch, signal, timeoutMs } = options;
+  checkPrefix(prefix);
   const { timeout } = consistencyQuery({ timeoutMs }, transport.defaultTimeoutMs);
 
   const response = await transport.send({
@@ -61,6 +64,7 @@ export async function deletePrefix(
   if (typeof prefix !== "string" || prefix === "") {
     throw invalidArgument("Cannot delete by prefix: the prefix must be a non-empty string");
   }
+  checkLevel(options.w);
 
   const bulkWrite = new BulkWrite();
   const stepOptions = { ...options, ...bulkOptions(options) };

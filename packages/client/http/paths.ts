@@ -1,21 +1,12 @@
-import { DndError, invalidArgument, isWellFormed, MAX_KEY_BYTES } from "@dnd/api";
+import { checkKeyText, invalidArgument } from "@dnd/api";
 
 /** Query parameters. Those that are undefined are omitted. */
 export type Query = Record<string, string | number | boolean | undefined>;
 
 /** Builds the path for a key, percent-encoding everything except its slashes. */
 export function keyPath(route: "/kv" | "/increment" | "/explain", key: string): string {
-  if (key === "" || !isWellFormed(key)) {
-    const message = `Invalid key ${JSON.stringify(key)}: expected well-formed text that is not empty`;
-    throw new DndError("invalid-key", message);
-  }
   // A proxy or an embedding server would refuse a very long URL with an error of its own.
-  if (key.length > MAX_KEY_BYTES / 3 && new TextEncoder().encode(key).length > MAX_KEY_BYTES) {
-    throw new DndError(
-      "key-too-large",
-      `Invalid key ${JSON.stringify(key.slice(0, 100))}: expected at most 2,048 bytes`,
-    );
-  }
+  checkKeyText(key);
   if (isUnsafeInPath(key)) {
     throw invalidArgument(`Cannot use the key ${JSON.stringify(key)} in the path of a URL`);
   }
@@ -29,7 +20,7 @@ export function keyPath(route: "/kv" | "/increment" | "/explain", key: string): 
  * merge adjacent slashes and reject NUL.
  */
 export function isUnsafeInPath(key: string): boolean {
-  return /(^|\/)\.\.?(\/|$)|(^|\/)\//.test(key) || key.includes("\0");
+  return /(^|\/)\.\.?(\/|$)|(^|\/)\/|\0/.test(key);
 }
 
 /** Appends a query string to a path. */

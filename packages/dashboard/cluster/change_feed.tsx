@@ -24,7 +24,7 @@ interface FeedRow {
 }
 
 /** Lists the latest changes to keys anywhere in the cluster, newest first. */
-export function ChangeFeed({ client }: { client: Client }): JSX.Element {
+export function ChangeFeedView({ client }: { client: Client }): JSX.Element {
   const rows = useRecentChanges(client);
 
   return (

@@ -2,10 +2,10 @@ import type { Client, ClusterInfo } from "@dnd/client";
 import { Fragment, type JSX } from "preact";
 import { useState } from "preact/hooks";
 import { usePolling } from "../shared/polling.ts";
-import { ChangeFeed } from "./change_feed.tsx";
+import { ChangeFeedView } from "./change_feed.tsx";
 import { EventList } from "./event_list.tsx";
 import { IssueList } from "./issue_list.tsx";
-import { MemberTable } from "./member_table.tsx";
+import { MemberTableView } from "./member_table.tsx";
 import { RingChart } from "./ring_chart.tsx";
 import { summarize, type Summary } from "./summary.ts";
 import { TrafficCharts } from "./traffic_charts.tsx";
@@ -43,7 +43,7 @@ export function ClusterPage({ client, cluster, isDisconnected }: ClusterPageProp
         highlightedId={highlightedId}
         onHighlight={setHighlightedId}
       />
-      <MemberTable
+      <MemberTableView
         members={members}
         ring={ring}
         now={now}
@@ -52,7 +52,7 @@ export function ClusterPage({ client, cluster, isDisconnected }: ClusterPageProp
       />
       <TrafficCharts history={history} nodeName={cluster.name} />
       <EventList events={history.events} />
-      <ChangeFeed client={client} />
+      <ChangeFeedView client={client} />
     </main>
   );
 }

@@ -17,7 +17,7 @@ const COLUMNS = {
   clockSkew: { title: "Clock skew", class: "number" },
 } satisfies Record<string, Column>;
 
-export interface MemberTableProps {
+export interface MemberTableViewProps {
   members: readonly Member[];
   ring: Ring;
   /** The time on the connected node. */
@@ -28,7 +28,7 @@ export interface MemberTableProps {
 }
 
 /** Lists the members with their addresses, state and load. Unhealthy members come first. */
-export function MemberTable(props: MemberTableProps): JSX.Element {
+export function MemberTableView(props: MemberTableViewProps): JSX.Element {
   const { members, ring, now, highlightedId, onHighlight } = props;
   const statsById = new Map(ring.members.map((stats) => [stats.id, stats]));
   const rank = (member: Member) => Number(isHealthy(member, statsById.get(member.id)));

@@ -12,7 +12,7 @@ import {
 import type { Entry } from "@dnd/protocol";
 import { checkContent, checkKey, checkTtl } from "@dnd/store/replica";
 
-const MAX_LEVEL = 255;
+const MAX_QUOTED_LENGTH = 100;
 
 /** `ifMatch` and `ifNoneMatch` may list several versions, separated by commas. */
 interface WriteFields extends Preconditions {
@@ -134,6 +134,8 @@ export function checkOperation(operation: Operation, maxValueBytes: number = Inf
   if (operation.ttlMs !== undefined) {
     checkTtl(operation.ttlMs);
   }
+  checkPrecondition(operation.ifMatch);
+  checkPrecondition(operation.ifNoneMatch);
   if (operation.op === "put" && operation.keepTtl === true && kindOf(operation) === "write") {
     throw invalidArgument("Invalid keepTtl: it requires ifMatch or ifNoneMatch");
   }
@@ -147,14 +149,10 @@ export function checkValueSize(bytes: Uint8Array, maxValueBytes: number): void {
   }
 }
 
-/** @throws {DndError} `invalid-argument` unless the level is absent or well-formed */
-export function checkLevel(level: ConsistencyLevel = "one"): void {
-  const isValid =
-    typeof level === "number"
-      ? Number.isInteger(level) && level >= 1 && level <= MAX_LEVEL
-      : level === "one" || level === "quorum" || level === "all";
-  if (!isValid) {
-    const remedy = `use one, quorum, all, or an integer from 1 to ${MAX_LEVEL}`;
-    throw invalidArgument(`Cannot use the consistency level ${String(level)}: ${remedy}`);
+/** An ETag with its quotes matches no version, so `ifNoneMatch` would let every write through. */
+function checkPrecondition(versions: string | undefined): void {
+  if (versions !== undefined && (typeof versions !== "string" || versions.includes('"'))) {
+    const shown = String(versions).slice(0, MAX_QUOTED_LENGTH);
+    throw invalidArgument(`Invalid precondition ${shown}: expected * or a version without quotes`);
   }
 }

@@ -6,14 +6,13 @@
 // A write or a delete that a quorum has acknowledged is on at least one of those replicas. If all
 // of them list a key, or none does, then so does the one with the newest version. Only the keys on
 // which they disagree are read again, so pages need neither versions nor tombstones.
-import { type ConsistencyLevel, DndError, isWellFormed, MAX_KEY_BYTES } from "@dnd/api";
+import { checkLevel, type ConsistencyLevel, DndError, isWellFormed, MAX_KEY_BYTES } from "@dnd/api";
 import { BUCKETS_PER_PARTITION, partitionOf, POSITIONS_PER_BUCKET } from "@dnd/protocol";
 import { isLive } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 import { gatherResponses } from "../gather_responses.ts";
 import type { Peer } from "../peer.ts";
 import { inSyncPartitionsOf } from "../rpc/peer_channel.ts";
-import { checkLevel } from "./operation.ts";
 import {
   awaitJoined,
   awaitQuorum,

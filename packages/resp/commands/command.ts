@@ -83,7 +83,7 @@ export function onKey(step: Step): Plan {
   return { type: "keys", steps: [step], combine: ([reply = null]) => reply };
 }
 
-export function read(
+export function readStep(
   key: string,
   replyOf: (current: StoredValue | undefined, now: number) => Reply,
 ): Step {

@@ -2,7 +2,7 @@
 import type { StoredValue } from "../host.ts";
 import { ReplyError } from "../reply.ts";
 import { isInt64, quote, toInteger, toKey, toKeyword } from "./arguments.ts";
-import { type Command, FIRST_KEY, modify, onKey, read } from "./command.ts";
+import { type Command, FIRST_KEY, modify, onKey, readStep } from "./command.ts";
 
 /** The longest time to live that the store accepts. */
 const MAX_TTL_MS = 10n ** 13n;
@@ -119,7 +119,7 @@ function ttlCommand(name: string, { unitMs, isRelative, description }: TimeForma
     arity: 2,
     access: "read",
     keys: FIRST_KEY,
-    plan: ([key], client) => onKey(read(toKey(key, client), replyOf)),
+    plan: ([key], client) => onKey(readStep(toKey(key, client), replyOf)),
   };
 }
 

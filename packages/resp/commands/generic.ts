@@ -13,7 +13,7 @@ import {
   modify,
   onKey,
   type Plan,
-  read,
+  readStep,
 } from "./command.ts";
 
 const DEFAULT_SCAN_COUNT = 10;
@@ -172,7 +172,7 @@ export const GENERIC_COMMANDS: Command[] = [
     keys: EVERY_ARGUMENT,
     plan: (keys, client) => ({
       type: "keys",
-      steps: keys.map((key) => read(toKey(key, client), (current) => (current ? 1 : 0))),
+      steps: keys.map((key) => readStep(toKey(key, client), (current) => (current ? 1 : 0))),
       combine: countOnes,
     }),
   },
@@ -184,7 +184,7 @@ export const GENERIC_COMMANDS: Command[] = [
     access: "read",
     keys: FIRST_KEY,
     plan: ([key], client) =>
-      onKey(read(toKey(key, client), (current) => ({ simple: current ? "string" : "none" }))),
+      onKey(readStep(toKey(key, client), (current) => ({ simple: current ? "string" : "none" }))),
   },
   {
     name: "scan",

@@ -16,7 +16,7 @@ import {
   FIRST_KEY,
   modify,
   onKey,
-  read,
+  readStep,
   type Step,
 } from "./command.ts";
 import { type Expiry, TIME_FORMATS, toExpiry, withExpiry } from "./expiry.ts";
@@ -109,7 +109,7 @@ export const STRING_COMMANDS: Command[] = [
     name: "get",
     summary: "Returns the value of a key.",
     arity: 2,
-    plan: ([key], client) => onKey(read(toKey(key, client), valueOf)),
+    plan: ([key], client) => onKey(readStep(toKey(key, client), valueOf)),
   },
   {
     ...READS_KEY,
@@ -117,7 +117,7 @@ export const STRING_COMMANDS: Command[] = [
     summary: "Returns the length of a value.",
     arity: 2,
     plan: ([key], client) =>
-      onKey(read(toKey(key, client), (current) => current?.value.length ?? 0)),
+      onKey(readStep(toKey(key, client), (current) => current?.value.length ?? 0)),
   },
   {
     ...READS_KEY,
@@ -127,7 +127,7 @@ export const STRING_COMMANDS: Command[] = [
     keys: EVERY_ARGUMENT,
     plan: (keys, client) => ({
       type: "keys",
-      steps: keys.map((key) => read(toKey(key, client), valueOf)),
+      steps: keys.map((key) => readStep(toKey(key, client), valueOf)),
       combine: (values) => values,
     }),
   },
@@ -207,7 +207,7 @@ export const STRING_COMMANDS: Command[] = [
     plan([key, ...rest], client) {
       const options = parseOptions(rest, GETEX_OPTIONS);
       if (options.expiry === undefined) {
-        return onKey(read(toKey(key, client), valueOf));
+        return onKey(readStep(toKey(key, client), valueOf));
       }
 
       return onKey(

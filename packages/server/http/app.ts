@@ -70,6 +70,7 @@ async function handleRequest(
 ): Promise<void> {
   const { core, limits, access, metrics } = api;
   const { req, res } = ctx;
+  ctx.state.arrivedAt = performance.now();
 
   // Node.js gives a response its socket once the previous responses have been flushed.
   if (res.socket === null) {

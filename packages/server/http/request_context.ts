@@ -3,6 +3,8 @@ import type { Grants, Role } from "../access/grants.ts";
 
 /** Per-request data that the middleware stores in Koa's `ctx.state`. */
 export interface RequestState {
+  /** When the headers were received, by the monotonic clock. */
+  arrivedAt: number;
   /** Correlates a response with its log lines. */
   requestId: string;
   /** What the authenticated client was allowed when its request began. Unset on public routes. */

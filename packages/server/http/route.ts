@@ -67,7 +67,7 @@ export interface RouteInput<Query, Headers, Body> {
   lines: () => AsyncGenerator<string | DndError, void>;
   /** Returns whether the handler may keep this many more bytes, which it could not foresee. */
   tryReserve: (bytes: number) => boolean;
-  /** What is left of the timeout, which began when the request had been received. */
+  /** What is left of the timeout, without the time that the request has waited. */
   timeoutMs: number;
 }
 

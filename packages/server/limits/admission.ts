@@ -21,6 +21,8 @@ const MIN_SLOTS = {
   "large one": SLOTS_PER_QUEUE / 8,
   "large quorum": SLOTS_PER_QUEUE / 8,
   "large all": SLOTS_PER_QUEUE / 8,
+  /** Lists and scans, which ask every member, and so would wait for any that hangs. */
+  list: SLOTS_PER_QUEUE / 8,
   /** Imports and prefix deletes, which can take arbitrarily long. */
   bulk: SLOTS_PER_QUEUE / 4,
   /** Apart from imports, which may be waiting for their output. */

@@ -15,7 +15,7 @@ export class LimitMetrics {
   constructor(registry: Registry) {
     this.rejections = registerLabelledCounter(registry, {
       name: "dnd_http_rejections_total",
-      help: "Number of HTTP requests that were rejected with 429 before they had any effect",
+      help: "Number of HTTP requests, and runs of operations in batches, that were rejected with 429",
       label: "reason",
       values: ["overloaded", "queue-timeout", "memory"],
     });

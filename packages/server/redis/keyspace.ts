@@ -50,7 +50,7 @@ export class ReplicatedKeyspace implements Keyspace {
 
   scan(request: KeyScan): Promise<ScanPage> {
     const { replicator } = this.#context.core;
-    return this.#admit(`large ${this.#level}`, (timeoutMs) =>
+    return this.#admit("list", (timeoutMs) =>
       withDeadline((signal) => replicator.scan(request, { r: this.#level, signal }), { timeoutMs }),
     );
   }

@@ -3,16 +3,10 @@
 // one starts, so no caller can tell. If a run fails in a way that invites a retry, the later
 // operations on its key do not start, so that the retry keeps their order.
 import { setImmediate } from "node:timers/promises";
-import { type BatchOptions, DndError, invalidArgument } from "@dnd/api";
+import { type BatchOptions, checkLevel, DndError, invalidArgument } from "@dnd/api";
 import { Deadline } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
-import {
-  checkLevel,
-  checkOperation,
-  kindOf,
-  type Operation,
-  type WriteAck,
-} from "@dnd/replication";
+import { checkOperation, kindOf, type Operation, type WriteAck } from "@dnd/replication";
 import pLimit, { type LimitFunction } from "p-limit";
 import { type Admission, queueFor, REJECTIONS, SLOTS_PER_QUEUE } from "../limits/admission.ts";
 import type { Core } from "../node/core.ts";
@@ -56,6 +50,8 @@ interface ClientLimits {
   tryReserve: (bytes: number) => boolean;
   /** Whether the client has left. No further run starts then. */
   isAbandoned: () => boolean;
+  /** Receives the error of each run that fails as a whole, and of each value that is dropped. */
+  onFailure?: (error: unknown) => void;
 }
 
 type Options = BatchOptions & { limits?: ClientLimits };
@@ -72,6 +68,7 @@ interface Step {
  * @param parse converts and authorizes one input. An error fails only that operation.
  * @returns one result per input, in the same order
  * @throws {DndError} `invalid-argument` for a malformed level, or more than 1,000 operations
+ * @throws {DndError} `too-many-requests` if an operation needs a queue that is overloaded
  * @throws the reason of the caller's signal, if that signal aborts
  */
 export async function runBatch<Input extends { op: string }>(
@@ -100,6 +97,14 @@ export async function runBatch<Input extends { op: string }>(
     } catch (error) {
       results[index] = toFailedResult(input, toDndError(error));
     }
+  }
+
+  // Before routing, only the levels in the query were known. A batch that joined an overloaded
+  // queue would hold its memory until it timed out, at the expense of requests for other queues.
+  const isOverloaded = ({ operation }: Step) =>
+    options.limits?.admission.isOverloaded(queueFor(kindOf(operation), options, 0));
+  if ([...stepsByKey.values()].some((steps) => steps.some(isOverloaded))) {
+    throw REJECTIONS.overloaded;
   }
 
   await new Batch(core, options, results).run(stepsByKey.values());
@@ -149,6 +154,7 @@ class Batch {
           ? this.#limitLoading(() => this.#admit(operations))
           : this.#admit(operations));
       } catch (error) {
+        this.#options.limits?.onFailure?.(error);
         results = operations.map((operation) => toFailedResult(operation, toDndError(error)));
       }
       run.forEach(({ index }, position) => {
@@ -187,18 +193,9 @@ class Batch {
     const bytes = run.reduce((sum, each) => sum + ("value" in each ? each.value.length : 0), 0);
     const patchCount = run.filter(({ op }) => op === "patch").length;
     const slots = Math.max(run.length * SLOTS_PER_OPERATION, kind === "write" ? 0 : 1, patchCount);
-    const queue = queueFor(kind, this.#options, bytes);
-    // Before routing, nothing showed that this batch would wait for a majority.
-    if (
-      kind === "update" &&
-      this.#options.w === undefined &&
-      limits.admission.isOverloaded(queue)
-    ) {
-      throw REJECTIONS.overloaded;
-    }
 
     return limits.admission.run(() => this.#execute(run), {
-      queue,
+      queue: queueFor(kind, this.#options, bytes),
       slots: Math.min(slots, MAX_SLOTS_PER_RUN),
       timeoutMs: this.#endsAt - performance.now(),
       isAbandoned: limits.isAbandoned,
@@ -212,7 +209,7 @@ class Batch {
     } = this.#core;
     const { r, w, limits } = this.#options;
     const { signal } = this.#deadline;
-    if (signal.aborted || limits?.isAbandoned() === true) {
+    if (signal.aborted || performance.now() >= this.#endsAt || limits?.isAbandoned() === true) {
       const message = "The batch timed out before this operation started";
       throw new DndError("timeout", message, { outcome: "not-applied" });
     }
@@ -257,7 +254,12 @@ class Batch {
     if (this.#responseBytes > MAX_RESPONSE_BYTES) {
       return responseFullError();
     }
-    return this.#options.limits?.tryReserve(length) === false ? REJECTIONS.memory : undefined;
+    const { limits } = this.#options;
+    if (limits?.tryReserve(length) === false) {
+      limits.onFailure?.(REJECTIONS.memory);
+      return REJECTIONS.memory;
+    }
+    return undefined;
   }
 }
 

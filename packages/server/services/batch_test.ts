@@ -84,6 +84,18 @@ describe("runBatch", () => {
     assert.ok(runs.length < 200);
   });
 
+  it("refuses a whole batch if the queue of any of its operations is overloaded", async () => {
+    const admission = new Admission();
+    admission.isOverloaded = (queue) => queue === "all";
+    const limits = { admission, tryReserve: () => true, isAbandoned: () => false };
+    const options = { r: "all", w: "one", limits } as const;
+
+    const refused = run(["delete a", "get a"], () => assert.fail("A run has started"), options);
+
+    await assert.rejects(refused, { code: "too-many-requests", outcome: "not-applied" });
+    assert.deepEqual((await run(["delete a"], () => {}, options)).results, [204]);
+  });
+
   it("starts no run once the caller has left", async () => {
     let hasLeft = false;
     const limits = {

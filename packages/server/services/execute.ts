@@ -1,6 +1,6 @@
 // Where the front ends meet. The HTTP routes, the embedded node and the Redis port parse, authorize
 // and format, and leave the rest of an operation to the replicator, under one deadline.
-import type { BatchOptions, CallOptions } from "@dnd/api";
+import { type BatchOptions, type CallOptions, DndError } from "@dnd/api";
 import { SharedDeadlines } from "@dnd/async";
 import { type Operation, type ResultOf, soleResult } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
@@ -22,7 +22,12 @@ export function execute<T extends Operation>(
   operation: T,
   options: BatchOptions,
 ): Promise<ResultOf<T>> {
-  const { r, w } = options;
+  const { r, w, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+  if (timeoutMs <= 0) {
+    const message = "Timed out before the operation started: use a longer timeout";
+    return Promise.reject(new DndError("timeout", message, { outcome: "not-applied" }));
+  }
+
   return withDeadline(
     (signal) =>
       replicator.executeRun([operation], { r, w, maxValueBytes, signal }).then(soleResult),

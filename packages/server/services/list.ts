@@ -6,6 +6,8 @@
 import {
   BulkWrite,
   type CallOptions,
+  checkLevel,
+  checkPrefix,
   type DeletePrefixOptions,
   DndError,
   type ListOptions,
@@ -53,6 +55,7 @@ export async function listPage(
   query: ListOptions,
 ): Promise<EntryPage> {
   const { prefix = "", delimiter = "", limit = DEFAULT_PAGE_SIZE, values = false, signal } = query;
+  checkPrefix(prefix);
   if (!Number.isInteger(limit) || limit < 1 || limit > MAX_PAGE_SIZE) {
     throw new DndError(
       "invalid-argument",
@@ -133,7 +136,12 @@ function encodeCursor(position: string, prefix: string): string {
 }
 
 function decodeCursor(cursor: string, prefix: string): string {
-  return cursor === "" ? "" : prefix + Buffer.from(cursor.slice(1), "base64url").toString();
+  const suffix = Buffer.from(cursor.slice(1), "base64url");
+  if (suffix.length > MAX_KEY_BYTES) {
+    const message = `Invalid cursor of ${cursor.length} characters: use that of the previous page`;
+    throw new DndError("invalid-argument", message);
+  }
+  return cursor === "" ? "" : prefix + suffix.toString();
 }
 
 /**
@@ -145,6 +153,7 @@ export async function* scanEntries(
   prefix: string,
   { values = false, ...callOptions }: CallOptions & { values?: boolean } = {},
 ): AsyncGenerator<ListedEntry[], void> {
+  checkPrefix(prefix);
   let after = "";
 
   while (true) {
@@ -179,6 +188,7 @@ export async function deletePrefix(
   if (typeof prefix !== "string" || prefix === "") {
     throw new DndError("invalid-argument", "Cannot delete by prefix: the prefix must not be empty");
   }
+  checkLevel(options.w);
 
   const bulkWrite = new BulkWrite();
   let deletedCount = 0;

@@ -1,7 +1,7 @@
 // The limits on keys, values and entries. Everything is checked before it is written, because a
 // stored entry is replicated to every replica and must remain readable there.
 import { isUint8Array } from "node:util/types";
-import { DndError, encodeValue, isWellFormed, MAX_KEY_BYTES, type StoredValue } from "@dnd/api";
+import { checkKeyText, DndError, encodeValue, isWellFormed, type StoredValue } from "@dnd/api";
 import { type Entry, isInternalKey, ownerOf } from "@dnd/protocol";
 import { isVersion } from "./version.ts";
 
@@ -16,29 +16,17 @@ const MAX_TTL_MS = 1e13;
 /** An expiry time must fit both the GC queue's rows and the four-digit year of RFC 3339. */
 const MAX_EXPIRES_AT = Date.UTC(5000, 0);
 
-/** How much of an invalid key an error message quotes. */
-const MAX_QUOTED_KEY_LENGTH = 100;
-
 /**
  * Checks that a key is well-formed text of 1 to 2,048 bytes in UTF-8, and is not an internal key.
  *
  * @throws {DndError} `invalid-key` or `key-too-large`
  */
 export function checkKey(key: string): void {
-  const isText = typeof key === "string" && key !== "" && isWellFormed(key);
-  if (isText && isInternalKey(key)) {
+  checkKeyText(key);
+  if (isInternalKey(key)) {
     const message = "Invalid key: those that start with U+FFFF and `internal/` are reserved";
     throw new DndError("invalid-key", message);
   }
-  if (isText && Buffer.byteLength(key) <= MAX_KEY_BYTES) {
-    return;
-  }
-
-  const quotedKey = String(key).slice(0, MAX_QUOTED_KEY_LENGTH);
-  throw new DndError(
-    isText ? "key-too-large" : "invalid-key",
-    `Invalid key "${quotedKey}": expected well-formed text of 1 to 2,048 bytes`,
-  );
 }
 
 /** Checks that a time to live yields a valid expiry time. */

@@ -100,7 +100,11 @@ export class ResourceLimits {
         }
       };
 
-      const timeoutMs = query.timeout ?? DEFAULT_TIMEOUT_MS;
+      // A client's own timeout has been running during its upload. The default leaves a slow upload
+      // to the body's timeout, which is longer.
+      const elapsedMs = performance.now() - ctx.state.arrivedAt;
+      const timeoutMs =
+        query.timeout === undefined ? DEFAULT_TIMEOUT_MS : query.timeout - elapsedMs;
       if (route.role === "public" || route.slots === "none") {
         await handle(timeoutMs);
         return;
@@ -113,12 +117,17 @@ export class ResourceLimits {
       });
     } catch (error) {
       lease.release();
-      for (const [reason, rejection] of Object.entries(REJECTIONS)) {
-        if (error === rejection) {
-          this.#metrics.rejections.inc({ reason });
-        }
-      }
+      this.countIfRejection(error);
       throw error;
+    }
+  }
+
+  /** Records an error in the metrics if one of the limits has caused it. */
+  countIfRejection(error: unknown): void {
+    for (const [reason, rejection] of Object.entries(REJECTIONS)) {
+      if (error === rejection) {
+        this.#metrics.rejections.inc({ reason });
+      }
     }
   }
 }
@@ -148,7 +157,7 @@ function dataQueueOf(
       // Each of its runs is queued by itself. Most of them will be small, and at this level.
       return queueFor("write", { w: levels.w ?? levels.r }, 0);
     case "/kv":
-      return isRead ? "large one" : "bulk";
+      return isRead ? "list" : "bulk";
     case "/export":
       return "export";
     case "/import":

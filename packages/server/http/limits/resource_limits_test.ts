@@ -79,6 +79,17 @@ describe("ResourceLimits", () => {
     expect((await send("?w=quorum")).status).to.equal(200);
   });
 
+  it("serves large plain writes while lists are stuck", async () => {
+    const gate = new EventEmitter().setMaxListeners(0);
+    const handle = async () => void (await once(gate, "open"));
+    const send = await serve({ method: "get", path: "/kv", slots: SLOTS_PER_QUEUE, handle });
+    void Promise.allSettled([send(), send()]);
+    await eventually(() => expect(limits.admission.queuedCount).to.equal(1));
+
+    const request = { queue: "large one", timeoutMs: 1, isAbandoned: () => false } as const;
+    expect(await limits.admission.run(async () => "written", request)).to.equal("written");
+  });
+
   it("drops the response to a read if it does not fit", async () => {
     const send = await serve({ method: "get", handle: respondBeyondBudget });
 
@@ -149,6 +160,24 @@ describe("a node with abusive clients", () => {
 
     await expectWritesToSucceed();
     expect(await metric('dnd_http_rejections_total{reason="memory"}')).to.equal(0);
+  });
+
+  it("counts the upload of a body against an explicit timeout", async () => {
+    const socket = openSocket(api.address);
+    sockets.push(socket);
+    socket.write(
+      "PUT /kv/late?timeout=50ms HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n" +
+        "Expect: 100-continue\r\nContent-Length: 1\r\n\r\n",
+    );
+    await once(socket, "data");
+    const continuedAt = performance.now();
+    await eventually(() => expect(performance.now() - continuedAt).to.be.above(200));
+    socket.write("1");
+
+    expect(await text(socket))
+      .to.include("504")
+      .and.to.include("not-applied");
+    expect((await api.request("GET /kv/late")).status).to.equal(404);
   });
 
   it("counts chunked bodies as they arrive, and leaves room for small requests", async () => {

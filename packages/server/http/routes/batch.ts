@@ -148,7 +148,7 @@ nameSchemas({
   OperationResult: resultSchema,
 });
 
-export function batchRoute({ core, access, limits: { admission } }: ApiContext): Route {
+export function batchRoute({ core, access, limits: resources }: ApiContext): Route {
   return defineRoute({
     operationId: "runBatch",
     method: "post",
@@ -189,7 +189,12 @@ export function batchRoute({ core, access, limits: { admission } }: ApiContext):
         authorize(operation);
         return toOperation(core, operation, sourceTexts?.get(index));
       };
-      const limits = { admission, tryReserve, isAbandoned: () => !ctx.response.writable };
+      const limits = {
+        admission: resources.admission,
+        tryReserve,
+        isAbandoned: () => !ctx.response.writable,
+        onFailure: (error: unknown) => resources.countIfRejection(error),
+      };
       const { signal } = ctx.state.revocation;
 
       const keyCount = new Set(ops.map(({ key }) => key)).size;

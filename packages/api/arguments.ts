@@ -1,0 +1,81 @@
+// The checks of arguments that every implementation of `KeyValue` makes, so that all of them refuse
+// the same calls with the same codes.
+import { DndError, invalidArgument } from "./errors.ts";
+import { MAX_KEY_BYTES } from "./limits.ts";
+import type { ConsistencyLevel } from "./options.ts";
+import { isWellFormed } from "./value/codec.ts";
+
+const MAX_LEVEL = 255;
+
+/** How much of an invalid key an error message quotes. */
+const MAX_QUOTED_LENGTH = 100;
+
+/**
+ * Checks that a key is well-formed text of 1 to 2,048 bytes in UTF-8.
+ *
+ * @throws {DndError} `invalid-key` or `key-too-large`
+ */
+export function checkKeyText(key: string): void {
+  const isText = typeof key === "string" && key !== "" && isWellFormed(key);
+  if (!isText || exceedsKeySize(key)) {
+    throw new DndError(
+      isText ? "key-too-large" : "invalid-key",
+      `Invalid key ${quote(key)}: expected well-formed text of 1 to 2,048 bytes`,
+    );
+  }
+}
+
+/**
+ * Checks that a key could start with a prefix.
+ *
+ * @throws {DndError} `invalid-argument` or `key-too-large`
+ */
+export function checkPrefix(prefix: string = ""): void {
+  const isText = typeof prefix === "string" && isWellFormed(prefix);
+  if (!isText || exceedsKeySize(prefix)) {
+    throw new DndError(
+      isText ? "key-too-large" : "invalid-argument",
+      `Invalid prefix ${quote(prefix)}: expected well-formed text of at most 2,048 bytes`,
+    );
+  }
+}
+
+/** @throws {DndError} `invalid-argument` unless the level is absent or well-formed */
+export function checkLevel(level: ConsistencyLevel = "one"): void {
+  const isValid =
+    typeof level === "number"
+      ? Number.isInteger(level) && level >= 1 && level <= MAX_LEVEL
+      : level === "one" || level === "quorum" || level === "all";
+  if (!isValid) {
+    const remedy = `use one, quorum, all, or an integer from 1 to ${MAX_LEVEL}`;
+    throw invalidArgument(`Cannot use the consistency level ${String(level)}: ${remedy}`);
+  }
+}
+
+/** @throws {DndError} `invalid-argument` unless the amount is absent or a safe integer */
+export function checkAmount(by: number | undefined): void {
+  if (by !== undefined && !Number.isSafeInteger(by)) {
+    const shown = typeof by === "number" ? String(by) : `the ${typeof by} "${String(by)}"`;
+    throw invalidArgument(`Cannot increment by ${shown}: expected a safe integer`);
+  }
+}
+
+/** Rejects `increment(key, 5)`, which would otherwise add 1. */
+export function checkIncrementOptions(options: unknown): void {
+  if (typeof options !== "object" || options === null) {
+    const remedy = "pass the amount as an option, as in increment(key, { by: 5 })";
+    throw invalidArgument(`Invalid options ${String(options)}: ${remedy}`);
+  }
+}
+
+/** A UTF-16 code unit takes one to three bytes, so most keys need not be encoded. */
+function exceedsKeySize(text: string): boolean {
+  if (text.length <= MAX_KEY_BYTES / 3) {
+    return false;
+  }
+  return text.length > MAX_KEY_BYTES || new TextEncoder().encode(text).length > MAX_KEY_BYTES;
+}
+
+function quote(text: unknown): string {
+  return JSON.stringify(String(text).slice(0, MAX_QUOTED_LENGTH));
+}
