@@ -2,7 +2,7 @@
 // the same calls with the same codes.
 import { DndError, invalidArgument } from "./errors.ts";
 import { MAX_KEY_BYTES } from "./limits.ts";
-import type { ConsistencyLevel } from "./options.ts";
+import type { ConsistencyLevel, Preconditions } from "./options.ts";
 import { isWellFormed } from "./value/codec.ts";
 
 const MAX_LEVEL = 255;
@@ -49,6 +49,20 @@ export function checkLevel(level: ConsistencyLevel = "one"): void {
   if (!isValid) {
     const remedy = `use one, quorum, all, or an integer from 1 to ${MAX_LEVEL}`;
     throw invalidArgument(`Cannot use the consistency level ${String(level)}: ${remedy}`);
+  }
+}
+
+/**
+ * Refuses an ETag with its quotes. It matches no version, so `ifNoneMatch` would allow any write.
+ *
+ * @throws {DndError} `invalid-argument`
+ */
+export function checkPreconditions({ ifMatch, ifNoneMatch }: Preconditions): void {
+  for (const version of [ifMatch, ifNoneMatch]) {
+    if (version !== undefined && (typeof version !== "string" || version.includes('"'))) {
+      const remedy = "expected * or a version, as a string without quotes";
+      throw invalidArgument(`Invalid precondition ${quote(version)}: ${remedy}`);
+    }
   }
 }
 

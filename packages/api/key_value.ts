@@ -107,8 +107,8 @@ export interface KeyValue {
   /**
    * Runs up to 1,000 operations and returns a result for each, in the same order. Not atomic.
    *
-   * @throws {DndError} `invalid-argument` for a malformed level. The HTTP client also throws that,
-   * and runs nothing, if an operation has a malformed field, such as a negative TTL.
+   * @throws {DndError} `invalid-argument` for a malformed level. The HTTP client also throws, and
+   * runs nothing, if an operation has a malformed field, such as a negative TTL.
    */
   batch<T = unknown>(
     operations: readonly BatchOperation[],

@@ -90,6 +90,7 @@ export {
   checkIncrementOptions,
   checkKeyText,
   checkLevel,
+  checkPreconditions,
   checkPrefix,
 } from "./arguments.ts";
 

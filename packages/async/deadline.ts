@@ -140,7 +140,7 @@ export class Deadline {
 
   #expire(timeoutMs: number): void {
     this.#hasExpired = true;
-    const error = new DndError("timeout", `Timed out after ${Math.round(timeoutMs)} ms`);
+    const error = timeoutError(timeoutMs);
 
     if (this.#graceMs > 0 && this.#waits.size > 0) {
       this.#timer = setTimeout(() => this.abort(error), this.#graceMs);
@@ -149,6 +149,20 @@ export class Deadline {
       this.abort(error);
     }
   }
+}
+
+let lastTimeoutError: DndError | undefined;
+
+/**
+ * The deadlines of a burst expire together, and a stack trace for each would block the event loop
+ * for seconds. They can share an error, because its stack shows only the timer.
+ */
+function timeoutError(timeoutMs: number): DndError {
+  const message = `Timed out after ${Math.round(timeoutMs)} ms`;
+  if (lastTimeoutError?.message !== message) {
+    lastTimeoutError = new DndError("timeout", message);
+  }
+  return lastTimeoutError;
 }
 
 /**

@@ -50,10 +50,12 @@ export function describeValidation(subject: () => KeyValue): void {
     });
 
     it("refuses a version in quotes, which would never match", async () => {
-      const condition = { ifNoneMatch: '"1"' };
-      const put = { op: "put", key: "validation", value: 1, ...condition } as const;
-      await assert.rejects(subject().put(put.key, 1, condition), { code: "invalid-argument" });
-      await assert.rejects(runAlone(subject(), put, {}), { code: "invalid-argument" });
+      for (const ifNoneMatch of ['"1"', 'a", "b', 5 as unknown as string]) {
+        const put = { op: "put", key: "validation", value: 1, ifNoneMatch } as const;
+        const expected = { code: "invalid-argument" };
+        await assert.rejects(subject().put(put.key, 1, { ifNoneMatch }), expected);
+        await assert.rejects(runAlone(subject(), put, {}), expected);
+      }
     });
 
     it("does not write when no time is left", async () => {
@@ -73,6 +75,7 @@ export function describeValidation(subject: () => KeyValue): void {
         await assert.rejects(subject().list({ prefix }), { code });
         await assert.rejects(subject().entries({ prefix }).next(), { code });
         await assert.rejects(subject().deletePrefix(prefix), { code });
+        await assert.rejects(subject().watch({ prefix }).next(), { code });
       }
     });
 

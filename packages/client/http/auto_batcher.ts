@@ -144,7 +144,8 @@ export class AutoBatcher {
           return result as T;
         }
         // The request starts here, so that a custom `fetch` sees the context of its caller.
-        return attempt.deadline.wait(sendAlone(this.#transport, call, attempt)).finally(result.end);
+        const response = sendAlone(this.#transport, call, attempt, endsAt - performance.now());
+        return attempt.deadline.wait(response).finally(result.end);
       });
     } finally {
       queued.leaveBatch?.();

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { json } from "node:stream/consumers";
 import { setImmediate } from "node:timers/promises";
-import type { WireOperation, WireResult } from "@dnd/api";
+import { parseDuration, type WireOperation, type WireResult } from "@dnd/api";
 import { expect } from "chai";
 import {
   rejectionOf,
@@ -133,6 +133,37 @@ describe("AutoBatcher", () => {
 
     const unsent = (await Promise.all(batches)).filter(({ outcome }) => outcome === "not-applied");
     expect(unsent.length).to.be.within(15, 19);
+  });
+
+  it("holds no plain batch back behind mixed ones that wait for all replicas", async () => {
+    const { node } = fixture;
+    const client = createClient({ urls: [node.url] });
+    node.respond(({ url }, response) => {
+      if (url?.includes("r=all") !== true) {
+        sendJson(response, { results: [WRITTEN] });
+      }
+    });
+    const write = { op: "delete", key: "a" } as const;
+    const mixed = [write, ...Array.from({ length: 999 }, () => ({ op: "get", key: "a" }) as const)];
+    const stuck = Array.from({ length: 5 }, () =>
+      rejectionOf(client.batch(mixed, { r: "all", timeoutMs: 60_000 })),
+    );
+
+    expect(await client.batch([write])).to.have.length(1);
+    await client.close();
+    await Promise.all(stuck);
+  });
+
+  it("gives the node only the time that is left of a call that was held back", async () => {
+    const { node, client } = fixture;
+    node.respond((_, response) => response.writeHead(200, { etag: '"1"' }).end());
+    node.respond(() => {}, { method: "DELETE" });
+
+    const hanging = rejectionOf(client.delete("a", { timeoutMs: 600 }));
+    await Promise.all([hanging, client.put("a", 1, { timeoutMs: 6000 })]);
+
+    const timeout = /^PUT .*timeout=(\w+)/.exec(node.requests.at(-1) ?? "")?.[1] ?? "";
+    expect(parseDuration(timeout)).to.be.below(5000);
   });
 
   it("sends nothing once the client is closed", async () => {

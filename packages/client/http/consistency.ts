@@ -31,8 +31,27 @@ export function consistencyQuery(options: ConsistencyOptions, defaultTimeoutMs: 
     return { w, r };
   }
 
-  const nodeTimeoutMs = Math.min(timeoutMs * NODE_SHARE_OF_TIMEOUT, MAX_NODE_TIMEOUT_MS);
-  return { w, r, timeout: formatDuration(nodeTimeoutMs) };
+  return { w, r, timeout: nodeTimeout(timeoutMs) };
+}
+
+/** Replaces the parameter `timeout` in the path of a request that has less time left by now. */
+export function withNodeTimeout(path: string, remainingMs: number): string {
+  const [route, query] = path.split("?");
+  const parameters = new URLSearchParams(query);
+  parameters.set("timeout", nodeTimeout(Math.max(remainingMs, 1)));
+  return `${route}?${parameters.toString()}`;
+}
+
+/** Returns the level that may wait for the most replicas. A number may mean all of them. */
+export function strictestOf(
+  levels: readonly (ConsistencyLevel | undefined)[],
+): ConsistencyLevel | undefined {
+  const strict = levels.filter(needsSeveralReplicas);
+  return strict.find((level) => level !== "quorum") ?? strict[0] ?? levels[0];
+}
+
+function nodeTimeout(timeoutMs: number): string {
+  return formatDuration(Math.min(timeoutMs * NODE_SHARE_OF_TIMEOUT, MAX_NODE_TIMEOUT_MS));
 }
 
 function needsSeveralReplicas(level: ConsistencyLevel | undefined): boolean {

@@ -6,6 +6,7 @@
 import {
   type BatchOptions,
   bytesToText,
+  checkPreconditions,
   type ConsistencyLevel,
   DndError,
   encodePatch,
@@ -24,7 +25,7 @@ import {
   type WriteOptions,
 } from "@dnd/api";
 import { batchRequest, encodeOperation } from "./batch.ts";
-import { consistencyQuery } from "./consistency.ts";
+import { consistencyQuery, strictestOf, withNodeTimeout } from "./consistency.ts";
 import {
   decodeEntry,
   decodeRawResult,
@@ -44,6 +45,9 @@ const PLAIN_PRECONDITION = /^(\*|\w{1,64})$/;
 
 /** Roughly what an operation costs a node beyond its text. Four full batches then fill a window. */
 const BATCHED_OPERATION_BYTES = 2 * 1024;
+
+/** With this share of its time left, a call still outlasts the timeout that it gives the node. */
+const MIN_PROMPT_SHARE = 0.95;
 
 /** One call on one key. */
 export interface KeyCall<T> {
@@ -66,13 +70,23 @@ export interface KeyCall<T> {
 /** The options of any call, with the client's default timeout filled in. */
 type Options = ReadOptions & PutOptions & { timeoutMs: number };
 
-/** Makes one attempt to send a call as a request of its own. */
+/**
+ * Makes one attempt to send a call as a request of its own.
+ *
+ * @param remainingMs what is left of the attempt's time after it has waited for its turn
+ */
 export async function sendAlone<T>(
   transport: Transport,
   call: KeyCall<T>,
   attempt: RequestAttempt,
+  remainingMs: number,
 ): Promise<T> {
-  const response = await transport.open(call.request, attempt);
+  // The node must still give up before the client does, or it could not report the outcome.
+  const { request } = call;
+  const wasHeldBack = remainingMs < attempt.timeoutMs * MIN_PROMPT_SHARE;
+  const path = wasHeldBack ? withNodeTimeout(request.path, remainingMs) : request.path;
+
+  const response = await transport.open({ ...request, path }, attempt);
   return call.decodeResponse({ headers: response.headers, body: await response.bytes() });
 }
 
@@ -243,7 +257,7 @@ export function batchCall(
 
   return {
     key: "",
-    level: request.isWrite === true ? options.w : options.r,
+    level: strictestOf(operations.map(({ op }) => (op === "get" ? options.r : options.w))),
     sizeBytes: request.body.length + operations.length * BATCHED_OPERATION_BYTES,
     isUpdate: operations.some(isUpdate),
     request,
@@ -285,6 +299,7 @@ function formatTtl({ ttlMs }: PutOptions): string | undefined {
 }
 
 function preconditionHeaders({ ifMatch, ifNoneMatch }: WriteOptions): Record<string, string> {
+  checkPreconditions({ ifMatch, ifNoneMatch });
   const headers: Record<string, string> = {};
   if (ifMatch !== undefined) {
     headers["if-match"] = writeEtag(ifMatch);

@@ -36,14 +36,21 @@ export function createKeyValueApi(
   transport: Transport,
   { autoBatch }: { autoBatch: boolean },
 ): KeyValueApi {
+  // Explicit batches have windows of their own, so that a bulk load does not hold up single calls.
+  const forBatches = new AutoBatcher(transport, { autoBatch: false, isBounded: true });
   // A lock must be renewed in time, however many other calls are waiting to be sent.
   const forLocks = createMethods(
     transport,
     new AutoBatcher(transport, { autoBatch, isBounded: false }),
+    forBatches,
   );
 
   return {
-    ...createMethods(transport, new AutoBatcher(transport, { autoBatch, isBounded: true })),
+    ...createMethods(
+      transport,
+      new AutoBatcher(transport, { autoBatch, isBounded: true }),
+      forBatches,
+    ),
     lock: (key, options) => {
       const { closing, defaultTimeoutMs: timeoutMs } = transport;
       return acquireLock({ key, store: forLocks, closing, timeoutMs }, options);
@@ -51,10 +58,12 @@ export function createKeyValueApi(
   };
 }
 
-function createMethods(transport: Transport, batcher: AutoBatcher): Omit<KeyValueApi, "lock"> {
+function createMethods(
+  transport: Transport,
+  batcher: AutoBatcher,
+  forBatches: AutoBatcher,
+): Omit<KeyValueApi, "lock"> {
   const send = batcher.send.bind(batcher);
-  // Explicit batches have windows of their own, so that a bulk load does not hold up single calls.
-  const forBatches = new AutoBatcher(transport, { autoBatch: false, isBounded: true });
 
   function withDefaults<Options extends CallOptions>(options: Options) {
     return { ...options, timeoutMs: options.timeoutMs ?? transport.defaultTimeoutMs };

@@ -1,5 +1,6 @@
 import {
   type Change,
+  checkPrefix,
   DndError,
   readEtag,
   splitLines,
@@ -31,6 +32,7 @@ export async function* watchChanges<T>(
   { idleTimeoutMs = IDLE_TIMEOUT_MS }: { idleTimeoutMs?: number } = {},
 ): AsyncGenerator<Change<T>, void> {
   const { signal } = options;
+  checkPrefix(options.prefix);
   const isStopped = (): boolean => transport.isClosed || signal?.aborted === true;
   // As in the HTML Standard, the last event id is empty until the server sets one.
   let lastEventId = options.after ?? "";

@@ -3,6 +3,7 @@
 import {
   type ChangeFunction,
   checkAmount,
+  checkPreconditions,
   type ConsistencyLevel,
   DndError,
   invalidArgument,
@@ -11,8 +12,6 @@ import {
 } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { checkContent, checkKey, checkTtl } from "@dnd/store/replica";
-
-const MAX_QUOTED_LENGTH = 100;
 
 /** `ifMatch` and `ifNoneMatch` may list several versions, separated by commas. */
 interface WriteFields extends Preconditions {
@@ -134,8 +133,7 @@ export function checkOperation(operation: Operation, maxValueBytes: number = Inf
   if (operation.ttlMs !== undefined) {
     checkTtl(operation.ttlMs);
   }
-  checkPrecondition(operation.ifMatch);
-  checkPrecondition(operation.ifNoneMatch);
+  checkPreconditions(operation);
   if (operation.op === "put" && operation.keepTtl === true && kindOf(operation) === "write") {
     throw invalidArgument("Invalid keepTtl: it requires ifMatch or ifNoneMatch");
   }
@@ -146,13 +144,5 @@ export function checkValueSize(bytes: Uint8Array, maxValueBytes: number): void {
   if (bytes.length > maxValueBytes) {
     const message = `Cannot store a value of ${bytes.length} bytes: the limit is ${maxValueBytes} bytes`;
     throw new DndError("value-too-large", message);
-  }
-}
-
-/** An ETag with its quotes matches no version, so `ifNoneMatch` would let every write through. */
-function checkPrecondition(versions: string | undefined): void {
-  if (versions !== undefined && (typeof versions !== "string" || versions.includes('"'))) {
-    const shown = String(versions).slice(0, MAX_QUOTED_LENGTH);
-    throw invalidArgument(`Invalid precondition ${shown}: expected * or a version without quotes`);
   }
 }

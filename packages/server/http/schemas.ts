@@ -78,7 +78,7 @@ export const amountField = z.int({
 export const timeoutParam = durationMs
   .transform((ms) => Math.min(ms, MAX_TIMEOUT_MS))
   .optional()
-  .describe("Maximum time to wait for replicas. Default: 10s");
+  .describe("Time limit, from the arrival of the request. Default: 10s after its body");
 
 export const writeConsistencyParam = consistencyLevel
   .optional()

@@ -102,7 +102,9 @@ export async function runBatch<Input extends { op: string }>(
   // Before routing, only the levels in the query were known. A batch that joined an overloaded
   // queue would hold its memory until it timed out, at the expense of requests for other queues.
   const isOverloaded = ({ operation }: Step) =>
-    options.limits?.admission.isOverloaded(queueFor(kindOf(operation), options, 0));
+    options.limits?.admission.isOverloaded(
+      queueFor(kindOf(operation), options, valueBytesOf(operation)),
+    );
   if ([...stepsByKey.values()].some((steps) => steps.some(isOverloaded))) {
     throw REJECTIONS.overloaded;
   }
@@ -190,7 +192,7 @@ class Batch {
     }
 
     const kind = kindOf(run[0] as Operation);
-    const bytes = run.reduce((sum, each) => sum + ("value" in each ? each.value.length : 0), 0);
+    const bytes = run.reduce((sum, each) => sum + valueBytesOf(each), 0);
     const patchCount = run.filter(({ op }) => op === "patch").length;
     const slots = Math.max(run.length * SLOTS_PER_OPERATION, kind === "write" ? 0 : 1, patchCount);
 
@@ -276,6 +278,10 @@ function takeRun(steps: Step[], maxPatches: number): Step[] {
     patchCount += Number(operation.op === "patch");
   }
   return steps.splice(0, length);
+}
+
+function valueBytesOf(operation: Operation): number {
+  return "value" in operation ? operation.value.length : 0;
 }
 
 function responseFullError(): DndError {

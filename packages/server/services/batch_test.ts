@@ -96,6 +96,19 @@ describe("runBatch", () => {
     assert.deepEqual((await run(["delete a"], () => {}, options)).results, [204]);
   });
 
+  it("judges a large value of a batch by the queue for large requests", async () => {
+    const admission = new Admission();
+    admission.isOverloaded = (queue) => queue === "large one";
+    const limits = { admission, tryReserve: () => true, isAbandoned: () => false };
+    const core = { settings: { maxValueBytes: value.length } } as Core;
+    const put: Operation = { op: "put", key: "a", value };
+
+    await assert.rejects(
+      runBatch(core, [put], () => put, { limits }),
+      { code: "too-many-requests" },
+    );
+  });
+
   it("starts no run once the caller has left", async () => {
     let hasLeft = false;
     const limits = {

@@ -23,7 +23,7 @@ export function execute<T extends Operation>(
   options: BatchOptions,
 ): Promise<ResultOf<T>> {
   const { r, w, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
-  if (timeoutMs <= 0) {
+  if (Number.isNaN(timeoutMs) || timeoutMs <= 0) {
     const message = "Timed out before the operation started: use a longer timeout";
     return Promise.reject(new DndError("timeout", message, { outcome: "not-applied" }));
   }

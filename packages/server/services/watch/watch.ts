@@ -1,3 +1,4 @@
+import { checkPrefix } from "@dnd/api";
 import type { WatchOptions } from "@dnd/api";
 import type { ChangeLog, HeartbeatEvent } from "./change_log.ts";
 import type { WatchEvent } from "./watch_event.ts";
@@ -32,6 +33,7 @@ export async function* watchEvents(
   changes: ChangeLog,
   options: WatcherOptions,
 ): AsyncGenerator<WatcherEvent, void> {
+  checkPrefix(options.prefix);
   // Embedded watchers may share one options object, but each needs its own identity.
   const holder: EventHolder = { ...options };
   /** For each key, the newer version that was delivered before its own event arrived. */
