@@ -214,7 +214,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/coordinator/write.ts",
     original: '(await queryQuorum(context, key, "header", required, signal)).newest',
     replacement: 'await map.reader.read(key, "header")',
-    caughtBy: "seed 1",
+    caughtBy: "seed 6",
   },
   "a quorum read skips the write-back": {
     file: "replication/coordinator/read.ts",
@@ -467,7 +467,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/rebalance/rebalancer.ts",
     original: "Math.random() < DRAIN_AGAIN_PROBABILITY",
     replacement: "false",
-    caughtBy: "handoffs-under-load",
+    caughtBy: "alternating-handoffs-1",
   },
   "a handoff does not wait for a majority of the old replicas": {
     file: "replication/rebalance/transfer.ts",

@@ -1,8 +1,10 @@
 // Removing nodes: decommissioning one that is running, and forgetting one that is down.
-import { partitionOf } from "@dnd/protocol";
+import { decode, encode, type Entry, partitionOf } from "@dnd/protocol";
+import { createEntry } from "@dnd/store/replica";
 import { assertBecomesHealthy } from "../cluster/health.ts";
+import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
-import { abortAfter, SECOND_MS, sleep } from "../virtual_time.ts";
+import { abortAfter, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertReads } from "./assertions.ts";
 import {
   KEY,
@@ -11,6 +13,7 @@ import {
   put,
   rankNodes,
   rebalanceTo,
+  textEntry,
 } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -75,6 +78,46 @@ export const NODE_REMOVAL_SCENARIOS: readonly Scenario[] = [
       clearInterval(loadTimer);
     },
   },
+  // An extra round shifts the rhythm of one replica, so in one of these the two drain in turns.
+  ...[0, 1].map((extraRounds): Scenario => ({
+    id: `alternating-handoffs-${extraRounds}`,
+    title: `finishes two handoffs that pass writes to each other, ${extraRounds} rounds apart`,
+    size: 3,
+    async run({ network }, [, first, second]) {
+      network.maxLatencyMs = 0;
+      await put(first, { key: KEY, w: "all" });
+
+      // The worst case: a write reaches each replica in the middle of each of its rounds, unless
+      // the other replica is draining. At first it does so regardless, until the rhythm is steady.
+      const steadyAt = Date.now() + 6 * SECOND_MS;
+      const disturb = async (target: SimulatedNode, source: SimulatedNode) => {
+        const entry = createEntry(textEntry(KEY), source.map.clock.now());
+        if (Date.now() < steadyAt || (await acceptsAsReplica(source, entry))) {
+          await target.map.merge([entry]);
+        }
+      };
+      network.shouldDrop = (rpc) => {
+        const [target, source] = rpc.from === first.id ? [first, second] : [second, first];
+        if (rpc.name === "GetDigests" && rpc.from === target.id && rpc.to === source.id) {
+          // Holding the request makes the rounds of the two overlap.
+          const release = network.hold((held) => held === rpc);
+          void Promise.all([disturb(target, source), sleep(100)]).finally(release);
+        }
+        return false;
+      };
+
+      const handoffs = [first, second].map((node) => {
+        node.isLeaving = true;
+        return node.replicator.decommission(abortAfter(MINUTE_MS));
+      });
+      await sleep(4 * SECOND_MS);
+      if (extraRounds > 0) {
+        second.replicator.membersChanged();
+      }
+      await Promise.all(handoffs);
+      network.heal();
+    },
+  })),
   {
     // Partitions stop draining when they are assigned to the node again.
     id: "cancelled-decommission",
@@ -130,3 +173,17 @@ export const NODE_REMOVAL_SCENARIOS: readonly Scenario[] = [
     },
   },
 ];
+
+/** Sends a write to a node that still has a copy of its key, and returns whether it was stored. */
+async function acceptsAsReplica(node: SimulatedNode, entry: Entry): Promise<boolean> {
+  if (node.map.get(entry.key) === undefined) {
+    return false;
+  }
+
+  const request = encode("ReplicateRequest", { update: { entries: [entry] } });
+  const response = decode(
+    "ReplicateResponse",
+    await node.replicator.handleRpc("Replicate", request),
+  );
+  return !response.drainingPartitions.includes(partitionOf(entry.key));
+}
