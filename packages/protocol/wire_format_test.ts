@@ -206,8 +206,8 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
   },
   {
     name: "GetDigestsResponse",
-    message: { digests: Uint8Array.of(1, 2), status },
-    hex: "0a020102120c0a02018010ffffffffffff3f",
+    message: { digests: Uint8Array.of(1, 2), status, drainingPartitions: [7] },
+    hex: "0a020102120c0a02018010ffffffffffff3f1a0107",
   },
   {
     name: "ScanRequest",

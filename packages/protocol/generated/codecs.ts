@@ -7362,6 +7362,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
         v1.GetDigestsResponse = (function() {
 
             const GetDigestsResponse = function (properties) {
+                this.drainingPartitions = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -7370,6 +7371,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             GetDigestsResponse.prototype.digests = $util.newBuffer([]);
             GetDigestsResponse.prototype.status = null;
+            GetDigestsResponse.prototype.drainingPartitions = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -7390,6 +7392,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(10).bytes(message.digests);
                 if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
                     $root.dnd.v1.ReplicaStatus.encode(message.status, writer.uint32(18).fork(), _depth + 1).ldelim();
+                if (message.drainingPartitions != null && message.drainingPartitions.length)
+                    writer.uint32(26).uint32s(message.drainingPartitions);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7439,6 +7443,20 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._status = "status";
                             continue;
                         }
+                    case 3: {
+                            if (wireType === 2) {
+                                if (!(message.drainingPartitions && message.drainingPartitions.length))
+                                    message.drainingPartitions = [];
+                                reader.uint32s(message.drainingPartitions);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.drainingPartitions && message.drainingPartitions.length))
+                                message.drainingPartitions = [];
+                            message.drainingPartitions.push(reader.uint32());
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -7477,6 +7495,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         throw $TypeError(".dnd.v1.GetDigestsResponse.status: object expected");
                     message.status = $root.dnd.v1.ReplicaStatus.fromObject(object.status, _depth + 1);
                 }
+                if (object.drainingPartitions) {
+                    if (!$Array.isArray(object.drainingPartitions))
+                        throw $TypeError(".dnd.v1.GetDigestsResponse.drainingPartitions: array expected");
+                    message.drainingPartitions = $Array(object.drainingPartitions.length);
+                    for (let i = 0; i < object.drainingPartitions.length; ++i)
+                        message.drainingPartitions[i] = object.drainingPartitions[i] >>> 0;
+                }
                 return message;
             };
 
@@ -7488,6 +7513,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
+                if (options.arrays || options.defaults)
+                    object.drainingPartitions = [];
                 if (options.defaults)
                     if (options.bytes === $String)
                         object.digests = "";
@@ -7500,6 +7527,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.digests = options.bytes === $String ? $util.base64.encode(message.digests, 0, message.digests.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.digests) : message.digests;
                 if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
                     object.status = $root.dnd.v1.ReplicaStatus.toObject(message.status, options, _depth + 1);
+                if (message.drainingPartitions && message.drainingPartitions.length) {
+                    object.drainingPartitions = $Array(message.drainingPartitions.length);
+                    for (let j = 0; j < message.drainingPartitions.length; ++j)
+                        object.drainingPartitions[j] = message.drainingPartitions[j];
+                }
                 return object;
             };
 

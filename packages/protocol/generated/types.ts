@@ -2483,6 +2483,9 @@ export declare namespace dnd {
 
             /** The state of the receiver. */
             status: (dnd.v1.ReplicaStatus|null);
+
+            /** The partitions that the receiver is about to release. The sender must not hand them off to it. */
+            drainingPartitions: number[];
         }
 
         namespace GetDigestsResponse {
@@ -2495,6 +2498,9 @@ export declare namespace dnd {
 
                 /** The state of the receiver. */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
+
+                /** The partitions that the receiver is about to release. The sender must not hand them off to it. */
+                drainingPartitions?: number[];
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -67,6 +67,8 @@ export interface SyncResult {
   deferred: number[];
   /** The partitions for which the peer was in sync when the session began. */
   peerInSync: PartitionSet;
+  /** The partitions that the peer was about to release when the session began. */
+  peerDraining: number[];
 }
 
 /** The range of one page of versions. */
@@ -107,6 +109,7 @@ export async function syncWithPeer(
     refused: new Set(),
     deferred: [],
     peerInSync,
+    peerDraining: response.drainingPartitions,
   };
 
   // The peer is probably repairing the same backlog. Starting from opposite ends divides the work.

@@ -21,6 +21,8 @@ export interface PartitionTransfer {
   readonly synced: Set<string>;
   /** The synced partners that lack some of this node's values, because their disks are full. */
   readonly full: Set<string>;
+  /** The partners that were about to release their own copy. */
+  readonly draining: Set<string>;
   /** The partners that reported that they are not in sync. A silent partner may still be. */
   readonly notInSync: Set<string>;
   /** The partners that are not in sync, and whose entries this node had after this round. */
@@ -57,6 +59,7 @@ export function beginTransfer(
     partners: partnersOf(placement, partition),
     synced: new Set(),
     full: new Set(),
+    draining: new Set(),
     notInSync: new Set(),
     merged: new Set(),
   };
@@ -67,12 +70,16 @@ export function recordSessions(
   transfers: Transfers,
   sessions: ReadonlyMap<string, SyncResult>,
 ): void {
-  for (const [peerId, { identical, reconciled, refused, merged, peerInSync }] of sessions) {
+  for (const [peerId, session] of sessions) {
+    const { identical, reconciled, refused, merged, peerInSync, peerDraining } = session;
     for (const partition of [...identical, ...reconciled]) {
       transfers.get(partition)?.synced.add(peerId);
     }
     for (const partition of refused) {
       transfers.get(partition)?.full.add(peerId);
+    }
+    for (const partition of peerDraining) {
+      transfers.get(partition)?.draining.add(peerId);
     }
     for (const partition of merged) {
       transfers.get(partition)?.merged.add(peerId);
@@ -123,15 +130,19 @@ export function hasMergedSurvivors(placement: Placement, transfer: PartitionTran
 /**
  * Whether this node may release a partition that is not assigned to it. It must have synced with a
  * majority of the in-sync replicas, a majority of the assigned members, and every live one of them.
+ *
+ * Replicas that leave before gossip tells them of each other all see the others as assigned, and
+ * would delete their copies in reliance on each other. An assigned member therefore does not count
+ * while it is draining. Of two replicas, the one that drains later always finds the other draining.
  */
 export function canRelease(placement: Placement, transfer: PartitionTransfer): boolean {
   const delivered = withoutFullPartners(transfer);
-  const { preferenceList, synced } = delivered;
+  const { preferenceList, synced, draining } = delivered;
+  const isHeir = (id: string) => synced.has(id) && !draining.has(id);
   const isLive = (id: string) => placement.findPeer(id)?.isAlive === true;
 
-  const syncedCount = preferenceList.filter((id) => synced.has(id)).length;
-  const reachedMostAssigned = syncedCount > preferenceList.length / 2;
-  const reachedAllLiveAssigned = preferenceList.every((id) => synced.has(id) || !isLive(id));
+  const reachedMostAssigned = preferenceList.filter(isHeir).length > preferenceList.length / 2;
+  const reachedAllLiveAssigned = preferenceList.every((id) => isHeir(id) || !isLive(id));
 
   return (
     reachedMostAssigned && reachedAllLiveAssigned && hasSyncedWithMajority(placement, delivered)

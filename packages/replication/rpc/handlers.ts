@@ -128,7 +128,11 @@ const handlers: Handlers = {
       partitions.length === 0
         ? [map.digests.partitions]
         : partitions.map((partition) => map.digests.bucketsOf(partition));
-    return { digests: encodeDigests(digests), status: replicaStatus(placement) };
+    return {
+      digests: encodeDigests(digests),
+      status: replicaStatus(placement),
+      drainingPartitions: placement.states.draining,
+    };
   },
 
   ListVersions({ map }, request) {

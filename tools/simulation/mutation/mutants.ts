@@ -481,6 +481,12 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "",
     caughtBy: "decommission-to-unreachable-node",
   },
+  "a handoff relies on an assigned member that is draining": {
+    file: "replication/rebalance/transfer.ts",
+    original: " && !draining.has(id)",
+    replacement: "",
+    caughtBy: "decommissions-ahead-of-gossip",
+  },
   "a handoff does not wait for every live assigned member": {
     file: "replication/rebalance/transfer.ts",
     original: "reachedAllLiveAssigned && ",

@@ -104,6 +104,26 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    // Each replica believes that the other two stay, and are a majority of the assigned members.
+    id: "decommissions-ahead-of-gossip",
+    title: "keeps a write whose replicas all try to leave before they hear of each other's plans",
+    size: 4,
+    async run(cluster, [successor, ...leaving]) {
+      cluster.network.isolate([successor]);
+      await sleep(10 * SECOND_MS);
+      const entry = await put(leaving[0], { key: KEY, w: "quorum" });
+
+      cluster.network.maxLatencyMs = 0;
+      await Promise.allSettled(
+        leaving.map((node) => node.replicator.decommission(abortAfter(10 * SECOND_MS))),
+      );
+      const copies = leaving.filter(({ map }) => map.get(KEY) !== undefined).length;
+      invariant(copies >= 2, `Only ${copies} of the replicas have kept the write`);
+
+      await assertReadableAfterHealing(cluster, entry);
+    },
+  },
+  {
     // A handoff must also reach a majority of the old replicas, not only the assigned members.
     id: "handoff-past-outdated-replicas",
     title: "does not form a quorum from old replicas that missed both a write and its handoff",
