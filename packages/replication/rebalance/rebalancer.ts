@@ -129,6 +129,8 @@ export class Rebalancer {
       } else if (!wasDraining) {
         placement.states.startDraining([partition]);
       } else if (map.digests.partitions[partition] === transfer.digest) {
+        // A write accepted from here on would be deleted with the rest.
+        placement.states.startDraining([partition]);
         handedOff.push(partition);
       } else if (Math.random() < DRAIN_AGAIN_PROBABILITY) {
         placement.states.startDraining([partition]);
@@ -186,9 +188,11 @@ export class Rebalancer {
   /** Removes partitions from this node's registration, and deletes their data. */
   async #release(partitions: readonly number[], signal: AbortSignal): Promise<void> {
     const { placement } = this.#context;
+    assertInvariant(
+      partitions.every((partition) => placement.states.isDraining(partition)),
+      "a replica accepts no write between its last sync and its release",
+    );
     placement.transition("release", partitions);
-    // A write accepted now would be deleted with the rest.
-    placement.states.startDraining(partitions);
     try {
       await placement.save();
       for (const partition of partitions) {

@@ -130,15 +130,11 @@ export function hasMergedSurvivors(placement: Placement, transfer: PartitionTran
 /**
  * Whether this node may release a partition that is not assigned to it. It must have synced with a
  * majority of the in-sync replicas, a majority of the assigned members, and every live one of them.
- *
- * Replicas that leave before gossip tells them of each other all see the others as assigned, and
- * would delete their copies in reliance on each other. An assigned member therefore does not count
- * while it is draining. Of two replicas, the one that drains later always finds the other draining.
  */
 export function canRelease(placement: Placement, transfer: PartitionTransfer): boolean {
   const delivered = withoutFullPartners(transfer);
-  const { preferenceList, synced, draining } = delivered;
-  const isHeir = (id: string) => synced.has(id) && !draining.has(id);
+  const { preferenceList } = delivered;
+  const isHeir = (id: string) => keepsCopy(delivered, id);
   const isLive = (id: string) => placement.findPeer(id)?.isAlive === true;
 
   const reachedMostAssigned = preferenceList.filter(isHeir).length > preferenceList.length / 2;
@@ -147,6 +143,15 @@ export function canRelease(placement: Placement, transfer: PartitionTransfer): b
   return (
     reachedMostAssigned && reachedAllLiveAssigned && hasSyncedWithMajority(placement, delivered)
   );
+}
+
+/**
+ * Whether a partner has this node's writes, and is not about to delete them. Replicas that leave
+ * before gossip tells them of each other all see the others as assigned, and would give up their
+ * copies in reliance on each other. Of any two, the one that drains later finds the other draining.
+ */
+export function keepsCopy({ synced, draining }: PartitionTransfer, id: string): boolean {
+  return synced.has(id) && !draining.has(id);
 }
 
 /** A full partner can supply a bootstrap, but no copy may be given up in reliance on it. */

@@ -16,6 +16,7 @@ import type { Placement } from "../placement/placement.ts";
 import {
   beginTransfer,
   hasSyncedWithMajority,
+  keepsCopy,
   type PartitionTransfer,
   recordSessions,
   type Transfers,
@@ -116,9 +117,9 @@ async function pushToPartners(
  * assigned member that is down, because the rest may be releasing it at this moment.
  */
 function canUndoBootstrap(placement: Placement, transfer: PartitionTransfer): boolean {
-  const { partners, notInSync, synced, preferenceList } = transfer;
+  const { partners, notInSync, preferenceList } = transfer;
   const hasEnoughReplicas = partners.size - notInSync.size >= preferenceList.length;
   const isDown = (id: string) => placement.findPeer(id)?.isAlive === false;
-  const hasPermanentReplica = preferenceList.some((id) => synced.has(id) || isDown(id));
+  const hasPermanentReplica = preferenceList.some((id) => keepsCopy(transfer, id) || isDown(id));
   return hasEnoughReplicas && hasPermanentReplica && hasSyncedWithMajority(placement, transfer);
 }

@@ -487,6 +487,12 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "",
     caughtBy: "decommissions-ahead-of-gossip",
   },
+  "a handoff accepts writes between its last sync and the release": {
+    file: "replication/rebalance/rebalancer.ts",
+    original: "placement.states.startDraining([partition]); handedOff.push(partition)",
+    replacement: "handedOff.push(partition)",
+    caughtBy: "write-during-handoff",
+  },
   "a handoff does not wait for every live assigned member": {
     file: "replication/rebalance/transfer.ts",
     original: "reachedAllLiveAssigned && ",
@@ -496,7 +502,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   "a handoff releases a partition without checking for new writes": {
     file: "replication/rebalance/rebalancer.ts",
     original: "(!wasDraining) { placement.states.startDraining([partition])",
-    replacement: "(!wasDraining) { handedOff.push(partition)",
+    replacement:
+      "(!wasDraining) { placement.states.startDraining([partition]); handedOff.push(partition)",
     caughtBy: "write-during-handoff",
   },
   "an old replica does not forward writes during a handoff": {
