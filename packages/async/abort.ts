@@ -1,6 +1,8 @@
 // Adding a listener to an `AbortSignal` takes time in proportion to the listeners it already has,
-// and thousands of requests may share one signal. Here, a signal has one listener and a set.
-const callbacksBySignal = new WeakMap<AbortSignal, Set<() => void>>();
+// and thousands of requests may share one signal. Here, a signal has one listener and a map.
+import { InFlightMap } from "./in_flight.ts";
+
+const callbacksBySignal = new WeakMap<AbortSignal, InFlightMap<() => void, undefined>>();
 
 /** Calls `callback` when the signal aborts. It is not called if the signal has already aborted. */
 export function onAbort(signal: AbortSignal | undefined, callback: () => void): void {
@@ -8,12 +10,12 @@ export function onAbort(signal: AbortSignal | undefined, callback: () => void): 
     return;
   }
 
-  const callbacks = callbacksBySignal.get(signal) ?? new Set();
+  const callbacks = callbacksBySignal.get(signal) ?? new InFlightMap();
   if (callbacks.size === 0) {
     callbacksBySignal.set(signal, callbacks);
     signal.addEventListener("abort", notifyCallbacks);
   }
-  callbacks.add(callback);
+  callbacks.set(callback, undefined);
 }
 
 /** Reverts {@linkcode onAbort}. */
@@ -26,7 +28,9 @@ export function offAbort(signal: AbortSignal | undefined, callback: () => void):
 }
 
 function notifyCallbacks(this: AbortSignal): void {
-  callbacksBySignal.get(this)?.forEach((notify) => notify());
+  for (const [notify] of callbacksBySignal.get(this) ?? []) {
+    notify();
+  }
 }
 
 /** Browsers have no `process`, so the module is looked up instead of imported. */

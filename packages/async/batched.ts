@@ -46,6 +46,11 @@ export interface BatchQueue<Item, Result> {
    *   dropped. In both cases the item was not processed.
    */
   (item: Item, options?: EnqueueOptions): Promise<Result>;
+  /**
+   * Queues several items for the cost of one promise. Resolves once all have been processed or
+   * refused, to the result or the error of each.
+   */
+  all(items: readonly Item[]): Promise<(Result | Error)[]>;
   /** Whether an item of this size would be accepted now. */
   hasRoomFor(bytes: number): boolean;
 }
@@ -53,13 +58,15 @@ export interface BatchQueue<Item, Result> {
 interface Waiter<Item, Result> {
   item: Item;
   bytes: number;
-  signal: AbortSignal | undefined;
-  isNeeded: (() => boolean) | undefined;
-  isRunning: boolean;
-  drop: () => void;
+  options: EnqueueOptions;
+  state: "waiting" | "running" | "removed";
+  /** Listens to the signal, if there is one. */
+  drop: (() => void) | undefined;
   resolve(result: Result): void;
   reject(error: unknown): void;
 }
+
+const NO_OPTIONS: EnqueueOptions = {};
 
 /**
  * Turns a function that processes a batch into a function that takes one item. Batches run one at a
@@ -74,65 +81,131 @@ export function batched<Item, Result>(
   options: BatchedOptions<Item> = {},
 ): BatchQueue<Item, Result> {
   const { name = "the queue", sizeOf, maxQueuedBytes = DEFAULT_MAX_QUEUED_BYTES } = options;
-  /** In order of arrival, starting with the running batch. */
-  let waiters = new Set<Waiter<Item, Result>>();
+  /** In order of arrival, without the running batch. Removed waiters may linger here. */
+  let queue: Waiter<Item, Result>[] = [];
+  /** The number of items that are waiting or running. */
+  let queuedCount = 0;
   let queuedBytes = 0;
   let isDraining = false;
 
   function hasRoomFor(bytes: number): boolean {
-    return waiters.size < MAX_QUEUED_ITEMS && queuedBytes + bytes <= maxQueuedBytes;
+    return queuedCount < MAX_QUEUED_ITEMS && queuedBytes + bytes <= maxQueuedBytes;
+  }
+
+  function add(
+    item: Item,
+    options: EnqueueOptions,
+    resolve: (result: Result) => void,
+    reject: (error: unknown) => void,
+  ): void {
+    const bytes = sizeOf?.(item) ?? 0;
+    if (options.ignoreCapacity !== true && !hasRoomFor(bytes)) {
+      reject(new DndError("too-many-requests", `Overloaded: ${name} is full. Retry later`));
+      return;
+    }
+
+    const waiter: Waiter<Item, Result> = {
+      item,
+      bytes,
+      options,
+      state: "waiting",
+      drop: undefined,
+      resolve,
+      reject,
+    };
+    queue.push(waiter);
+    queuedCount++;
+    queuedBytes += bytes;
+    if (options.signal !== undefined) {
+      waiter.drop = () => dropIfAborted(waiter);
+      onAbort(options.signal, waiter.drop);
+    }
+
+    if (!isDraining) {
+      isDraining = true;
+      setImmediate(runNextBatch);
+    }
   }
 
   function remove(waiter: Waiter<Item, Result>): void {
-    waiters.delete(waiter);
+    waiter.state = "removed";
+    queuedCount--;
     queuedBytes -= waiter.bytes;
-    offAbort(waiter.signal, waiter.drop);
+    if (waiter.drop !== undefined) {
+      offAbort(waiter.options.signal, waiter.drop);
+    }
   }
 
   function dropIfAborted(waiter: Waiter<Item, Result>): void {
-    if (waiter.signal?.aborted === true && !waiter.isRunning) {
-      remove(waiter);
-      waiter.reject(waiter.signal.reason);
+    const { signal } = waiter.options;
+    if (signal?.aborted !== true || waiter.state !== "waiting") {
+      return;
+    }
+    remove(waiter);
+    waiter.reject(signal.reason);
+
+    // Behind a stalled consumer, nothing else would take dropped items out of the queue.
+    if (queue.length > 2 * queuedCount) {
+      queue = queue.filter(({ state }) => state === "waiting");
     }
   }
 
   function startBatch(): Waiter<Item, Result>[] {
     const batch: Waiter<Item, Result>[] = [];
     let bytes = 0;
-    for (const waiter of waiters) {
-      if (waiter.isNeeded?.() === false) {
+    let takenCount = 0;
+    for (const waiter of queue) {
+      if (waiter.state === "waiting" && waiter.options.isNeeded?.() === false) {
         remove(waiter);
         waiter.reject(NOT_NEEDED);
-        continue;
       }
-
-      bytes += waiter.bytes;
-      if (batch.length === MAX_BATCH_ITEMS || (bytes > MAX_BATCH_BYTES && batch.length > 0)) {
-        break;
+      if (waiter.state === "waiting") {
+        bytes += waiter.bytes;
+        if (batch.length === MAX_BATCH_ITEMS || (bytes > MAX_BATCH_BYTES && batch.length > 0)) {
+          break;
+        }
+        waiter.state = "running";
+        batch.push(waiter);
       }
-      waiter.isRunning = true;
-      batch.push(waiter);
+      takenCount++;
     }
+
+    queue = queue.slice(takenCount);
     return batch;
   }
 
   async function runBatch(batch: Waiter<Item, Result>[]): Promise<void> {
-    let results: ItemResult<Result>[];
     try {
-      results = await run(batch.map(({ item }) => item));
+      settle(batch, await run(batch.map(({ item }) => item)));
     } catch (error) {
       for (const waiter of batch) {
         remove(waiter);
         waiter.reject(error);
       }
-      return;
     }
 
-    for (const [position, waiter] of batch.entries()) {
+    // Yield once, so that the callers that this batch has released can join the next one.
+    isDraining = queuedCount > 0;
+    if (isDraining) {
+      setImmediate(runNextBatch);
+    }
+  }
+
+  function runNextBatch(): void {
+    const batch = startBatch();
+    isDraining = batch.length > 0;
+    if (isDraining) {
+      void runBatch(batch);
+    }
+  }
+
+  function settle(batch: Waiter<Item, Result>[], results: ItemResult<Result>[]): void {
+    const deferred: Waiter<Item, Result>[] = [];
+    batch.forEach((waiter, position) => {
       const result = results[position];
       if (result === DEFERRED) {
-        waiter.isRunning = false;
-        dropIfAborted(waiter);
+        waiter.state = "waiting";
+        deferred.push(waiter);
       } else if (result instanceof Error) {
         remove(waiter);
         waiter.reject(result);
@@ -140,48 +213,44 @@ export function batched<Item, Result>(
         remove(waiter);
         waiter.resolve(result as Result);
       }
+    });
+
+    if (deferred.length > 0) {
+      queue = deferred.concat(queue);
+      deferred.forEach(dropIfAborted);
     }
   }
 
-  async function drain(): Promise<void> {
-    isDraining = true;
-    while (waiters.size > 0) {
-      // Yield once, so that callers released by the previous batch can join this one.
-      await new Promise((resolve) => setImmediate(resolve));
-      const batch = startBatch();
-      if (batch.length > 0) {
-        await runBatch(batch);
-      }
-
-      // V8 links each table that a long-lived set has outgrown to the next one, with its contents.
-      // Finished items would survive until a full garbage collection, so the set is replaced.
-      if (waiters.size <= MAX_BATCH_ITEMS) {
-        waiters = new Set(waiters);
-      }
-    }
-    isDraining = false;
-  }
-
-  function enqueue(item: Item, options: EnqueueOptions = {}): Promise<Result> {
-    const { signal, isNeeded, ignoreCapacity } = options;
+  function enqueue(item: Item, options = NO_OPTIONS): Promise<Result> {
     return new Promise((resolve, reject) => {
-      signal?.throwIfAborted();
-      const bytes = sizeOf?.(item) ?? 0;
-      if (ignoreCapacity !== true && !hasRoomFor(bytes)) {
-        throw new DndError("too-many-requests", `Overloaded: ${name} is full. Retry later`);
-      }
-
-      const drop = () => dropIfAborted(waiter);
-      const waiter = { item, bytes, signal, isNeeded, isRunning: false, drop, resolve, reject };
-      waiters.add(waiter);
-      queuedBytes += bytes;
-      onAbort(signal, drop);
-
-      if (!isDraining) {
-        void drain();
-      }
+      options.signal?.throwIfAborted();
+      add(item, options, resolve, reject);
     });
   }
 
-  return Object.assign(enqueue, { hasRoomFor });
+  function all(items: readonly Item[]): Promise<(Result | Error)[]> {
+    return new Promise((resolve) => {
+      const results = new Array<Result | Error>(items.length);
+      let remainingCount = items.length;
+      if (remainingCount === 0) {
+        resolve(results);
+      }
+
+      items.forEach((item, position) => {
+        const record = (result: Result | Error) => {
+          results[position] = result;
+          if (--remainingCount === 0) {
+            resolve(results);
+          }
+        };
+        add(item, NO_OPTIONS, record, (error) => record(toError(error)));
+      });
+    });
+  }
+
+  return Object.assign(enqueue, { all, hasRoomFor });
+}
+
+function toError(cause: unknown): Error {
+  return cause instanceof Error ? cause : new Error(String(cause), { cause });
 }

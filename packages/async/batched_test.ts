@@ -47,6 +47,20 @@ describe("batched", () => {
     expect(await submit(3)).to.equal(3);
   });
 
+  it("reports the result or the error of each of several items", async () => {
+    const odd = new Error("odd");
+    const halve = batched(
+      async (numbers: number[]) => numbers.map((number) => (number % 2 === 0 ? number / 2 : odd)),
+      { sizeOf: (number) => number, maxQueuedBytes: 10 },
+    );
+
+    const [first, second, third] = await halve.all([4, 3, 8]);
+
+    expect([first, second]).to.deep.equal([2, odd]);
+    expect(third).to.include({ code: "too-many-requests" });
+    expect(await halve.all([])).to.deep.equal([]);
+  });
+
   it("refuses an item beyond its capacity in bytes, until the queue has drained", async () => {
     const submit = batched(async (sizes: number[]) => sizes, {
       sizeOf: (size) => size,

@@ -3,6 +3,7 @@
 // and `fetch` in Node.js can lose track of it after a garbage collection (nodejs/undici#3644).
 import { DndError } from "@dnd/api";
 import { createSharedController, offAbort, onAbort } from "./abort.ts";
+import { InFlightMap } from "./in_flight.ts";
 
 /** The longest delay that a timer supports, about 24.8 days. */
 export const MAX_TIMEOUT_MS: number = 2 ** 31 - 1;
@@ -31,7 +32,7 @@ export class Deadline {
   readonly #graceMs: number;
   readonly #parentSignals: AbortSignal[] = [];
   /** Rejects each wait that has not settled yet. */
-  readonly #waits = new Set<(reason: unknown) => void>();
+  readonly #waits = new InFlightMap<(reason: unknown) => void, undefined>();
   /** Created on demand, because a signal costs more than the rest of a deadline. */
   #controller: AbortController | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -81,7 +82,7 @@ export class Deadline {
         },
       );
 
-      this.#waits.add(fail);
+      this.#waits.set(fail, undefined);
       // In a browser, a timer is only a number.
       this.#timer?.ref?.();
       if (this.#end !== undefined) {
@@ -113,7 +114,7 @@ export class Deadline {
   abort(reason?: unknown): void {
     this.release();
     this.#end ??= { reason };
-    for (const fail of this.#waits) {
+    for (const [fail] of this.#waits) {
       fail(reason);
     }
     this.#controller?.abort(reason);

@@ -33,3 +33,4 @@ export {
   withTimeout,
 } from "./deadline.ts";
 export { resultWithin, sleep } from "./delay.ts";
+export { InFlightMap } from "./in_flight.ts";
