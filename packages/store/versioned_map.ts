@@ -53,7 +53,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   /** Reads entries and headers as they are stored, including tombstones and expired values. */
   readonly reader: Pick<
     RecordReader,
-    "read" | "peek" | "scanHeaders" | "keysInPartitions" | "scanInternalKeys"
+    "read" | "readAll" | "peek" | "scanHeaders" | "keysInPartitions" | "scanInternalKeys"
   >;
   /** The state of the write queue. */
   readonly writer: Pick<GroupCommit, "isStalled" | "hasRoomFor" | "flush">;
@@ -169,7 +169,8 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    *   `storage-full`
    */
   async set(key: string, value: unknown, options: SetOptions = {}): Promise<LiveEntry> {
-    const content = { key, ...encodeContent(value, options.contentType) };
+    const { value: bytes, contentType } = encodeContent(value, options.contentType);
+    const content = { key, value: bytes, contentType };
     return (await this.#write(content, options)) as LiveEntry;
   }
 
@@ -197,22 +198,26 @@ export class VersionedMap extends EventEmitter<MapEvents> {
       checkEntry(entry);
     }
 
-    const merges = entries.map((incoming) => {
+    const mutations = entries.map((incoming) => {
       const decide = (current: EntryHeader | undefined): Decision => {
         const entry = mergeEntry(incoming, current, this.clock);
         return entry === undefined ? { action: "skip" } : { action: "put", entry };
       };
-      const { key, value } = incoming;
-      const merged = this.#engine.writer.apply({ key, valueBytes: value?.length, decide });
-      return merged.catch((error: unknown) => {
-        if (onRefused === undefined || !hasCode(error, "storage-full")) {
-          throw error;
-        }
-        onRefused(incoming);
-        return undefined;
-      });
+      return { key: incoming.key, valueBytes: incoming.value?.length, decide };
     });
-    return (await Promise.all(merges)).filter((entry) => entry !== undefined);
+    const results = await this.#engine.writer.applyAll(mutations);
+
+    const stored: Entry[] = [];
+    results.forEach((result, position) => {
+      if (onRefused !== undefined && hasCode(result, "storage-full")) {
+        onRefused(entries[position] as Entry);
+      } else if (result instanceof Error) {
+        throw result;
+      } else if (result !== undefined) {
+        stored.push(result);
+      }
+    });
+    return stored;
   }
 
   /**
@@ -261,10 +266,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     return isLive(entry, this.clock.now());
   }
 
-  async #write(
-    content: Omit<Entry, "version">,
-    { if: condition, ttlMs }: SetOptions,
-  ): Promise<Entry> {
+  #write(content: Omit<Entry, "version">, { if: condition, ttlMs }: SetOptions): Promise<Entry> {
     const { key, value } = content;
     // The commit looks up all its keys together, so an invalid one must not reach the queue.
     checkKey(key);
@@ -282,7 +284,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     };
 
     // A new entry is never an obsolete tombstone, so the commit always returns it.
-    return (await this.#engine.writer.apply({ key, valueBytes: value?.length, decide })) as Entry;
+    return this.#engine.writer.apply({ key, valueBytes: value?.length, decide }) as Promise<Entry>;
   }
 }
 

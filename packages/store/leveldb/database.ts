@@ -35,9 +35,6 @@ const FIRST_PAGE_ROWS = 100;
 const LATER_PAGE_ROWS = 500;
 const SCAN_PAGE_BYTES = 64 * 1024;
 
-/** A write that follows another this closely need not test again whether the disk responds. */
-const RECENT_WRITE_MS = 2;
-
 /**
  * Works around memory growth when scans over large values end early. classic-level keeps a native
  * copy of an iterator's last page until the next full garbage collection, but V8 cannot see that
@@ -73,7 +70,6 @@ export class Database {
   /** Each promise resolves when its scan has released the tables that it reads. */
   readonly #openScans = new Set<Promise<void>>();
   #checkpoint: Uint8Array | undefined;
-  #lastWriteAt = -Infinity;
   #isClosed = false;
 
   constructor(level: Level, { location, sync }: DatabaseOptions) {
@@ -161,8 +157,7 @@ export class Database {
     try {
       // A stalled disk should block here and not inside LevelDB, which holds its mutex while it
       // creates a file. Synchronous reads would wait for that mutex and freeze the event loop.
-      const isDiskUntested = performance.now() > this.#lastWriteAt + RECENT_WRITE_MS;
-      if (this.#directory !== undefined && isDiskUntested) {
+      if (this.#logTracker?.mayStartNewLog === true) {
         await this.witness.touch();
       }
 
@@ -170,7 +165,6 @@ export class Database {
       await writeBatch(this.#level, rows, { sync: this.#sync, rowOptions });
       await this.#logTracker?.verify(rows);
       await this.witness.recordCommit();
-      this.#lastWriteAt = performance.now();
     } catch (error) {
       this.recovery.recordWriteFailure();
       this.#fail(error);

@@ -19,11 +19,18 @@ import type { RowWrite } from "./level.ts";
 /** A log starts with the header of a record, whose last byte is a type other than 0. */
 const RECORD_TYPE_OFFSET = 6;
 
+/** LevelDB starts a new log once its write buffer takes 4 MiB. This leaves a margin. */
+const NEARLY_FULL_BUFFER_BYTES = 3.5 * 1024 * 1024;
+
+/** A row takes less than this much more in the write buffer than in the log. */
+const BUFFER_OVERHEAD_BYTES_PER_ROW = 48;
+
 interface Log {
   file: string;
   handle: FileHandle;
   /** The size after the last commit. */
   bytes: number;
+  rowCount: number;
 }
 
 /** Keeps the logs of a database durable, without a second flush for most commits. */
@@ -39,6 +46,15 @@ export class LogTracker {
     this.#flush = flush;
   }
 
+  /** Whether LevelDB's write buffer may be full, in which case the next write creates a file. */
+  get mayStartNewLog(): boolean {
+    const log = this.#known;
+    return (
+      log === undefined ||
+      log.bytes + log.rowCount * BUFFER_OVERHEAD_BYTES_PER_ROW > NEARLY_FULL_BUFFER_BYTES
+    );
+  }
+
   /**
    * Ensures that the next open finds all commits so far. No write may be in flight.
    *
@@ -46,13 +62,11 @@ export class LogTracker {
    * @throws {Error} after saving the commits, if another program has interfered with the log
    */
   async verify(rows: readonly RowWrite[]): Promise<void> {
-    // A compaction may also have added a few bytes, just before it started a new log.
-    const minBytes = rows.reduce((sum, { name }) => sum + name.length, 0);
-    if (this.#known !== undefined && (await hasGrown(this.#known, minBytes))) {
+    if (this.#known !== undefined && (await hasGrown(this.#known, rows))) {
       return;
     }
 
-    await this.#followNewestLog(minBytes).catch((error: NodeJS.ErrnoException) => {
+    await this.#followNewestLog(rows).catch((error: NodeJS.ErrnoException) => {
       // Commits go on while no file descriptor is free, and each of them flushes the directory.
       if (error.code !== "EMFILE" && error.code !== "ENFILE") {
         throw error;
@@ -76,8 +90,8 @@ export class LogTracker {
     await syncDirectory(this.#directory.handle);
   }
 
-  /** Switches to the newest log, which should contain at least `minBytes`. */
-  async #followNewestLog(minBytes: number): Promise<void> {
+  /** Switches to the newest log, which should contain the rows. */
+  async #followNewestLog(rows: readonly RowWrite[]): Promise<void> {
     const file = (await this.#listLogs()).at(-1);
     if (file === undefined || file === this.#known?.file) {
       await this.#flush();
@@ -92,8 +106,8 @@ export class LogTracker {
       // A compaction may have replaced the log again since it was listed.
       return error.code === "ENOENT" ? undefined : Promise.reject(error);
     });
-    this.#known = handle && { file, handle, bytes: 0 };
-    if (this.#known === undefined || !(await hasGrown(this.#known, minBytes))) {
+    this.#known = handle && { file, handle, bytes: 0, rowCount: 0 };
+    if (this.#known === undefined || !(await hasGrown(this.#known, rows))) {
       // Either a compaction has started this log after the commit, or the file is a replacement.
       await this.#flush();
     }
@@ -106,8 +120,11 @@ export class LogTracker {
   }
 }
 
-/** Returns whether a log has kept its contents and gained `minBytes`, and records its size. */
-async function hasGrown(log: Log, minBytes: number): Promise<boolean> {
+/** Returns whether a log has kept its contents and gained the rows, and records its size. */
+async function hasGrown(log: Log, rows: readonly RowWrite[]): Promise<boolean> {
+  // A compaction may also have added a few bytes, just before it started a new log.
+  const minBytes = rows.reduce((sum, { name }) => sum + name.length, 0);
+
   // LevelDB has the file open, so its size is in memory and this does not wait for the disk.
   const bytes = statSync(log.file, { throwIfNoEntry: false })?.size;
   if (bytes === undefined || bytes < log.bytes + minBytes) {
@@ -118,6 +135,7 @@ async function hasGrown(log: Log, minBytes: number): Promise<boolean> {
   }
 
   log.bytes = bytes;
+  log.rowCount += rows.length;
   const { buffer } = await log.handle.read(Buffer.alloc(1), 0, 1, RECORD_TYPE_OFFSET);
   return buffer[0] !== 0;
 }

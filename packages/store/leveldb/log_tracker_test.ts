@@ -3,8 +3,10 @@ import { spawnSync } from "node:child_process";
 import { cpSync, readdirSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
+import { mock } from "node:test";
 import { expect } from "chai";
 import { createDirectory, MODULE_URL } from "../_test_utils.ts";
+import type { Witness } from "../recovery/witness.ts";
 import { VersionedMap } from "../versioned_map.ts";
 
 const COMMIT_COUNT = 40;
@@ -54,6 +56,35 @@ describe("The system calls of a new store", () => {
     }
     expect(calls.filter(isSyncOf(directory))).to.have.length.below(COMMIT_COUNT / 2);
   });
+});
+
+describe("A store whose write buffer fills up", () => {
+  // Tombstones have the smallest rows, which take the most space in the buffer relative to the log.
+  for (const valueBytes of [undefined, 1_000]) {
+    it(`tests the disk before LevelDB creates a log, and rarely otherwise (${valueBytes ?? "no"} bytes)`, async () => {
+      const directory = createDirectory();
+      await using map = await VersionedMap.open(directory);
+      const newestLog = () => readdirSync(directory).findLast((name) => name.endsWith(".log"));
+      const touch = mock.method(map.witness as Witness, "touch");
+      const write = (key: string) =>
+        valueBytes === undefined ? map.delete(key) : map.set(key, new Uint8Array(valueBytes));
+
+      let commitCount = 0;
+      for (let logCount = 0; logCount < 2 && commitCount < 1_000; commitCount++) {
+        const [logBefore, touchesBefore] = [newestLog(), touch.mock.callCount()];
+        await Promise.all(Array.from({ length: 200 }, (_, key) => write(`${commitCount}/${key}`)));
+
+        if (newestLog() !== logBefore) {
+          logCount++;
+          // The other call records the commit.
+          expect(touch.mock.callCount() - touchesBefore).to.equal(2);
+        }
+      }
+
+      expect(commitCount).to.be.below(1_000);
+      expect(touch.mock.callCount()).to.be.below(1.5 * commitCount);
+    });
+  }
 });
 
 describe("A store in a process without free file descriptors", () => {

@@ -14,6 +14,7 @@ import { DndError } from "@dnd/api";
 import { batched, type ItemResult } from "@dnd/async";
 import type { Entry, EntryHeader } from "@dnd/protocol";
 import type { Database } from "../leveldb/database.ts";
+import type { RowWrite } from "../leveldb/level.ts";
 import type { Clock } from "../model/clock.ts";
 import { closedError } from "../store_error.ts";
 import type { CompactionScheduler } from "./compaction_scheduler.ts";
@@ -107,6 +108,14 @@ export class GroupCommit {
     return this.#enqueue(mutation, { ignoreCapacity: mutation === BARRIER });
   }
 
+  /** Like {@linkcode apply}, but resolves to the result or the error of each mutation. */
+  applyAll(mutations: readonly Mutation[]): Promise<(Entry | undefined | Error)[]> {
+    if (this.#isClosed) {
+      return Promise.resolve(mutations.map(closedError));
+    }
+    return this.#enqueue.all(mutations);
+  }
+
   /** Waits until every queued mutation has completed, and any pending recovery has run. */
   async flush(): Promise<void> {
     await this.apply(BARRIER);
@@ -139,10 +148,8 @@ export class GroupCommit {
       await this.#reloadState();
     }
 
-    const [availableBytes, headers] = await Promise.all([
-      this.#database.availableBytes({ allowsRecent: true }),
-      this.#readHeaders(mutations),
-    ]);
+    const availableBytes = await this.#database.availableBytes({ allowsRecent: true });
+    const headers = await this.#readHeaders(mutations);
 
     const group = new WriteGroup({
       headers,
@@ -207,7 +214,10 @@ export class GroupCommit {
   async #write(changes: KeyChange[]): Promise<void> {
     const { cache, keyCounter, digestTracker, compactionScheduler } = this.#options;
     const sizeDelta = keyCounter.deltaOf(changes, this.#corruptedKeys);
-    const rowWrites = changes.flatMap(rowWritesFor);
+    const rowWrites: RowWrite[] = [];
+    for (const change of changes) {
+      rowWrites.push(...rowWritesFor(change));
+    }
     rowWrites.push(counterRowWrite(SIZE_ROW, keyCounter.count + sizeDelta));
     rowWrites.push(...compactionScheduler.takeRowWrites());
 

@@ -4,6 +4,7 @@
 // The cache must never return a row that is older than one that a reader has already seen on disk.
 // A key is therefore hidden while it is being written and updated afterwards, and a read that
 // overlaps a write of its key does not fill the cache.
+import { InFlightMap } from "@dnd/async";
 import type { Entry, EntryHeader } from "@dnd/protocol";
 import { LRUCache } from "lru-cache";
 import { headerOf, type RecordForm, type Records } from "../model/header.ts";
@@ -42,7 +43,7 @@ export class RecordCache {
   readonly #headers = new LRUCache<string, CacheHit<EntryHeader>>({ maxSize: INDEX_CACHE_BYTES });
   readonly #entries = new LRUCache<string, CachedEntry>({ maxSize: VALUE_CACHE_BYTES });
   /** A token for each key that is being read. A write removes it, so the read is not cached. */
-  readonly #readTokens = new Map<string, object>();
+  readonly #readTokens = new InFlightMap<string, object>();
   #keysBeingWritten = new Set<string>();
   readonly #setters: { [F in RecordForm]: (key: string, record: Records[F] | undefined) => void } =
     {

@@ -111,6 +111,26 @@ export class RecordReader {
     return this.#readFromSnapshot(key);
   }
 
+  /** Like `read`, for several keys at once. Only those that are not cached cost a promise. */
+  async readAll<F extends RecordForm>(
+    keys: readonly string[],
+    form: F,
+  ): Promise<(Records[F] | undefined)[]> {
+    const reads: Promise<unknown>[] = [];
+    const records: (Records[F] | undefined)[] = keys.map((key, position) => {
+      const hit = this.peek(key, form);
+      if (hit === undefined) {
+        reads.push(this.read(key, form).then((record) => (records[position] = record)));
+      }
+      return hit?.record;
+    });
+
+    if (reads.length > 0) {
+      await Promise.all(reads);
+    }
+    return records;
+  }
+
   /** Like `read`, but returns undefined unless the cache has the answer. */
   peek<F extends RecordForm>(key: string, form: F): CacheHit<Records[F]> | undefined;
   peek(key: string, form: RecordForm): CacheHit<Entry | EntryHeader> | undefined {
