@@ -1,8 +1,9 @@
 // The cluster-wide stream of changes behind `watch`.
 //
-// Each node numbers the client writes that it stores, and keeps the latest in a ring buffer. A node
-// with watchers long-polls every peer for its changes and removes the duplicates, since each
-// replica reports the same write. Repairs by anti-entropy are not reported.
+// Each node numbers the client writes that it stores. A node with watchers long-polls every peer
+// for its changes and removes the duplicates, since each replica reports the same write. Repairs by
+// anti-entropy are not reported. A node keeps its latest changes in a ring buffer, but only while a
+// peer may ask for them: in most clusters, nothing watches.
 import { randomUUID } from "node:crypto";
 import { EventEmitter, once } from "node:events";
 import { hasCode } from "@dnd/api";
@@ -32,6 +33,12 @@ const SUBSCRIBE_TIMEOUT_MS = 500;
 
 /** Polling stops this long after the last call of `subscribe`. */
 const SUBSCRIPTION_LEASE_MS = 60_000;
+
+/** A peer that has been watching all along polls a node this soon after the node has started. */
+const BUFFERING_AFTER_START_MS = 10_000;
+
+/** A peer that is cut off for longer than this is told of a gap, however little has changed. */
+const BUFFERING_AFTER_POLL_MS = 10 * 60_000;
 
 /** A member that was removed may return, so the cursors of this many are kept. */
 const MAX_ABSENT_CURSORS = 64;
@@ -71,7 +78,10 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
   // The changes that this node has stored, for its peers to poll.
   readonly #epoch = randomUUID();
   readonly #startedAt = performance.now();
-  readonly #buffer: ChangeMessage[] = [];
+  #buffer: ChangeMessage[] = [];
+  /** The changes before this sequence number were not buffered. */
+  #firstBuffered = 0;
+  #buffersUntil = this.#startedAt + BUFFERING_AFTER_START_MS;
   readonly #bufferEvents = new EventEmitter<{ append: [] }>().setMaxListeners(0);
   #sequence = 0;
 
@@ -104,6 +114,13 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
   /** Records client writes or expirations that this node has stored. */
   publish(entries: readonly Entry[]): void {
     if (entries.length === 0) {
+      return;
+    }
+
+    if (performance.now() > this.#buffersUntil && !this.#isSubscribed) {
+      this.#sequence += entries.length;
+      this.#firstBuffered = this.#sequence;
+      this.#buffer = [];
       return;
     }
 
@@ -155,6 +172,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
   /** Handles the `PollChanges` RPC. Waits a few seconds if there is nothing new. */
   async handlePoll(request: PollChangesRequest): Promise<PollChangesResponse> {
     const { epoch, afterSequence, subscribedMs } = request;
+    this.#buffersUntil = performance.now() + BUFFERING_AFTER_POLL_MS;
     const hasValidCursor = epoch === this.#epoch && afterSequence <= this.#sequence;
     if (hasValidCursor && afterSequence === this.#sequence && !this.#isClosed) {
       const nextAppend = (signal: AbortSignal) => once(this.#bufferEvents, "append", { signal });
@@ -167,7 +185,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
     const initialSequence = isNewerThanSubscription ? 0 : this.#sequence;
     const requested = hasValidCursor ? afterSequence : initialSequence;
 
-    const start = Math.max(requested, this.#sequence - BUFFER_SIZE);
+    const start = Math.max(requested, this.#firstBuffered, this.#sequence - BUFFER_SIZE);
     const end = Math.min(this.#sequence, start + MAX_CHANGES_PER_POLL);
     const changes = Array.from(
       { length: end - start },

@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { mock } from "node:test";
 import { DndError } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { ChangeType, type Entry } from "@dnd/protocol";
@@ -70,6 +71,35 @@ describe("ChangeFeed", () => {
     await untilEmitted("second");
     expect(changedKeys).to.deep.equal(["first", "second"]);
     expect(gapCount).to.equal(0);
+  });
+
+  describe("on a node that no peer has polled lately", () => {
+    const poll = (cursor = { epoch: "", afterSequence: 0 }) =>
+      peer.changeFeed.handlePoll({ ...cursor, subscribedMs: Number.MAX_SAFE_INTEGER });
+    const skip = (delayMs: number) => {
+      const now = performance.now() + delayMs;
+      mock.method(performance, "now", () => now);
+    };
+    afterEach(() => mock.reset());
+
+    it("reports a gap instead of the changes that it has not kept", async () => {
+      skip(11_000);
+      await put(peer, "unwatched");
+
+      expect(await poll()).to.deep.include({ changes: [], hasGap: true });
+    });
+
+    it("keeps its changes for some minutes after a poll", async () => {
+      skip(11_000);
+      await put(peer, "unwatched");
+      const { epoch, sequence } = await poll();
+      skip(5 * 60_000);
+      await put(peer, "watched");
+
+      const { changes, hasGap } = await poll({ epoch, afterSequence: sequence });
+      expect(changes.map(({ key }) => key)).to.deep.equal(["watched"]);
+      expect(hasGap).to.equal(false);
+    });
   });
 
   it("reports a gap after the subscription has lapsed", async () => {

@@ -42,7 +42,10 @@ export async function sloppyWrite(
   }
 
   const remoteWrites = peers.map((peer) => rpc.to(peer).replicate(entry));
-  const firstAck = gatherResponses(remoteWrites, { isSufficient: () => true, signal });
+  for (const remoteWrite of remoteWrites) {
+    // Usually nothing waits for the peers. Ignoring their failures is safe, as those leave hints.
+    remoteWrite.catch(() => undefined);
+  }
 
   if (isWritingLocally) {
     try {
@@ -76,7 +79,8 @@ export async function sloppyWrite(
       return await writeToFallback(context, entry, isIsolated());
     } catch (error) {
       // A replica that was only slow may still acknowledge the write.
-      if ((await firstAck).length === 0) {
+      const lateAcks = await gatherResponses(remoteWrites, { isSufficient: () => true, signal });
+      if (lateAcks.length === 0) {
         throw error;
       }
     }

@@ -46,8 +46,12 @@ export function isQuorum(
     return false;
   }
 
-  const inSync = replicaIds.filter((id) => responses.get(id)?.isInSync === true).length;
-  const notInSync = replicaIds.filter((id) => responses.get(id)?.isInSync === false).length;
-  const possiblyInSync = replicaIds.length - notInSync;
+  let inSync = 0;
+  let possiblyInSync = 0;
+  for (const id of replicaIds) {
+    const isInSync = responses.get(id)?.isInSync;
+    inSync += Number(isInSync === true);
+    possiblyInSync += Number(isInSync !== false);
+  }
   return inSync >= required && inSync > possiblyInSync / 2;
 }

@@ -5,6 +5,8 @@ import { type ChannelOptions, PeerChannel } from "./peer_channel.ts";
 export class RpcClient {
   readonly #options: ChannelOptions;
   readonly #channels = new Map<string, PeerChannel>();
+  /** Spares each request the key of its channel. It is emptied whenever the members change. */
+  #channelsByPeer = new WeakMap<Peer, PeerChannel>();
   #isClosed = false;
 
   constructor(options: ChannelOptions) {
@@ -16,13 +18,10 @@ export class RpcClient {
   }
 
   to(peer: Peer): PeerChannel {
-    let channel = this.#channels.get(channelKey(peer));
+    let channel = this.#channelsByPeer.get(peer);
     if (channel === undefined) {
-      channel = new PeerChannel(peer, this.#options);
-      this.#channels.set(channelKey(peer), channel);
-      if (this.#isClosed) {
-        channel.close();
-      }
+      channel = this.#channels.get(channelKey(peer)) ?? this.#open(peer);
+      this.#channelsByPeer.set(peer, channel);
     }
     return channel;
   }
@@ -39,6 +38,7 @@ export class RpcClient {
 
   /** Updates the channels, and closes those of members that were removed or have moved. */
   membersChanged(): void {
+    this.#channelsByPeer = new WeakMap();
     const peers = new Map(this.#options.placement.peers.map((peer) => [channelKey(peer), peer]));
     for (const [key, channel] of this.#channels) {
       if (!peers.has(key)) {
@@ -57,6 +57,15 @@ export class RpcClient {
     for (const channel of this.#channels.values()) {
       channel.close();
     }
+  }
+
+  #open(peer: Peer): PeerChannel {
+    const channel = new PeerChannel(peer, this.#options);
+    this.#channels.set(channelKey(peer), channel);
+    if (this.#isClosed) {
+      channel.close();
+    }
+    return channel;
   }
 }
 

@@ -6,6 +6,7 @@
 // on probation. They have a limit of their own, so they never displace an established connection.
 import type { Socket } from "node:net";
 import { DndError } from "@dnd/api";
+import { InFlightMap } from "@dnd/async";
 import type { RejectionReason } from "../events.ts";
 
 export interface ConnectionLimits {
@@ -40,7 +41,7 @@ const EXCHANGE_OVERHEAD_BYTES = 16 * 1024;
 interface Connection {
   readonly id: string;
   readonly socket: Socket;
-  readonly exchanges: Set<Exchange>;
+  exchanges: Exchange[];
   deadline?: NodeJS.Timeout;
 }
 
@@ -61,7 +62,7 @@ export class ConnectionTable {
   /** Least recently used first. */
   readonly #established = new Map<string, Connection>();
   /** Oldest first. */
-  readonly #exchanges = new Set<Exchange>();
+  readonly #exchanges = new InFlightMap<Exchange, Connection>();
   #bytes = 0;
 
   constructor(limits: ConnectionLimits, onRejection: (reason: RejectionReason) => void) {
@@ -71,7 +72,7 @@ export class ConnectionTable {
 
   /** Registers a new TCP connection, before its TLS handshake. */
   add(socket: Socket): void {
-    const connection: Connection = { id: idOf(socket), socket, exchanges: new Set() };
+    const connection: Connection = { id: idOf(socket), socket, exchanges: [] };
     // The caller may have reused the port of a connection whose end has not been noticed yet.
     const previous = this.#find(connection.id);
     if (previous !== undefined) {
@@ -91,7 +92,7 @@ export class ConnectionTable {
       socket.destroy();
       return undefined;
     }
-    if (connection.exchanges.size >= MAX_EXCHANGES_PER_CONNECTION) {
+    if (connection.exchanges.length >= MAX_EXCHANGES_PER_CONNECTION) {
       this.#close(connection, "pipelining");
       return undefined;
     }
@@ -100,8 +101,8 @@ export class ConnectionTable {
       this.#setDeadline(connection, this.#limits.requestMs, "timeout");
     }
     const exchange = { connection, bytes: 0, isExecuting: false };
-    connection.exchanges.add(exchange);
-    this.#exchanges.add(exchange);
+    connection.exchanges.push(exchange);
+    this.#exchanges.set(exchange, connection);
     return exchange;
   }
 
@@ -117,12 +118,12 @@ export class ConnectionTable {
       return false;
     }
 
-    for (const other of this.#exchanges) {
+    for (const [other, connection] of this.#exchanges) {
       if (fits()) {
         break;
       }
-      if (!other.isExecuting && other.bytes > 0 && other.connection !== exchange.connection) {
-        this.#close(other.connection, "byte-budget");
+      if (!other.isExecuting && other.bytes > 0 && connection !== exchange.connection) {
+        this.#close(connection, "byte-budget");
       }
     }
     if (!fits()) {
@@ -171,8 +172,8 @@ export class ConnectionTable {
 
     const { connection } = exchange;
     this.#bytes -= exchange.bytes;
-    connection.exchanges.delete(exchange);
-    if (connection.exchanges.size === 0 && this.#established.get(connection.id) === connection) {
+    connection.exchanges = connection.exchanges.filter((other) => other !== exchange);
+    if (connection.exchanges.length === 0 && this.#established.get(connection.id) === connection) {
       this.#setDeadline(connection, this.#limits.idleMs);
     }
   }

@@ -1,7 +1,6 @@
 // What the client and the server of the HTTP transport have in common.
 import type { IncomingMessage } from "node:http";
 import type { Psk } from "@dnd/protocol";
-import getRawBody from "raw-body";
 
 const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
 
@@ -23,10 +22,42 @@ export const TLS_OPTIONS = {
   ciphers: "TLS_AES_128_GCM_SHA256",
 } as const;
 
+/**
+ * Reads a request or a response to its end.
+ *
+ * @param checkChunk gets the size of each chunk and the total so far. If it throws, so does the
+ *   read, and the rest of the message stays unread.
+ */
+export function readBody(
+  message: IncomingMessage,
+  checkChunk: (bytes: number, totalBytes: number) => void,
+): Promise<Uint8Array> {
+  return new Promise((resolve, reject) => {
+    const chunks: Buffer[] = [];
+    let totalBytes = 0;
+
+    message.on("error", reject);
+    message.on("end", () => resolve(Buffer.concat(chunks.splice(0), totalBytes)));
+    message.on("data", (chunk: Buffer) => {
+      totalBytes += chunk.length;
+      try {
+        checkChunk(chunk.length, totalBytes);
+        chunks.push(chunk);
+      } catch (error) {
+        message.pause();
+        chunks.length = 0;
+        reject(error as Error);
+      }
+    });
+  });
+}
+
 /** Reads the body of a response. */
 export function readResponseBody(response: IncomingMessage): Promise<Uint8Array> {
-  return getRawBody(response, { limit: MAX_RESPONSE_BYTES }).catch((error: unknown) => {
-    response.destroy();
-    throw error;
+  return readBody(response, (_bytes, totalBytes) => {
+    if (totalBytes > MAX_RESPONSE_BYTES) {
+      response.destroy();
+      throw new Error(`The response exceeds ${MAX_RESPONSE_BYTES} bytes`);
+    }
   });
 }

@@ -117,27 +117,30 @@ export class PeerClient {
       throw new Error("Cannot send an RPC: this node is shutting down");
     }
 
-    const { hostname, port } = new URL(`http://${peer.address}`);
     const agent = this.#activeAgent();
     const protocol = agent instanceof https.Agent ? https : http;
     const clusterId = this.#identity.clusterId?.();
-    return protocol.request({
-      // URLs put IPv6 addresses in brackets, but sockets do not.
-      host: hostname.replace(/^\[|\]$/g, ""),
-      port,
-      method: "POST",
-      path: rpcPath(name),
-      agent,
-      headers: {
-        "Content-Type": RPC_CONTENT_TYPE,
-        "Content-Length": body.length,
-        [RPC_HEADERS.cluster]: encodeURIComponent(this.#identity.cluster),
-        ...(clusterId === undefined ? {} : { [RPC_HEADERS.clusterId]: clusterId }),
-        [RPC_HEADERS.from]: this.#identity.id,
-        [RPC_HEADERS.to]: peer.id,
-      },
-    });
+
+    // Node.js sends a flat list as it is, whereas it copies the headers of an object one by one.
+    const headers = [
+      ...["Host", peer.address],
+      ...["Content-Type", RPC_CONTENT_TYPE],
+      ...["Content-Length", String(body.length)],
+      ...[RPC_HEADERS.cluster, encodeURIComponent(this.#identity.cluster)],
+      ...(clusterId === undefined ? [] : [RPC_HEADERS.clusterId, clusterId]),
+      ...[RPC_HEADERS.from, this.#identity.id],
+      ...[RPC_HEADERS.to, peer.id],
+    ];
+    const { host, port } = splitAddress(peer.address);
+    return protocol.request({ host, port, method: "POST", path: rpcPath(name), agent, headers });
   }
+}
+
+function splitAddress(address: string): { host: string; port: string } {
+  const colon = address.lastIndexOf(":");
+  // An address has its IPv6 host in brackets, but a socket does not.
+  const host = address.startsWith("[") ? address.slice(1, colon - 1) : address.slice(0, colon);
+  return { host, port: address.slice(colon + 1) };
 }
 
 function createAgent(key: Psk | undefined): http.Agent {

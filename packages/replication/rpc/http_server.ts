@@ -16,7 +16,6 @@ import {
   rpcPath,
 } from "@dnd/protocol";
 import pLimit from "p-limit";
-import getRawBody from "raw-body";
 import type { RejectionReason } from "../events.ts";
 import {
   type ConnectionLimits,
@@ -25,7 +24,7 @@ import {
   type Exchange,
   overloadedError,
 } from "./connection_table.ts";
-import { type PeerIdentity, TLS_OPTIONS } from "./http.ts";
+import { type PeerIdentity, readBody, TLS_OPTIONS } from "./http.ts";
 import { maxRequestBytes } from "./request_limits.ts";
 import { isRpcError, publicReason, type RpcHandler } from "./transport.ts";
 
@@ -179,27 +178,27 @@ export class PeerServer {
   /** Reads a request's body, and counts it against the byte budget as it arrives. */
   #readBody(request: IncomingMessage, name: RpcName, exchange: Exchange): Promise<Uint8Array> {
     const limit = maxRequestBytes(name);
+    const checkSize = (bytes: number) => {
+      if (bytes > limit) {
+        throw new DndError("invalid-request", `The ${name} request exceeds ${limit} bytes`);
+      }
+    };
 
-    return new Promise((resolve, reject) => {
-      getRawBody(request, { limit, length: request.headers["content-length"] }).then(
-        resolve,
-        (cause: unknown) => {
-          const message = `The ${name} request is truncated or exceeds ${limit} bytes`;
-          reject(new DndError("invalid-request", message, { cause }));
-        },
-      );
-
-      request.on("data", (chunk: Buffer) => {
-        if (!this.#connections.charge(exchange, chunk.length)) {
-          request.pause();
-          reject(overloadedError());
-        }
-      });
+    checkSize(Number(request.headers["content-length"] ?? 0));
+    return readBody(request, (bytes, totalBytes) => {
+      checkSize(totalBytes);
+      if (!this.#connections.charge(exchange, bytes)) {
+        throw overloadedError();
+      }
+    }).catch((cause: unknown) => {
+      throw isRpcError(cause)
+        ? cause
+        : new DndError("invalid-request", `The ${name} request is truncated`, { cause });
     });
   }
 
   #handle(request: IncomingMessage, name: RpcName, body: Uint8Array): Promise<Uint8Array> {
-    const run = async () => {
+    const run = () => {
       if (request.socket.destroyed) {
         throw new DndError("unavailable", "The caller has disconnected");
       }
@@ -263,6 +262,7 @@ function headerOf({ headers }: IncomingMessage, name: string): string | undefine
 }
 
 function respond(response: ServerResponse, status: number, body: Uint8Array): void {
+  response.sendDate = false;
   response.writeHead(status, { "Content-Type": RPC_CONTENT_TYPE, "Content-Length": body.length });
   response.end(body);
 }

@@ -1,4 +1,11 @@
-import { batched, DEFERRED, type ItemResult, SharedDeadlines, withTimeout } from "@dnd/async";
+import {
+  batched,
+  DEFERRED,
+  InFlightMap,
+  type ItemResult,
+  SharedDeadlines,
+  withTimeout,
+} from "@dnd/async";
 import {
   decode,
   encode,
@@ -54,6 +61,12 @@ export interface VoteResponse extends ReplicaResponse {
   vote: Vote;
 }
 
+interface PendingWrite {
+  entry: Entry;
+  /** Set as soon as the write is queued. */
+  response: Promise<ReplicaResponse> | undefined;
+}
+
 interface KeyRequest {
   key: string;
   form: RecordForm;
@@ -94,8 +107,8 @@ export class PeerChannel {
   readonly #hints: HintStore;
   readonly #breaker = new CircuitBreaker(() => this.#probe());
   readonly #deadlines = new SharedDeadlines({ timeoutMs: RPC_TIMEOUT_MS, graceMs: 0 });
-  readonly #enqueueWrite = batched((entries: Entry[]) => this.#sendWrites(entries), {
-    sizeOf: entryBytes,
+  readonly #enqueueWrite = batched((writes: PendingWrite[]) => this.#sendWrites(writes), {
+    sizeOf: ({ entry }) => entryBytes(entry),
   });
   readonly #enqueueQuorumRead = batched<KeyRequest, ReadResponse>(
     (requests) => this.#sendReads(requests, { requireCaughtUp: false }),
@@ -110,9 +123,9 @@ export class PeerChannel {
     { sizeOf: paxosBytes },
   );
   /** The latest unacknowledged write of each key. */
-  readonly #pendingWrites = new Map<string, Promise<unknown>>();
+  readonly #pendingWrites = new InFlightMap<string, PendingWrite>();
   /** Writes complete in order, so this one completes last. Undefined once it has. */
-  #lastWrite: Promise<unknown> | undefined;
+  #lastWrite: PendingWrite | undefined;
   /** When gossip reported the peer as down. */
   #downAt: number | undefined;
 
@@ -215,26 +228,19 @@ export class PeerChannel {
    * @throws {DndError} `storage-full`
    * @throws {Error} if the RPC fails, the partition is draining on the peer, or the queue is full
    */
-  async replicate(entry: Entry): Promise<ReplicaResponse> {
+  replicate(entry: Entry): Promise<ReplicaResponse> {
     if (!this.hasRoomFor(entry)) {
       this.#events.emit("rejection", "send-queue-full");
       this.#hints.add(this.#peer.id, entry.key);
-      throw new Error(`Cannot replicate to ${displayName(this.#peer)}: its send queue is full`);
+      const message = `Cannot replicate to ${displayName(this.#peer)}: its send queue is full`;
+      return Promise.reject(new Error(message));
     }
 
-    const write = this.#enqueueWrite(entry);
+    const write: PendingWrite = { entry, response: undefined };
+    write.response = this.#enqueueWrite(write);
     this.#lastWrite = write;
     this.#pendingWrites.set(entry.key, write);
-    try {
-      return await write;
-    } finally {
-      if (this.#lastWrite === write) {
-        this.#lastWrite = undefined;
-      }
-      if (this.#pendingWrites.get(entry.key) === write) {
-        this.#pendingWrites.delete(entry.key);
-      }
-    }
+    return write.response;
   }
 
   /**
@@ -246,10 +252,10 @@ export class PeerChannel {
    */
   async awaitPendingWrites(key?: string, signal?: AbortSignal): Promise<void> {
     const write = key === undefined ? this.#lastWrite : this.#pendingWrites.get(key);
-    if (write !== undefined) {
+    if (write?.response !== undefined) {
       // A failed write is reported to its own caller.
       await withTimeout(
-        write.catch(() => undefined),
+        write.response.catch(() => undefined),
         { signal },
       );
     }
@@ -270,9 +276,10 @@ export class PeerChannel {
       return this.#enqueueQuorumRead({ key, form }, { signal, isNeeded });
     }
 
-    return this.awaitPendingWrites(key, signal).then(() =>
-      this.#enqueuePlainRead({ key, form }, { signal, isNeeded }),
-    );
+    const enqueue = () => this.#enqueuePlainRead({ key, form }, { signal, isNeeded });
+    return this.#pendingWrites.has(key)
+      ? this.awaitPendingWrites(key, signal).then(enqueue)
+      : enqueue();
   }
 
   /** Sends a Prepare or an Accept. One that fails leaves a hint for its register. */
@@ -285,13 +292,16 @@ export class PeerChannel {
     }
   }
 
-  async #sendWrites(entries: Entry[]): Promise<(ReplicaResponse | Error)[]> {
+  async #sendWrites(writes: PendingWrite[]): Promise<(ReplicaResponse | Error)[]> {
+    const entries = writes.map(({ entry }) => entry);
     let response: RpcResponse<"Replicate">;
     try {
       response = await this.call("Replicate", { update: { entries } });
     } catch (error) {
       entries.forEach(({ key }) => this.#hints.add(this.#peer.id, key));
       throw error;
+    } finally {
+      writes.forEach((write) => this.#forget(write));
     }
 
     const inSync = inSyncPartitionsOf(response);
@@ -309,6 +319,16 @@ export class PeerChannel {
       }
       return { isInSync: inSync.has(partition) };
     });
+  }
+
+  #forget(write: PendingWrite): void {
+    const { key } = write.entry;
+    if (this.#lastWrite === write) {
+      this.#lastWrite = undefined;
+    }
+    if (this.#pendingWrites.get(key) === write) {
+      this.#pendingWrites.delete(key);
+    }
   }
 
   /** Sends one RPC. The keys whose values do not fit into its response join the next one. */

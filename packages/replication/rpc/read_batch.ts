@@ -25,9 +25,7 @@ export async function readBatch(map: VersionedMap, keys: readonly string[]): Pro
 
   while (keysRead < limit) {
     const chunk = keys.slice(keysRead, Math.min(keysRead + concurrency, limit));
-    const reads = chunk.map((key) => map.reader.read(key, "entry"));
-
-    for (const entry of await Promise.all(reads)) {
+    for (const entry of await map.reader.readAll(chunk, "entry")) {
       bytes += entry?.value?.length ?? 0;
       if (bytes > MAX_MESSAGE_BYTES && entries.length > 0) {
         return { entries, remainingKeys: keys.slice(keysRead) };
@@ -50,6 +48,6 @@ export async function readHeaders(
   map: VersionedMap,
   keys: readonly string[],
 ): Promise<{ headers: EntryHeader[] }> {
-  const headers = await Promise.all(keys.map((key) => map.reader.read(key, "header")));
+  const headers = await map.reader.readAll(keys, "header");
   return { headers: headers.filter((header) => header !== undefined) };
 }
