@@ -9,7 +9,7 @@
 // What is in flight is bounded. A call that times out here is known not to have been applied,
 // whereas one that times out in the queues of a node has an unknown outcome.
 import { type ConsistencyLevel, DndError, type WireOperation, type WireResult } from "@dnd/api";
-import { Deadline } from "@dnd/async";
+import { Deadline, InFlightMap } from "@dnd/async";
 import { batchRequest } from "./batch.ts";
 import { decodeResults } from "./decode.ts";
 import type { HttpResponse } from "./http_client.ts";
@@ -104,7 +104,7 @@ export class AutoBatcher {
   readonly #transport: Transport;
   readonly #autoBatch: boolean;
   readonly #maxWindowWeight: number;
-  readonly #queues = new Map<string, KeyQueue>();
+  readonly #queues = new InFlightMap<string, KeyQueue>();
   readonly #windows = new Map<string, Window>();
   /** The queues that have changed in this turn. */
   #changed = new Set<KeyQueue>();

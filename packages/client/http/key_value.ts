@@ -66,7 +66,9 @@ function createMethods(
   const send = batcher.send.bind(batcher);
 
   function withDefaults<Options extends CallOptions>(options: Options) {
-    return { ...options, timeoutMs: options.timeoutMs ?? transport.defaultTimeoutMs };
+    // A spread with an added property would give each call a hidden class of its own in V8.
+    const timeoutMs = options.timeoutMs ?? transport.defaultTimeoutMs;
+    return Object.assign({}, options, { timeoutMs });
   }
 
   const api: Omit<KeyValueApi, "lock"> = {

@@ -1,5 +1,6 @@
 // A route is declared as data: its schemas validate requests here, and generate the OpenAPI
 // document in openapi.ts, so the documentation cannot disagree with the implementation.
+import querystring from "node:querystring";
 import { DndError, isFormType } from "@dnd/api";
 import { z } from "zod";
 import { validate } from "../services/validation.ts";
@@ -125,25 +126,20 @@ export function parseHead(route: Route, ctx: RequestContext): { query: unknown; 
 }
 
 /** A stricter `ctx.query`, which rejects malformed percent-encoding and repeated parameters. */
-function parseQuery(queryString: string): Record<string, string> {
-  if (queryString === "") {
-    return {};
-  }
-
+function parseQuery(queryString: string): Record<string, unknown> {
   try {
     decodeURIComponent(queryString);
   } catch {
     throw new DndError("invalid-argument", "Invalid query string: expected percent-encoded UTF-8");
   }
 
-  const parameters = new Map<string, string>();
-  for (const [name, value] of new URLSearchParams(queryString)) {
-    if (parameters.has(name)) {
+  const parameters = querystring.parse(queryString);
+  for (const name in parameters) {
+    if (Array.isArray(parameters[name])) {
       throw new DndError("invalid-argument", `Duplicate query parameter ${JSON.stringify(name)}`);
     }
-    parameters.set(name, value);
   }
-  return Object.fromEntries(parameters);
+  return parameters;
 }
 
 /**

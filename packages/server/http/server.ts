@@ -6,6 +6,7 @@ import type { Duplex } from "node:stream";
 import { setImmediate as nextIteration } from "node:timers/promises";
 import type { SecureContextOptions } from "node:tls";
 import { DndError } from "@dnd/api";
+import { InFlightMap } from "@dnd/async";
 import {
   CLIENT_DRAIN_TIMEOUT_MS,
   DRAIN_TIMEOUT_MS,
@@ -49,7 +50,7 @@ export class HttpServer {
   /** Every TCP connection. Node's own list lacks those that are still in their TLS handshake. */
   readonly #sockets = new Set<Duplex>();
   /** The response to the latest request of each connection, until it has been flushed. */
-  readonly #pendingResponses = new Map<Duplex, http.ServerResponse>();
+  readonly #pendingResponses = new InFlightMap<Duplex, http.ServerResponse>();
   /** The connections that carry HTTP: with TLS, these wrap the TCP connections. */
   readonly #httpSockets = new Set<Duplex>();
   readonly #getNodeId: () => string | undefined;
@@ -163,8 +164,8 @@ export class HttpServer {
   }
 
   #isWorkingOnRequest(): boolean {
-    const pending = [...this.#pendingResponses.values()];
-    return pending.some(({ req, headersSent }) => req.complete && !headersSent);
+    const pending = [...this.#pendingResponses];
+    return pending.some(([, { req, headersSent }]) => req.complete && !headersSent);
   }
 
   #destroyConnections(): void {

@@ -126,6 +126,11 @@ export class Admission {
     return [...this.#backlog].reduce((count, { waiters }) => count + waiters.length, 0);
   }
 
+  /** Whether any request is waiting to start. */
+  get hasBacklog(): boolean {
+    return this.#backlog.size > 0;
+  }
+
   /** Whether new requests for a queue should be refused. */
   isOverloaded(name: QueueName): boolean {
     const { burstSlots, targetDelayMs } = this.#limits;

@@ -105,11 +105,12 @@ export async function runBatch<Input extends { op: string }>(
     options.limits?.admission.isOverloaded(
       queueFor(kindOf(operation), options, valueBytesOf(operation)),
     );
-  if ([...stepsByKey.values()].some((steps) => steps.some(isOverloaded))) {
+  const keys = [...stepsByKey.values()];
+  if (keys.some((steps) => steps.some(isOverloaded))) {
     throw REJECTIONS.overloaded;
   }
 
-  await new Batch(core, options, results).run(stepsByKey.values());
+  await new Batch(core, options, results).run(keys);
   options.signal?.throwIfAborted();
   return results;
 }
@@ -120,7 +121,8 @@ class Batch {
   readonly #results: OperationResult[];
   readonly #deadline: Deadline;
   readonly #endsAt: number;
-  readonly #limitLoading: LimitFunction;
+  /** Undefined if the batch has too few keys to exceed the limit. */
+  #limitLoading: LimitFunction | undefined;
   #responseBytes = 0;
 
   constructor(core: Core, options: Options, results: OperationResult[]) {
@@ -130,10 +132,14 @@ class Batch {
     this.#results = results;
     this.#deadline = new Deadline({ timeoutMs, signal, graceMs: GRACE_MS });
     this.#endsAt = performance.now() + timeoutMs;
-    this.#limitLoading = pLimit(Math.ceil(MAX_LOADING_BYTES / core.settings.maxValueBytes));
   }
 
-  async run(keys: Iterable<Step[]>): Promise<void> {
+  async run(keys: Step[][]): Promise<void> {
+    const maxLoading = Math.ceil(MAX_LOADING_BYTES / this.#core.settings.maxValueBytes);
+    if (keys.length > maxLoading) {
+      this.#limitLoading = pLimit(maxLoading);
+    }
+
     const running: Promise<void>[] = [];
     for (const steps of keys) {
       running.push(this.#runKey(steps));
@@ -152,7 +158,7 @@ class Batch {
       let results: OperationResult[];
       try {
         const loadsValue = kindOf(operations[0] as Operation) !== "write";
-        results = await (loadsValue
+        results = await (loadsValue && this.#limitLoading !== undefined
           ? this.#limitLoading(() => this.#admit(operations))
           : this.#admit(operations));
       } catch (error) {

@@ -17,7 +17,7 @@ export const GRACE_MS = 250;
 const deadlines = new SharedDeadlines({ timeoutMs: DEFAULT_TIMEOUT_MS, graceMs: GRACE_MS });
 
 /** Validates and executes one operation. It fails like {@linkcode withDeadline}. */
-export function execute<T extends Operation>(
+export async function execute<T extends Operation>(
   { replicator, settings: { maxValueBytes } }: Core,
   operation: T,
   options: BatchOptions,
@@ -25,14 +25,12 @@ export function execute<T extends Operation>(
   const { r, w, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
   if (Number.isNaN(timeoutMs) || timeoutMs <= 0) {
     const message = "Timed out before the operation started: use a longer timeout";
-    return Promise.reject(new DndError("timeout", message, { outcome: "not-applied" }));
+    throw new DndError("timeout", message, { outcome: "not-applied" });
   }
 
-  return withDeadline(
-    (signal) =>
-      replicator.executeRun([operation], { r, w, maxValueBytes, signal }).then(soleResult),
-    options,
-  );
+  const run = (signal: AbortSignal) =>
+    replicator.executeRun([operation], { r, w, maxValueBytes, signal });
+  return soleResult(await withDeadline(run, options));
 }
 
 /**

@@ -64,7 +64,7 @@ export function toWireItem(item: Item, value?: Uint8Array): WireItem {
     wireItem.expires = new Date(expiresAt).toISOString();
   }
 
-  return value === undefined ? wireItem : { ...wireItem, ...toWireValue(value, contentType) };
+  return value === undefined ? wireItem : Object.assign(wireItem, toWireValue(value, contentType));
 }
 
 /** Embeds JSON as itself where that is lossless, and any other value as text or base64. */

@@ -56,7 +56,7 @@ export class ResourceLimits {
 
   /** Responds with 429 if the queue of a request is overloaded, and returns whether it did. */
   refuseIfOverloaded(ctx: RequestContext, path: string): boolean {
-    if (this.admission.queuedCount === 0) {
+    if (!this.admission.hasBacklog) {
       return false;
     }
     const queue = dataQueueOf(ctx, path, peekLevels(ctx.querystring), ctx.request.length ?? 0);

@@ -5,6 +5,7 @@
 // changed: after a reload, and as certificates expire.
 import type { Socket } from "node:net";
 import { DndError } from "@dnd/api";
+import { InFlightMap } from "@dnd/async";
 import type { Operation } from "@dnd/replication";
 import { type Credentials, EXPIRY_CHECK_INTERVAL_MS } from "../../access/credentials.ts";
 import {
@@ -30,7 +31,7 @@ type RequestScope = "cluster" | "operations" | ((ctx: RequestContext) => string)
 export class AccessControl {
   readonly #credentials: Credentials;
   /** The requests whose handler is running, or whose response has not been flushed. */
-  readonly #requests = new Map<RequestContext, RequestScope>();
+  readonly #requests = new InFlightMap<RequestContext, RequestScope>();
   /** The connections that a certificate has authorized. A token authorizes only its request. */
   readonly #connections = new Set<Socket>();
   #expiryTimer: NodeJS.Timeout | undefined;

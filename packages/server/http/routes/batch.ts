@@ -229,8 +229,11 @@ function toOperation(core: Core, operation: WireOperation, sourceText?: string):
       const { value } = encodePutValue(core, put, sourceText);
       return { ...operation, ttlMs: operation.ttl, value };
     }
-    case "put":
-      return { ...operation, ttlMs: operation.ttl, ...encodePutValue(core, operation, sourceText) };
+    case "put": {
+      const { key, ttl: ttlMs, keepTtl, ifMatch, ifNoneMatch } = operation;
+      const { value, contentType } = encodePutValue(core, operation, sourceText);
+      return { op: "put", key, value, contentType, ttlMs, keepTtl, ifMatch, ifNoneMatch };
+    }
   }
 }
 
@@ -267,11 +270,10 @@ function encodePutValue(
 
 /** Serializes one result at a time, because a parsed JSON value can take twenty times its size. */
 function serializeResults(results: OperationResult[], operations: WireOperation[]): Buffer {
-  const elements = results.map((result, index) => {
-    const json = JSON.stringify(toWireResult(result, operations[index]));
-    return Buffer.from(index === 0 ? json : `,${json}`);
-  });
-  return Buffer.concat([Buffer.from('{"results":['), ...elements, Buffer.from("]}")]);
+  const elements = results.map((result, index) =>
+    JSON.stringify(toWireResult(result, operations[index])),
+  );
+  return Buffer.from(`{"results":[${elements.join(",")}]}`);
 }
 
 function toWireResult(result: OperationResult, operation?: WireOperation): WireResult {
@@ -290,9 +292,9 @@ function toWireResult(result: OperationResult, operation?: WireOperation): WireR
     const { existed, acked, required, replicas } = write;
     const { version, value, expiresAt } = write.entry;
     const expires = expiresAt === undefined ? undefined : new Date(expiresAt).toISOString();
-    const counts = { acked, required, replicas };
     const newValue = value && toWireValue(value, "application/json");
-    return { status, etag: writeEtag(version), existed, ...counts, expires, ...newValue };
+    const etag = writeEtag(version);
+    return { status, etag, existed, acked, required, replicas, expires, ...newValue };
   }
 
   if (error === undefined) {
