@@ -31,6 +31,12 @@ export const CASES = [
     drivers: [dndWithClient, dndWithWrk, etcd],
   },
   {
+    name: "mixed",
+    title: "Quorum PUT and GET, half each",
+    workload: { ...QUORUM, operation: "mixed" },
+    drivers: [dndWithClient, dndWithWrk],
+  },
+  {
     name: "single-put",
     title: "Quorum PUT, one at a time",
     workload: { ...SINGLE_CLIENT, operation: "put" },

@@ -63,6 +63,13 @@ export async function measureCases(
     }
   }
 
+  const warmedUp = new Set<Deployment>();
+  function warmUpSecondsOf(deployment: Deployment): number {
+    const isFirstRow = !warmedUp.has(deployment);
+    warmedUp.add(deployment);
+    return Math.max(warmUpSeconds, isFirstRow ? (deployment.warmUpSeconds ?? 0) : 0);
+  }
+
   for (let round = 0; round <= rounds; round++) {
     const isWarmUp = round === 0;
     console.log(isWarmUp ? "Warm-up" : `Round ${round} of ${rounds}`);
@@ -70,7 +77,8 @@ export async function measureCases(
     // Reversing the order keeps a driver from always running after the same one.
     for (const each of round % 2 === 0 ? series : series.toReversed()) {
       const label = `${each.result.title}: ${each.driver.name}`;
-      const options = { ...each, checkout, seconds: isWarmUp ? warmUpSeconds : seconds };
+      const runSeconds = isWarmUp ? warmUpSecondsOf(each.deployment) : seconds;
+      const options = { ...each, checkout, seconds: runSeconds };
       const run = isWarmUp ? warmUp : measure;
       const measurement = await run(each.driver, options).catch((cause: unknown) => {
         throw new Error(`Cannot measure ${label}`, { cause });

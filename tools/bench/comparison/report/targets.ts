@@ -39,11 +39,11 @@ function againstPuts(title: string, name: CaseName, goal: number): Target {
 }
 
 const TARGETS: Target[] = [
-  againstEtcd("Quorum PUTs with `@dnd/client`", ["put", dndWithClient], 1),
-  againstEtcd("Quorum GETs with `@dnd/client`", ["get", dndWithClient], 1),
-  againstEtcd("Quorum PUTs with wrk", ["put", dndWithWrk], 0.75),
-  againstEtcd("Quorum GETs with wrk", ["get", dndWithWrk], 0.75),
-  againstEtcd("Quorum PUTs with wrk, one at a time", ["single-put", dndWithWrk], 0.67),
+  againstEtcd("Quorum PUTs with `@dnd/client`", ["put", dndWithClient], 2),
+  againstEtcd("Quorum GETs with `@dnd/client`", ["get", dndWithClient], 2),
+  againstEtcd("Quorum PUTs with wrk", ["put", dndWithWrk], 1),
+  againstEtcd("Quorum GETs with wrk", ["get", dndWithWrk], 1),
+  againstEtcd("Quorum PUTs with wrk, one at a time", ["single-put", dndWithWrk], 0.8),
   {
     title: "Server CPU of a plain GET, relative to Koa without a store",
     subject: ["plain-get", dndWithWrk],

@@ -18,11 +18,11 @@ function resultOf(name: string, driver: string, values: number[]): Result {
 describe("renderTargets", () => {
   it("divides the medians, and pairs the rounds for the range", () => {
     const text = renderTargets([
-      resultOf("put", "dnd, wrk", [50, 160, 900]),
+      resultOf("put", "dnd, wrk", [50, 240, 900]),
       resultOf("put", "etcd", [100, 200, 1000]),
     ]);
 
-    expect(text).to.match(/\| 0\.80 +\| 0\.50 to 0\.90 \| at least 0\.75 \| yes/);
+    expect(text).to.match(/\| 1\.20 +\| 0\.50 to 1\.20 \| at least 1\.00 \| yes/);
   });
 
   it("treats a target for CPU time as a maximum", () => {

@@ -20,6 +20,9 @@ import { runWrk } from "./wrk.ts";
 
 const LOAD_BATCH_SIZE = 100;
 
+/** The JIT compiler takes about half of this to finish with the request path. */
+const WARM_UP_SECONDS = 30;
+
 /** How clients reach the nodes, and the keys that their load generators ask for. */
 const PROTOCOLS = {
   http: { port: "httpPort", keyOf: (index: number) => `user${index}` },
@@ -47,7 +50,8 @@ function defineSystem(protocol: keyof typeof PROTOCOLS, nodeCount: number): Syst
       const keys = Array.from({ length: LOAD_BATCH_SIZE }, (_, offset) => keyOf(start + offset));
       await Promise.all(keys.map((key) => client.put(key, randomValue(), { w: "all" })));
     }
-    return { pids: nodes.map(({ pid }) => pid), findPort: () => coordinator[port] };
+    const pids = nodes.map(({ pid }) => pid);
+    return { pids, warmUpSeconds: WARM_UP_SECONDS, findPort: () => coordinator[port] };
   };
 }
 
@@ -80,14 +84,17 @@ async function runClient(run: Run): Promise<Sample> {
   await using client = await connect(checkout, port);
 
   const value = randomValue();
+  const put = (index: number) => client.put(`user${index}`, value, { w: level });
+  const get = async (index: number) => {
+    if ((await client.get(`user${index}`, { r: level })) === undefined) {
+      throw new Error(`Cannot find user${index}`);
+    }
+  };
   const call = {
-    put: (index: number) => client.put(`user${index}`, value, { w: level }),
+    put,
+    get,
+    mixed: (index: number) => (Math.random() < 0.5 ? put(index) : get(index)),
     increment: (index: number) => client.increment(`counter${index}`, { w: level }),
-    get: async (index: number) => {
-      if ((await client.get(`user${index}`, { r: level })) === undefined) {
-        throw new Error(`Cannot find user${index}`);
-      }
-    },
   }[operation];
 
   const latenciesNs = createHistogram();

@@ -52,7 +52,7 @@ export const etcd: Driver = {
   },
 
   async run({ operation, level, concurrency, keyCount, port, requestCount }) {
-    if (operation === "increment" || level !== "quorum") {
+    if ((operation !== "put" && operation !== "get") || level !== "quorum") {
       throw new Error(`Cannot compare etcd for a ${operation} at level ${level}`);
     }
 

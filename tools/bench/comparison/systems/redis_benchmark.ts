@@ -19,6 +19,9 @@ export function runPipelined(run: Run): Promise<Sample> {
 /** The tool exits with code 1 at the first error reply. */
 async function runBenchmark(run: Run, connectionFlags: (string | number)[]): Promise<Sample> {
   const { operation, keyCount, port, requestCount } = run;
+  if (operation === "mixed") {
+    throw new Error("redis-benchmark cannot mix commands");
+  }
   const test = { put: "set", get: "get", increment: "incr" }[operation];
 
   const output = await runTool("redis-benchmark", [

@@ -12,7 +12,8 @@ export const KEY_COUNT = 10_000;
 export const VALUE_BYTES = 100;
 
 export interface Workload {
-  operation: "put" | "get" | "increment";
+  /** In a `mixed` load, each request is a put or a get with equal probability. */
+  operation: "put" | "get" | "increment" | "mixed";
   level: "quorum" | "one";
   /** The number of requests in flight. */
   concurrency: number;
@@ -40,6 +41,8 @@ export interface Sample {
 
 export interface Deployment {
   pids: number[];
+  /** How long the servers need to be under load before they reach their speed. Default: 0. */
+  warmUpSeconds?: number;
   /** Finds the node that should receive the requests. */
   findPort(): Promise<number> | number;
 }

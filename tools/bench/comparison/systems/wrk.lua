@@ -1,16 +1,20 @@
 -- Sends requests for random keys, and prints the results as "name=value" lines. The requests are
 -- built in advance, so that wrk takes as little CPU time from the servers as possible.
 --
--- Arguments: the method, the path with %d for the key's index, the number of keys, and the body.
+-- Arguments: the number of keys, and then for each kind of request its method, its path with %d for
+-- the key's index, and its body, which may be empty.
 local requests = {}
 
 function init(args)
-  local method, path, keyCount, body = args[1], args[2], tonumber(args[3]), args[4]
-  local headers = body and { ["Content-Type"] = "application/json" } or {}
-
   math.randomseed(os.time())
-  for index = 1, keyCount do
-    requests[index] = wrk.format(method, path:format(index - 1), headers, body)
+  for first = 2, #args, 3 do
+    local method, path = args[first], args[first + 1]
+    local body = args[first + 2] ~= "" and args[first + 2] or nil
+    local headers = body and { ["Content-Type"] = "application/json" } or {}
+
+    for index = 0, tonumber(args[1]) - 1 do
+      table.insert(requests, wrk.format(method, path:format(index), headers, body))
+    end
   end
 end
 

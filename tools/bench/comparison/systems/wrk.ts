@@ -7,15 +7,14 @@ const SCRIPT = fileURLToPath(new URL("../../../comparison/systems/wrk.lua", impo
 
 export async function runWrk(run: Run): Promise<Sample> {
   const { operation, level, concurrency, keyCount, port, seconds } = run;
-  const requests = {
-    put: ["PUT", `/kv/user%d?w=${level}`, keyCount, JSON.stringify(randomValue())],
-    get: ["GET", `/kv/user%d?r=${level}`, keyCount],
-    increment: ["POST", `/increment/counter%d?w=${level}`, keyCount],
-  };
+  const put = ["PUT", `/kv/user%d?w=${level}`, JSON.stringify(randomValue())];
+  const get = ["GET", `/kv/user%d?r=${level}`, ""];
+  const increment = ["POST", `/increment/counter%d?w=${level}`, ""];
+  const requests = { put, get, increment, mixed: [...put, ...get] };
 
   const output = await runTool("wrk", [
     ...["--threads", 1, "--connections", concurrency, "--duration", seconds, "--timeout", 15],
-    ...["--script", SCRIPT, `http://${HOST}:${port}`, "--", ...requests[operation]],
+    ...["--script", SCRIPT, `http://${HOST}:${port}`, "--", keyCount, ...requests[operation]],
   ]);
   const read = (name: string) => readNumber(output, new RegExp(`^${name}=(.+)`, "m"));
 
