@@ -19,6 +19,7 @@ import type { GossipLogger } from "../logger.ts";
 import type { Seed } from "../member.ts";
 import type { GossipSettings } from "../options.ts";
 import { FloodGuard } from "./flood_guard.ts";
+import { monotonicMs } from "./monotonic_clock.ts";
 import { watchHeartbeat } from "./stall_detector.ts";
 
 export interface EngineSettings extends GossipSettings {
@@ -28,7 +29,7 @@ export interface EngineSettings extends GossipSettings {
   readonly uptimeOriginMs: number;
 
   /** The main thread's heartbeat; see stall_detector.ts. */
-  readonly heartbeatCounter: Int32Array;
+  readonly heartbeat: BigInt64Array;
 }
 
 /** An event that the engine sends to the main thread. */
@@ -50,11 +51,6 @@ const WARNING_INTERVAL_MS = 60_000;
 /** A refusal is final only after this long, because the two clusters may still be forming. */
 const JOIN_TIMEOUT_MS = 3_000;
 const JOIN_POLL_INTERVAL_MS = 10;
-
-/** Reads a clock that never jumps and, unlike `performance.now()`, is the same on all threads. */
-export function monotonicMs(): number {
-  return Number(process.hrtime.bigint()) / 1e6;
-}
 
 /**
  * Connects {@linkcode Swim} to a real UDP socket, clock and timers. It runs on a worker thread, and
@@ -97,7 +93,7 @@ export class Engine {
       swim.markEstablished(Infinity);
     }
     swim.start(settings.seeds);
-    watchHeartbeat(settings.heartbeatCounter, {
+    watchHeartbeat(settings.heartbeat, {
       profile: settings.profile,
       onChange: (stalled) => swim.announce({ stalled }),
     });

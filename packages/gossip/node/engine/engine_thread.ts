@@ -23,9 +23,9 @@ export class EngineThread {
   }
 
   /** Creates the worker thread and its engine. */
-  spawn(settings: Omit<EngineSettings, "heartbeatCounter">): void {
-    this.#heartbeat = startHeartbeat();
-    const workerData: EngineSettings = { ...settings, heartbeatCounter: this.#heartbeat.counter };
+  spawn(settings: Omit<EngineSettings, "heartbeat">): void {
+    this.#heartbeat = startHeartbeat(settings.profile);
+    const workerData: EngineSettings = { ...settings, heartbeat: this.#heartbeat.timestamp };
 
     // A worker inherits Node's command-line options, and with --input-type it cannot load a file.
     const hasInputType = process.execArgv.some((option) => option.includes("--input-type"));

@@ -2,48 +2,67 @@
  * Detects a blocked main thread.
  *
  * To a failure detector on the main thread, a blocked event loop would look like a dead process.
- * The worker thread therefore answers probes, and watches a counter in shared memory that the main
- * thread increments. While the counter stands still, the node gossips that it is stalled.
+ * The worker thread therefore answers probes, and watches a timestamp in shared memory that the
+ * main thread renews. While the timestamp is too old, the node gossips that it is stalled.
+ *
+ * Waking a thread is most of what an idle node pays for, so the worker sleeps until the timestamp
+ * could be too old, instead of polling it.
  */
 import type { Profile } from "../../swim/timing.ts";
+import { monotonicMs } from "./monotonic_clock.ts";
 
-const HEARTBEAT_INTERVAL_MS = 100;
+/** The time without a heartbeat after which the main thread counts as stalled. */
+const STALL_THRESHOLDS_MS: Readonly<Record<Profile, number>> = {
+  local: 500,
+  lan: 1_000,
+  wan: 3_000,
+};
 
-/** The number of consecutive missed heartbeats after which the main thread counts as stalled. */
-const STALL_THRESHOLDS: Readonly<Record<Profile, number>> = { local: 5, lan: 10, wan: 30 };
+/** With fewer, a much shorter stall that begins just before a heartbeat would be reported. */
+const HEARTBEATS_PER_THRESHOLD = 3;
+
+/** How often the worker looks for the end of a stall. */
+const RECOVERY_POLL_MS = 100;
 
 /** The main thread's side of the stall detector. */
 export interface Heartbeat {
-  /** One integer in shared memory, to be passed to {@linkcode watchHeartbeat}. */
-  readonly counter: Int32Array;
+  /** The time of the last heartbeat, in shared memory, for {@linkcode watchHeartbeat}. */
+  readonly timestamp: BigInt64Array;
   stop(): void;
 }
 
-/** Starts incrementing a new counter. Runs on the main thread. */
-export function startHeartbeat(): Heartbeat {
-  const counter = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
-  const timer = setInterval(() => Atomics.add(counter, 0, 1), HEARTBEAT_INTERVAL_MS);
-  return { counter, stop: () => clearInterval(timer) };
+/** Starts renewing a new timestamp. Runs on the main thread. */
+export function startHeartbeat(profile: Profile): Heartbeat {
+  const timestamp = new BigInt64Array(new SharedArrayBuffer(BigInt64Array.BYTES_PER_ELEMENT));
+  const beat = () => Atomics.store(timestamp, 0, BigInt(Math.floor(monotonicMs())));
+
+  beat();
+  const timer = setInterval(beat, STALL_THRESHOLDS_MS[profile] / HEARTBEATS_PER_THRESHOLD);
+  return { timestamp, stop: () => clearInterval(timer) };
 }
 
 /** Calls `onChange` when the main thread stalls or recovers. Runs until the worker thread ends. */
 export function watchHeartbeat(
-  counter: Int32Array,
+  timestamp: BigInt64Array,
   { profile, onChange }: { profile: Profile; onChange: (isStalled: boolean) => void },
 ): void {
-  let lastCount = Atomics.load(counter, 0);
-  let missedHeartbeats = 0;
+  const thresholdMs = STALL_THRESHOLDS_MS[profile];
   let wasStalled = false;
 
-  setInterval(() => {
-    const count = Atomics.load(counter, 0);
-    missedHeartbeats = count === lastCount ? missedHeartbeats + 1 : 0;
-    lastCount = count;
+  const check = (dueAtMs: number) => {
+    const nowMs = monotonicMs();
+    const remainingMs = Number(Atomics.load(timestamp, 0)) + thresholdMs - nowMs;
+    const isStalled = remainingMs <= 0;
 
-    const isStalled = missedHeartbeats >= STALL_THRESHOLDS[profile];
-    if (isStalled !== wasStalled) {
+    // If this timer is late too, the whole process was paused, and the main thread needs a moment.
+    const wasPaused = nowMs - dueAtMs > thresholdMs / HEARTBEATS_PER_THRESHOLD;
+    if (isStalled !== wasStalled && !wasPaused) {
       wasStalled = isStalled;
       onChange(isStalled);
     }
-  }, HEARTBEAT_INTERVAL_MS);
+
+    const delayMs = isStalled ? RECOVERY_POLL_MS : Math.ceil(remainingMs);
+    setTimeout(check, delayMs, nowMs + delayMs);
+  };
+  check(monotonicMs());
 }
