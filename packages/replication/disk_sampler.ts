@@ -7,7 +7,7 @@ const MAX_SAMPLE_AGE_MS = 2_000;
 /** Rebalancing also relies on status requests, so a slow disk must not make them time out. */
 const MAX_WAIT_MS = 200;
 
-type Disk = VersionedMap["disk"];
+type Disk = Pick<VersionedMap["disk"], "availableBytes" | "diskUsage">;
 
 /** Both figures are absent if the store has no directory, or could not be measured. */
 export interface DiskSample {

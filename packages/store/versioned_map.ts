@@ -59,7 +59,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   readonly writer: Pick<GroupCommit, "isStalled" | "hasRoomFor" | "flush">;
   /** What anti-entropy compares. They are incomplete until `digestsReady` resolves. */
   readonly digests: Pick<Digests, "partitions" | "bucketsOf">;
-  readonly disk: Pick<Database, "availableBytes" | "diskUsage">;
+  readonly disk: Pick<Database, "availableBytes" | "isFull" | "diskUsage">;
   /** Lets the caller tie a snapshot of its own state to the contents of this map. */
   readonly witness: Pick<Witness, "position" | "recordSnapshot">;
   readonly #engine: StorageEngine;

@@ -211,6 +211,11 @@ export class Database {
     return recent ?? this.#diskSpace.measure().catch((error: unknown) => this.#fail(error));
   }
 
+  /** For periodic checks. If another program fills a spacious disk, it may take 5 s to notice. */
+  async isFull(): Promise<boolean> {
+    return this.#diskSpace?.wasAmpleLately !== true && (await this.availableBytes()) === 0;
+  }
+
   /** Returns the size of the database's files in bytes, or 0 if the caller supplied it. */
   async diskUsage(): Promise<number> {
     const location = this.#location;

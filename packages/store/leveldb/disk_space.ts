@@ -26,6 +26,9 @@ const COMPACTION_HEADROOM_BYTES = 256 * MIB;
 const AMPLE_BYTES = 1024 * MIB;
 const RECENT_MS = 100;
 
+/** Background tasks rely on one for longer. A commit still measures, which corrects them at once. */
+const BACKGROUND_RECENT_MS = 5_000;
+
 /** Manages the free space on the file system of a store's directory. */
 export class DiskSpace {
   readonly #directory: string;
@@ -44,6 +47,11 @@ export class DiskSpace {
     const last = this.#lastAmple;
     const isRecent = last !== undefined && performance.now() - last.measuredAt < RECENT_MS;
     return isRecent ? last.availableBytes : undefined;
+  }
+
+  /** Whether the last measurement showed plenty of space, and is only a few seconds old. */
+  get wasAmpleLately(): boolean {
+    return performance.now() - (this.#lastAmple?.measuredAt ?? -Infinity) < BACKGROUND_RECENT_MS;
   }
 
   /**

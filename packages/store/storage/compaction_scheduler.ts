@@ -100,7 +100,7 @@ export class CompactionScheduler {
 
     this.#isRunning = true;
     try {
-      const isDiskFull = (await this.#database.availableBytes()) === 0;
+      const isDiskFull = await this.#database.isFull();
       const minBytes = isDiskFull ? 1 : Math.max(MIN_GARBAGE_BYTES, expectedWriteBytes);
       if (await this.#hasMuchGarbage(minBytes)) {
         await this.#compact({ rewriteAll: true, pauseFactor: isDiskFull ? 0 : PAUSE_FACTOR });

@@ -242,7 +242,7 @@ describe("CompactionScheduler", () => {
   it("compacts at once when a steady load has filled the disk", async () => {
     await runFor(200, OVERWRITE);
 
-    database.availableBytes = () => Promise.resolve(0);
+    database.isFull = () => Promise.resolve(true);
     await scheduler.runIfDue();
 
     expect(compactionCount).to.equal(1);

@@ -17,6 +17,9 @@ import type { Decision } from "./write_group.ts";
  */
 const PURGE_DELAY_MS = HOUR_MS;
 
+/** A store without writes looks this far ahead, and skips the runs for which nothing is due. */
+const LOOKAHEAD_MS = 10_000;
+
 export interface GarbageCollectorOptions {
   reader: RecordReader;
   writer: GroupCommit;
@@ -29,9 +32,18 @@ export class GarbageCollector {
   readonly #options: GarbageCollectorOptions;
   /** The time up to which the last successful run read the GC rows. */
   #collectedUpTo = 0;
+  /** Unless there has been a commit, no GC row is due before this time. */
+  #nothingDueBefore = 0;
+  /** Whether there has been a commit since the last run that read the GC rows began. */
+  #hasCommitted = true;
 
   constructor(options: GarbageCollectorOptions) {
     this.#options = options;
+  }
+
+  /** Must be called after every commit, which may have added a key that is due at once. */
+  recordCommit(): void {
+    this.#hasCommitted = true;
   }
 
   /** Handles every key that is due by now. */
@@ -43,15 +55,37 @@ export class GarbageCollector {
     const confirmedTime = clock.confirmed();
     const upTo = cannotWait ? clock.earliest() : confirmedTime;
 
+    const isIdle = !this.#hasCommitted;
+    const scanStart = this.#scanStart(upTo);
+    if (isIdle && scanStart === this.#collectedUpTo && upTo < this.#nothingDueBefore) {
+      return;
+    }
+    this.#hasCommitted = false;
+    this.#nothingDueBefore = 0;
+
     // A write that is still in flight may already have expired. Without the flush, the scan would
     // miss its GC row and the next run would start after it.
     await writer.flush();
 
     const decide = (current: EntryHeader | undefined) => this.#decide(current, upTo, confirmedTime);
-    for await (const keys of reader.scanKeys(gcRange(this.#scanStart(upTo), upTo))) {
+    for await (const keys of reader.scanKeys(gcRange(scanStart, upTo))) {
       await Promise.all(keys.map((key) => writer.apply({ key, decide })));
     }
     this.#collectedUpTo = upTo;
+
+    if (isIdle && !(await this.#hasRowsBetween(upTo, upTo + LOOKAHEAD_MS))) {
+      this.#nothingDueBefore = upTo + LOOKAHEAD_MS;
+    }
+  }
+
+  async #hasRowsBetween(fromMs: number, toMs: number): Promise<boolean> {
+    for await (const keys of this.#options.reader.scanKeys({
+      ...gcRange(fromMs, toMs),
+      limit: 1,
+    })) {
+      return keys.length > 0;
+    }
+    return false;
   }
 
   /**

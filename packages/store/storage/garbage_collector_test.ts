@@ -1,3 +1,4 @@
+import { mock } from "node:test";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import { expect } from "chai";
 import {
@@ -41,6 +42,29 @@ describe("Garbage collection", () => {
     await advanceClock(HOUR_MS / 2, [map]);
     expect(await map.reader.read("user1", "entry")).to.equal(undefined);
     expect(map.digests.partitions).to.deep.equal(new BigUint64Array(PARTITION_COUNT));
+  });
+
+  it("leaves an idle database alone, but still expires each value on time", async () => {
+    const level = new InstrumentedLevel();
+    await using map = await openMap(level);
+    const idleForSeconds = async (seconds: number) => {
+      for (let second = 0; second < seconds; second++) {
+        await advanceClock(1_000, [map]);
+      }
+    };
+    await map.set("long", "Jack", { ttlMs: 35_000 });
+    await idleForSeconds(3);
+
+    const iterator = mock.method(level, "iterator");
+    await idleForSeconds(5);
+    expect(iterator.mock.callCount()).to.equal(0);
+
+    await map.set("short", "Jill", { ttlMs: 1_000 });
+    await idleForSeconds(1);
+    expect(map.size).to.equal(1);
+
+    await idleForSeconds(26);
+    expect(map.size).to.equal(0);
   });
 
   it("purges no tombstone in the first hour after a restart", async () => {

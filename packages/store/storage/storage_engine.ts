@@ -72,7 +72,10 @@ export class StorageEngine {
       compactionScheduler: this.#compactionScheduler,
       clock,
       onChange: (entries) => events.emit("change", entries),
-      onCommit: (commit) => events.emit("commit", commit),
+      onCommit: (commit) => {
+        this.#garbageCollector.recordCommit();
+        events.emit("commit", commit);
+      },
       onCorruption: (key) => {
         this.digestTracker.invalidate();
         // The keys that the scrub finds after a loss are part of what has been reported already.
@@ -86,7 +89,7 @@ export class StorageEngine {
       reader: this.reader,
       writer: this.writer,
       clock,
-      isDiskFull: async () => (await database.availableBytes()) === 0,
+      isDiskFull: () => database.isFull(),
     });
     this.#scrubber = new Scrubber(database, {
       writer: this.writer,
