@@ -1,22 +1,14 @@
-import { collectDefaultMetrics, Histogram, Registry } from "prom-client";
+import { Histogram, Registry } from "prom-client";
 import type { Core } from "../node/core.ts";
 import { registerClusterMetrics } from "./cluster_metrics.ts";
 import { registerCredentialMetrics } from "./credential_metrics.ts";
 import { LATENCY_BUCKETS_SECONDS } from "./instruments.ts";
 import { LimitMetrics } from "./limit_metrics.ts";
 import { registerNodeMetrics } from "./node_metrics.ts";
+import { processRegistry } from "./process_metrics.ts";
 import { RedisMetrics } from "./redis_metrics.ts";
 import { registerReplicationMetrics } from "./replication_metrics.ts";
 import { TrafficHistory } from "./traffic_history.ts";
-
-/** Gauges whose suffix promtool rejects. Each is the sum of a labelled gauge that remains. */
-const MISNAMED_DEFAULT_METRICS = [
-  "nodejs_active_handles_total",
-  "nodejs_active_requests_total",
-  "nodejs_active_resources_total",
-];
-
-let processRegistry: Registry | undefined;
 
 /** The Prometheus metrics of a node, in their own registry because nodes can share a process. */
 export class Metrics {
@@ -46,20 +38,6 @@ export class Metrics {
 
   /** Returns all metrics in the Prometheus text exposition format. */
   text(): Promise<string> {
-    processRegistry ??= createProcessRegistry();
-    return Registry.merge([this.#registry, processRegistry]).metrics();
+    return Registry.merge([this.#registry, processRegistry()]).metrics();
   }
-}
-
-/**
- * prom-client's default metrics start monitors that cannot be stopped. All nodes of a process
- * therefore share them, and a process that is never scraped does not start them.
- */
-function createProcessRegistry(): Registry {
-  const registry = new Registry();
-  collectDefaultMetrics({ register: registry });
-  for (const name of MISNAMED_DEFAULT_METRICS) {
-    registry.removeSingleMetric(name);
-  }
-  return registry;
 }

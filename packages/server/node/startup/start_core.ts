@@ -23,7 +23,7 @@ import { type GossipComponents, startGossip } from "./start_gossip.ts";
 import { type ReplicationComponents, startReplication } from "./start_replication.ts";
 import type { StartupContext } from "./startup_context.ts";
 
-const FILE_DESCRIPTOR_CHECK_INTERVAL_MS = 1_000;
+const FILE_DESCRIPTOR_CHECK_INTERVAL_MS = 5_000;
 
 /**
  * Opens the store, binds the peer port and starts to contact the cluster, without waiting for a

@@ -13,8 +13,6 @@ import type { StartupContext } from "./startup_context.ts";
 const RECORD_PRESENCE_INTERVAL_MS = 60_000;
 const PUBLISH_DISK_SPACE_INTERVAL_MS = 5_000;
 
-const ESTABLISHED_CHECK_INTERVAL_MS = 100;
-
 export interface GossipComponents {
   gossip: GossipNode;
   metadata: MetadataPublisher;
@@ -117,21 +115,22 @@ async function saveNodeState(
 
 /** Keeps gossip informed about the state of the store. */
 function reportStoreToGossip(
-  { lifecycle, directory }: StartupContext,
+  { lifecycle, directory, failures }: StartupContext,
   { map, gossip, metadata }: { map: VersionedMap; gossip: GossipNode; metadata: MetadataPublisher },
 ): void {
   // Once a new node has data, another cluster that has it as a seed must not simply absorb it.
-  let isEstablished = false;
-  const markEstablished = async () => {
-    if (!isEstablished && map.size > 0) {
-      await gossip.markEstablished();
-      isEstablished = true;
+  const markEstablished = () => {
+    if (map.size > 0) {
+      map.off("change", markEstablished);
+      // This fails only if the gossip thread has ended, so a retry would not help.
+      gossip
+        .markEstablished()
+        .catch((error: unknown) => failures.recordFailure("mark-established", error));
     }
   };
-  lifecycle.repeat(markEstablished, {
-    name: "mark-established",
-    intervalMs: ESTABLISHED_CHECK_INTERVAL_MS,
-  });
+  map.on("change", markEstablished);
+  lifecycle.onClose(() => map.off("change", markEstablished));
+  markEstablished();
 
   if (directory !== undefined) {
     lifecycle.repeat(() => metadata.publishDiskSpace(map), {
