@@ -18,6 +18,7 @@ export const RPC_NAMES = [
   "AwaitHints",
   "GetStatus",
   "GetTime",
+  "Heartbeat",
 ] as const;
 
 /** The name of an RPC of `PeerService`. */

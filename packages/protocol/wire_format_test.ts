@@ -267,6 +267,29 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
       "0000000000d03f380540004a030a0161",
   },
   {
+    name: "HeartbeatRequest",
+    message: {
+      reports: [
+        {
+          memberId: "a",
+          ageMs: 2,
+          inSyncPartitions: bitmap,
+          isWritable: true,
+          unreachableIds: ["b"],
+          hintedIds: ["c"],
+        },
+      ],
+      reportsDigest: 3,
+      partitions: bitmap,
+    },
+    hex: "0a110a016110021a02018020012a016232016310031a020180",
+  },
+  {
+    name: "HeartbeatResponse",
+    message: { timeMs: 5, digest: bitmap, reports: [] },
+    hex: "10051a020180",
+  },
+  {
     name: "PlacementSnapshot",
     message: { table, inSyncPartitions: bitmap, damagedPartitions: bitmap },
     hex: "0a100a090a016110021a02018010031a0176120201801a020180",

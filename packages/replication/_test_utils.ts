@@ -23,6 +23,8 @@ import { UpdateQueue } from "./atomic/update_queue.ts";
 import { ChangeFeed } from "./change_feed.ts";
 import type { NodeContext } from "./context.ts";
 import type { ReplicationEmitter } from "./events.ts";
+import { Heartbeats } from "./heartbeat/heartbeats.ts";
+import { ReportTable } from "./heartbeat/report_table.ts";
 import { HintDelivery } from "./hints/delivery.ts";
 import { HintStore } from "./hints/hint_store.ts";
 import type { Peer } from "./peer.ts";
@@ -199,7 +201,9 @@ export class StaticCluster {
       quarantine,
       changeFeed: new ChangeFeed({ map, placement, rpc }),
     };
-    const hintDelivery = new HintDelivery(context);
+    const reports = new ReportTable(id);
+    const hintDelivery = new HintDelivery(context, reports);
+    const heartbeats = new Heartbeats(context, { reports, hintDelivery });
     const node = { id, ...context, hintDelivery, updates: new UpdateQueue(context) };
 
     const localStatus = async () => ({
@@ -211,7 +215,7 @@ export class StaticCluster {
       writesPerSecond: 0,
     });
     network.attach(id, {
-      handleRpc: createRpcHandler({ ...node, localStatus }),
+      handleRpc: createRpcHandler({ ...node, heartbeats, localStatus }),
       membersChanged() {
         placement.membersChanged();
         rpc.membersChanged();

@@ -1,9 +1,11 @@
 // Supplies the store's clock with the times of the peers (see `model/clock.ts` in @dnd/store).
 //
-// Gossip also measures clock offsets, but only of one member per protocol period, and not at all
-// while this node is forgotten, which is when it needs the time to decide on a quarantine.
+// Heartbeats keep a confirmed time up to date. They reach one peer per second, and none while this
+// node is forgotten, which is when it needs the time to decide on a quarantine. A node therefore
+// asks with `GetTime` while its time is unconfirmed. Gossip's offsets are only shown to operators.
 import type { Issue } from "@dnd/api";
 import type { Clock } from "@dnd/store/replica";
+import type { HeartbeatResult } from "./heartbeat/heartbeats.ts";
 import type { Peer } from "./peer.ts";
 import type { Placement } from "./placement/placement.ts";
 import type { RpcClient } from "./rpc/client.ts";
@@ -17,7 +19,7 @@ interface Components {
   rpc: RpcClient;
 }
 
-/** Asks one peer for its time every second, and all of them while the time is unconfirmed. */
+/** Asks a peer for its time when it comes up, and all peers while the time is unconfirmed. */
 export class ClockSync {
   readonly #clock: Clock;
   readonly #components: Components;
@@ -25,7 +27,6 @@ export class ClockSync {
   readonly #onStep = () => this.#runRound();
   /** The peers that have been asked, and whether one of those requests has ended. */
   readonly #contacts = new Map<string, "first-request" | "known">();
-  #round = 0;
   #isClosed = false;
 
   constructor(clock: Clock, components: Components) {
@@ -73,6 +74,12 @@ export class ClockSync {
     }
   }
 
+  recordHeartbeat({ peer, timeMs, sentAt }: HeartbeatResult): void {
+    if (this.#clock.isConfirmed) {
+      this.#addSample(peer, { timeMs, sentAt });
+    }
+  }
+
   close(): void {
     this.#isClosed = true;
     clearInterval(this.#timer);
@@ -86,16 +93,21 @@ export class ClockSync {
   }
 
   #runRound(): void {
-    const { peers, livePeers } = this.#components.placement;
     // Whether a seed is this node itself becomes known without a change of the members.
     this.#updateVoters();
 
-    // A forgotten node gets no gossip, so the peers that it considers down may well be running.
-    const nextPeer = livePeers[this.#round++ % livePeers.length];
-    for (const peer of this.#clock.isConfirmed ? [nextPeer] : peers) {
-      if (peer !== undefined) {
+    if (!this.#clock.isConfirmed) {
+      // A forgotten node gets no gossip, so the peers that it considers down may well be running.
+      for (const peer of this.#components.placement.peers) {
         void this.#sample(peer);
       }
+    }
+  }
+
+  #addSample(peer: Peer, sample: { timeMs: number; sentAt: number }): void {
+    // A response that was read after a pause of this process says little about the time.
+    if (performance.now() - sample.sentAt <= SAMPLE_INTERVAL_MS) {
+      this.#clock.addSample(peer.id, sample);
     }
   }
 
@@ -107,10 +119,7 @@ export class ClockSync {
     const sentAt = performance.now();
     try {
       const timeMs = await this.#components.rpc.to(peer).getTime();
-      // A response that was read after a pause of this process says little about the time.
-      if (performance.now() - sentAt <= SAMPLE_INTERVAL_MS) {
-        this.#clock.addSample(peer.id, { timeMs, sentAt });
-      }
+      this.#addSample(peer, { timeMs, sentAt });
     } catch {
       // The peer has no vote until a later round reaches it.
     }

@@ -94,7 +94,7 @@ export async function localIssues({ map, placement }: NodeContext): Promise<Issu
 
   if (map.writer.isStalled) {
     issues.push({ code: "disk-stalled", message: "The disk is not responding" });
-  } else if ((await map.disk.availableBytes()) === 0) {
+  } else if (await map.disk.isFull()) {
     issues.push({ code: "disk-full", message: "The disk is full" });
   }
   return issues;

@@ -12,6 +12,7 @@ import { rebuildFromReplicas } from "./anti_entropy/rebuild.ts";
 import { AntiEntropyScheduler } from "./anti_entropy/scheduler.ts";
 import { RegisterSweeper } from "./atomic/register_sweeper.ts";
 import type { NodeContext } from "./context.ts";
+import type { Heartbeats } from "./heartbeat/heartbeats.ts";
 import type { HintDelivery } from "./hints/delivery.ts";
 import { displayName } from "./peer.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
@@ -50,15 +51,20 @@ export class MaintenanceLoop {
   #hasWakeUpRequest = false;
   #interruptSleep = (): void => {};
 
-  constructor(context: NodeContext, hintDelivery: HintDelivery, options: MaintenanceOptions) {
+  constructor(
+    context: NodeContext,
+    hintDelivery: HintDelivery,
+    heartbeats: Heartbeats,
+    options: MaintenanceOptions,
+  ) {
     const { replicationFactor, replacement } = options;
-    // The pings of all peers may be in flight at once.
+    // RPCs to all peers may be in flight at once.
     setMaxListeners(0, this.#shutdown.signal);
 
     this.#context = context;
     this.#discovery = new Discovery(context, { replicationFactor });
     this.#hintDelivery = hintDelivery;
-    this.#antiEntropy = new AntiEntropyScheduler(context, hintDelivery);
+    this.#antiEntropy = new AntiEntropyScheduler(context, hintDelivery, heartbeats);
     this.#rebalancer = new Rebalancer(context, options);
     this.#replacement = new ReplacementMonitor(context, replacement);
     this.#sweeper = new RegisterSweeper(context);
@@ -105,7 +111,8 @@ export class MaintenanceLoop {
     const unreachable = placement.peers.filter(
       (peer) => !peer.isAlive || rpc.to(peer).failure !== undefined,
     );
-    const blocking = this.pendingPartitions > 0 ? this.#rebalancer.blockingPeerIds : [];
+    const { blockingPeerIds } = this.#rebalancer;
+    const blocking = blockingPeerIds.size > 0 && this.pendingPartitions > 0 ? blockingPeerIds : [];
     const peerIds = new Set([...unreachable.map(({ id }) => id), ...blocking]);
 
     const issues = [...peerIds].flatMap((id) => this.#peerIssue(id) ?? []);
@@ -188,7 +195,7 @@ export class MaintenanceLoop {
     await this.#rebalancer.startBootstraps();
     this.#sweeper.runIfDue(signal);
 
-    const canPull = (await map.disk.availableBytes()) > 0;
+    const canPull = !(await map.disk.isFull());
     const transfers = this.#rebalancer.planTransfers({ canPull });
     const { sessions, hasBacklog } = await this.#antiEntropy.runRound({
       transfers,

@@ -33,6 +33,9 @@ import {
 } from "./diagnostics.ts";
 import { DiskSampler } from "./disk_sampler.ts";
 import type { ReplicationEmitter } from "./events.ts";
+import type { ClusterHealth } from "./health.ts";
+import { Heartbeats } from "./heartbeat/heartbeats.ts";
+import { ReportTable } from "./heartbeat/report_table.ts";
 import { HintDelivery } from "./hints/delivery.ts";
 import { HintStore } from "./hints/hint_store.ts";
 import { MaintenanceLoop, type MaintenanceOptions } from "./maintenance.ts";
@@ -96,6 +99,8 @@ export class Replicator {
   /** Whether this node had no partitions when it started. */
   readonly #isNewcomer: boolean;
   readonly #hintDelivery: HintDelivery;
+  readonly #reports: ReportTable;
+  readonly #heartbeats: Heartbeats;
   readonly #maintenance: MaintenanceLoop;
   readonly #clockSync: ClockSync;
   readonly #startupGate: StartupGate;
@@ -133,15 +138,28 @@ export class Replicator {
     };
     this.#context = { ...context, updates: new UpdateQueue(context) };
     this.quarantine = quarantine;
-    this.#hintDelivery = new HintDelivery(context);
+    this.#reports = new ReportTable(placement.self.id);
+    this.#hintDelivery = new HintDelivery(context, this.#reports);
+    this.#heartbeats = new Heartbeats(context, {
+      reports: this.#reports,
+      hintDelivery: this.#hintDelivery,
+    });
     this.handleRpc = createRpcHandler({
       ...this.#context,
       hintDelivery: this.#hintDelivery,
+      heartbeats: this.#heartbeats,
       localStatus: () => this.#localStatus(),
     });
     this.#isNewcomer = placement.states.registered.size === 0 && this.#seal.problem !== "corrupted";
     this.#clockSync = new ClockSync(map.clock, { placement, rpc });
-    this.#maintenance = new MaintenanceLoop(this.#context, this.#hintDelivery, options);
+    this.#maintenance = new MaintenanceLoop(
+      this.#context,
+      this.#hintDelivery,
+      this.#heartbeats,
+      options,
+    );
+    this.#heartbeats.on("response", (result) => this.#clockSync.recordHeartbeat(result));
+    this.#heartbeats.start();
     this.#diskSampler = new DiskSampler(map.disk);
     this.#startupGate = new StartupGate(placement, {
       hasCaughtUp: () => this.hasCaughtUp,
@@ -315,6 +333,7 @@ export class Replicator {
     this.#clockSync.membersChanged();
     this.changeFeed.membersChanged();
     this.#hintDelivery.membersChanged();
+    this.#heartbeats.membersChanged();
     this.#maintenance.wakeUp();
   }
 
@@ -403,6 +422,20 @@ export class Replicator {
     return inspectKey(this.#context, key);
   }
 
+  /**
+   * The health of the cluster according to what the members have reported in their heartbeats. It
+   * costs no RPC, but may be a few seconds older than that of {@linkcode clusterStatus}.
+   */
+  reportedHealth(): ClusterHealth {
+    return this.#heartbeats.health;
+  }
+
+  /** Whether a peer has reported that it cannot reach this node. */
+  isUnreachableFrom(peerId: string): boolean {
+    const selfId = this.#context.placement.self.id;
+    return this.#reports.get(peerId)?.unreachableIds.includes(selfId) === true;
+  }
+
   /** Queries every member, and returns their statuses and the health of the cluster. */
   async clusterStatus(): Promise<ClusterStatus> {
     return collectClusterStatus(this.#context, await this.#localStatus());
@@ -430,6 +463,7 @@ export class Replicator {
   async close(): Promise<void> {
     this.#startupGate.close();
     this.#clockSync.close();
+    this.#heartbeats.close();
     this.changeFeed.close();
     this.#context.rpc.close();
     await Promise.all([this.#maintenance.close(), this.#hintDelivery.close()]);

@@ -9039,6 +9039,664 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             return GetTimeResponse;
         })();
 
+        v1.HeartbeatRequest = (function() {
+
+            const HeartbeatRequest = function (properties) {
+                this.reports = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            HeartbeatRequest.prototype.reports = $util.emptyArray;
+            HeartbeatRequest.prototype.reportsDigest = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            HeartbeatRequest.prototype.partitions = $util.newBuffer([]);
+
+            HeartbeatRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.reports != null && message.reports.length)
+                    for (let i = 0; i < message.reports.length; ++i)
+                        $root.dnd.v1.MemberReport.encode(message.reports[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.reportsDigest != null && $Object.hasOwnProperty.call(message, "reportsDigest") && (typeof message.reportsDigest === "object" ? message.reportsDigest.low || message.reportsDigest.high : message.reportsDigest !== 0))
+                    writer.uint32(16).uint64(message.reportsDigest);
+                if (message.partitions != null && $Object.hasOwnProperty.call(message, "partitions") && message.partitions.length)
+                    writer.uint32(26).bytes(message.partitions);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            HeartbeatRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.HeartbeatRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.reports && message.reports.length))
+                                message.reports = [];
+                            message.reports.push($root.dnd.v1.MemberReport.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.reportsDigest = value;
+                            else
+                                delete message.reportsDigest;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.partitions = value;
+                            else
+                                delete message.partitions;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            HeartbeatRequest.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.HeartbeatRequest)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.HeartbeatRequest: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.HeartbeatRequest();
+                if (object.reports) {
+                    if (!$Array.isArray(object.reports))
+                        throw $TypeError(".dnd.v1.HeartbeatRequest.reports: array expected");
+                    message.reports = $Array(object.reports.length);
+                    for (let i = 0; i < object.reports.length; ++i) {
+                        if (!$util.isObject(object.reports[i]))
+                            throw $TypeError(".dnd.v1.HeartbeatRequest.reports: object expected");
+                        message.reports[i] = $root.dnd.v1.MemberReport.fromObject(object.reports[i], _depth + 1);
+                    }
+                }
+                if (object.reportsDigest != null)
+                    if (typeof object.reportsDigest === "object" ? object.reportsDigest.low || object.reportsDigest.high : $Number(object.reportsDigest) !== 0)
+                        if ($util.Long)
+                            message.reportsDigest = $util.Long.fromValue(object.reportsDigest, true);
+                        else if (typeof object.reportsDigest === "string")
+                            message.reportsDigest = $parseInt(object.reportsDigest, 10);
+                        else if (typeof object.reportsDigest === "number")
+                            message.reportsDigest = object.reportsDigest;
+                        else if (typeof object.reportsDigest === "object")
+                            message.reportsDigest = new $util.LongBits(object.reportsDigest.low >>> 0, object.reportsDigest.high >>> 0).toNumber(true);
+                if (object.partitions != null)
+                    if (object.partitions.length)
+                        if (typeof object.partitions === "string")
+                            $util.base64.decode(object.partitions, message.partitions = $util.newBuffer($util.base64.length(object.partitions)), 0);
+                        else if (object.partitions.length >= 0)
+                            message.partitions = object.partitions;
+                return message;
+            };
+
+            HeartbeatRequest.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.reports = [];
+                if (options.defaults) {
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.reportsDigest = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.reportsDigest = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    if (options.bytes === $String)
+                        object.partitions = "";
+                    else {
+                        object.partitions = [];
+                        if (options.bytes !== $Array)
+                            object.partitions = $util.newBuffer(object.partitions);
+                    }
+                }
+                if (message.reports && message.reports.length) {
+                    object.reports = $Array(message.reports.length);
+                    for (let j = 0; j < message.reports.length; ++j)
+                        object.reports[j] = $root.dnd.v1.MemberReport.toObject(message.reports[j], options, _depth + 1);
+                }
+                if (message.reportsDigest != null && $Object.hasOwnProperty.call(message, "reportsDigest"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.reportsDigest = typeof message.reportsDigest === "number" ? $BigInt(message.reportsDigest) : $util.Long.fromBits(message.reportsDigest.low >>> 0, message.reportsDigest.high >>> 0, true).toBigInt();
+                    else if (typeof message.reportsDigest === "number")
+                        object.reportsDigest = options.longs === $String ? $String(message.reportsDigest) : message.reportsDigest;
+                    else
+                        object.reportsDigest = options.longs === $String ? $util.Long.prototype.toString.call(message.reportsDigest) : options.longs === $Number ? new $util.LongBits(message.reportsDigest.low >>> 0, message.reportsDigest.high >>> 0).toNumber(true) : message.reportsDigest;
+                if (message.partitions != null && $Object.hasOwnProperty.call(message, "partitions"))
+                    object.partitions = options.bytes === $String ? $util.base64.encode(message.partitions, 0, message.partitions.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.partitions) : message.partitions;
+                return object;
+            };
+
+            HeartbeatRequest.prototype.toJSON = function() {
+                return HeartbeatRequest.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return HeartbeatRequest;
+        })();
+
+        v1.HeartbeatResponse = (function() {
+
+            const HeartbeatResponse = function (properties) {
+                this.reports = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            HeartbeatResponse.prototype.status = null;
+            HeartbeatResponse.prototype.timeMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            HeartbeatResponse.prototype.digest = $util.newBuffer([]);
+            HeartbeatResponse.prototype.reports = $util.emptyArray;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(HeartbeatResponse.prototype, "_status", {
+                get: $util.oneOfGetter($oneOfFields = ["status"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            HeartbeatResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
+                    $root.dnd.v1.ReplicaStatus.encode(message.status, writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.timeMs != null && $Object.hasOwnProperty.call(message, "timeMs") && (typeof message.timeMs === "object" ? message.timeMs.low || message.timeMs.high : message.timeMs !== 0))
+                    writer.uint32(16).uint64(message.timeMs);
+                if (message.digest != null && $Object.hasOwnProperty.call(message, "digest") && message.digest.length)
+                    writer.uint32(26).bytes(message.digest);
+                if (message.reports != null && message.reports.length)
+                    for (let i = 0; i < message.reports.length; ++i)
+                        $root.dnd.v1.MemberReport.encode(message.reports[i], writer.uint32(34).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            HeartbeatResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.HeartbeatResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            message.status = $root.dnd.v1.ReplicaStatus.decode(reader, reader.size(), $undefined, _depth + 1, message.status);
+                            message._status = "status";
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.timeMs = value;
+                            else
+                                delete message.timeMs;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.digest = value;
+                            else
+                                delete message.digest;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.reports && message.reports.length))
+                                message.reports = [];
+                            message.reports.push($root.dnd.v1.MemberReport.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            HeartbeatResponse.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.HeartbeatResponse)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.HeartbeatResponse: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.HeartbeatResponse();
+                if (object.status != null) {
+                    if (!$util.isObject(object.status))
+                        throw $TypeError(".dnd.v1.HeartbeatResponse.status: object expected");
+                    message.status = $root.dnd.v1.ReplicaStatus.fromObject(object.status, _depth + 1);
+                }
+                if (object.timeMs != null)
+                    if (typeof object.timeMs === "object" ? object.timeMs.low || object.timeMs.high : $Number(object.timeMs) !== 0)
+                        if ($util.Long)
+                            message.timeMs = $util.Long.fromValue(object.timeMs, true);
+                        else if (typeof object.timeMs === "string")
+                            message.timeMs = $parseInt(object.timeMs, 10);
+                        else if (typeof object.timeMs === "number")
+                            message.timeMs = object.timeMs;
+                        else if (typeof object.timeMs === "object")
+                            message.timeMs = new $util.LongBits(object.timeMs.low >>> 0, object.timeMs.high >>> 0).toNumber(true);
+                if (object.digest != null)
+                    if (object.digest.length)
+                        if (typeof object.digest === "string")
+                            $util.base64.decode(object.digest, message.digest = $util.newBuffer($util.base64.length(object.digest)), 0);
+                        else if (object.digest.length >= 0)
+                            message.digest = object.digest;
+                if (object.reports) {
+                    if (!$Array.isArray(object.reports))
+                        throw $TypeError(".dnd.v1.HeartbeatResponse.reports: array expected");
+                    message.reports = $Array(object.reports.length);
+                    for (let i = 0; i < object.reports.length; ++i) {
+                        if (!$util.isObject(object.reports[i]))
+                            throw $TypeError(".dnd.v1.HeartbeatResponse.reports: object expected");
+                        message.reports[i] = $root.dnd.v1.MemberReport.fromObject(object.reports[i], _depth + 1);
+                    }
+                }
+                return message;
+            };
+
+            HeartbeatResponse.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.reports = [];
+                if (options.defaults) {
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.timeMs = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.timeMs = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    if (options.bytes === $String)
+                        object.digest = "";
+                    else {
+                        object.digest = [];
+                        if (options.bytes !== $Array)
+                            object.digest = $util.newBuffer(object.digest);
+                    }
+                }
+                if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
+                    object.status = $root.dnd.v1.ReplicaStatus.toObject(message.status, options, _depth + 1);
+                if (message.timeMs != null && $Object.hasOwnProperty.call(message, "timeMs"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.timeMs = typeof message.timeMs === "number" ? $BigInt(message.timeMs) : $util.Long.fromBits(message.timeMs.low >>> 0, message.timeMs.high >>> 0, true).toBigInt();
+                    else if (typeof message.timeMs === "number")
+                        object.timeMs = options.longs === $String ? $String(message.timeMs) : message.timeMs;
+                    else
+                        object.timeMs = options.longs === $String ? $util.Long.prototype.toString.call(message.timeMs) : options.longs === $Number ? new $util.LongBits(message.timeMs.low >>> 0, message.timeMs.high >>> 0).toNumber(true) : message.timeMs;
+                if (message.digest != null && $Object.hasOwnProperty.call(message, "digest"))
+                    object.digest = options.bytes === $String ? $util.base64.encode(message.digest, 0, message.digest.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.digest) : message.digest;
+                if (message.reports && message.reports.length) {
+                    object.reports = $Array(message.reports.length);
+                    for (let j = 0; j < message.reports.length; ++j)
+                        object.reports[j] = $root.dnd.v1.MemberReport.toObject(message.reports[j], options, _depth + 1);
+                }
+                return object;
+            };
+
+            HeartbeatResponse.prototype.toJSON = function() {
+                return HeartbeatResponse.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return HeartbeatResponse;
+        })();
+
+        v1.MemberReport = (function() {
+
+            const MemberReport = function (properties) {
+                this.unreachableIds = [];
+                this.hintedIds = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            MemberReport.prototype.memberId = "";
+            MemberReport.prototype.ageMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            MemberReport.prototype.inSyncPartitions = $util.newBuffer([]);
+            MemberReport.prototype.isWritable = false;
+            MemberReport.prototype.unreachableIds = $util.emptyArray;
+            MemberReport.prototype.hintedIds = $util.emptyArray;
+
+            MemberReport.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.memberId != null && $Object.hasOwnProperty.call(message, "memberId") && message.memberId !== "")
+                    writer.uint32(10).string(message.memberId);
+                if (message.ageMs != null && $Object.hasOwnProperty.call(message, "ageMs") && (typeof message.ageMs === "object" ? message.ageMs.low || message.ageMs.high : message.ageMs !== 0))
+                    writer.uint32(16).uint64(message.ageMs);
+                if (message.inSyncPartitions != null && $Object.hasOwnProperty.call(message, "inSyncPartitions") && message.inSyncPartitions.length)
+                    writer.uint32(26).bytes(message.inSyncPartitions);
+                if (message.isWritable != null && $Object.hasOwnProperty.call(message, "isWritable") && message.isWritable !== false)
+                    writer.uint32(32).bool(message.isWritable);
+                if (message.unreachableIds != null && message.unreachableIds.length)
+                    for (let i = 0; i < message.unreachableIds.length; ++i)
+                        writer.uint32(42).string(message.unreachableIds[i]);
+                if (message.hintedIds != null && message.hintedIds.length)
+                    for (let i = 0; i < message.hintedIds.length; ++i)
+                        writer.uint32(50).string(message.hintedIds[i]);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            MemberReport.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.MemberReport();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.memberId = value;
+                            else
+                                delete message.memberId;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.ageMs = value;
+                            else
+                                delete message.ageMs;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.inSyncPartitions = value;
+                            else
+                                delete message.inSyncPartitions;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isWritable = value;
+                            else
+                                delete message.isWritable;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.unreachableIds && message.unreachableIds.length))
+                                message.unreachableIds = [];
+                            message.unreachableIds.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.hintedIds && message.hintedIds.length))
+                                message.hintedIds = [];
+                            message.hintedIds.push(reader.stringVerify());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            MemberReport.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.MemberReport)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.MemberReport: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.MemberReport();
+                if (object.memberId != null)
+                    if (typeof object.memberId !== "string" || object.memberId.length)
+                        message.memberId = $String(object.memberId);
+                if (object.ageMs != null)
+                    if (typeof object.ageMs === "object" ? object.ageMs.low || object.ageMs.high : $Number(object.ageMs) !== 0)
+                        if ($util.Long)
+                            message.ageMs = $util.Long.fromValue(object.ageMs, true);
+                        else if (typeof object.ageMs === "string")
+                            message.ageMs = $parseInt(object.ageMs, 10);
+                        else if (typeof object.ageMs === "number")
+                            message.ageMs = object.ageMs;
+                        else if (typeof object.ageMs === "object")
+                            message.ageMs = new $util.LongBits(object.ageMs.low >>> 0, object.ageMs.high >>> 0).toNumber(true);
+                if (object.inSyncPartitions != null)
+                    if (object.inSyncPartitions.length)
+                        if (typeof object.inSyncPartitions === "string")
+                            $util.base64.decode(object.inSyncPartitions, message.inSyncPartitions = $util.newBuffer($util.base64.length(object.inSyncPartitions)), 0);
+                        else if (object.inSyncPartitions.length >= 0)
+                            message.inSyncPartitions = object.inSyncPartitions;
+                if (object.isWritable != null)
+                    if (object.isWritable)
+                        message.isWritable = $Boolean(object.isWritable);
+                if (object.unreachableIds) {
+                    if (!$Array.isArray(object.unreachableIds))
+                        throw $TypeError(".dnd.v1.MemberReport.unreachableIds: array expected");
+                    message.unreachableIds = $Array(object.unreachableIds.length);
+                    for (let i = 0; i < object.unreachableIds.length; ++i)
+                        message.unreachableIds[i] = $String(object.unreachableIds[i]);
+                }
+                if (object.hintedIds) {
+                    if (!$Array.isArray(object.hintedIds))
+                        throw $TypeError(".dnd.v1.MemberReport.hintedIds: array expected");
+                    message.hintedIds = $Array(object.hintedIds.length);
+                    for (let i = 0; i < object.hintedIds.length; ++i)
+                        message.hintedIds[i] = $String(object.hintedIds[i]);
+                }
+                return message;
+            };
+
+            MemberReport.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults) {
+                    object.unreachableIds = [];
+                    object.hintedIds = [];
+                }
+                if (options.defaults) {
+                    object.memberId = "";
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.ageMs = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.ageMs = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    if (options.bytes === $String)
+                        object.inSyncPartitions = "";
+                    else {
+                        object.inSyncPartitions = [];
+                        if (options.bytes !== $Array)
+                            object.inSyncPartitions = $util.newBuffer(object.inSyncPartitions);
+                    }
+                    object.isWritable = false;
+                }
+                if (message.memberId != null && $Object.hasOwnProperty.call(message, "memberId"))
+                    object.memberId = message.memberId;
+                if (message.ageMs != null && $Object.hasOwnProperty.call(message, "ageMs"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.ageMs = typeof message.ageMs === "number" ? $BigInt(message.ageMs) : $util.Long.fromBits(message.ageMs.low >>> 0, message.ageMs.high >>> 0, true).toBigInt();
+                    else if (typeof message.ageMs === "number")
+                        object.ageMs = options.longs === $String ? $String(message.ageMs) : message.ageMs;
+                    else
+                        object.ageMs = options.longs === $String ? $util.Long.prototype.toString.call(message.ageMs) : options.longs === $Number ? new $util.LongBits(message.ageMs.low >>> 0, message.ageMs.high >>> 0).toNumber(true) : message.ageMs;
+                if (message.inSyncPartitions != null && $Object.hasOwnProperty.call(message, "inSyncPartitions"))
+                    object.inSyncPartitions = options.bytes === $String ? $util.base64.encode(message.inSyncPartitions, 0, message.inSyncPartitions.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.inSyncPartitions) : message.inSyncPartitions;
+                if (message.isWritable != null && $Object.hasOwnProperty.call(message, "isWritable"))
+                    object.isWritable = message.isWritable;
+                if (message.unreachableIds && message.unreachableIds.length) {
+                    object.unreachableIds = $Array(message.unreachableIds.length);
+                    for (let j = 0; j < message.unreachableIds.length; ++j)
+                        object.unreachableIds[j] = message.unreachableIds[j];
+                }
+                if (message.hintedIds && message.hintedIds.length) {
+                    object.hintedIds = $Array(message.hintedIds.length);
+                    for (let j = 0; j < message.hintedIds.length; ++j)
+                        object.hintedIds[j] = message.hintedIds[j];
+                }
+                return object;
+            };
+
+            MemberReport.prototype.toJSON = function() {
+                return MemberReport.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return MemberReport;
+        })();
+
         v1.Issue = (function() {
 
             const Issue = function (properties) {

@@ -2982,6 +2982,183 @@ export declare namespace dnd {
         }
 
         /**
+         * Properties of a HeartbeatRequest.
+         * @deprecated Use dnd.v1.HeartbeatRequest.$Properties instead.
+         */
+        interface IHeartbeatRequest extends dnd.v1.HeartbeatRequest.$Properties {
+        }
+
+        /** The request of PeerService.Heartbeat. */
+        class HeartbeatRequest {
+
+            /**
+             * Constructs a new HeartbeatRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.HeartbeatRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The reports that have just changed on the caller. At most 500. */
+            reports: dnd.v1.MemberReport[];
+
+            /** The digest of all the caller's reports; see "Digests" in SPEC.md. */
+            reportsDigest: number;
+
+            /** A partition set: the partitions for which both members accept writes. */
+            partitions: Uint8Array;
+        }
+
+        namespace HeartbeatRequest {
+
+            /** Properties of a HeartbeatRequest. */
+            interface $Properties {
+
+                /** The reports that have just changed on the caller. At most 500. */
+                reports?: dnd.v1.MemberReport.$Properties[];
+
+                /** The digest of all the caller's reports; see "Digests" in SPEC.md. */
+                reportsDigest?: number;
+
+                /** A partition set: the partitions for which both members accept writes. */
+                partitions?: Uint8Array;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a HeartbeatRequest. */
+            type $Shape = dnd.v1.HeartbeatRequest.$Properties;
+        }
+
+        /**
+         * Properties of a HeartbeatResponse.
+         * @deprecated Use dnd.v1.HeartbeatResponse.$Properties instead.
+         */
+        interface IHeartbeatResponse extends dnd.v1.HeartbeatResponse.$Properties {
+        }
+
+        /** The response of PeerService.Heartbeat. */
+        class HeartbeatResponse {
+
+            /**
+             * Constructs a new HeartbeatResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.HeartbeatResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The state of the receiver. */
+            status: (dnd.v1.ReplicaStatus|null);
+
+            /** See GetTimeResponse.time_ms. */
+            timeMs: number;
+
+            /** The XOR of the digests of the requested partitions, as 8 bytes in little-endian order. */
+            digest: Uint8Array;
+
+            /** All the receiver's reports if their digest differs from the caller's, and otherwise none. */
+            reports: dnd.v1.MemberReport[];
+        }
+
+        namespace HeartbeatResponse {
+
+            /** Properties of a HeartbeatResponse. */
+            interface $Properties {
+
+                /** The state of the receiver. */
+                status?: (dnd.v1.ReplicaStatus.$Properties|null);
+
+                /** See GetTimeResponse.time_ms. */
+                timeMs?: number;
+
+                /** The XOR of the digests of the requested partitions, as 8 bytes in little-endian order. */
+                digest?: Uint8Array;
+
+                /** All the receiver's reports if their digest differs from the caller's, and otherwise none. */
+                reports?: dnd.v1.MemberReport.$Properties[];
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a HeartbeatResponse. */
+            type $Shape = dnd.v1.HeartbeatResponse.$Properties;
+        }
+
+        /**
+         * Properties of a MemberReport.
+         * @deprecated Use dnd.v1.MemberReport.$Properties instead.
+         */
+        interface IMemberReport extends dnd.v1.MemberReport.$Properties {
+        }
+
+        /** What a member says about itself. Heartbeats pass it on to the other members. */
+        class MemberReport {
+
+            /**
+             * Constructs a new MemberReport.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.MemberReport.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The id of the member. */
+            memberId: string;
+
+            /** How long ago the member was in this state. Of two reports, the younger one wins. */
+            ageMs: number;
+
+            /** A partition set: the partitions for which the member is in sync. */
+            inSyncPartitions: Uint8Array;
+
+            /** False if the member's disk is full or stalled. */
+            isWritable: boolean;
+
+            /** The members that it cannot reach, in ascending order. At most 32. */
+            unreachableIds: string[];
+
+            /** The members for which it has hints, in ascending order. At most 32. */
+            hintedIds: string[];
+        }
+
+        namespace MemberReport {
+
+            /** Properties of a MemberReport. */
+            interface $Properties {
+
+                /** The id of the member. */
+                memberId?: string;
+
+                /** How long ago the member was in this state. Of two reports, the younger one wins. */
+                ageMs?: number;
+
+                /** A partition set: the partitions for which the member is in sync. */
+                inSyncPartitions?: Uint8Array;
+
+                /** False if the member's disk is full or stalled. */
+                isWritable?: boolean;
+
+                /** The members that it cannot reach, in ascending order. At most 32. */
+                unreachableIds?: string[];
+
+                /** The members for which it has hints, in ascending order. At most 32. */
+                hintedIds?: string[];
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a MemberReport. */
+            type $Shape = dnd.v1.MemberReport.$Properties;
+        }
+
+        /**
          * Properties of an Issue.
          * @deprecated Use dnd.v1.Issue.$Properties instead.
          */

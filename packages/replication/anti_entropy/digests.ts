@@ -3,6 +3,8 @@
 // They have two fixed levels: 1,024 partitions, each with 64 buckets, each with the versions of its
 // keys. A digest is the XOR of the hashes of all (key, version) pairs below it. The store therefore
 // updates it in constant time on each write, and never has to rebuild a tree when members change.
+import { PARTITION_COUNT } from "@dnd/protocol";
+import type { PartitionSet } from "../placement/partition_set.ts";
 
 /** The digest of a partition or bucket that has neither entries nor tombstones. */
 export const EMPTY_DIGEST = 0n;
@@ -18,4 +20,19 @@ export function encodeDigests(digests: readonly BigUint64Array[]): Uint8Array {
 export function decodeDigests(bytes: Uint8Array): BigUint64Array {
   // The copy aligns the bytes.
   return new BigUint64Array(new Uint8Array(bytes).buffer);
+}
+
+/** The root of the tree for some partitions: the XOR of their digests, encoded like one of them. */
+export function combineDigests(digests: BigUint64Array, partitions: PartitionSet): Uint8Array {
+  // Every heartbeat needs this, and each operation on a bigint would allocate.
+  const halves = new Int32Array(digests.buffer, digests.byteOffset, 2 * PARTITION_COUNT);
+  let low = 0;
+  let high = 0;
+  for (let partition = 0; partition < PARTITION_COUNT; partition++) {
+    if (partitions.has(partition)) {
+      low ^= halves[2 * partition] ?? 0;
+      high ^= halves[2 * partition + 1] ?? 0;
+    }
+  }
+  return new Uint8Array(Int32Array.of(low, high).buffer);
 }

@@ -1,9 +1,9 @@
 // Decides, in each round, which peers to sync with and which partitions to repair.
 //
-// Routine anti-entropy takes turns among the live peers that share partitions with this node, one
-// per round. A partition that is being transferred, or is stale, is synced in every round. The
-// remaining peers are only pinged, which detects broken connections and spreads the routing table.
+// Routine anti-entropy takes turns among the peers whose last heartbeat has shown a difference, one
+// per round. A partition that is being transferred, or is stale, is synced in every round.
 import type { NodeContext } from "../context.ts";
+import type { HeartbeatResult, Heartbeats } from "../heartbeat/heartbeats.ts";
 import type { HintDelivery } from "../hints/delivery.ts";
 import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
@@ -15,19 +15,15 @@ const MAX_PARTITIONS_PER_ROUND = 128;
 /** How long a partition is left alone after a repair found nothing to transfer. */
 const FRUITLESS_REPAIR_BACKOFF_MS = 60_000;
 
-/** Each peer adds this much to the ping interval, so the ping rate of a node stays constant. */
-const PING_INTERVAL_PER_PEER_MS = 200;
-
 interface PeerSyncState {
   /** When the last session began. */
   lastStartedAt: number;
-  /** When the last session or ping began. */
-  lastContactedAt: number;
-  /** Whether the last ping or session reached the peer. */
+  /** Whether the peer needs a routine session, because nothing has shown that it is identical. */
+  mayDiffer: boolean;
+  /** Whether the last heartbeat or session reached the peer. */
   hasResponded: boolean;
-  /** Whether any session has succeeded since the peer came up. The first one repairs at once. */
+  /** Whether the replicas have been compared since the peer came up. If not, repairs are urgent. */
   hasSynced: boolean;
-  isPinging: boolean;
   /** Why the last session failed. Absent if it succeeded. */
   lastError?: Error;
   /**
@@ -60,6 +56,8 @@ export interface RoundResult {
 interface Round extends RoundPlan, RoundResult {
   /** The partitions that this round repairs, with any peer. */
   admitted: Set<number>;
+  /** The peer with which all shared partitions are compared. */
+  routinePeerId: string | undefined;
 }
 
 export class AntiEntropyScheduler {
@@ -69,9 +67,11 @@ export class AntiEntropyScheduler {
   /** Counts the calls of `discardSessionsInFlight`. */
   #generation = 0;
 
-  constructor(context: NodeContext, hintDelivery: HintDelivery) {
+  constructor(context: NodeContext, hintDelivery: HintDelivery, heartbeats: Heartbeats) {
     this.#context = context;
     this.#hintDelivery = hintDelivery;
+    heartbeats.on("response", (result) => this.#recordHeartbeat(result));
+    heartbeats.on("failure", (peer) => (this.#stateOf(peer).hasResponded = false));
   }
 
   /** Whether the latest contact with every live peer succeeded. */
@@ -104,8 +104,17 @@ export class AntiEntropyScheduler {
 
   async runRound(plan: RoundPlan): Promise<RoundResult> {
     const { placement } = this.#context;
-    const round: Round = { ...plan, sessions: new Map(), hasBacklog: false, admitted: new Set() };
     const routinePeerId = this.#chooseRoutinePeer()?.id;
+    const round: Round = {
+      ...plan,
+      sessions: new Map(),
+      hasBacklog: false,
+      admitted: new Set(),
+      routinePeerId,
+    };
+    const pending = ALL_PARTITIONS.filter(
+      (partition) => plan.transfers.has(partition) || this.#isStale(partition),
+    );
 
     for (const peer of placement.livePeers) {
       plan.signal.throwIfAborted();
@@ -119,10 +128,9 @@ export class AntiEntropyScheduler {
         return isTurn && registered.has(partition) && placement.states.acceptsWrites(partition);
       };
 
-      if (ALL_PARTITIONS.some(shouldCompare)) {
+      const candidates = peer.id === routinePeerId ? ALL_PARTITIONS : pending;
+      if (candidates.some(shouldCompare)) {
         await this.#runSession(peer, round, shouldCompare);
-      } else {
-        void this.#pingIfIdle(peer, plan.signal);
       }
     }
     return round;
@@ -140,19 +148,21 @@ export class AntiEntropyScheduler {
 
     const state = this.#stateOf(peer);
     state.lastStartedAt = startedAt;
-    state.lastContactedAt = startedAt;
 
     const isDue = (partition: number) =>
       (state.repairDueAt.get(partition) ?? Infinity) <= startedAt;
     const shouldPull = (partition: number) => round.canPull && placement.shouldReplicate(partition);
-    const shouldRepair = (partition: number) => {
+    const isWaiting = (partition: number) => {
       // Retrying refused handoffs in every round would leave no turn for those that can finish.
       const isBlocked = state.refused.has(partition) && !shouldPull(partition);
       const isUrgent =
         !state.hasSynced ||
         (round.transfers.has(partition) && !isBlocked) ||
         (this.#isStale(partition) && shouldPull(partition));
-      if (!isUrgent && !isDue(partition)) {
+      return isUrgent || isDue(partition);
+    };
+    const shouldRepair = (partition: number) => {
+      if (!isWaiting(partition)) {
         return false;
       }
       if (round.admitted.size < MAX_PARTITIONS_PER_ROUND) {
@@ -188,39 +198,41 @@ export class AntiEntropyScheduler {
     );
     placement.transition("catchUp", caughtUp);
 
+    // A first mismatch is no backlog: while clients write, every session finds some.
+    const backlog = result.deferred.filter(isWaiting);
     state.hasResponded = true;
     state.hasSynced = true;
     delete state.lastError;
     scheduleRepairs(state, result);
     round.sessions.set(peer.id, result);
-    round.hasBacklog ||= result.deferred.some(isDue);
-    events.emit("sync", { peer, deferredPartitions: result.deferred.filter(isDue).length });
+    round.hasBacklog ||= backlog.length > 0;
+    if (peer.id === round.routinePeerId) {
+      state.mayDiffer = result.deferred.some(isDue);
+    }
+    events.emit("sync", { peer, deferredPartitions: backlog.length });
   }
 
-  async #pingIfIdle(peer: Peer, signal: AbortSignal): Promise<void> {
-    const { placement, rpc } = this.#context;
+  /** A heartbeat that finds no difference counts as a session. */
+  #recordHeartbeat({ peer, isIdentical }: HeartbeatResult): void {
     const state = this.#stateOf(peer);
-    const intervalMs = PING_INTERVAL_PER_PEER_MS * placement.peers.length;
-    if (state.isPinging || performance.now() - state.lastContactedAt < intervalMs) {
+    state.hasResponded = true;
+    state.mayDiffer = !isIdentical;
+    if (!isIdentical) {
       return;
     }
 
-    state.lastContactedAt = performance.now();
-    state.isPinging = true;
-    // The circuit breaker records a failure, and reports the peer as unreachable.
-    const [ping] = await Promise.allSettled([rpc.to(peer).ping(signal)]);
-    state.isPinging = false;
-    state.hasResponded = ping.status === "fulfilled";
-    if (state.hasResponded) {
-      delete state.lastError;
-    }
+    state.hasSynced = true;
+    delete state.lastError;
+    forgetMismatches(state, [...state.repairDueAt.keys()], performance.now());
+    this.#context.events.emit("sync", { peer, deferredPartitions: 0 });
   }
 
-  /** Of the live peers that share a partition with this node, the one synced least recently. */
+  /** Of the peers that may differ in a shared partition, the one synced least recently. */
   #chooseRoutinePeer(): Peer | undefined {
     const { routingTable, self, livePeers } = this.#context.placement;
     const ownRegistration = routingTable.partitionsOf(self.id);
     return livePeers
+      .filter((peer) => this.#stateOf(peer).mayDiffer)
       .filter(({ id }) => routingTable.partitionsOf(id).intersects(ownRegistration))
       .sort((a, b) => this.#stateOf(a).lastStartedAt - this.#stateOf(b).lastStartedAt)[0];
   }
@@ -234,10 +246,9 @@ export class AntiEntropyScheduler {
     if (state === undefined) {
       state = {
         lastStartedAt: 0,
-        lastContactedAt: -Infinity,
+        mayDiffer: true,
         hasResponded: false,
         hasSynced: false,
-        isPinging: false,
         repairDueAt: new Map(),
         refused: new Set(),
       };
@@ -252,13 +263,7 @@ function scheduleRepairs(state: PeerSyncState, result: SyncResult): void {
   [...result.identical, ...result.reconciled].forEach((partition) => refused.delete(partition));
   result.refused.forEach((partition) => refused.add(partition));
 
-  for (const partition of result.identical) {
-    // A backoff outlasts a match, or a busy partition would be scanned again and again.
-    const isBackingOff = (repairDueAt.get(partition) ?? 0) > lastStartedAt;
-    if (!isBackingOff) {
-      repairDueAt.delete(partition);
-    }
-  }
+  forgetMismatches(state, result.identical, lastStartedAt);
 
   for (const partition of result.reconciled) {
     const backoffMs = result.repaired.has(partition) ? 0 : FRUITLESS_REPAIR_BACKOFF_MS;
@@ -268,6 +273,17 @@ function scheduleRepairs(state: PeerSyncState, result: SyncResult): void {
   for (const partition of result.deferred) {
     if (!repairDueAt.has(partition)) {
       repairDueAt.set(partition, lastStartedAt);
+    }
+  }
+}
+
+function forgetMismatches({ repairDueAt }: PeerSyncState, identical: number[], now: number): void {
+  for (const partition of identical) {
+    // Under a steady load, digests match now and then by chance. Keep the backoff, or each match
+    // would allow another scan.
+    const isBackingOff = (repairDueAt.get(partition) ?? 0) > now;
+    if (!isBackingOff) {
+      repairDueAt.delete(partition);
     }
   }
 }

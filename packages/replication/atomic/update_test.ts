@@ -69,7 +69,7 @@ describe("applyOperation", () => {
     cluster.network.intercept = ({ to, name }) =>
       to === third.id && name === "Paxos" ? blackhole() : undefined;
     const channel = outsider.rpc.to({ id: third.id, address: third.id, isAlive: true });
-    setInterval(() => void channel.ping(), 50);
+    setInterval(() => void channel.call("Read", {}), 50);
 
     expect(await durationMs("quorum")).to.be.below(50);
     expect(await durationMs()).to.be.within(250, 299);

@@ -3,8 +3,8 @@
 // scan the whole bucket of each key, on both replicas.
 //
 // The saving is lost if anti-entropy gets there first, and any member may have coordinated the
-// missed writes. So before a session scans, it asks every live member to deliver its hints for the
-// two replicas, and defers the scan for as long as a delivery makes progress.
+// missed writes. So before a session scans, it asks the members that have reported hints for the
+// two replicas to deliver them, and defers the scan for as long as a delivery makes progress.
 //
 // No guarantee depends on hints. A stale replica still catches up only by comparing digests, and a
 // delivery sends what anti-entropy would: an entry that a member stores now, in a `Repair` RPC that
@@ -13,6 +13,7 @@ import { hasCode } from "@dnd/api";
 import { resultWithin, sleep } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../context.ts";
+import type { ReportTable } from "../heartbeat/report_table.ts";
 import type { Peer } from "../peer.ts";
 import { readBatch } from "../rpc/read_batch.ts";
 import { MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
@@ -38,13 +39,20 @@ interface Wait {
 
 export class HintDelivery {
   readonly #context: NodeContext;
+  readonly #reports: ReportTable;
   readonly #shutdown = new AbortController();
   /** The running deliveries, by peer id. They never reject. */
   readonly #deliveries = new Map<string, Promise<void>>();
   readonly #waits = new Map<string, Wait>();
 
-  constructor(context: NodeContext) {
+  constructor(context: NodeContext, reports: ReportTable) {
     this.#context = context;
+    this.#reports = reports;
+  }
+
+  /** The ids of the peers for which hints are stored, or on their way. */
+  get hintedIds(): string[] {
+    return [...new Set([...this.#context.hints.peerIds, ...this.#deliveries.keys()])];
   }
 
   /** Starts a delivery, in the background, to each reachable peer for which there are hints. */
@@ -101,7 +109,9 @@ export class HintDelivery {
       return response?.isPending === true;
     };
 
-    const members = placement.peers.filter((member) => this.#isReachable(member));
+    const members = placement.peers.filter(
+      (member) => this.#reports.mayHaveHints(member.id, memberIds) && this.#isReachable(member),
+    );
     const answers = await Promise.all([this.awaitLocalHints(memberIds), ...members.map(askMember)]);
     return answers.includes(true);
   }

@@ -28,7 +28,7 @@ const MAX_REGISTRATIONS = 16_384;
 const MAX_TOMBSTONES = 256;
 
 /** Applies to member ids and to the version of the replication factor. */
-const MAX_ID_LENGTH = 64;
+export const MAX_ID_LENGTH = 64;
 
 interface Registration {
   revision: number;

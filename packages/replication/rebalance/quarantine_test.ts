@@ -100,8 +100,8 @@ describe("A rejoining node", () => {
   it("neither sends nor serves RPCs until its quarantine is decided", async () => {
     await using cluster = await StaticCluster.create(2);
     const [node, peer] = [cluster.node(0), cluster.node(1)];
-    const send = () => node.rpc.to(node.placement.peers[0] as Peer).ping();
-    const receive = () => peer.rpc.to(peer.placement.peers[0] as Peer).ping();
+    const send = () => node.rpc.to(node.placement.peers[0] as Peer).call("Read", {});
+    const receive = () => peer.rpc.to(peer.placement.peers[0] as Peer).call("Read", {});
 
     // The decision waits for a confirmed time.
     node.map.clock.setPeers(undefined);

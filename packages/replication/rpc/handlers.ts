@@ -17,6 +17,7 @@ import { mergeReplicated, mergeWhatFits, type NodeContext } from "../context.ts"
 import { listLocal } from "../coordinator/list.ts";
 import { replicateAsync } from "../coordinator/replicate.ts";
 import { scanLocal } from "../coordinator/scan_page.ts";
+import type { Heartbeats } from "../heartbeat/heartbeats.ts";
 import type { HintDelivery } from "../hints/delivery.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
@@ -29,6 +30,7 @@ const DIGESTS_TIMEOUT_MS = 1_000;
 
 export interface HandlerContext extends NodeContext {
   readonly hintDelivery: HintDelivery;
+  readonly heartbeats: Heartbeats;
   localStatus(): Promise<RpcResponse<"GetStatus">>;
 }
 
@@ -149,6 +151,10 @@ const handlers: Handlers = {
 
   async GetTime({ map }) {
     return { timeMs: Math.max(0, Math.floor(map.clock.wallClock())) };
+  },
+
+  async Heartbeat({ heartbeats, placement }, request) {
+    return { ...heartbeats.respond(request), status: replicaStatus(placement) };
   },
 };
 

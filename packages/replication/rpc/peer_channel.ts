@@ -34,6 +34,9 @@ export const RPC_TIMEOUT_MS = 5_000;
 
 const PROBE_TIMEOUT_MS = 2_000;
 
+/** A node hears of a blocked port up to a second late (see heartbeats.ts), and makes up for it. */
+const HEARTBEAT_TIMEOUT_MS = RPC_TIMEOUT_MS - 1_000;
+
 /** A slower response would say too little about the peer's time. */
 const GET_TIME_TIMEOUT_MS = 1_000;
 
@@ -41,7 +44,7 @@ const GET_TIME_TIMEOUT_MS = 1_000;
 const OUTAGE_CONFIRMATION_MS = 750;
 
 /** The RPCs that a healthy peer completes within milliseconds. */
-const FAST_RPCS: ReadonlySet<RpcName> = new Set(["Read", "Replicate", "Paxos"]);
+const FAST_RPCS: ReadonlySet<RpcName> = new Set(["Read", "Replicate", "Paxos", "Heartbeat"]);
 
 /** The approximate memory use of an entry, apart from its key and value. */
 const ENTRY_OVERHEAD_BYTES = 200;
@@ -168,11 +171,6 @@ export class PeerChannel {
     this.#breaker.stop();
   }
 
-  /** Checks that the peer responds, and compares routing tables with it. */
-  async ping(signal?: AbortSignal): Promise<void> {
-    await this.call("Read", { keys: [] }, signal);
-  }
-
   /** Returns the peer's wall clock. Like a probe, it is sent even while the circuit is open. */
   async getTime(): Promise<number> {
     const response = await this.#transmit("GetTime", new Uint8Array(), GET_TIME_TIMEOUT_MS);
@@ -192,8 +190,9 @@ export class PeerChannel {
     request: RpcRequest<Name>,
     signal?: AbortSignal,
   ): Promise<RpcResponse<Name>> {
+    const timeoutMs = name === "Heartbeat" ? HEARTBEAT_TIMEOUT_MS : RPC_TIMEOUT_MS;
     const transmit = () =>
-      this.#transmit(name, encode(`${name}Request`, request), RPC_TIMEOUT_MS, signal);
+      this.#transmit(name, encode(`${name}Request`, request), timeoutMs, signal);
 
     // A long poll says little about the peer's health, and has its own retry loop.
     const body =

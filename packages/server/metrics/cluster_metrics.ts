@@ -51,7 +51,8 @@ function registerMemberMetrics(registry: Registry, { gossip, keyCheck, replicato
 }
 
 function registerHealthMetrics(registry: Registry, { replicator }: Core): void {
-  const sampleStatus = createSampler(() => replicator.clusterStatus());
+  // Asking the members would cost a number of RPCs that grows with the square of the cluster.
+  const sampleStatus = createSampler(async () => replicator.reportedHealth());
 
   new Gauge({
     name: "dnd_cluster_health",

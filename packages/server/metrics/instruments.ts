@@ -4,7 +4,7 @@ import { Counter, type CounterConfiguration, Gauge, type Registry } from "prom-c
 
 export const LATENCY_BUCKETS_SECONDS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10];
 
-/** Slightly longer than the cluster status waits for a silent peer. */
+/** A disk that takes longer is stalled, and the scrape goes on without its figures. */
 const SAMPLE_TIMEOUT_MS = 1_500;
 
 interface GaugeDefinition {
@@ -50,7 +50,7 @@ export function registerLabelledCounter<Label extends string>(
 }
 
 /**
- * Wraps a measurement that depends on the disk or on peers, so that it cannot block or fail a
+ * Wraps a measurement that depends on the disk, so that it cannot block or fail a
  * scrape. Callers share the measurement in progress, so calls do not pile up on a stalled disk.
  *
  * @returns a function that resolves to undefined if the measurement fails or takes too long

@@ -43,6 +43,14 @@ describe("The health and metrics of three nodes with two replicas", function () 
     }
   });
 
+  it("asks no member for its status during a scrape", async () => {
+    const series = 'dnd_rpc_duration_seconds_count{rpc="GetStatus"}';
+    const before = await scrapeMetrics(observer.client);
+    await scrapeMetrics(observer.client);
+
+    expect((await scrapeMetrics(observer.client))[series]).to.equal(before[series]);
+  });
+
   describe("when one node has crashed", () => {
     let affectedKey: string;
 
@@ -86,10 +94,15 @@ describe("The health and metrics of three nodes with two replicas", function () 
       before(() => second.pause());
 
       it("is unavailable, while the remaining node stays ready", async () => {
-        const metrics = await scrapeMetrics(observer.client);
+        await eventually(async () => {
+          const metrics = await scrapeMetrics(observer.client);
 
-        expect(metrics).to.include({ 'dnd_cluster_health{state="unavailable"}': 1, dnd_ready: 1 });
-        expect(metrics.dnd_partitions_unavailable).to.be.within(1, 1023);
+          expect(metrics).to.include({
+            'dnd_cluster_health{state="unavailable"}': 1,
+            dnd_ready: 1,
+          });
+          expect(metrics.dnd_partitions_unavailable).to.be.within(1, 1023);
+        });
       });
     });
   });

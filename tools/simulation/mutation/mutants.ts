@@ -727,6 +727,44 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "undeliverable-hints",
   },
 
+  // Heartbeats
+  "heartbeats: a difference in the replicas goes unnoticed": {
+    file: "replication/anti_entropy/scheduler.ts",
+    original: "state.mayDiffer = !isIdentical;",
+    replacement: "state.mayDiffer = false;",
+    caughtBy: "scan-without-hints",
+  },
+  "heartbeats: a scan asks every member for hints": {
+    file: "replication/hints/delivery.ts",
+    original: "this.#reports.mayHaveHints(member.id, memberIds)",
+    replacement: "true",
+    caughtBy: "scan-without-hints",
+  },
+  "heartbeats: a member that is reported as unreachable waits for its turn": {
+    file: "replication/heartbeat/heartbeats.ts",
+    original: "contact.needsCheck = true;",
+    replacement: "",
+    caughtBy: "blocked-port",
+  },
+  "heartbeats: rumours wait for the next turn": {
+    file: "replication/heartbeat/heartbeats.ts",
+    original: "void this.#spreadRumours();",
+    replacement: "",
+    caughtBy: "blocked-port",
+  },
+  "heartbeats: a confirmed time is not kept up to date": {
+    file: "replication/replicator.ts",
+    original: "this.#clockSync.recordHeartbeat(result)",
+    replacement: "result",
+    caughtBy: "two-clocks-disagree",
+  },
+  "heartbeats: writes in flight count as a backlog": {
+    file: "replication/anti_entropy/scheduler.ts",
+    original: "result.deferred.filter(isWaiting)",
+    replacement: "result.deferred",
+    caughtBy: "writes-in-flight",
+  },
+
   // Version paging
   "a page of versions has no size limit": {
     file: "replication/anti_entropy/version_pages.ts",

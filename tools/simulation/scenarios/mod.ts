@@ -4,6 +4,7 @@ import { CONSENSUS_SCENARIOS } from "./consensus.ts";
 import { CONSISTENCY_SCENARIOS } from "./consistency.ts";
 import { DATA_LOSS_SCENARIOS } from "./data_loss.ts";
 import { FULL_DISK_SCENARIOS } from "./full_disks.ts";
+import { HEARTBEAT_SCENARIOS } from "./heartbeats.ts";
 import { HINT_SCENARIOS } from "./hints.ts";
 import { NODE_REMOVAL_SCENARIOS } from "./node_removal.ts";
 import { QUARANTINE_SCENARIOS } from "./quarantine.ts";
@@ -33,6 +34,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...QUARANTINE_SCENARIOS,
   ...WITHDRAWAL_SCENARIOS,
   ...ANTI_ENTROPY_SCENARIOS,
+  ...HEARTBEAT_SCENARIOS,
   ...HINT_SCENARIOS,
   ...STORAGE_SCENARIOS,
   ...FULL_DISK_SCENARIOS,

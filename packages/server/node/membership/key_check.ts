@@ -55,7 +55,6 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
   /** The members that have matched since the keys last changed. */
   readonly #confirmedIds = new Set<string>();
   #issues: Issue[] = [];
-  #round = 0;
 
   constructor(options: KeyCheckOptions) {
     super();
@@ -99,7 +98,7 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
     const { signal } = this.#shutdown;
     while (!signal.aborted) {
       try {
-        await this.#runRound(gossip, await replicator.issues());
+        await this.#runRound(gossip, replicator);
       } catch (error) {
         this.#options.logger.debug({ err: error }, "cannot compare keys with the peers");
       }
@@ -107,7 +106,8 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
     }
   }
 
-  async #runRound(gossip: GossipNode, issues: readonly Issue[]): Promise<void> {
+  async #runRound(gossip: GossipNode, replicator: Replicator): Promise<void> {
+    const issues = await replicator.issues();
     const keyring = this.#keyring;
     const members = gossip.members();
     const peers = members.filter(({ self }) => !self);
@@ -119,11 +119,10 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
       }
     }
 
-    // Healthy peers take turns, because one that this node can call may be unable to call back.
-    const turn = this.#round++ % peers.length;
-    const needsCheck = ({ id, state }: GossipMember, index: number) =>
+    const needsCheck = ({ id, state }: GossipMember) =>
       !this.#confirmedIds.has(id) ||
-      index === turn ||
+      // A peer that this node can call may be unable to call back, or to send it gossip.
+      replicator.isUnreachableFrom(id) ||
       state !== "alive" ||
       issues.some(({ member }) => member === id);
 

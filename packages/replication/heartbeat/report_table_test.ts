@@ -1,0 +1,69 @@
+import type { Messages } from "@dnd/protocol";
+import { expect } from "chai";
+import { PartitionSet } from "../placement/partition_set.ts";
+import { MAX_IDS_PER_LIST, ReportTable } from "./report_table.ts";
+
+type Report = Messages["MemberReport"];
+
+function reportOf(memberId: string, fields: Partial<Report> = {}): Report {
+  return {
+    memberId,
+    ageMs: 0,
+    inSyncPartitions: PartitionSet.of([7]).toBytes(),
+    isWritable: true,
+    unreachableIds: [],
+    hintedIds: [],
+    ...fields,
+  };
+}
+
+function tableOf(selfId: string): ReportTable {
+  const table = new ReportTable(selfId);
+  table.setLivePeers(new Set(["a", "b", "c"].filter((id) => id !== selfId)));
+  table.setOwn(reportOf(selfId));
+  return table;
+}
+
+describe("ReportTable", () => {
+  it("keeps the younger report of a member whatever the order", () => {
+    const reports = [reportOf("b", { ageMs: 900 }), reportOf("b", { isWritable: false })];
+
+    for (const ordered of [reports, reports.toReversed()]) {
+      const table = tableOf("a");
+      table.merge(ordered, performance.now());
+      expect(table.get("b")).to.include({ isWritable: false });
+    }
+  });
+
+  it("takes no report of itself, or of a member that is down", () => {
+    const table = tableOf("a");
+    table.merge([reportOf("b")], performance.now());
+    table.setLivePeers(new Set(["c"]));
+
+    table.merge([reportOf("a", { isWritable: false }), reportOf("b")], performance.now());
+
+    expect(table.get("a")).to.include({ isWritable: true });
+    expect(table.get("b")).to.equal(undefined);
+  });
+
+  it("has the digest of another table once they have exchanged their reports", () => {
+    const [first, second] = [tableOf("a"), tableOf("b")];
+    expect(first.digest).to.not.equal(second.digest);
+
+    first.merge(second.all(), performance.now());
+    second.merge(first.all(), performance.now());
+
+    expect(first.digest).to.equal(second.digest);
+  });
+
+  it("rules out hints only by a complete list", () => {
+    const table = tableOf("a");
+    expect(table.mayHaveHints("b", ["a"])).to.equal(true);
+
+    const hintedIds = Array.from({ length: MAX_IDS_PER_LIST }, (_, index) => `member${index}`);
+    table.merge([reportOf("b"), reportOf("c", { hintedIds })], performance.now());
+
+    expect(table.mayHaveHints("b", ["a"])).to.equal(false);
+    expect(table.mayHaveHints("c", ["a"])).to.equal(true);
+  });
+});
