@@ -268,7 +268,14 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
   },
   {
     name: "HeartbeatRequest",
+    message: { reportsDigest: 3, partitions: bitmap },
+    hex: "080312020180",
+  },
+  {
+    name: "HeartbeatResponse",
     message: {
+      timeMs: 5,
+      digest: bitmap,
       reports: [
         {
           memberId: "a",
@@ -279,15 +286,8 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
           hintedIds: ["c"],
         },
       ],
-      reportsDigest: 3,
-      partitions: bitmap,
     },
-    hex: "0a110a016110021a02018020012a016232016310031a020180",
-  },
-  {
-    name: "HeartbeatResponse",
-    message: { timeMs: 5, digest: bitmap, reports: [] },
-    hex: "10051a020180",
+    hex: "10051a02018022110a016110021a02018020012a0162320163",
   },
   {
     name: "PlacementSnapshot",

@@ -66,7 +66,7 @@ export class MaintenanceLoop {
     this.#hintDelivery = hintDelivery;
     this.#antiEntropy = new AntiEntropyScheduler(context, hintDelivery, heartbeats);
     this.#rebalancer = new Rebalancer(context, options);
-    this.#replacement = new ReplacementMonitor(context, replacement);
+    this.#replacement = new ReplacementMonitor(context, heartbeats, replacement);
     this.#sweeper = new RegisterSweeper(context);
     this.#stopPauseDetector = detectPauses(() => {
       context.placement.transition("markStale", ALL_PARTITIONS);

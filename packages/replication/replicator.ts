@@ -33,7 +33,7 @@ import {
 } from "./diagnostics.ts";
 import { DiskSampler } from "./disk_sampler.ts";
 import type { ReplicationEmitter } from "./events.ts";
-import type { ClusterHealth } from "./health.ts";
+import { assessHealth, type ClusterHealth } from "./health.ts";
 import { Heartbeats } from "./heartbeat/heartbeats.ts";
 import { ReportTable } from "./heartbeat/report_table.ts";
 import { HintDelivery } from "./hints/delivery.ts";
@@ -427,7 +427,7 @@ export class Replicator {
    * costs no RPC, but may be a few seconds older than that of {@linkcode clusterStatus}.
    */
   reportedHealth(): ClusterHealth {
-    return this.#heartbeats.health;
+    return assessHealth(this.#context.placement, this.#heartbeats.reachableMembers());
   }
 
   /** Whether a peer has reported that it cannot reach this node. */

@@ -9042,14 +9042,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
         v1.HeartbeatRequest = (function() {
 
             const HeartbeatRequest = function (properties) {
-                this.reports = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
                             this[keys[i]] = properties[keys[i]];
             };
 
-            HeartbeatRequest.prototype.reports = $util.emptyArray;
             HeartbeatRequest.prototype.reportsDigest = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             HeartbeatRequest.prototype.partitions = $util.newBuffer([]);
 
@@ -9060,13 +9058,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     _depth = 0;
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
-                if (message.reports != null && message.reports.length)
-                    for (let i = 0; i < message.reports.length; ++i)
-                        $root.dnd.v1.MemberReport.encode(message.reports[i], writer.uint32(10).fork(), _depth + 1).ldelim();
                 if (message.reportsDigest != null && $Object.hasOwnProperty.call(message, "reportsDigest") && (typeof message.reportsDigest === "object" ? message.reportsDigest.low || message.reportsDigest.high : message.reportsDigest !== 0))
-                    writer.uint32(16).uint64(message.reportsDigest);
+                    writer.uint32(8).uint64(message.reportsDigest);
                 if (message.partitions != null && $Object.hasOwnProperty.call(message, "partitions") && message.partitions.length)
-                    writer.uint32(26).bytes(message.partitions);
+                    writer.uint32(18).bytes(message.partitions);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9101,14 +9096,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     let wireType = tag & 7;
                     switch (tag >>>= 3) {
                     case 1: {
-                            if (wireType !== 2)
-                                break;
-                            if (!(message.reports && message.reports.length))
-                                message.reports = [];
-                            message.reports.push($root.dnd.v1.MemberReport.decode(reader, reader.size(), $undefined, _depth + 1));
-                            continue;
-                        }
-                    case 2: {
                             if (wireType !== 0)
                                 break;
                             if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
@@ -9117,7 +9104,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.reportsDigest;
                             continue;
                         }
-                    case 3: {
+                    case 2: {
                             if (wireType !== 2)
                                 break;
                             if ((value = reader.bytes()).length)
@@ -9153,16 +9140,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let message = new $root.dnd.v1.HeartbeatRequest();
-                if (object.reports) {
-                    if (!$Array.isArray(object.reports))
-                        throw $TypeError(".dnd.v1.HeartbeatRequest.reports: array expected");
-                    message.reports = $Array(object.reports.length);
-                    for (let i = 0; i < object.reports.length; ++i) {
-                        if (!$util.isObject(object.reports[i]))
-                            throw $TypeError(".dnd.v1.HeartbeatRequest.reports: object expected");
-                        message.reports[i] = $root.dnd.v1.MemberReport.fromObject(object.reports[i], _depth + 1);
-                    }
-                }
                 if (object.reportsDigest != null)
                     if (typeof object.reportsDigest === "object" ? object.reportsDigest.low || object.reportsDigest.high : $Number(object.reportsDigest) !== 0)
                         if ($util.Long)
@@ -9190,8 +9167,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
-                if (options.arrays || options.defaults)
-                    object.reports = [];
                 if (options.defaults) {
                     if ($util.Long) {
                         let long = new $util.Long(0, 0, true);
@@ -9205,11 +9180,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         if (options.bytes !== $Array)
                             object.partitions = $util.newBuffer(object.partitions);
                     }
-                }
-                if (message.reports && message.reports.length) {
-                    object.reports = $Array(message.reports.length);
-                    for (let j = 0; j < message.reports.length; ++j)
-                        object.reports[j] = $root.dnd.v1.MemberReport.toObject(message.reports[j], options, _depth + 1);
                 }
                 if (message.reportsDigest != null && $Object.hasOwnProperty.call(message, "reportsDigest"))
                     if (typeof $BigInt !== "undefined" && options.longs === $BigInt)

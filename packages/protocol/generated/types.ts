@@ -507,7 +507,7 @@ export declare namespace dnd {
             /** The sequence number of the Ping or PingRequest. */
             sequence: number;
 
-            /** The sender's wall clock, used to estimate clock skew. It is 0 in a relayed Ack. */
+            /** The sender's wall clock, which `dnd doctor` compares with its own. It is 0 in a relayed Ack. */
             timeMs: number;
 
             /** Set only when relaying the result of a PingRequest: the id of the member that answered. */
@@ -522,7 +522,7 @@ export declare namespace dnd {
                 /** The sequence number of the Ping or PingRequest. */
                 sequence?: number;
 
-                /** The sender's wall clock, used to estimate clock skew. It is 0 in a relayed Ack. */
+                /** The sender's wall clock, which `dnd doctor` compares with its own. It is 0 in a relayed Ack. */
                 timeMs?: number;
 
                 /** Set only when relaying the result of a PingRequest: the id of the member that answered. */
@@ -3000,9 +3000,6 @@ export declare namespace dnd {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** The reports that have just changed on the caller. At most 500. */
-            reports: dnd.v1.MemberReport[];
-
             /** The digest of all the caller's reports; see "Digests" in SPEC.md. */
             reportsDigest: number;
 
@@ -3014,9 +3011,6 @@ export declare namespace dnd {
 
             /** Properties of a HeartbeatRequest. */
             interface $Properties {
-
-                /** The reports that have just changed on the caller. At most 500. */
-                reports?: dnd.v1.MemberReport.$Properties[];
 
                 /** The digest of all the caller's reports; see "Digests" in SPEC.md. */
                 reportsDigest?: number;

@@ -213,7 +213,7 @@ export class AntiEntropyScheduler {
   }
 
   /** A heartbeat that finds no difference counts as a session. */
-  #recordHeartbeat({ peer, isIdentical }: HeartbeatResult): void {
+  #recordHeartbeat({ peer, isIdentical, sharesPartitions }: HeartbeatResult): void {
     const state = this.#stateOf(peer);
     state.hasResponded = true;
     state.mayDiffer = !isIdentical;
@@ -224,7 +224,10 @@ export class AntiEntropyScheduler {
     state.hasSynced = true;
     delete state.lastError;
     forgetMismatches(state, [...state.repairDueAt.keys()], performance.now());
-    this.#context.events.emit("sync", { peer, deferredPartitions: 0 });
+    // Comparing nothing always succeeds, which would hide that the real sessions fail.
+    if (sharesPartitions) {
+      this.#context.events.emit("sync", { peer, deferredPartitions: 0 });
+    }
   }
 
   /** Of the peers that may differ in a shared partition, the one synced least recently. */

@@ -1,36 +1,23 @@
-// The one conversation of an idle node. Once a second it calls one peer, and learns from the
-// response whether the peer's port is reachable, what time the peer has, and whether the two differ
-// in their replicas, their routing tables or their reports (report_table.ts). Only a difference
-// leads to further RPCs.
+// The one conversation of an idle node. It calls its peers in turn, and learns from each response
+// whether the peer's port is reachable, what time the peer has, and whether the two differ in their
+// replicas, their routing tables or their reports (report_table.ts). Only a difference leads to
+// further RPCs.
 //
-// With one call per second, a node gets round to each peer ever more rarely as the cluster grows.
-// Two rules keep a blocked port from going unnoticed for that long:
-//
-// - In each second of the cluster's time, every member calls the one that is the same number of
-//   places after it. Every member is therefore called by some other member once a second.
-// - A report that names a new member is passed on at once, as a rumour (Demers et al., "Epidemic
-//   Algorithms for Replicated Database Maintenance", 1987). A node that hears of an unreachable
-//   member calls it out of turn, because only its own RPCs may open its circuit breaker.
+// Gossip does not notice a broken TCP link, so an idle node finds one only when that peer's turn
+// comes. A cycle through all peers therefore grows by only a second for every five of them. That
+// takes one heartbeat per second with three members, and never more than five.
 import { EventEmitter } from "node:events";
-import { sleep } from "@dnd/async";
 import type { Messages, RpcResponse } from "@dnd/protocol";
 import { combineDigests } from "../anti_entropy/digests.ts";
 import type { NodeContext } from "../context.ts";
-import { assessHealth, type ClusterHealth, type MemberReplicas } from "../health.ts";
+import type { MemberReplicas } from "../health.ts";
 import type { HintDelivery } from "../hints/delivery.ts";
 import type { Peer } from "../peer.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
-import { MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
-import type { ReportChange, ReportTable } from "./report_table.ts";
+import type { ReportTable } from "./report_table.ts";
 
 const TURN_INTERVAL_MS = 1_000;
-
-/** A little less than a turn, so that the next turn counts a heartbeat without a response. */
-const OVERDUE_MS = 900;
-
-/** A rumour goes to this many random peers, which leaves out about 1% of the members. */
-const RUMOUR_FANOUT = 5;
-const RUMOUR_INTERVAL_MS = 200;
+const MAX_PEERS_PER_TURN = 5;
 
 export interface HeartbeatResult {
   peer: Peer;
@@ -40,6 +27,8 @@ export interface HeartbeatResult {
   timeMs: number;
   /** Whether the partitions for which both members accept writes had the same entries. */
   isIdentical: boolean;
+  /** Whether there are any such partitions. */
+  sharesPartitions: boolean;
 }
 
 interface HeartbeatEvents {
@@ -48,12 +37,11 @@ interface HeartbeatEvents {
 }
 
 interface Contact {
+  readonly peerId: string;
   /** When the last heartbeat was sent. */
   sentAt: number;
   isInFlight: boolean;
   hasFailed: boolean;
-  /** Whether the peer is to be called out of turn. */
-  needsCheck: boolean;
 }
 
 interface Components {
@@ -67,11 +55,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
   readonly #hintDelivery: HintDelivery;
   /** By the id of each live peer. */
   readonly #contacts = new Map<string, Contact>();
-  /** The live peers in the order of their ids, beginning after this node. */
-  #ring: Peer[] = [];
   #turnTimer: NodeJS.Timeout | undefined;
-  #remainingRumours = 0;
-  #isSpreading = false;
   #isDiskFull = false;
   #isCheckingDisk = false;
   #isRunning = false;
@@ -83,8 +67,8 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
     this.#hintDelivery = hintDelivery;
   }
 
-  /** The health of the cluster according to the reports. It costs no RPC. */
-  get health(): ClusterHealth {
+  /** What this node and the peers that it reaches have reported, by member id. It costs no RPC. */
+  reachableMembers(): Map<string, MemberReplicas> {
     const { placement } = this.#context;
     this.#updateOwnReport();
 
@@ -96,29 +80,23 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
         reachable.set(id, { ...report, inSync: PartitionSet.fromBytes(report.inSyncPartitions) });
       }
     }
-    return assessHealth(placement, reachable);
+    return reachable;
   }
 
   start(): void {
     this.#isRunning = true;
     this.membersChanged();
-    this.#scheduleTurn();
+    this.#turnTimer = setInterval(() => this.#takeTurn(), TURN_INTERVAL_MS).unref();
   }
 
   close(): void {
     this.#isRunning = false;
-    clearTimeout(this.#turnTimer);
+    clearInterval(this.#turnTimer);
   }
 
   /** Calls each peer that has come up. */
   membersChanged(): void {
-    const { self, livePeers } = this.#context.placement;
-    const sorted = livePeers.toSorted((a, b) => (a.id < b.id ? -1 : 1));
-    this.#ring = [
-      ...sorted.filter(({ id }) => id > self.id),
-      ...sorted.filter(({ id }) => id < self.id),
-    ];
-
+    const { livePeers } = this.#context.placement;
     const liveIds = new Set(livePeers.map(({ id }) => id));
     this.#reports.setLivePeers(liveIds);
     for (const id of this.#contacts.keys()) {
@@ -126,22 +104,17 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
         this.#contacts.delete(id);
       }
     }
-    for (const id of liveIds) {
-      if (!this.#contacts.has(id)) {
-        const contact = { sentAt: -Infinity, isInFlight: false, hasFailed: false };
-        this.#contacts.set(id, { ...contact, needsCheck: true });
-      }
+    for (const peerId of [...liveIds].filter((id) => !this.#contacts.has(id))) {
+      const contact = { peerId, sentAt: -Infinity, isInFlight: false, hasFailed: false };
+      this.#contacts.set(peerId, contact);
+      void this.#send(contact);
     }
-
-    this.#updateOwnReport();
-    this.#checkPeers();
   }
 
   /** Serves a peer's heartbeat. It never waits, least of all for the disk. */
   respond(request: Messages["HeartbeatRequest"]): Omit<RpcResponse<"Heartbeat">, "status"> {
     const { map } = this.#context;
     this.#updateOwnReport();
-    this.#reactTo(this.#reports.merge(request.reports, performance.now()));
 
     return {
       timeMs: Math.max(0, Math.floor(map.clock.wallClock())),
@@ -150,53 +123,37 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
     };
   }
 
-  #scheduleTurn(): void {
-    const now = this.#context.map.clock.now();
-    // A timer can fire a moment early, which must not repeat the turn.
-    const turn = Math.round(now / TURN_INTERVAL_MS) + 1;
-    const delayMs = turn * TURN_INTERVAL_MS - now;
-    this.#turnTimer = setTimeout(() => this.#takeTurn(turn), delayMs).unref();
-  }
-
-  #takeTurn(turn: number): void {
-    this.#scheduleTurn();
+  #takeTurn(): void {
     void this.#checkDisk();
 
-    const peer = this.#ring[Math.abs(turn) % this.#ring.length];
-    if (peer !== undefined) {
-      this.#updateOwnReport();
-      void this.#send(peer);
-      this.#checkPeers();
+    const cycleTurns = 1 + Math.ceil(this.#context.placement.peers.length / MAX_PEERS_PER_TURN);
+    const contacts = [...this.#contacts.values()].filter(({ isInFlight }) => !isInFlight);
+    const longestWaiting = contacts
+      .filter(({ hasFailed }) => !hasFailed)
+      .sort((a, b) => a.sentAt - b.sentAt)
+      .slice(0, Math.ceil(this.#contacts.size / cycleTurns));
+
+    // A peer counts as unreachable until a heartbeat succeeds, so it does not wait for its turn.
+    // While its circuit breaker is open, the attempt sends nothing.
+    const failed = contacts.filter(({ hasFailed }) => hasFailed);
+    for (const contact of [...longestWaiting, ...failed]) {
+      void this.#send(contact);
     }
   }
 
-  /** Calls the peers that cannot wait for their turn, but none more than once a second. */
-  #checkPeers(): void {
-    const cutoff = performance.now() - OVERDUE_MS;
-    for (const peer of this.#ring) {
-      const contact = this.#contacts.get(peer.id);
-      if (contact?.needsCheck === true && contact.sentAt <= cutoff) {
-        void this.#send(peer);
-      }
-    }
-  }
-
-  async #send(peer: Peer): Promise<void> {
+  async #send(contact: Contact): Promise<void> {
     const { map, placement, rpc } = this.#context;
-    const contact = this.#contacts.get(peer.id);
-    if (!this.#isRunning || contact === undefined || contact.isInFlight) {
+    const peer = placement.findPeer(contact.peerId);
+    if (!this.#isRunning || peer === undefined) {
       return;
     }
 
+    this.#updateOwnReport();
     const { routingTable, self } = placement;
     const shared = routingTable
       .partitionsOf(self.id)
       .intersection(routingTable.partitionsOf(peer.id));
-    const request = {
-      reports: this.#reports.news().slice(0, MAX_MESSAGE_ENTRIES),
-      reportsDigest: this.#reports.digest,
-      partitions: shared.toBytes(),
-    };
+    const request = { reportsDigest: this.#reports.digest, partitions: shared.toBytes() };
     const sentAt = performance.now();
     contact.sentAt = sentAt;
     contact.isInFlight = true;
@@ -208,37 +165,36 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
       .catch(() => undefined);
     contact.isInFlight = false;
     contact.hasFailed = response === undefined;
-    contact.needsCheck = contact.hasFailed;
     if (!this.#isRunning || this.#contacts.get(peer.id) !== contact) {
       return;
     }
 
     if (response === undefined) {
-      this.#updateOwnReport();
       this.emit("failure", peer);
       return;
     }
 
-    this.#reactTo(this.#reports.merge(response.reports, sentAt));
+    this.#reports.merge(response.reports, sentAt);
     const digest = combineDigests(map.digests.partitions, shared);
-    const isIdentical = Buffer.compare(digest, response.digest) === 0;
-    this.emit("response", { peer, sentAt, timeMs: response.timeMs, isIdentical });
+    this.emit("response", {
+      peer,
+      sentAt,
+      timeMs: response.timeMs,
+      isIdentical: Buffer.compare(digest, response.digest) === 0,
+      sharesPartitions: !shared.isEmpty,
+    });
   }
 
   #isUnreachable(peer: Peer): boolean {
     const contact = this.#contacts.get(peer.id);
-    if (contact === undefined || contact.hasFailed) {
-      return true;
-    }
-
-    const channel = this.#context.rpc.to(peer);
-    const isOverdue = contact.isInFlight && performance.now() - contact.sentAt >= OVERDUE_MS;
-    return channel.failure !== undefined || (isOverdue && !channel.isResponsive);
+    return (
+      contact === undefined || contact.hasFailed || this.#context.rpc.to(peer).failure !== undefined
+    );
   }
 
   #updateOwnReport(): void {
     const { map, placement } = this.#context;
-    const change = this.#reports.setOwn({
+    this.#reports.setOwn({
       inSyncPartitions: placement.states.inSync.toBytes(),
       isWritable: !this.#isDiskFull && !map.writer.isStalled,
       unreachableIds: placement.peers
@@ -246,50 +202,6 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
         .map(({ id }) => id),
       hintedIds: this.#hintDelivery.hintedIds,
     });
-    if (change !== undefined) {
-      this.#reactTo([change]);
-    }
-  }
-
-  #reactTo(changes: readonly ReportChange[]): void {
-    const selfId = this.#context.placement.self.id;
-    const rumours = changes.filter(
-      ({ unreachableIds, hintedIds }) => unreachableIds.length + hintedIds.length > 0,
-    );
-    if (rumours.length === 0) {
-      return;
-    }
-
-    for (const { memberId, unreachableIds } of rumours) {
-      for (const id of unreachableIds) {
-        // A link that is broken in one direction is often broken in both.
-        const contact = this.#contacts.get(id === selfId ? memberId : id);
-        if (contact !== undefined) {
-          contact.needsCheck = true;
-        }
-      }
-    }
-    this.#checkPeers();
-    void this.#spreadRumours();
-  }
-
-  async #spreadRumours(): Promise<void> {
-    this.#remainingRumours = RUMOUR_FANOUT;
-    if (this.#isSpreading) {
-      return;
-    }
-
-    this.#isSpreading = true;
-    while (this.#isRunning && this.#remainingRumours > 0) {
-      this.#remainingRumours--;
-      const reachable = this.#ring.filter((peer) => !this.#isUnreachable(peer));
-      const peer = reachable[Math.floor(Math.random() * reachable.length)];
-      if (peer !== undefined) {
-        void this.#send(peer);
-      }
-      await sleep(RUMOUR_INTERVAL_MS);
-    }
-    this.#isSpreading = false;
   }
 
   async #checkDisk(): Promise<void> {

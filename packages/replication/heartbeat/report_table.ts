@@ -1,36 +1,34 @@
 // What each live member last said about itself: which replicas it has in sync, whether its disk
-// works, which members it cannot reach, and for which it has hints. Heartbeats spread the reports
-// epidemically, so a node can answer these questions for the whole cluster without asking anybody.
+// works, which members it cannot reach, and for which it has hints. Each heartbeat fetches the
+// peer's reports if they differ, so a node can answer these questions without asking anybody.
 //
 // A report may be a few seconds old. That is good enough for metrics, and for choosing whom to ask,
 // but no decision that could lose data relies on one.
 //
 // Of two reports of a member, the younger one wins. Ages need neither synchronized clocks nor a
-// counter that survives restarts. A message that was delayed makes its reports look too young, but
-// only until the member's own copy, whose age is always zero, displaces them.
+// counter that survives restarts. They count from the moment of the request, so a delayed response
+// makes its reports look older, never younger. A forged report lasts only until the next heartbeat
+// to its member, whose own copy always has the age zero.
 import { hash } from "node:crypto";
 import type { Messages } from "@dnd/protocol";
 import { PartitionSet } from "../placement/partition_set.ts";
+import { MAX_ID_LENGTH } from "../placement/routing_table.ts";
 
 export type MemberReport = Omit<Messages["MemberReport"], "ageMs">;
 
 /** Keeps the table linear in the number of members, even if half of them are unreachable. */
 export const MAX_IDS_PER_LIST = 32;
 
-/** A node passes a changed report on for this long. The other members fetch it when they call. */
-const NEWS_MS = 1_000;
+/** Longer than any process runs, and small enough to remain a safe integer as it grows. */
+const MAX_AGE_MS = 2 ** 48;
 
 interface Row {
   readonly report: MemberReport;
   /** The report as a line of the digest's text. */
   readonly line: string;
-  /** When the member was in this state, and when this node learned of it. Both are monotonic. */
-  observedAt: number;
-  readonly changedAt: number;
+  /** A monotonic time at which the member was in this state. */
+  readonly observedAt: number;
 }
-
-/** The ids that a report lists, and that the member's previous report did not. */
-export type ReportChange = Pick<MemberReport, "memberId" | "unreachableIds" | "hintedIds">;
 
 export class ReportTable {
   readonly #selfId: string;
@@ -75,69 +73,62 @@ export class ReportTable {
     }
   }
 
-  setOwn(state: Omit<MemberReport, "memberId">): ReportChange | undefined {
+  setOwn(state: Omit<MemberReport, "memberId">): void {
     const report = {
       ...state,
       memberId: this.#selfId,
       unreachableIds: state.unreachableIds.toSorted().slice(0, MAX_IDS_PER_LIST),
       hintedIds: state.hintedIds.toSorted().slice(0, MAX_IDS_PER_LIST),
     };
-    return this.#store(report, performance.now());
+    this.#store(report, performance.now());
   }
 
-  /** @param sentAt the monotonic time to which the ages are relative */
-  merge(reports: readonly Messages["MemberReport"][], sentAt: number): ReportChange[] {
-    return reports.flatMap(({ ageMs, ...report }) => {
+  /**
+   * Adopts the younger reports of a peer's response, which is untrusted.
+   *
+   * @param sentAt the monotonic time at which the peer was asked
+   */
+  merge(reports: readonly Messages["MemberReport"][], sentAt: number): void {
+    // A peer that repeats a member must not make this node store more than one report of it.
+    const remainingIds = new Set(this.#livePeerIds);
+
+    for (const { ageMs, ...report } of reports) {
       const observedAt = sentAt - ageMs;
       const isYounger = observedAt >= (this.#rows.get(report.memberId)?.observedAt ?? -Infinity);
-      if (!isYounger || !this.#livePeerIds.has(report.memberId)) {
-        return [];
+      if (remainingIds.delete(report.memberId) && isYounger && isWithinLimits(report, ageMs)) {
+        // The bitmap is a view of the whole message, which it would keep in memory.
+        const inSyncPartitions = PartitionSet.fromBytes(report.inSyncPartitions).toBytes();
+        this.#store({ ...report, inSyncPartitions }, observedAt);
       }
-      // The bitmap is a view of the whole message, which it would keep in memory.
-      const inSyncPartitions = PartitionSet.fromBytes(report.inSyncPartitions).toBytes();
-      return this.#store({ ...report, inSyncPartitions }, observedAt) ?? [];
-    });
+    }
   }
 
   all(): Messages["MemberReport"][] {
     return [...this.#rows.values()].map(toMessage);
   }
 
-  /** The reports that have changed within the last second. */
-  news(): Messages["MemberReport"][] {
-    const cutoff = performance.now() - NEWS_MS;
-    return [...this.#rows.values()].filter(({ changedAt }) => changedAt >= cutoff).map(toMessage);
-  }
-
-  #store(report: MemberReport, observedAt: number): ReportChange | undefined {
-    const { memberId, unreachableIds, hintedIds } = report;
+  #store(report: MemberReport, observedAt: number): void {
     const line = toLine(report);
-    const previous = this.#rows.get(memberId);
-    if (previous?.line === line) {
-      previous.observedAt = observedAt;
-      return undefined;
+    if (this.#rows.get(report.memberId)?.line !== line) {
+      this.#digest = undefined;
     }
-
-    this.#rows.set(memberId, { report, line, observedAt, changedAt: performance.now() });
-    this.#digest = undefined;
-    return {
-      memberId,
-      unreachableIds: without(unreachableIds, previous?.report.unreachableIds),
-      hintedIds: without(hintedIds, previous?.report.hintedIds),
-    };
+    this.#rows.set(report.memberId, { report, line, observedAt });
   }
 }
 
+/** A report is passed on, so an oversized one would burden every heartbeat in the cluster. */
+function isWithinLimits({ unreachableIds, hintedIds }: MemberReport, ageMs: number): boolean {
+  const isValidList = (ids: readonly string[]) =>
+    ids.length <= MAX_IDS_PER_LIST && ids.every((id) => id.length <= MAX_ID_LENGTH);
+  return ageMs < MAX_AGE_MS && isValidList(unreachableIds) && isValidList(hintedIds);
+}
+
 function toMessage({ report, observedAt }: Row): Messages["MemberReport"] {
-  return { ...report, ageMs: Math.floor(performance.now() - observedAt) };
+  return { ...report, ageMs: Math.ceil(performance.now() - observedAt) };
 }
 
 function toLine(report: MemberReport): string {
   const { memberId, inSyncPartitions, isWritable, unreachableIds, hintedIds } = report;
   const bitmap = Buffer.from(inSyncPartitions).toString("hex");
   return [memberId, bitmap, isWritable, unreachableIds.join(), hintedIds.join()].join(" ");
-}
-
-function without(ids: readonly string[], excluded: readonly string[] = []): string[] {
-  return ids.filter((id) => !excluded.includes(id));
 }

@@ -46,6 +46,27 @@ describe("ReportTable", () => {
     expect(table.get("b")).to.equal(undefined);
   });
 
+  const excesses: Record<string, Partial<Report>> = {
+    "too many ids": { hintedIds: Array<string>(MAX_IDS_PER_LIST + 1).fill("c") },
+    "an overlong id": { unreachableIds: ["c".repeat(65)] },
+    "an age that could not be passed on": { ageMs: 2 ** 64 },
+  };
+  for (const [excess, fields] of Object.entries(excesses)) {
+    it(`ignores a report with ${excess}`, () => {
+      const table = tableOf("a");
+      table.merge([reportOf("b", fields), reportOf("c")], performance.now());
+
+      expect(table.all().map(({ memberId }) => memberId)).to.deep.equal(["a", "c"]);
+    });
+  }
+
+  it("keeps no more of a bitmap than there are partitions", () => {
+    const table = tableOf("a");
+    table.merge([reportOf("b", { inSyncPartitions: new Uint8Array(1e6) })], performance.now());
+
+    expect(table.get("b")?.inSyncPartitions.buffer.byteLength).to.equal(128);
+  });
+
   it("has the digest of another table once they have exchanged their reports", () => {
     const [first, second] = [tableOf("a"), tableOf("b")];
     expect(first.digest).to.not.equal(second.digest);

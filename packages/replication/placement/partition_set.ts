@@ -34,6 +34,10 @@ export class PartitionSet {
     return this.toArray().length;
   }
 
+  get isEmpty(): boolean {
+    return this.#bitmap.every((byte) => byte === 0);
+  }
+
   has(partition: number): boolean {
     const byte = this.#bitmap[partition >>> 3] ?? 0;
     return ((byte >>> (partition & 7)) & 1) === 1;

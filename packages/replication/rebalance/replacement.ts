@@ -10,12 +10,16 @@
 // - enough members are reachable to restore the replication factor;
 // - each of its partitions has a reachable in-sync majority, which has every quorum write.
 //
+// A replacement can stay blocked for days, so the checks run on the members' reports first. Those
+// may be outdated, so the members are asked before anything is removed.
+//
 // A registration whose member gossip does not know is cleared under the same rules. It is left over
 // from a departure that is too long ago for the routing table to remember, and would count in
 // quorums.
 import type { Issue } from "@dnd/api";
 import type { NodeContext } from "../context.ts";
 import { fetchStatus } from "../diagnostics.ts";
+import type { Heartbeats } from "../heartbeat/heartbeats.ts";
 import { displayName, type Peer } from "../peer.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 
@@ -44,6 +48,7 @@ type Census = ReadonlyMap<string, PartitionSet>;
 
 export class ReplacementMonitor {
   readonly #context: NodeContext;
+  readonly #heartbeats: Pick<Heartbeats, "reachableMembers">;
   readonly #options: ReplacementOptions | undefined;
   /** Measured by this process, so a restart delays a replacement and never hastens it. */
   readonly #downSince = new Map<string, number>();
@@ -55,8 +60,13 @@ export class ReplacementMonitor {
   #nextCheckAt = 0;
 
   /** @param options without them, only orphaned registrations are cleared */
-  constructor(context: NodeContext, options: ReplacementOptions | undefined) {
+  constructor(
+    context: NodeContext,
+    heartbeats: Pick<Heartbeats, "reachableMembers">,
+    options: ReplacementOptions | undefined,
+  ) {
     this.#context = context;
+    this.#heartbeats = heartbeats;
     this.#options = options;
   }
 
@@ -119,31 +129,53 @@ export class ReplacementMonitor {
       return;
     }
 
+    this.#nextCheckAt = performance.now() + RECHECK_INTERVAL_MS;
+    if (this.#findReplaceable(this.#reportedCensus()) === undefined) {
+      return;
+    }
+
     const census = await this.#takeCensus();
     signal.throwIfAborted();
-    this.#nextCheckAt = performance.now() + RECHECK_INTERVAL_MS;
-
-    // The list is computed again, because a member may have returned during the census.
-    for (const member of this.#overdueMembers()) {
-      const reason = this.#findReasonToKeep(member, census);
-      if (reason === undefined) {
-        this.#blockedBy.delete(member.id);
-        this.#nextCheckAt = 0;
-        await this.#options?.removeMember(member);
-        return;
-      }
-      this.#blockedBy.set(member.id, reason);
+    const member = this.#findReplaceable(census);
+    if (member !== undefined) {
+      this.#blockedBy.delete(member.id);
+      this.#nextCheckAt = 0;
+      await this.#options?.removeMember(member);
     }
   }
 
   /** Clears the registrations that have been without a known member for too long. */
   async clearOrphanedRegistrations(): Promise<void> {
     const { placement } = this.#context;
-    if (this.#orphanedIds().length === 0) {
+    if (
+      this.#orphanedIds().length === 0 ||
+      this.#findClearable(this.#reportedCensus()).length === 0
+    ) {
       return;
     }
 
-    const census = await this.#takeCensus();
+    const clearable = this.#findClearable(await this.#takeCensus());
+    if (clearable.length > 0) {
+      clearable.forEach((id) => placement.removeMember(id));
+      await placement.save();
+    }
+  }
+
+  /** Returns the first overdue member that may be removed, and records what blocks those before. */
+  #findReplaceable(census: Census): Peer | undefined {
+    // The list is computed again, because a member may have returned during the census.
+    for (const member of this.#overdueMembers()) {
+      const reason = this.#findReasonToKeep(member, census);
+      if (reason === undefined) {
+        return member;
+      }
+      this.#blockedBy.set(member.id, reason);
+    }
+    return undefined;
+  }
+
+  #findClearable(census: Census): string[] {
+    const { placement } = this.#context;
     const hasMajority = census.size > countPossiblyRunning(placement.peers) / 2;
     const orphanedIds = this.#orphanedIds();
 
@@ -155,10 +187,7 @@ export class ReplacementMonitor {
       placement.routingTable.partitionsOf(id).toArray().every(isSafe),
     );
 
-    if (hasMajority && clearable.length > 0) {
-      clearable.forEach((id) => placement.removeMember(id));
-      await placement.save();
-    }
+    return hasMajority ? clearable : [];
   }
 
   #orphanedIds(): string[] {
@@ -176,6 +205,11 @@ export class ReplacementMonitor {
     return this.#context.placement.peers.filter(
       ({ id, isAlive }) => !isAlive && (this.#downSince.get(id) ?? Infinity) <= cutoff,
     );
+  }
+
+  #reportedCensus(): Census {
+    const members = [...this.#heartbeats.reachableMembers()];
+    return new Map(members.map(([id, { inSync }]) => [id, inSync]));
   }
 
   async #takeCensus(): Promise<Census> {

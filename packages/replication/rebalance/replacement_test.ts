@@ -1,5 +1,6 @@
 import { expect } from "chai";
 import { patiently, StaticCluster, until } from "../_test_utils.ts";
+import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import { ReplacementMonitor } from "./replacement.ts";
 
 describe("ReplacementMonitor", () => {
@@ -7,7 +8,17 @@ describe("ReplacementMonitor", () => {
 
   function monitorOf(cluster: StaticCluster, afterMs = 0): ReplacementMonitor {
     removedIds = [];
-    return new ReplacementMonitor(cluster.node(0), {
+
+    // The reports are outdated and rule nothing out, so each decision rests on the census.
+    const report = {
+      inSync: PartitionSet.of(ALL_PARTITIONS),
+      isWritable: true,
+      unreachableIds: [],
+    };
+    const heartbeats = {
+      reachableMembers: () => new Map(cluster.nodes.map(({ id }) => [id, report])),
+    };
+    return new ReplacementMonitor(cluster.node(0), heartbeats, {
       afterMs,
       async removeMember({ id }) {
         removedIds.push(id);

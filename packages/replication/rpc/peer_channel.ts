@@ -34,7 +34,7 @@ export const RPC_TIMEOUT_MS = 5_000;
 
 const PROBE_TIMEOUT_MS = 2_000;
 
-/** A node hears of a blocked port up to a second late (see heartbeats.ts), and makes up for it. */
+/** With the cycle in heartbeats.ts, a broken link is noticed in 5 s and 1 s per five peers. */
 const HEARTBEAT_TIMEOUT_MS = RPC_TIMEOUT_MS - 1_000;
 
 /** A slower response would say too little about the peer's time. */

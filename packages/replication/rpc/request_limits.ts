@@ -12,8 +12,6 @@ import {
 } from "@dnd/protocol";
 import { MAX_BUCKETS_PER_PAGE } from "../anti_entropy/version_pages.ts";
 import { END_POSITION } from "../coordinator/scan_page.ts";
-import { MAX_IDS_PER_LIST } from "../heartbeat/report_table.ts";
-import { MAX_ID_LENGTH } from "../placement/routing_table.ts";
 import { isRpcError, MAX_MESSAGE_ENTRIES } from "./transport.ts";
 
 const KIB = 1024;
@@ -71,20 +69,7 @@ const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
   AwaitHints: { maxBytes: 64 * KIB, check: ({ memberIds }) => checkCount(memberIds, "members", 2) },
   GetStatus: { maxBytes: 64 * KIB },
   GetTime: { maxBytes: 64 * KIB },
-  Heartbeat: {
-    maxBytes: 4 * MIB,
-    shape: { 1: {} },
-    check({ reports }) {
-      checkCount(reports, "reports");
-      for (const ids of reports.flatMap((report) => [report.unreachableIds, report.hintedIds])) {
-        checkCount(ids, "members in a list", MAX_IDS_PER_LIST);
-        checkRange(
-          ids.map(({ length }) => length),
-          MAX_ID_LENGTH + 1,
-        );
-      }
-    },
-  },
+  Heartbeat: { maxBytes: 64 * KIB },
 };
 
 /** The size limit of an RPC's encoded request. The transport enforces it. */

@@ -18,7 +18,6 @@ describe("decodeRequest", () => {
     ["FetchPartitions", { partitions: [1_024] }, /0 to 1023/],
     ["Scan", { position: 2 ** 48 }, /0 to 281474976710655/],
     ["ListVersions", { buckets: [65_536] }, /0 to 65535/],
-    ["Heartbeat", { reports: [{ hintedIds: times(33, "a") }] }, /33 members/],
   ];
   for (const [name, request, message] of refusals) {
     it(`refuses an excessive ${name} request`, () => {

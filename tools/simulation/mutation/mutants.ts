@@ -740,17 +740,29 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "true",
     caughtBy: "scan-without-hints",
   },
-  "heartbeats: a member that is reported as unreachable waits for its turn": {
-    file: "replication/heartbeat/heartbeats.ts",
-    original: "contact.needsCheck = true;",
-    replacement: "",
-    caughtBy: "blocked-port",
+  "heartbeats: a scan waits for no other member's hints": {
+    file: "replication/hints/delivery.ts",
+    original: "this.#reports.mayHaveHints(member.id, memberIds)",
+    replacement: "false",
+    caughtBy: "hints-after-short-outage",
   },
-  "heartbeats: rumours wait for the next turn": {
+  "heartbeats: one peer is called per second at any cluster size": {
     file: "replication/heartbeat/heartbeats.ts",
-    original: "void this.#spreadRumours();",
-    replacement: "",
-    caughtBy: "blocked-port",
+    original: "Math.ceil(this.#contacts.size / cycleTurns)",
+    replacement: "1",
+    caughtBy: "broken-links-12",
+  },
+  "heartbeats: members without shared partitions report sessions": {
+    file: "replication/heartbeat/heartbeats.ts",
+    original: "!shared.isEmpty",
+    replacement: "true",
+    caughtBy: "stalled-anti-entropy",
+  },
+  "heartbeats: a blocked replacement keeps asking every member": {
+    file: "replication/rebalance/replacement.ts",
+    original: "this.#findReplaceable(this.#reportedCensus()) === undefined",
+    replacement: "false",
+    caughtBy: "blocked-replacement-is-quiet",
   },
   "heartbeats: a confirmed time is not kept up to date": {
     file: "replication/replicator.ts",

@@ -9,19 +9,27 @@ import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertStored } from "./assertions.ts";
 import { KEY, put, rankNodes, textEntry } from "./fixtures.ts";
-import type { Scenario } from "./scenario.ts";
+import type { Nodes, Scenario } from "./scenario.ts";
 
 const REPLICATION_FACTOR = 3;
 const LARGE_SIZE = 12;
 const IDLE_SECONDS = 20;
 
+const IDLE_RATES = [
+  { size: 3, rpcsPerSecond: 1 },
+  { size: LARGE_SIZE, rpcsPerSecond: 3 },
+];
+
+/** RPCs share their timers, so one may time out slightly late. */
+const DEADLINE_PRECISION_MS = 100;
+
 /** Long enough for a report to reach every member of the large cluster. */
 const SPREAD_MS = 10 * SECOND_MS;
 
 export const HEARTBEAT_SCENARIOS: readonly Scenario[] = [
-  ...[3, LARGE_SIZE].map((size) => ({
+  ...IDLE_RATES.map(({ size, rpcsPerSecond }) => ({
     id: `idle-${size}`,
-    title: `of ${size} idle members sends one RPC per member and second, also while it is scraped`,
+    title: `of ${size} idle members sends ${rpcsPerSecond} RPC/s per member, also while it is scraped`,
     size,
     replicationFactor: REPLICATION_FACTOR,
     async run(cluster: SimulatedCluster) {
@@ -35,31 +43,62 @@ export const HEARTBEAT_SCENARIOS: readonly Scenario[] = [
       }
       const names = [...new Set(rpcs.map(({ name }) => name))].join();
       invariant(names === "Heartbeat", `An idle cluster sent ${names}`);
-      invariant(rpcs.length <= size * (IDLE_SECONDS + 1), `It sent ${rpcs.length} heartbeats`);
+      const limit = size * rpcsPerSecond * (IDLE_SECONDS + 1);
+      invariant(rpcs.length <= limit, `It sent ${rpcs.length} heartbeats`);
     },
   })),
-  {
-    // Without rumours, the last member would call the blocked one only after 11 seconds.
-    id: "blocked-port",
-    title: "notices a blocked peer port on every idle member within seconds",
-    size: LARGE_SIZE,
+  ...[3, 6, LARGE_SIZE].map((size) => ({
+    id: `broken-links-${size}`,
+    title: `of ${size} idle members notices each broken link within 5 s and 1 s per five peers`,
+    size,
     replicationFactor: REPLICATION_FACTOR,
-    async run(cluster, [blocked]) {
+    async run(cluster: SimulatedCluster, [cutOff, ...others]: Nodes) {
       await settle(cluster);
-      const others = cluster.nodes.filter((node) => node !== blocked);
 
-      cluster.network.shouldDrop = ({ to }) => to === blocked.id;
-      await sleep(7 * SECOND_MS);
-      for (const { id, replicator } of others) {
-        const issues = await replicator.issues();
-        const hasNoticed = issues.some(({ member }) => member === blocked.id);
-        invariant(hasNoticed, `${id} has not noticed that ${blocked.id} is unreachable`);
+      cluster.network.shouldDrop = ({ from, to }) => from === cutOff.id || to === cutOff.id;
+      await sleep((5 + Math.ceil(others.length / 5)) * SECOND_MS + DEADLINE_PRECISION_MS);
+      for (const other of others) {
+        await assertUnreachable(cutOff, other);
+        await assertUnreachable(other, cutOff);
       }
       assertReportedTolerance(cluster.nodes, 0);
 
       cluster.network.heal();
-      await sleep(2 * SPREAD_MS);
+      await sleep(SPREAD_MS);
       assertReportedTolerance(cluster.nodes, 1);
+    },
+  })),
+  {
+    id: "blocked-replacement-is-quiet",
+    title: "asks no member for its status while the reports rule out a replacement",
+    size: REPLICATION_FACTOR,
+    replicationFactor: REPLICATION_FACTOR,
+    replaceAfterMs: SPREAD_MS,
+    async run(cluster, [dead, observer]) {
+      await settle(cluster);
+      const rpcs = recordRpcs(cluster);
+
+      dead.crash();
+      await sleep(4 * SPREAD_MS);
+
+      const issues = await observer.replicator.issues();
+      const isBlocked = issues.some(({ code }) => code === "replacement-blocked");
+      invariant(isBlocked, "The replacement is not reported as blocked");
+      invariant(!rpcs.some(({ name }) => name === "GetStatus"), "The members took a census");
+    },
+  },
+  {
+    id: "stalled-anti-entropy",
+    title: "does not count a heartbeat as a session if the two members share no partition",
+    size: 3,
+    replicationFactor: 1,
+    async run(cluster, [{ replicator }]) {
+      await settle(cluster);
+
+      let sessionCount = 0;
+      replicator.events.on("sync", () => sessionCount++);
+      await sleep(SPREAD_MS);
+      invariant(sessionCount === 0, `It reported ${sessionCount} sessions`);
     },
   },
   {
@@ -138,6 +177,12 @@ function recordRpcs({ network }: SimulatedCluster): Rpc[] {
   const rpcs: Rpc[] = [];
   network.onResponse = (rpc) => rpcs.push(rpc);
   return rpcs;
+}
+
+async function assertUnreachable(observer: SimulatedNode, { id }: SimulatedNode): Promise<void> {
+  const issues = await observer.replicator.issues();
+  const hasNoticed = issues.some(({ member }) => member === id);
+  invariant(hasNoticed, `${observer.id} has not noticed that ${id} is unreachable`);
 }
 
 function assertReportedTolerance(nodes: readonly SimulatedNode[], expected: number): void {

@@ -40,6 +40,34 @@ export const HINT_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    // The reports have little time to tell the replicas which coordinator to wait for.
+    id: "hints-after-short-outage",
+    title: "repairs a replica of a large cluster without a scan, although it is back in seconds",
+    size: 12,
+    replicationFactor: REPLICATION_FACTOR,
+    async run(cluster) {
+      await fillAllPartitions(cluster);
+      await sleep(DETECTION_MS);
+      const [absent, ...others] = rankNodes(cluster, KEY);
+      const outsider = others.at(-1) as SimulatedNode;
+      await absent.stop();
+      await put(outsider, { key: KEY, w: "quorum" });
+      const hasHint = () => outsider.replicator.pendingHints > 0;
+      await waitUntil(hasHint, { timeoutMs: DETECTION_MS, intervalMs: 10 });
+      await sleep(2 * SECOND_MS);
+
+      const scans = countScans(cluster);
+      const release = cluster.network.hold(({ name }) => name === "Repair");
+      await absent.start();
+      await sleep(3 * SECOND_MS);
+      release();
+
+      await sleep(10 * SECOND_MS);
+      assertStored([absent], { key: KEY, value: VALUE });
+      invariant(scans.count === 0, `Anti-entropy scanned ${scans.count} pages`);
+    },
+  },
+  {
     id: "hints-after-failed-rpcs",
     title: "repairs a replica whose RPCs were blocked from hints, without a scan",
     size: 3,
