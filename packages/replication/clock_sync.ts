@@ -2,7 +2,7 @@
 //
 // Heartbeats keep a confirmed time up to date. They reach one peer per second, and none while this
 // node is forgotten, which is when it needs the time to decide on a quarantine. A node therefore
-// asks with `GetTime` while its time is unconfirmed. Gossip's offsets are only shown to operators.
+// asks with `GetTime` while its time is unconfirmed.
 import type { Issue } from "@dnd/api";
 import type { Clock } from "@dnd/store/replica";
 import type { HeartbeatResult } from "./heartbeat/heartbeats.ts";
@@ -27,6 +27,8 @@ export class ClockSync {
   readonly #onStep = () => this.#runRound();
   /** The peers that have been asked, and whether one of those requests has ended. */
   readonly #contacts = new Map<string, "first-request" | "known">();
+  /** Each peer's wall clock minus the monotonic clock. The store's clock drops outvoted samples. */
+  readonly #offsetsMs = new Map<string, number>();
   #isClosed = false;
 
   constructor(clock: Clock, components: Components) {
@@ -58,9 +60,24 @@ export class ClockSync {
     return [];
   }
 
+  /** A peer's wall clock minus this node's. Undefined until the peer has told its time. */
+  offsetOf(peerId: string): number | undefined {
+    const offsetMs = this.#offsetsMs.get(peerId);
+    if (offsetMs === undefined) {
+      return undefined;
+    }
+    return Math.round(performance.now() + offsetMs) - Math.round(this.#clock.wallClock());
+  }
+
   membersChanged(): void {
     const { placement } = this.#components;
     this.#updateVoters();
+
+    for (const id of this.#offsetsMs.keys()) {
+      if (placement.findPeer(id) === undefined) {
+        this.#offsetsMs.delete(id);
+      }
+    }
 
     const liveIds = new Set(placement.livePeers.map(({ id }) => id));
     for (const id of this.#contacts.keys()) {
@@ -106,7 +123,9 @@ export class ClockSync {
 
   #addSample(peer: Peer, sample: { timeMs: number; sentAt: number }): void {
     // A response that was read after a pause of this process says little about the time.
-    if (performance.now() - sample.sentAt <= SAMPLE_INTERVAL_MS) {
+    const roundTripMs = performance.now() - sample.sentAt;
+    if (roundTripMs <= SAMPLE_INTERVAL_MS) {
+      this.#offsetsMs.set(peer.id, sample.timeMs - (sample.sentAt + roundTripMs / 2));
       this.#clock.addSample(peer.id, sample);
     }
   }

@@ -430,6 +430,11 @@ export class Replicator {
     return assessHealth(this.#context.placement, this.#heartbeats.reachableMembers());
   }
 
+  /** How far a peer's clock is ahead of this node's, in milliseconds. Undefined if unknown. */
+  clockOffsetOf(peerId: string): number | undefined {
+    return this.#clockSync.offsetOf(peerId);
+  }
+
   /** Whether a peer has reported that it cannot reach this node. */
   isUnreachableFrom(peerId: string): boolean {
     const selfId = this.#context.placement.self.id;

@@ -37,9 +37,6 @@ export interface GossipMember {
   /** Whether the member's main thread is blocked while its gossip thread still responds. */
   readonly stalled: boolean;
 
-  /** The member's wall clock minus this node's. Absent until it has been measured. */
-  readonly clockOffsetMs?: number;
-
   /** The smoothed round-trip time. Absent until it has been measured. */
   readonly rttMs?: number;
 }
@@ -90,7 +87,7 @@ export function memberStates(snapshot: MembershipSnapshot): Map<string, MemberSt
 
 /** Converts the protocol's record of a member to its public form. */
 export function toMember(record: MemberRecord, selfId: string): GossipMember | DepartedMember {
-  const { update, clockOffsetMs, rttMs } = record;
+  const { update, rttMs } = record;
 
   return {
     id: update.id,
@@ -101,7 +98,6 @@ export function toMember(record: MemberRecord, selfId: string): GossipMember | D
     ephemeral: update.ephemeral,
     self: update.id === selfId,
     stalled: update.stalled,
-    ...(clockOffsetMs === undefined ? {} : { clockOffsetMs }),
     ...(rttMs === undefined ? {} : { rttMs }),
   };
 }

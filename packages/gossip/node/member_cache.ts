@@ -69,7 +69,7 @@ export class MemberCache {
     return member.self || isUnchanged ? undefined : member;
   }
 
-  /** Stores a record whose round-trip time or clock offset has changed. */
+  /** Stores a record whose round-trip time has changed. */
   applyMeasurement(record: MemberRecord): void {
     if (this.#records.has(record.update.id)) {
       this.#records.set(record.update.id, { ...record });

@@ -73,7 +73,7 @@ export type SwimEvent =
   | { readonly type: "member-changed"; readonly member: MemberRecord }
   /** The tombstone of a departed member has been dropped to make room for a newer one. */
   | { readonly type: "member-evicted"; readonly memberId: string }
-  /** A member's round-trip time, and possibly its clock offset, has been measured. */
+  /** A member's round-trip time has been measured. */
   | { readonly type: "member-measured"; readonly member: MemberRecord }
   /** A member failed this node's probe. The application may overrule it with `clearSuspicion`. */
   | { readonly type: "member-suspected"; readonly memberId: string }

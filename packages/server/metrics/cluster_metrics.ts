@@ -44,7 +44,7 @@ function registerMemberMetrics(registry: Registry, { gossip, keyCheck, replicato
     name: "dnd_clock_skew_seconds",
     help: "Largest absolute offset between the clocks of this node and a live peer, in seconds",
     read() {
-      const offsetsMs = livePeers().map(({ clockOffsetMs = 0 }) => Math.abs(clockOffsetMs));
+      const offsetsMs = livePeers().map(({ id }) => Math.abs(replicator.clockOffsetOf(id) ?? 0));
       return Math.max(0, ...offsetsMs) / 1000;
     },
   });

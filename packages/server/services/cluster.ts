@@ -76,7 +76,7 @@ function describeMember(core: Core, member: GossipMember): Member {
     self: member.self,
     stalled: member.stalled,
     keyMismatch: keyCheck.differs(member.id),
-    clockOffsetMs: member.clockOffsetMs ?? null,
+    clockOffsetMs: replicator.clockOffsetOf(member.id) ?? null,
     rttMs: member.rttMs ?? null,
   };
 }

@@ -23,7 +23,6 @@ import { EXPECTED_VERIFIERS } from "./suspicion_timeout.ts";
 interface Probe {
   readonly target: MemberRecord;
   readonly startUptimeMs: number;
-  readonly startWallClockMs: number;
   stage: "direct" | "retry" | "indirect";
   hasReceivedNack: boolean;
 }
@@ -85,7 +84,6 @@ export class FailureDetector {
     const probe: Probe = {
       target,
       startUptimeMs: environment.uptimeMs(),
-      startWallClockMs: environment.wallClockMs(),
       stage: "direct",
       hasReceivedNack: false,
     };
@@ -151,7 +149,7 @@ export class FailureDetector {
 
     const wasRelayed = ack.targetId !== "";
     if (!wasRelayed) {
-      this.#measureRoundTrip(probe, ack);
+      this.#measureRoundTrip(probe);
     }
   }
 
@@ -164,7 +162,7 @@ export class FailureDetector {
     this.#suspicions.suspect(target);
   }
 
-  #measureRoundTrip({ target, stage, startUptimeMs, startWallClockMs }: Probe, ack: Ack): void {
+  #measureRoundTrip({ target, stage, startUptimeMs }: Probe): void {
     const { environment } = this.#context;
     const elapsedMs = environment.uptimeMs() - startUptimeMs;
 
@@ -178,11 +176,6 @@ export class FailureDetector {
 
     if (!isAmbiguous) {
       this.#timeout.addSample(elapsedMs);
-      if (ack.timeMs !== 0) {
-        const localTimeAtAckMs = startWallClockMs + elapsedMs / 2;
-        // Adding zero turns -0 into 0.
-        target.clockOffsetMs = Math.round(ack.timeMs - localTimeAtAckMs) + 0;
-      }
     }
 
     environment.notify({ type: "member-measured", member: target });

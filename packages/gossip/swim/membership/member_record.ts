@@ -22,7 +22,4 @@ export interface MemberRecord {
 
   /** The smoothed round-trip time. Absent until the member has answered a probe directly. */
   rttMs?: number;
-
-  /** The member's wall clock minus this node's. */
-  clockOffsetMs?: number;
 }

@@ -160,6 +160,10 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
   /** Checks every address of the silent seeds, except those of members, including this node. */
   async #checkSeeds(gossip: GossipNode): Promise<Finding[]> {
     const silentSeeds = gossip.seeds().filter(({ state }) => state === "silent");
+    if (silentSeeds.length === 0) {
+      return [];
+    }
+
     const resolved = await Promise.all(silentSeeds.map(({ address }) => this.#resolve(address)));
     const addresses = new Set(resolved.flat());
     for (const { address } of gossip.members()) {

@@ -1,5 +1,6 @@
 import type { ClusterEvent } from "@dnd/api";
 import type { DepartedMember, GossipMember, GossipNode } from "@dnd/gossip";
+import type { Replicator } from "@dnd/replication";
 import type { Clock } from "@dnd/store/replica";
 import type { Logger } from "../../options.ts";
 import type { EventLog } from "../event_log.ts";
@@ -21,6 +22,7 @@ interface MemberLogOptions {
   events: EventLog;
   clock: Clock;
   keyCheck: KeyCheck;
+  replicator: Replicator;
 }
 
 /**
@@ -32,13 +34,18 @@ export class MemberLog {
   readonly #events: EventLog;
   readonly #clock: Clock;
   readonly #keyCheck: KeyCheck;
+  readonly #replicator: Replicator;
   readonly #statusById: Map<string, Status>;
 
-  constructor(gossip: GossipNode, { logger, events, clock, keyCheck }: MemberLogOptions) {
+  constructor(
+    gossip: GossipNode,
+    { logger, events, clock, keyCheck, replicator }: MemberLogOptions,
+  ) {
     this.#logger = logger;
     this.#events = events;
     this.#clock = clock;
     this.#keyCheck = keyCheck;
+    this.#replicator = replicator;
     this.#statusById = new Map(
       gossip.members().map(({ id, state }) => [id, { state, since: undefined, summary: "" }]),
     );
@@ -57,7 +64,8 @@ export class MemberLog {
   }
 
   #memberChanged(member: GossipMember | DepartedMember): void {
-    const { id, name, address, state, stalled, self, clockOffsetMs = 0 } = member;
+    const { id, name, address, state, stalled, self } = member;
+    const clockOffsetMs = this.#replicator.clockOffsetOf(id) ?? 0;
     const hasClockSkew = Math.abs(clockOffsetMs) > CLOCK_SKEW_WARNING_MS;
     const hasOtherKey = this.#keyCheck.differs(id);
     const summary = JSON.stringify({ state, stalled, hasClockSkew, hasOtherKey });

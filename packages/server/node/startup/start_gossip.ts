@@ -75,7 +75,13 @@ export async function startGossip(
 
   const events = new EventLog(map.clock);
   events.record("info", "This node started");
-  const memberLog = new MemberLog(gossip, { logger, events, clock: map.clock, keyCheck });
+  const memberLog = new MemberLog(gossip, {
+    logger,
+    events,
+    clock: map.clock,
+    keyCheck,
+    replicator,
+  });
   gossip.on("foreign", (node) => {
     logger.warn({ ...node }, foreignClusterIssue(node, gossip.clusterId).message);
   });
