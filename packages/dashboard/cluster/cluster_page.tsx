@@ -1,7 +1,7 @@
 import type { Client, ClusterInfo } from "@dnd/client";
 import { Fragment, type JSX } from "preact";
 import { useState } from "preact/hooks";
-import { usePolling } from "../shared/polling.ts";
+import { POLL_INTERVAL_MS, usePolling } from "../shared/polling.ts";
 import { ChangeFeedView } from "./change_feed.tsx";
 import { EventList } from "./event_list.tsx";
 import { IssueList } from "./issue_list.tsx";
@@ -13,7 +13,10 @@ import { TrafficCharts } from "./traffic_charts.tsx";
 /** Screen readers announce these instead of the title, which can change every second. */
 const SEVERITY_LABELS = { ok: "Status: OK", warning: "Status: warning", error: "Status: error" };
 
-export interface ClusterPageProps {
+export /** `ring()` asks every member, so an open tab would otherwise cost more the larger the cluster. */
+const INTERVAL_PER_MEMBER_MS = 200;
+
+interface ClusterPageProps {
   client: Client;
   cluster: ClusterInfo;
   /** Whether the latest request for `cluster` failed. */
@@ -24,7 +27,9 @@ export interface ClusterPageProps {
 export function ClusterPage({ client, cluster, isDisconnected }: ClusterPageProps): JSX.Element {
   const { members } = cluster;
   const [highlightedId, setHighlightedId] = useState<string>();
-  const { value, error } = usePolling(() => Promise.all([client.ring(), client.history()]));
+  const intervalMs = Math.max(POLL_INTERVAL_MS, members.length * INTERVAL_PER_MEMBER_MS);
+  const fetchState = () => Promise.all([client.ring(), client.history()]);
+  const { value, error } = usePolling(fetchState, [], intervalMs);
 
   if (value === undefined) {
     return <main class="muted">{error?.message ?? "Loading…"}</main>;

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
 
-const POLL_INTERVAL_MS = 1000;
+export const POLL_INTERVAL_MS = 1000;
 
 export interface PollState<T> {
   /** The latest successful result. It remains available while later polls fail. */
@@ -10,7 +10,7 @@ export interface PollState<T> {
 }
 
 /**
- * Calls `fetchValue` repeatedly while the tab is visible, pausing for a second after each result.
+ * Calls `fetchValue` repeatedly while the tab is visible, pausing after each result.
  * Polling restarts immediately when a dependency changes.
  *
  * @param fetchValue receives the previous result since the last restart, so that it can wait for a
@@ -19,6 +19,7 @@ export interface PollState<T> {
 export function usePolling<T>(
   fetchValue: (signal: AbortSignal, previous?: T) => Promise<T>,
   dependencies: readonly unknown[] = [],
+  intervalMs: number = POLL_INTERVAL_MS,
 ): PollState<T> {
   const [state, setState] = useState<PollState<T>>({});
 
@@ -36,11 +37,11 @@ export function usePolling<T>(
 
       previous = result.value ?? previous;
       setState((current) => ({ value: result.value ?? current.value, error: result.error }));
-      await delay(POLL_INTERVAL_MS);
+      await delay(intervalMs);
     }
   }
 
-  useWhileVisible((signal) => void poll(signal), dependencies);
+  useWhileVisible((signal) => void poll(signal), [intervalMs, ...dependencies]);
   return state;
 }
 
