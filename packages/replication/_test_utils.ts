@@ -215,7 +215,7 @@ export class StaticCluster {
       writesPerSecond: 0,
     });
     network.attach(id, {
-      handleRpc: createRpcHandler({ ...node, heartbeats, localStatus }),
+      handleRpc: createRpcHandler({ ...node, heartbeats, localStatus, onAnnouncement() {} }),
       membersChanged() {
         placement.membersChanged();
         rpc.membersChanged();

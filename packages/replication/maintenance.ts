@@ -15,7 +15,7 @@ import type { NodeContext } from "./context.ts";
 import type { Heartbeats } from "./heartbeat/heartbeats.ts";
 import type { HintDelivery } from "./hints/delivery.ts";
 import { displayName } from "./peer.ts";
-import { ALL_PARTITIONS } from "./placement/partition_set.ts";
+import { ALL_PARTITIONS, type PartitionSet } from "./placement/partition_set.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
 import { Discovery } from "./rebalance/discovery.ts";
 import { Rebalancer, type RebalancerOptions } from "./rebalance/rebalancer.ts";
@@ -129,6 +129,11 @@ export class MaintenanceLoop {
     return this.#replacement.dueInMs(memberId);
   }
 
+  /** See {@linkcode Rebalancer.recordAnnouncement}. */
+  recordAnnouncement(memberId: string, inSync: PartitionSet): void {
+    this.#rebalancer.recordAnnouncement(memberId, inSync);
+  }
+
   /** Gives the peers a full discovery period to respond, starting now. */
   restartDiscovery(): void {
     this.#discovery.restart();
@@ -196,9 +201,12 @@ export class MaintenanceLoop {
     this.#sweeper.runIfDue(signal);
 
     const canPull = !(await map.disk.isFull());
-    const transfers = this.#rebalancer.planTransfers({ canPull });
+    const plan = this.#rebalancer.planTransfers({
+      canPull,
+      hasHeardFromAllPeers: this.#hasHeardFromAllPeers,
+    });
     const { sessions, hasBacklog } = await this.#antiEntropy.runRound({
-      transfers,
+      transfers: plan.sessionPlan,
       orphans: this.#rebalancer.orphans,
       canPull,
       signal,
@@ -208,11 +216,9 @@ export class MaintenanceLoop {
       this.#serveIsolatedPartitions({ isDiskFull: !canPull });
     }
 
-    const hasHeardFromAllPeers =
-      this.#discovery.isComplete && this.#antiEntropy.hasReachedAllLivePeers;
-    const hasProgressed = await this.#rebalancer.finishTransfers(transfers, {
+    const hasProgressed = await this.#rebalancer.finishTransfers(plan, {
       sessions,
-      hasHeardFromAllPeers,
+      hasHeardFromAllPeers: this.#hasHeardFromAllPeers,
       signal,
     });
 
@@ -226,6 +232,10 @@ export class MaintenanceLoop {
       return 0;
     }
     return hasBacklog ? BACKLOG_INTERVAL_MS : ROUND_INTERVAL_MS;
+  }
+
+  get #hasHeardFromAllPeers(): boolean {
+    return this.#discovery.isComplete && this.#antiEntropy.hasReachedAllLivePeers;
   }
 
   /**

@@ -149,6 +149,7 @@ export class Replicator {
       hintDelivery: this.#hintDelivery,
       heartbeats: this.#heartbeats,
       localStatus: () => this.#localStatus(),
+      onAnnouncement: (memberId, inSync) => this.#maintenance.recordAnnouncement(memberId, inSync),
     });
     this.#isNewcomer = placement.states.registered.size === 0 && this.#seal.problem !== "corrupted";
     this.#clockSync = new ClockSync(map.clock, { placement, rpc });

@@ -3273,6 +3273,237 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             return SyncRoutingTableResponse;
         })();
 
+        v1.AnnounceInSyncRequest = (function() {
+
+            const AnnounceInSyncRequest = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            AnnounceInSyncRequest.prototype.memberId = "";
+            AnnounceInSyncRequest.prototype.inSyncPartitions = $util.newBuffer([]);
+
+            AnnounceInSyncRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.memberId != null && $Object.hasOwnProperty.call(message, "memberId") && message.memberId !== "")
+                    writer.uint32(10).string(message.memberId);
+                if (message.inSyncPartitions != null && $Object.hasOwnProperty.call(message, "inSyncPartitions") && message.inSyncPartitions.length)
+                    writer.uint32(18).bytes(message.inSyncPartitions);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            AnnounceInSyncRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.AnnounceInSyncRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.memberId = value;
+                            else
+                                delete message.memberId;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.inSyncPartitions = value;
+                            else
+                                delete message.inSyncPartitions;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            AnnounceInSyncRequest.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.AnnounceInSyncRequest)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.AnnounceInSyncRequest: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.AnnounceInSyncRequest();
+                if (object.memberId != null)
+                    if (typeof object.memberId !== "string" || object.memberId.length)
+                        message.memberId = $String(object.memberId);
+                if (object.inSyncPartitions != null)
+                    if (object.inSyncPartitions.length)
+                        if (typeof object.inSyncPartitions === "string")
+                            $util.base64.decode(object.inSyncPartitions, message.inSyncPartitions = $util.newBuffer($util.base64.length(object.inSyncPartitions)), 0);
+                        else if (object.inSyncPartitions.length >= 0)
+                            message.inSyncPartitions = object.inSyncPartitions;
+                return message;
+            };
+
+            AnnounceInSyncRequest.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    object.memberId = "";
+                    if (options.bytes === $String)
+                        object.inSyncPartitions = "";
+                    else {
+                        object.inSyncPartitions = [];
+                        if (options.bytes !== $Array)
+                            object.inSyncPartitions = $util.newBuffer(object.inSyncPartitions);
+                    }
+                }
+                if (message.memberId != null && $Object.hasOwnProperty.call(message, "memberId"))
+                    object.memberId = message.memberId;
+                if (message.inSyncPartitions != null && $Object.hasOwnProperty.call(message, "inSyncPartitions"))
+                    object.inSyncPartitions = options.bytes === $String ? $util.base64.encode(message.inSyncPartitions, 0, message.inSyncPartitions.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.inSyncPartitions) : message.inSyncPartitions;
+                return object;
+            };
+
+            AnnounceInSyncRequest.prototype.toJSON = function() {
+                return AnnounceInSyncRequest.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return AnnounceInSyncRequest;
+        })();
+
+        v1.AnnounceInSyncResponse = (function() {
+
+            const AnnounceInSyncResponse = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            AnnounceInSyncResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            AnnounceInSyncResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.AnnounceInSyncResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    reader.skipType(tag & 7, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            AnnounceInSyncResponse.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.AnnounceInSyncResponse)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.AnnounceInSyncResponse: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                return new $root.dnd.v1.AnnounceInSyncResponse();
+            };
+
+            AnnounceInSyncResponse.toObject = function () {
+                return {};
+            };
+
+            AnnounceInSyncResponse.prototype.toJSON = function() {
+                return AnnounceInSyncResponse.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return AnnounceInSyncResponse;
+        })();
+
         v1.ReplicateRequest = (function() {
 
             const ReplicateRequest = function (properties) {
@@ -7240,6 +7471,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             GetDigestsRequest.prototype.partitions = $util.emptyArray;
+            GetDigestsRequest.prototype.table = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(GetDigestsRequest.prototype, "_table", {
+                get: $util.oneOfGetter($oneOfFields = ["table"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
 
             GetDigestsRequest.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -7250,6 +7490,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     throw $Error("max depth exceeded");
                 if (message.partitions != null && message.partitions.length)
                     writer.uint32(10).uint32s(message.partitions);
+                if (message.table != null && $Object.hasOwnProperty.call(message, "table"))
+                    $root.dnd.v1.RoutingTable.encode(message.table, writer.uint32(18).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7297,6 +7539,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.partitions.push(reader.uint32());
                             continue;
                         }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.table = $root.dnd.v1.RoutingTable.decode(reader, reader.size(), $undefined, _depth + 1, message.table);
+                            message._table = "table";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -7331,6 +7580,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let i = 0; i < object.partitions.length; ++i)
                         message.partitions[i] = object.partitions[i] >>> 0;
                 }
+                if (object.table != null) {
+                    if (!$util.isObject(object.table))
+                        throw $TypeError(".dnd.v1.GetDigestsRequest.table: object expected");
+                    message.table = $root.dnd.v1.RoutingTable.fromObject(object.table, _depth + 1);
+                }
                 return message;
             };
 
@@ -7349,6 +7603,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let j = 0; j < message.partitions.length; ++j)
                         object.partitions[j] = message.partitions[j];
                 }
+                if (message.table != null && $Object.hasOwnProperty.call(message, "table"))
+                    object.table = $root.dnd.v1.RoutingTable.toObject(message.table, options, _depth + 1);
                 return object;
             };
 
@@ -7372,12 +7628,19 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             GetDigestsResponse.prototype.digests = $util.newBuffer([]);
             GetDigestsResponse.prototype.status = null;
             GetDigestsResponse.prototype.drainingPartitions = $util.emptyArray;
+            GetDigestsResponse.prototype.table = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(GetDigestsResponse.prototype, "_status", {
                 get: $util.oneOfGetter($oneOfFields = ["status"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(GetDigestsResponse.prototype, "_table", {
+                get: $util.oneOfGetter($oneOfFields = ["table"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -7394,6 +7657,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     $root.dnd.v1.ReplicaStatus.encode(message.status, writer.uint32(18).fork(), _depth + 1).ldelim();
                 if (message.drainingPartitions != null && message.drainingPartitions.length)
                     writer.uint32(26).uint32s(message.drainingPartitions);
+                if (message.table != null && $Object.hasOwnProperty.call(message, "table"))
+                    $root.dnd.v1.RoutingTable.encode(message.table, writer.uint32(34).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7457,6 +7722,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.drainingPartitions.push(reader.uint32());
                             continue;
                         }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.table = $root.dnd.v1.RoutingTable.decode(reader, reader.size(), $undefined, _depth + 1, message.table);
+                            message._table = "table";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -7502,6 +7774,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let i = 0; i < object.drainingPartitions.length; ++i)
                         message.drainingPartitions[i] = object.drainingPartitions[i] >>> 0;
                 }
+                if (object.table != null) {
+                    if (!$util.isObject(object.table))
+                        throw $TypeError(".dnd.v1.GetDigestsResponse.table: object expected");
+                    message.table = $root.dnd.v1.RoutingTable.fromObject(object.table, _depth + 1);
+                }
                 return message;
             };
 
@@ -7532,6 +7809,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let j = 0; j < message.drainingPartitions.length; ++j)
                         object.drainingPartitions[j] = message.drainingPartitions[j];
                 }
+                if (message.table != null && $Object.hasOwnProperty.call(message, "table"))
+                    object.table = $root.dnd.v1.RoutingTable.toObject(message.table, options, _depth + 1);
                 return object;
             };
 
@@ -7706,12 +7985,19 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             ListVersionsResponse.prototype.versions = $util.emptyArray;
             ListVersionsResponse.prototype.nextCursor = null;
+            ListVersionsResponse.prototype.status = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ListVersionsResponse.prototype, "_nextCursor", {
                 get: $util.oneOfGetter($oneOfFields = ["nextCursor"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ListVersionsResponse.prototype, "_status", {
+                get: $util.oneOfGetter($oneOfFields = ["status"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -7727,6 +8013,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         $root.dnd.v1.KeyVersion.encode(message.versions[i], writer.uint32(10).fork(), _depth + 1).ldelim();
                 if (message.nextCursor != null && $Object.hasOwnProperty.call(message, "nextCursor"))
                     writer.uint32(18).string(message.nextCursor);
+                if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
+                    $root.dnd.v1.ReplicaStatus.encode(message.status, writer.uint32(26).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7775,6 +8063,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._nextCursor = "nextCursor";
                             continue;
                         }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            message.status = $root.dnd.v1.ReplicaStatus.decode(reader, reader.size(), $undefined, _depth + 1, message.status);
+                            message._status = "status";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -7814,6 +8109,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (object.nextCursor != null)
                     message.nextCursor = $String(object.nextCursor);
+                if (object.status != null) {
+                    if (!$util.isObject(object.status))
+                        throw $TypeError(".dnd.v1.ListVersionsResponse.status: object expected");
+                    message.status = $root.dnd.v1.ReplicaStatus.fromObject(object.status, _depth + 1);
+                }
                 return message;
             };
 
@@ -7834,6 +8134,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (message.nextCursor != null && $Object.hasOwnProperty.call(message, "nextCursor"))
                     object.nextCursor = message.nextCursor;
+                if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
+                    object.status = $root.dnd.v1.ReplicaStatus.toObject(message.status, options, _depth + 1);
                 return object;
             };
 

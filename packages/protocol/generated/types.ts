@@ -1165,6 +1165,84 @@ export declare namespace dnd {
         }
 
         /**
+         * Properties of an AnnounceInSyncRequest.
+         * @deprecated Use dnd.v1.AnnounceInSyncRequest.$Properties instead.
+         */
+        interface IAnnounceInSyncRequest extends dnd.v1.AnnounceInSyncRequest.$Properties {
+        }
+
+        /** The request of PeerService.AnnounceInSync. */
+        class AnnounceInSyncRequest {
+
+            /**
+             * Constructs a new AnnounceInSyncRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.AnnounceInSyncRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The id of the caller. */
+            memberId: string;
+
+            /** A partition set: all the partitions for which the caller is in sync. */
+            inSyncPartitions: Uint8Array;
+        }
+
+        namespace AnnounceInSyncRequest {
+
+            /** Properties of an AnnounceInSyncRequest. */
+            interface $Properties {
+
+                /** The id of the caller. */
+                memberId?: string;
+
+                /** A partition set: all the partitions for which the caller is in sync. */
+                inSyncPartitions?: Uint8Array;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an AnnounceInSyncRequest. */
+            type $Shape = dnd.v1.AnnounceInSyncRequest.$Properties;
+        }
+
+        /**
+         * Properties of an AnnounceInSyncResponse.
+         * @deprecated Use dnd.v1.AnnounceInSyncResponse.$Properties instead.
+         */
+        interface IAnnounceInSyncResponse extends dnd.v1.AnnounceInSyncResponse.$Properties {
+        }
+
+        /** The response of PeerService.AnnounceInSync. */
+        class AnnounceInSyncResponse {
+
+            /**
+             * Constructs a new AnnounceInSyncResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.AnnounceInSyncResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+        }
+
+        namespace AnnounceInSyncResponse {
+
+            /** Properties of an AnnounceInSyncResponse. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an AnnounceInSyncResponse. */
+            type $Shape = dnd.v1.AnnounceInSyncResponse.$Properties;
+        }
+
+        /**
          * Properties of a ReplicateRequest.
          * @deprecated Use dnd.v1.ReplicateRequest.$Properties instead.
          */
@@ -2438,6 +2516,9 @@ export declare namespace dnd {
              * 64 buckets of each of these partitions.
              */
             partitions: number[];
+
+            /** The caller's table, which the receiver merges before it reads the digests. */
+            table: (dnd.v1.RoutingTable|null);
         }
 
         namespace GetDigestsRequest {
@@ -2450,6 +2531,9 @@ export declare namespace dnd {
                  * 64 buckets of each of these partitions.
                  */
                 partitions?: number[];
+
+                /** The caller's table, which the receiver merges before it reads the digests. */
+                table?: (dnd.v1.RoutingTable.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2486,6 +2570,9 @@ export declare namespace dnd {
 
             /** The partitions that the receiver is about to release. The sender must not hand them off to it. */
             drainingPartitions: number[];
+
+            /** The receiver's table after the merge, if the request had one. It replaces SyncRoutingTable. */
+            table: (dnd.v1.RoutingTable|null);
         }
 
         namespace GetDigestsResponse {
@@ -2501,6 +2588,9 @@ export declare namespace dnd {
 
                 /** The partitions that the receiver is about to release. The sender must not hand them off to it. */
                 drainingPartitions?: number[];
+
+                /** The receiver's table after the merge, if the request had one. It replaces SyncRoutingTable. */
+                table?: (dnd.v1.RoutingTable.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2588,6 +2678,9 @@ export declare namespace dnd {
 
             /** The last key of this page, if the buckets contain more. */
             nextCursor: (string|null);
+
+            /** The state of the receiver. */
+            status: (dnd.v1.ReplicaStatus|null);
         }
 
         namespace ListVersionsResponse {
@@ -2600,6 +2693,9 @@ export declare namespace dnd {
 
                 /** The last key of this page, if the buckets contain more. */
                 nextCursor?: (string|null);
+
+                /** The state of the receiver. */
+                status?: (dnd.v1.ReplicaStatus.$Properties|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

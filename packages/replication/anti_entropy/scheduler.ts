@@ -2,15 +2,24 @@
 //
 // Routine anti-entropy takes turns among the peers whose last heartbeat has shown a difference, one
 // per round. A partition that is being transferred, or is stale, is synced in every round.
+import { hasCode } from "@dnd/api";
+import pLimit from "p-limit";
 import type { NodeContext } from "../context.ts";
 import type { HeartbeatResult, Heartbeats } from "../heartbeat/heartbeats.ts";
 import type { HintDelivery } from "../hints/delivery.ts";
 import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
+import { RPC_TIMEOUT_MS } from "../rpc/peer_channel.ts";
 import { type SyncResult, syncWithPeer } from "./sync.ts";
 
 /** Short rounds disturb clients less, and let transferred partitions go into service sooner. */
 const MAX_PARTITIONS_PER_ROUND = 128;
+
+/** A draining replica refuses writes for a whole round, so its sessions must not add up. */
+const MAX_CONCURRENT_SESSIONS = 8;
+
+/** A round waits for all its sessions, so this is also how long one peer can hold it up. */
+const MAX_RPC_TIMEOUT_MS = 4 * RPC_TIMEOUT_MS;
 
 /** How long a partition is left alone after a repair found nothing to transfer. */
 const FRUITLESS_REPAIR_BACKOFF_MS = 60_000;
@@ -24,6 +33,8 @@ interface PeerSyncState {
   hasResponded: boolean;
   /** Whether the replicas have been compared since the peer came up. If not, repairs are urgent. */
   hasSynced: boolean;
+  /** The timeout for the RPCs of the next session. */
+  timeoutMs: number;
   /** Why the last session failed. Absent if it succeeded. */
   lastError?: Error;
   /**
@@ -64,6 +75,9 @@ export class AntiEntropyScheduler {
   readonly #context: NodeContext;
   readonly #hintDelivery: HintDelivery;
   readonly #peerStates = new Map<string, PeerSyncState>();
+  readonly #limitSessions = pLimit(MAX_CONCURRENT_SESSIONS);
+  /** Sessions that repaired at the same time would each fetch the same missing entries. */
+  readonly #limitRepairs = pLimit(1);
   /** Counts the calls of `discardSessionsInFlight`. */
   #generation = 0;
 
@@ -116,6 +130,7 @@ export class AntiEntropyScheduler {
       (partition) => plan.transfers.has(partition) || this.#isStale(partition),
     );
 
+    const sessions: Promise<void>[] = [];
     for (const peer of placement.livePeers) {
       plan.signal.throwIfAborted();
       const registered = placement.routingTable.partitionsOf(peer.id);
@@ -130,9 +145,13 @@ export class AntiEntropyScheduler {
 
       const candidates = peer.id === routinePeerId ? ALL_PARTITIONS : pending;
       if (candidates.some(shouldCompare)) {
-        await this.#runSession(peer, round, shouldCompare);
+        sessions.push(this.#limitSessions(() => this.#runSession(peer, round, shouldCompare)));
       }
     }
+
+    // Wait for every session even if one throws, so that none outlives a shutdown.
+    await Promise.allSettled(sessions);
+    await Promise.all(sessions);
     return round;
   }
 
@@ -179,13 +198,22 @@ export class AntiEntropyScheduler {
         shouldPull,
         shouldMerge: (partition) => round.orphans.has(partition) && shouldPull(partition),
         awaitHints: () => this.#hintDelivery.awaitClusterHints(peer, signal),
+        takeTurn: this.#limitRepairs,
+        timeoutMs: state.timeoutMs,
         signal,
       });
     } catch (error) {
       signal.throwIfAborted();
+      // With a fixed timeout, a slow peer would do the same work again and again, and never in time.
+      if (hasCode(error, "timeout")) {
+        state.timeoutMs = Math.min(2 * state.timeoutMs, MAX_RPC_TIMEOUT_MS);
+      }
       state.lastError = error as Error;
       events.emit("syncFailure", { peer, error: state.lastError });
       return;
+    }
+    if (performance.now() - startedAt < RPC_TIMEOUT_MS) {
+      state.timeoutMs = RPC_TIMEOUT_MS;
     }
     if (generation !== this.#generation) {
       return;
@@ -252,6 +280,7 @@ export class AntiEntropyScheduler {
         mayDiffer: true,
         hasResponded: false,
         hasSynced: false,
+        timeoutMs: RPC_TIMEOUT_MS,
         repairDueAt: new Map(),
         refused: new Set(),
       };

@@ -13,6 +13,7 @@ import {
   BUCKETS_PER_PARTITION,
   type Entry,
   partitionOf,
+  type RpcRequest,
   type RpcResponse,
 } from "@dnd/protocol";
 import { isCounted } from "@dnd/store/replica";
@@ -48,6 +49,10 @@ export interface SyncOptions {
    * defers the repair. Default: hints are not waited for.
    */
   awaitHints?: () => Promise<boolean>;
+  /** Delays the repairs until those of concurrent sessions have ended. Default: no delay. */
+  takeTurn?: (repair: () => Promise<SyncResult>) => Promise<SyncResult>;
+  /** The timeout of each RPC. Default: the usual one. */
+  timeoutMs?: number;
   /** Abandons the session. */
   signal?: AbortSignal | undefined;
 }
@@ -77,14 +82,15 @@ interface Page {
   after?: string;
 }
 
-interface Session extends NodeContext {
+interface Session extends NodeContext, SyncOptions {
   peer: Peer;
   peerDigests: BigUint64Array;
-  shouldPull: SyncOptions["shouldPull"];
-  awaitHints: SyncOptions["awaitHints"];
-  signal: AbortSignal | undefined;
+  /** The partitions for which the peer has been in sync in every response. */
+  stillInSync: PartitionSet;
   result: SyncResult;
 }
+
+type RepairRpc = "FetchPartitions" | "GetDigests" | "ListVersions" | "Read" | "Repair";
 
 /**
  * Reconciles this node's replicas with a peer's. Partitions for which the peer is not in sync are
@@ -93,12 +99,15 @@ interface Session extends NodeContext {
 export async function syncWithPeer(
   context: NodeContext,
   peer: Peer,
-  { shouldCompare, shouldRepair, shouldPull, shouldMerge, awaitHints, signal }: SyncOptions,
+  options: SyncOptions,
 ): Promise<SyncResult> {
-  const { map, rpc } = context;
+  const { map, placement, rpc } = context;
+  const { takeTurn = (repair) => repair(), timeoutMs, signal } = options;
   await withTimeout(map.digestsReady, { signal });
 
-  const response = await rpc.to(peer).call("GetDigests", { partitions: [] }, signal);
+  // The routing table goes along, because during rebalancing it differs in almost every session.
+  const request = { table: placement.routingTable.toMessage() };
+  const response = await rpc.to(peer).call("GetDigests", request, signal, timeoutMs);
   const peerDigests = decodeDigests(response.digests);
   const peerInSync = inSyncPartitionsOf(response);
   const result: SyncResult = {
@@ -112,15 +121,23 @@ export async function syncWithPeer(
     peerDraining: response.drainingPartitions,
   };
 
+  const session = { ...context, ...options, peer, peerDigests, stillInSync: peerInSync, result };
+  return takeTurn(() => compareAndRepair(session));
+}
+
+async function compareAndRepair(session: Session): Promise<SyncResult> {
+  const { map, placement, peer, peerDigests, result } = session;
+  const { shouldCompare, shouldRepair, shouldMerge } = session;
+
   // The peer is probably repairing the same backlog. Starting from opposite ends divides the work.
   const compared = ALL_PARTITIONS.filter(shouldCompare);
-  if (context.placement.self.id > peer.id) {
+  if (placement.self.id > peer.id) {
     compared.reverse();
   }
 
   const toRepair: number[] = [];
   for (const partition of compared) {
-    const isInSync = peerInSync.has(partition);
+    const isInSync = result.peerInSync.has(partition);
     if (map.digests.partitions[partition] === peerDigests[partition]) {
       (isInSync ? result.identical : result.merged).push(partition);
     } else if (!isInSync && shouldMerge?.(partition) !== true) {
@@ -135,7 +152,6 @@ export async function syncWithPeer(
   // Pages are read in ascending order.
   toRepair.sort((a, b) => a - b);
 
-  const session = { ...context, peer, peerDigests, shouldPull, awaitHints, signal, result };
   const shares = Array.from({ length: CONCURRENCY }, (_, worker) =>
     toRepair.filter((_, index) => index % CONCURRENCY === worker),
   );
@@ -176,22 +192,41 @@ async function repairPartitions(session: Session, partitions: number[]): Promise
 
   result.deferred.push(...unfinished);
   for (const partition of finished) {
-    (result.peerInSync.has(partition) ? result.reconciled : result.merged).push(partition);
+    if (!result.peerInSync.has(partition)) {
+      result.merged.push(partition);
+    } else if (session.stillInSync.has(partition)) {
+      result.reconciled.push(partition);
+    } else {
+      // The peer has released the partition meanwhile, and may have deleted what was to be copied.
+      result.deferred.push(partition);
+    }
   }
+}
+
+async function callPeer<Name extends RepairRpc>(
+  session: Session,
+  name: Name,
+  request: RpcRequest<Name>,
+): Promise<RpcResponse<Name>> {
+  const { rpc, peer, signal, timeoutMs } = session;
+  const response = await rpc.to(peer).call(name, request, signal, timeoutMs);
+  session.stillInSync = session.stillInSync.intersection(inSyncPartitionsOf(response));
+  return response;
 }
 
 /** Fetches whole partitions page by page. Returns those that are unfinished when time is up. */
 async function fetchPartitions(session: Session, partitions: number[]): Promise<number[]> {
-  const { rpc, peer, signal } = session;
   const deadline = performance.now() + FETCH_BUDGET_MS;
   let remaining = partitions;
   let after: string | undefined;
 
   while (remaining.length > 0 && performance.now() < deadline) {
     const request = { partitions: remaining, after };
-    const page: RpcResponse<"FetchPartitions"> = await rpc
-      .to(peer)
-      .call("FetchPartitions", request, signal);
+    const page: RpcResponse<"FetchPartitions"> = await callPeer(
+      session,
+      "FetchPartitions",
+      request,
+    );
     await storePulled(session, page.entries);
 
     after = page.nextCursor;
@@ -226,12 +261,12 @@ async function stillDiffering(
 }
 
 async function findDifferingBuckets(session: Session, partitions: number[]): Promise<number[]> {
-  const { map, rpc, peer, shouldPull, signal } = session;
+  const { map, shouldPull } = session;
   if (partitions.length === 0) {
     return [];
   }
 
-  const response = await rpc.to(peer).call("GetDigests", { partitions }, signal);
+  const response = await callPeer(session, "GetDigests", { partitions });
   const peerDigests = decodeDigests(response.digests);
   const buckets: number[] = [];
 
@@ -250,11 +285,11 @@ async function findDifferingBuckets(session: Session, partitions: number[]): Pro
 
 /** Pages through the peer's versions in ascending buckets, and repairs each page. */
 async function repairBuckets(session: Session, buckets: number[]): Promise<void> {
-  const { rpc, peer, signal } = session;
+  const { peer } = session;
   let request: Page = { buckets };
 
   while (true) {
-    const response = await rpc.to(peer).call("ListVersions", request, signal);
+    const response = await callPeer(session, "ListVersions", request);
     const { nextCursor } = response;
     await repairPage(session, request, response);
     if (nextCursor === undefined) {
@@ -308,11 +343,11 @@ async function repairPage(
 }
 
 async function pullEntries(session: Session, keys: string[]): Promise<void> {
-  const { rpc, peer, signal } = session;
+  const { peer } = session;
   let remaining = keys;
 
   while (remaining.length > 0) {
-    const { entries, remainingKeys } = await rpc.to(peer).call("Read", { keys: remaining }, signal);
+    const { entries, remainingKeys } = await callPeer(session, "Read", { keys: remaining });
     await storePulled(session, entries);
     if (remainingKeys.length >= remaining.length) {
       throw new Error(`${displayName(peer)} read none of ${remaining.length} requested keys`);
@@ -327,13 +362,13 @@ async function storePulled(session: Session, entries: Entry[]): Promise<void> {
 }
 
 async function pushEntries(session: Session, keys: string[]): Promise<void> {
-  const { map, rpc, peer, signal } = session;
+  const { map } = session;
   let remaining = keys;
 
   while (remaining.length > 0) {
     const { entries, remainingKeys } = await readBatch(map, remaining);
     try {
-      const { storedCount } = await rpc.to(peer).call("Repair", { update: { entries } }, signal);
+      const { storedCount } = await callPeer(session, "Repair", { update: { entries } });
       recordRepair(session, "pushed", entries, storedCount);
     } catch (error) {
       // The session goes on, or a new node could never bootstrap from replicas that are full.

@@ -66,12 +66,15 @@ export class Discovery {
     }
   }
 
-  /** Returns the ids of the peers that responded. */
+  /** Asks the peers until one knows the replication factor. Returns the ids that responded. */
   async #syncRoutingTables(signal: AbortSignal): Promise<Set<string>> {
     const { placement, rpc, events } = this.#context;
     const responders = new Set<string>();
 
     for (const peer of placement.livePeers) {
+      if (placement.isInitialized) {
+        break;
+      }
       try {
         await rpc.to(peer).syncRoutingTable(signal);
         responders.add(peer.id);

@@ -8,11 +8,12 @@
 // Handoff: a node with data of a partition that is not assigned to it pushes the data to the
 // assigned members, drains the partition, and deletes its copy. This covers both the previous
 // replicas after a membership change and the fallbacks of sloppy writes.
+import { isDeepStrictEqual } from "node:util";
 import { BUCKETS_PER_PARTITION, type KeyVersion } from "@dnd/protocol";
 import { assertInvariant } from "@dnd/store/replica";
 import type { SyncResult } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
-import { ALL_PARTITIONS } from "../placement/partition_set.ts";
+import { ALL_PARTITIONS, type PartitionSet } from "../placement/partition_set.ts";
 import {
   beginTransfer,
   canInitialize,
@@ -24,6 +25,7 @@ import {
   recordSessions,
   type Transfers,
 } from "./transfer.ts";
+import { type SessionPlan, TransferScheduler } from "./transfer_scheduler.ts";
 
 const PURGE_BATCH_SIZE = 500;
 
@@ -34,11 +36,20 @@ const PURGE_BATCH_SIZE = 500;
  */
 const DRAIN_AGAIN_PROBABILITY = 0.5;
 
-interface RoundOutcome {
-  /** The results of the round's anti-entropy sessions, by peer id. */
-  sessions: ReadonlyMap<string, SyncResult>;
+interface Knowledge {
   /** Whether discovery is over and every live peer has responded, so no replica is unknown. */
   hasHeardFromAllPeers: boolean;
+}
+
+interface RoundPlan {
+  /** All unfinished transfers, including those that have to wait. */
+  transfers: Transfers;
+  sessionPlan: SessionPlan;
+}
+
+interface RoundOutcome extends Knowledge {
+  /** The results of the round's anti-entropy sessions, by peer id. */
+  sessions: ReadonlyMap<string, SyncResult>;
   /** Interrupts the deletion of released data, which a later handoff then completes. */
   signal: AbortSignal;
 }
@@ -54,12 +65,14 @@ export interface RebalancerOptions {
 export class Rebalancer {
   readonly #context: NodeContext;
   readonly #options: RebalancerOptions;
+  readonly #scheduler: TransferScheduler;
   #blockingPeerIds: ReadonlySet<string> = new Set();
   #orphans: ReadonlySet<number> = new Set();
 
   constructor(context: NodeContext, options: RebalancerOptions) {
     this.#context = context;
     this.#options = options;
+    this.#scheduler = new TransferScheduler(context);
   }
 
   /** The partitions that had no in-sync replica in the last round, and fall to this node. */
@@ -70,6 +83,11 @@ export class Rebalancer {
   /** The members whose silence kept a transfer from finishing in the last round. */
   get blockingPeerIds(): ReadonlySet<string> {
     return this.#blockingPeerIds;
+  }
+
+  /** Records the partitions for which a peer has announced that it is in sync. */
+  recordAnnouncement(memberId: string, inSync: PartitionSet): void {
+    this.#scheduler.recordAnnouncement(memberId, inSync);
   }
 
   /** Starts accepting writes for all partitions that are assigned to this node. */
@@ -83,36 +101,45 @@ export class Rebalancer {
     // A partition may have become this node's responsibility again during its handoff.
     placement.states.stopDraining(partitions);
     if (placement.transition("startBootstrap", partitions)) {
+      this.#scheduler.bootstrapsStarted();
       await placement.save();
     }
   }
 
-  /** Returns the transfers for the next round. With a full disk, only those that pull nothing. */
-  planTransfers({ canPull }: { canPull: boolean }): Transfers {
+  /** Plans the transfers of the next round. With a full disk, only those that pull nothing. */
+  planTransfers({ canPull, ...knowledge }: Knowledge & { canPull: boolean }): RoundPlan {
     const context = this.#context;
-    const transfers = ALL_PARTITIONS.filter((partition) => needsTransfer(context, partition))
+    const possible = ALL_PARTITIONS.filter((partition) => needsTransfer(context, partition))
       .map((partition) => beginTransfer(context, partition))
       .filter(
         ({ partition, partners }) =>
           canPull || partners.size === 0 || !context.placement.isAssigned(partition),
       );
-    return new Map(transfers.map((transfer) => [transfer.partition, transfer]));
+
+    const transfers = new Map(possible.map((transfer) => [transfer.partition, transfer]));
+    const canFinish = (transfer: PartitionTransfer) => this.#canFinish(transfer, knowledge);
+    return { transfers, sessionPlan: this.#scheduler.planSessions(transfers, canFinish) };
   }
 
   /**
    * Finishes the transfers that a round of anti-entropy has made safe to finish.
    *
-   * @returns whether any transfer finished
+   * @returns whether any transfer has finished or begun to drain, so that the next round is due
    */
-  async finishTransfers(transfers: Transfers, outcome: RoundOutcome): Promise<boolean> {
+  async finishTransfers(
+    { transfers, sessionPlan }: RoundPlan,
+    outcome: RoundOutcome,
+  ): Promise<boolean> {
     const { map, placement } = this.#context;
     const bootstrapped: number[] = [];
     const handedOff: number[] = [];
+    let hasStartedDraining = false;
     recordSessions(transfers, outcome.sessions);
+    this.#scheduler.recordRound(sessionPlan, outcome.sessions);
 
     for (const [partition, transfer] of transfers) {
-      // If the assignment changed during the round, the next round starts over.
-      if (transfer.preferenceList !== placement.preferenceList(partition)) {
+      // If the partition was reassigned during the round, the next round starts over.
+      if (!isDeepStrictEqual(transfer.preferenceList, placement.preferenceList(partition))) {
         continue;
       }
 
@@ -128,6 +155,7 @@ export class Rebalancer {
         bootstrapped.push(partition);
       } else if (!wasDraining) {
         placement.states.startDraining([partition]);
+        hasStartedDraining = true;
       } else if (map.digests.partitions[partition] === transfer.digest) {
         // A write accepted from here on would be deleted with the rest.
         placement.states.startDraining([partition]);
@@ -170,11 +198,25 @@ export class Rebalancer {
       await placement.save();
     }
 
+    if (hasStartedDraining) {
+      // Writes that were accepted before the drain must be in the digests of the next round.
+      await map.writer.flush();
+    }
+
+    // Each announcement makes the old replicas sync with all their partners, so a run of rounds
+    // that finish bootstraps shares one.
+    this.#scheduler.bootstrapsFinished(bootstrapped);
+    const isBootstrapping = (partition: number) =>
+      placement.isAssigned(partition) && !placement.states.isInSync(partition);
+    if (bootstrapped.length === 0 || ![...transfers.keys()].some(isBootstrapping)) {
+      this.#scheduler.announce(outcome.signal);
+    }
+
     this.#blockingPeerIds = this.#findBlockingPeers(transfers, outcome);
-    return bootstrapped.length > 0 || handedOff.length > 0;
+    return bootstrapped.length > 0 || handedOff.length > 0 || hasStartedDraining;
   }
 
-  #canFinish(transfer: PartitionTransfer, { hasHeardFromAllPeers }: RoundOutcome): boolean {
+  #canFinish(transfer: PartitionTransfer, { hasHeardFromAllPeers }: Knowledge): boolean {
     const { placement } = this.#context;
     if (!placement.isAssigned(transfer.partition)) {
       return canRelease(placement, transfer);
@@ -221,10 +263,10 @@ export class Rebalancer {
   }
 
   #findBlockingPeers(transfers: Transfers, outcome: RoundOutcome): Set<string> {
-    const blocked = [...transfers.values()].filter(
-      (transfer) =>
-        needsTransfer(this.#context, transfer.partition) && !this.#canFinish(transfer, outcome),
-    );
+    const blocked = [...transfers.values()]
+      .filter(({ partition }) => needsTransfer(this.#context, partition))
+      .map((transfer) => this.#scheduler.forecast(transfer))
+      .filter((forecast) => !this.#canFinish(forecast, outcome));
 
     const ids = blocked.flatMap(({ partners, synced, notInSync }) =>
       [...partners].filter((id) => !synced.has(id) && !notInSync.has(id)),

@@ -32,6 +32,7 @@ export interface HandlerContext extends NodeContext {
   readonly hintDelivery: HintDelivery;
   readonly heartbeats: Heartbeats;
   localStatus(): Promise<RpcResponse<"GetStatus">>;
+  onAnnouncement(memberId: string, inSync: PartitionSet): void;
 }
 
 type Handlers = {
@@ -45,6 +46,11 @@ const handlers: Handlers = {
   async SyncRoutingTable({ placement }, { table }) {
     await placement.mergeRoutingTable(table);
     return { table: placement.routingTable.toMessage() };
+  },
+
+  async AnnounceInSync(context, { memberId, inSyncPartitions }) {
+    context.onAnnouncement(memberId, PartitionSet.fromBytes(inSyncPartitions));
+    return {};
   },
 
   async Replicate(context, { update }) {
@@ -119,7 +125,11 @@ const handlers: Handlers = {
     return { votes, status: replicaStatus(context.placement, before.intersection(states.inSync)) };
   },
 
-  async GetDigests({ map, placement }, { partitions }) {
+  async GetDigests({ map, placement }, { partitions, table }) {
+    // The table comes first. A write that is too late for the digests is then acknowledged with a
+    // routing digest that makes its coordinator include the caller.
+    await placement.mergeRoutingTable(table);
+
     try {
       await withTimeout(map.digestsReady, { timeoutMs: DIGESTS_TIMEOUT_MS });
     } catch (cause) {
@@ -134,11 +144,13 @@ const handlers: Handlers = {
       digests: encodeDigests(digests),
       status: replicaStatus(placement),
       drainingPartitions: placement.states.draining,
+      table: table && placement.routingTable.toMessage(),
     };
   },
 
-  ListVersions({ map }, request) {
-    return listVersions(map, request);
+  async ListVersions({ map, placement }, request) {
+    const page = await listVersions(map, request);
+    return { ...page, status: replicaStatus(placement) };
   },
 
   async AwaitHints({ hintDelivery }, { memberIds }) {

@@ -14,6 +14,7 @@ import {
   partitionOf,
   type PaxosMessage,
   type ReplicaStatus,
+  type RoutingTableMessage,
   type RpcName,
   type RpcRequest,
   type RpcResponse,
@@ -125,6 +126,7 @@ export class PeerChannel {
     (messages) => this.#sendPaxos(messages),
     { sizeOf: paxosBytes },
   );
+  readonly #enqueueTableSync = batched((digests: number[]) => this.#syncIfDifferent(digests));
   /** The latest unacknowledged write of each key. */
   readonly #pendingWrites = new InFlightMap<string, PendingWrite>();
   /** Writes complete in order, so this one completes last. Undefined once it has. */
@@ -183,14 +185,14 @@ export class PeerChannel {
    * include.
    *
    * @throws {DndError} `unreachable` at once while the circuit breaker is open
-   * @throws {DndError} `timeout` after 5 s; otherwise whatever the transport throws
+   * @throws {DndError} `timeout`, by default after 5 s; otherwise whatever the transport throws
    */
   async call<Name extends RpcName>(
     name: Name,
     request: RpcRequest<Name>,
     signal?: AbortSignal,
+    timeoutMs: number = name === "Heartbeat" ? HEARTBEAT_TIMEOUT_MS : RPC_TIMEOUT_MS,
   ): Promise<RpcResponse<Name>> {
-    const timeoutMs = name === "Heartbeat" ? HEARTBEAT_TIMEOUT_MS : RPC_TIMEOUT_MS;
     const transmit = () =>
       this.#transmit(name, encode(`${name}Request`, request), timeoutMs, signal);
 
@@ -201,9 +203,14 @@ export class PeerChannel {
         : await this.#breaker.run(transmit, { isFast: FAST_RPCS.has(name), signal });
 
     const response = decode(`${name}Response`, body);
-    const { status } = response as { status?: ReplicaStatus };
-    if (status !== undefined && status.routingDigest !== this.#placement.routingTable.digest) {
-      await this.syncRoutingTable(signal);
+    const { status, table } = response as { status?: ReplicaStatus; table?: RoutingTableMessage };
+    if (table !== undefined) {
+      await this.#placement.mergeRoutingTable(table);
+    } else if (
+      status !== undefined &&
+      status.routingDigest !== this.#placement.routingTable.digest
+    ) {
+      await withTimeout(this.#enqueueTableSync(status.routingDigest, { signal }), { signal });
     }
     return response;
   }
@@ -211,8 +218,15 @@ export class PeerChannel {
   /** Exchanges routing tables with the peer. Both sides save the merged table. */
   async syncRoutingTable(signal?: AbortSignal): Promise<void> {
     const request = { table: this.#placement.routingTable.toMessage() };
-    const { table } = await this.call("SyncRoutingTable", request, signal);
-    await this.#placement.mergeRoutingTable(table);
+    await this.call("SyncRoutingTable", request, signal);
+  }
+
+  /** One exchange serves all the responses that have shown a difference before it began. */
+  async #syncIfDifferent(peerDigests: number[]): Promise<void[]> {
+    if (peerDigests.some((digest) => digest !== this.#placement.routingTable.digest)) {
+      await this.syncRoutingTable();
+    }
+    return peerDigests.map(() => undefined);
   }
 
   /** Whether the send queue would accept this write now. */

@@ -41,8 +41,11 @@ const PARTITIONS_LIMITS: RequestLimits<"FetchPartitions" | "GetDigests"> = {
   },
 };
 
+const ROUTING_TABLE_BYTES = 4 * MIB;
+
 const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
-  SyncRoutingTable: { maxBytes: 4 * MIB, shape: { 1: { 1: {} } } },
+  SyncRoutingTable: { maxBytes: ROUTING_TABLE_BYTES, shape: { 1: { 1: {} } } },
+  AnnounceInSync: { maxBytes: 64 * KIB },
   Replicate: UPDATE_LIMITS,
   Repair: UPDATE_LIMITS,
   Read: {
@@ -58,7 +61,7 @@ const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
     shape: { 1: { 3: { 1: {}, 2: {} } } },
     check: ({ messages }) => checkCount(messages, "messages"),
   },
-  GetDigests: PARTITIONS_LIMITS,
+  GetDigests: { ...PARTITIONS_LIMITS, maxBytes: ROUTING_TABLE_BYTES, shape: { 2: { 1: {} } } },
   ListVersions: {
     maxBytes: 64 * KIB,
     check({ buckets }) {

@@ -39,6 +39,8 @@ export class SimulatedNetwork {
    * The sender gets no response. This happens when a paused process resumes and reads its sockets.
    */
   executionDelayMs: (name: RpcName) => number | undefined = () => undefined;
+  /** Returns how long the receiver takes to get to a request, as on a slow or busy machine. */
+  serviceDelayMs: (rpc: Rpc) => number = () => 0;
   /** Chooses requests to drop while gossip still works, like a firewall that blocks only TCP. */
   shouldDrop: (rpc: Rpc) => boolean = () => false;
   /** Observes each encoded response before it is sent. */
@@ -119,6 +121,11 @@ export class SimulatedNetwork {
 
       for (const { released } of [...this.#holds].filter(({ matches }) => matches(rpc))) {
         await Promise.race([released, rejectOnAbort(signal)]);
+      }
+
+      const serviceDelayMs = this.serviceDelayMs(rpc);
+      if (serviceDelayMs > 0) {
+        await sleep(serviceDelayMs);
       }
 
       const receiver = await this.#transmit({ from: senderId, to: peer.id, signal });

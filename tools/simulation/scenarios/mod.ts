@@ -4,6 +4,7 @@ import { CONSENSUS_SCENARIOS } from "./consensus.ts";
 import { CONSISTENCY_SCENARIOS } from "./consistency.ts";
 import { DATA_LOSS_SCENARIOS } from "./data_loss.ts";
 import { FULL_DISK_SCENARIOS } from "./full_disks.ts";
+import { GROWTH_SCENARIOS } from "./growth.ts";
 import { HEARTBEAT_SCENARIOS } from "./heartbeats.ts";
 import { HINT_SCENARIOS } from "./hints.ts";
 import { NODE_REMOVAL_SCENARIOS } from "./node_removal.ts";
@@ -29,6 +30,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...REGISTER_SCENARIOS,
   ...STARTUP_SCENARIOS,
   ...REBALANCING_SCENARIOS,
+  ...GROWTH_SCENARIOS,
   ...NODE_REMOVAL_SCENARIOS,
   ...REPLACEMENT_SCENARIOS,
   ...QUARANTINE_SCENARIOS,
