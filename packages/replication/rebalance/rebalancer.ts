@@ -124,7 +124,7 @@ export class Rebalancer {
   /**
    * Finishes the transfers that a round of anti-entropy has made safe to finish.
    *
-   * @returns whether any transfer has finished or begun to drain, so that the next round is due
+   * @returns whether any transfer finished
    */
   async finishTransfers(
     { transfers, sessionPlan }: RoundPlan,
@@ -133,7 +133,6 @@ export class Rebalancer {
     const { map, placement } = this.#context;
     const bootstrapped: number[] = [];
     const handedOff: number[] = [];
-    let hasStartedDraining = false;
     recordSessions(transfers, outcome.sessions);
     this.#scheduler.recordRound(sessionPlan, outcome.sessions);
 
@@ -155,7 +154,6 @@ export class Rebalancer {
         bootstrapped.push(partition);
       } else if (!wasDraining) {
         placement.states.startDraining([partition]);
-        hasStartedDraining = true;
       } else if (map.digests.partitions[partition] === transfer.digest) {
         // A write accepted from here on would be deleted with the rest.
         placement.states.startDraining([partition]);
@@ -198,11 +196,6 @@ export class Rebalancer {
       await placement.save();
     }
 
-    if (hasStartedDraining) {
-      // Writes that were accepted before the drain must be in the digests of the next round.
-      await map.writer.flush();
-    }
-
     // Each announcement makes the old replicas sync with all their partners, so a run of rounds
     // that finish bootstraps shares one.
     this.#scheduler.bootstrapsFinished(bootstrapped);
@@ -213,7 +206,7 @@ export class Rebalancer {
     }
 
     this.#blockingPeerIds = this.#findBlockingPeers(transfers, outcome);
-    return bootstrapped.length > 0 || handedOff.length > 0 || hasStartedDraining;
+    return bootstrapped.length > 0 || handedOff.length > 0;
   }
 
   #canFinish(transfer: PartitionTransfer, { hasHeardFromAllPeers }: Knowledge): boolean {
