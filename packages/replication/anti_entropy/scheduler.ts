@@ -204,7 +204,7 @@ export class AntiEntropyScheduler {
       });
     } catch (error) {
       signal.throwIfAborted();
-      // With a fixed timeout, a slow peer would do the same work again and again, and never in time.
+      // With a fixed timeout, a slow peer would repeat the same work, and never finish in time.
       if (hasCode(error, "timeout")) {
         state.timeoutMs = Math.min(2 * state.timeoutMs, MAX_RPC_TIMEOUT_MS);
       }

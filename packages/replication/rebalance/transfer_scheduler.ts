@@ -5,8 +5,8 @@
 // in every round would take the most from the machines that are already the slowest.
 //
 // A node therefore remembers what each partner last reported, and applies the rules of transfer.ts
-// to those reports first. It attempts only the transfers that would finish. A node that has finished
-// its bootstraps announces that to the other replicas, which updates their reports.
+// to those reports first. It attempts only the transfers that would finish. A node that has
+// finished its bootstraps announces that to the other replicas, which updates their reports.
 //
 // No guarantee depends on a report. A transfer finishes only on the sessions of a single round.
 import type { SyncResult } from "../anti_entropy/sync.ts";
@@ -62,9 +62,9 @@ export class TransferScheduler {
   }
 
   /**
-   * Plans a round. A transfer that has to wait is synced only with the partners that have no report,
-   * and with one other, in turn. That makes up for a lost announcement, notices a disk that has
-   * space again, and moves the data of a transfer that stays blocked.
+   * Plans a round. A transfer that has to wait is synced only with the partners that have no
+   * report, and with one other, in turn. That makes up for a lost announcement, notices a disk that
+   * has space again, and moves the data of a transfer that stays blocked.
    */
   planSessions(
     transfers: Transfers,
