@@ -7,11 +7,17 @@
 // once, and only a background probe is sent until the peer responds again.
 //
 // Both stages depend on silence, not on latency. A busy peer is slow, but it keeps responding.
-import { sleep } from "@dnd/async";
+import { sleep, withTimeout } from "@dnd/async";
 import { isRpcError, notDeliveredError } from "./transport.ts";
 
 export const SILENCE_THRESHOLD_MS = 250;
 const PROBE_INTERVAL_MS = 250;
+
+/**
+ * A probe may have been lost, so the next one is sent after this long. A later response still
+ * counts, or the circuit of a peer that is always this slow would never close.
+ */
+const PROBE_RETRY_MS = 2_000;
 
 interface RunOptions {
   /** Whether a healthy peer responds within milliseconds, so that a delay counts as silence. */
@@ -111,13 +117,19 @@ export class CircuitBreaker {
   async #probeUntilClosed(): Promise<void> {
     this.#isProbing = true;
     while (this.#failure !== undefined && !this.#isStopped) {
-      if (await this.#probe().catch(isResponseFromPeer)) {
-        this.reset();
-      } else {
+      // The only error is the timeout, after which the probe goes on in the background.
+      await withTimeout(this.#sendProbe(), { timeoutMs: PROBE_RETRY_MS }).catch(() => undefined);
+      if (this.#failure !== undefined) {
         await sleep(PROBE_INTERVAL_MS);
       }
     }
     this.#isProbing = false;
+  }
+
+  async #sendProbe(): Promise<void> {
+    if (await this.#probe().catch(isResponseFromPeer)) {
+      this.reset();
+    }
   }
 }
 

@@ -33,8 +33,6 @@ import { drainingError, type PeerTransport } from "./transport.ts";
 
 export const RPC_TIMEOUT_MS = 5_000;
 
-const PROBE_TIMEOUT_MS = 2_000;
-
 /** With the cycle in heartbeats.ts, a broken link is noticed in 5 s and 1 s per five peers. */
 const HEARTBEAT_TIMEOUT_MS = RPC_TIMEOUT_MS - 1_000;
 
@@ -392,7 +390,7 @@ export class PeerChannel {
     if (!this.#peer.isAlive) {
       return false;
     }
-    await this.#transmit("Read", new Uint8Array(), PROBE_TIMEOUT_MS);
+    await this.#transmit("Read", new Uint8Array(), RPC_TIMEOUT_MS);
     return true;
   }
 
