@@ -5,7 +5,6 @@ import { PROTOCOL_VERSION } from "./protocol_version.ts";
 /** The RPCs of `PeerService`. All of them are idempotent. */
 export const RPC_NAMES = [
   "SyncRoutingTable",
-  "AnnounceInSync",
   "Replicate",
   "Repair",
   "Read",

@@ -215,7 +215,7 @@ export class StaticCluster {
       writesPerSecond: 0,
     });
     network.attach(id, {
-      handleRpc: createRpcHandler({ ...node, heartbeats, localStatus, onAnnouncement() {} }),
+      handleRpc: createRpcHandler({ ...node, heartbeats, localStatus }),
       membersChanged() {
         placement.membersChanged();
         rpc.membersChanged();

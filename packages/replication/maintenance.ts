@@ -13,9 +13,10 @@ import { AntiEntropyScheduler } from "./anti_entropy/scheduler.ts";
 import { RegisterSweeper } from "./atomic/register_sweeper.ts";
 import type { NodeContext } from "./context.ts";
 import type { Heartbeats } from "./heartbeat/heartbeats.ts";
+import type { ReportTable } from "./heartbeat/report_table.ts";
 import type { HintDelivery } from "./hints/delivery.ts";
 import { displayName } from "./peer.ts";
-import { ALL_PARTITIONS, type PartitionSet } from "./placement/partition_set.ts";
+import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
 import { Discovery } from "./rebalance/discovery.ts";
 import { Rebalancer, type RebalancerOptions } from "./rebalance/rebalancer.ts";
@@ -33,6 +34,12 @@ export interface MaintenanceOptions extends RebalancerOptions {
   replicationFactor: ReplicationFactor;
   /** Enables automatic re-replication. Default: a member that is down keeps its partitions. */
   replacement?: ReplacementOptions | undefined;
+}
+
+interface Components {
+  hintDelivery: HintDelivery;
+  heartbeats: Heartbeats;
+  reports: ReportTable;
 }
 
 export class MaintenanceLoop {
@@ -53,8 +60,7 @@ export class MaintenanceLoop {
 
   constructor(
     context: NodeContext,
-    hintDelivery: HintDelivery,
-    heartbeats: Heartbeats,
+    { hintDelivery, heartbeats, reports }: Components,
     options: MaintenanceOptions,
   ) {
     const { replicationFactor, replacement } = options;
@@ -65,7 +71,7 @@ export class MaintenanceLoop {
     this.#discovery = new Discovery(context, { replicationFactor });
     this.#hintDelivery = hintDelivery;
     this.#antiEntropy = new AntiEntropyScheduler(context, hintDelivery, heartbeats);
-    this.#rebalancer = new Rebalancer(context, options);
+    this.#rebalancer = new Rebalancer(context, reports, options);
     this.#replacement = new ReplacementMonitor(context, heartbeats, replacement);
     this.#sweeper = new RegisterSweeper(context);
     this.#stopPauseDetector = detectPauses(() => {
@@ -127,11 +133,6 @@ export class MaintenanceLoop {
   /** See {@linkcode ReplacementMonitor.dueInMs}. */
   replacementDueInMs(memberId: string): number | undefined {
     return this.#replacement.dueInMs(memberId);
-  }
-
-  /** See {@linkcode Rebalancer.recordAnnouncement}. */
-  recordAnnouncement(memberId: string, inSync: PartitionSet): void {
-    this.#rebalancer.recordAnnouncement(memberId, inSync);
   }
 
   /** Gives the peers a full discovery period to respond, starting now. */

@@ -149,14 +149,12 @@ export class Replicator {
       hintDelivery: this.#hintDelivery,
       heartbeats: this.#heartbeats,
       localStatus: () => this.#localStatus(),
-      onAnnouncement: (memberId, inSync) => this.#maintenance.recordAnnouncement(memberId, inSync),
     });
     this.#isNewcomer = placement.states.registered.size === 0 && this.#seal.problem !== "corrupted";
     this.#clockSync = new ClockSync(map.clock, { placement, rpc });
     this.#maintenance = new MaintenanceLoop(
       this.#context,
-      this.#hintDelivery,
-      this.#heartbeats,
+      { hintDelivery: this.#hintDelivery, heartbeats: this.#heartbeats, reports: this.#reports },
       options,
     );
     this.#heartbeats.on("response", (result) => this.#clockSync.recordHeartbeat(result));

@@ -1,7 +1,8 @@
 // Decides, in each round, which peers to sync with and which partitions to repair.
 //
 // Routine anti-entropy takes turns among the peers whose last heartbeat has shown a difference, one
-// per round. A partition that is being transferred, or is stale, is synced in every round.
+// per round. A stale partition is synced with all its replicas in every round, and one that is
+// being transferred with the partners that the round's plan names.
 import { hasCode } from "@dnd/api";
 import pLimit from "p-limit";
 import type { NodeContext } from "../context.ts";
@@ -136,10 +137,11 @@ export class AntiEntropyScheduler {
       const registered = placement.routingTable.partitionsOf(peer.id);
       const shouldCompare = (partition: number) => {
         const transfer = plan.transfers.get(partition);
-        if (transfer !== undefined) {
-          return transfer.partners.has(peer.id);
+        if (transfer?.partners.has(peer.id) === true) {
+          return true;
         }
-        const isTurn = peer.id === routinePeerId || this.#isStale(partition);
+        const isCatchingUp = transfer === undefined && this.#isStale(partition);
+        const isTurn = peer.id === routinePeerId || isCatchingUp;
         return isTurn && registered.has(partition) && placement.states.acceptsWrites(partition);
       };
 

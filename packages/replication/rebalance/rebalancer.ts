@@ -13,7 +13,8 @@ import { BUCKETS_PER_PARTITION, type KeyVersion } from "@dnd/protocol";
 import { assertInvariant } from "@dnd/store/replica";
 import type { SyncResult } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
-import { ALL_PARTITIONS, type PartitionSet } from "../placement/partition_set.ts";
+import type { ReportTable } from "../heartbeat/report_table.ts";
+import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import {
   beginTransfer,
   canInitialize,
@@ -69,10 +70,10 @@ export class Rebalancer {
   #blockingPeerIds: ReadonlySet<string> = new Set();
   #orphans: ReadonlySet<number> = new Set();
 
-  constructor(context: NodeContext, options: RebalancerOptions) {
+  constructor(context: NodeContext, reports: ReportTable, options: RebalancerOptions) {
     this.#context = context;
     this.#options = options;
-    this.#scheduler = new TransferScheduler(context);
+    this.#scheduler = new TransferScheduler(context, reports);
   }
 
   /** The partitions that had no in-sync replica in the last round, and fall to this node. */
@@ -83,11 +84,6 @@ export class Rebalancer {
   /** The members whose silence kept a transfer from finishing in the last round. */
   get blockingPeerIds(): ReadonlySet<string> {
     return this.#blockingPeerIds;
-  }
-
-  /** Records the partitions for which a peer has announced that it is in sync. */
-  recordAnnouncement(memberId: string, inSync: PartitionSet): void {
-    this.#scheduler.recordAnnouncement(memberId, inSync);
   }
 
   /** Starts accepting writes for all partitions that are assigned to this node. */
@@ -101,7 +97,6 @@ export class Rebalancer {
     // A partition may have become this node's responsibility again during its handoff.
     placement.states.stopDraining(partitions);
     if (placement.transition("startBootstrap", partitions)) {
-      this.#scheduler.bootstrapsStarted();
       await placement.save();
     }
   }
@@ -194,15 +189,6 @@ export class Rebalancer {
       await this.#release(handedOff, outcome.signal);
     } else if (bootstrapped.length > 0) {
       await placement.save();
-    }
-
-    // Each announcement makes the old replicas sync with all their partners, so a run of rounds
-    // that finish bootstraps shares one.
-    this.#scheduler.bootstrapsFinished(bootstrapped);
-    const isBootstrapping = (partition: number) =>
-      placement.isAssigned(partition) && !placement.states.isInSync(partition);
-    if (bootstrapped.length === 0 || ![...transfers.keys()].some(isBootstrapping)) {
-      this.#scheduler.announce(outcome.signal);
     }
 
     this.#blockingPeerIds = this.#findBlockingPeers(transfers, outcome);

@@ -4,156 +4,143 @@
 // succeed: a handoff waits for the new replicas to bootstrap, however long that takes. Asking them
 // in every round would take the most from the machines that are already the slowest.
 //
-// A node therefore remembers what each partner last reported, and applies the rules of transfer.ts
-// to those reports first. It attempts only the transfers that would finish. A node that has
-// finished its bootstraps announces that to the other replicas, which updates their reports.
-//
-// No guarantee depends on a report. A transfer finishes only on the sessions of a single round.
+// A node therefore applies the rules of transfer.ts first to what it last heard of its partners,
+// in a session or in the reports that heartbeats spread. It attempts only the transfers that would
+// finish. No guarantee depends on that forecast: a transfer finishes only on the sessions of a
+// single round.
 import type { SyncResult } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
-import type { PartitionSet } from "../placement/partition_set.ts";
+import type { MemberReport, ReportTable } from "../heartbeat/report_table.ts";
+import { PartitionSet } from "../placement/partition_set.ts";
 import type { PartitionTransfer, Transfers } from "./transfer.ts";
 
 /** How long handoffs that could finish wait for others, with which they would share sessions. */
-const HANDOFF_BATCH_DELAY_MS = 5_000;
+const HANDOFF_BATCH_DELAY_MS = 10_000;
 
 /** For each partition that is being transferred, the partners to sync it with in one round. */
 export type SessionPlan = ReadonlyMap<number, { readonly partners: ReadonlySet<string> }>;
 
-interface PartnerReport {
-  readonly inSync: PartitionSet;
-  /** The partitions whose last repair the partner's full disk has refused. */
-  readonly refused: ReadonlySet<number>;
+/** What this node last heard of a live peer. */
+interface PartnerState {
+  /** Undefined if the peer has not been heard of, or a session with it has failed since. */
+  inSync: PartitionSet | undefined;
+  /** The last report that was applied to `inSync`, which a later session may have overtaken. */
+  report: MemberReport | undefined;
+  /** The partitions whose last repair the peer's full disk has refused. */
+  readonly refused: Set<number>;
+  lastSessionAt: number;
 }
 
 export class TransferScheduler {
   readonly #context: NodeContext;
-  /** The live partners whose last session has succeeded, the least recent one first. */
-  readonly #reports = new Map<string, PartnerReport>();
-  /** These are kept apart until the next round, or an older session could overwrite them. */
-  readonly #announcements = new Map<string, PartitionSet>();
-  /** The peers that have yet to hear of this node's finished bootstraps. */
-  readonly #uninformedIds = new Set<string>();
+  readonly #reports: ReportTable;
+  /** By id. Empty while there is nothing to transfer. */
+  #partners = new Map<string, PartnerState>();
   #batchStartedAt: number | undefined;
 
-  constructor(context: NodeContext) {
+  constructor(context: NodeContext, reports: ReportTable) {
     this.#context = context;
+    this.#reports = reports;
   }
 
-  /** Returns a transfer as it would be after a round in which each partner repeats its report. */
+  /** Returns a transfer as it would be after a round in which no partner has changed. */
   forecast(transfer: PartitionTransfer): PartitionTransfer {
     const { partition, partners } = transfer;
-    const select = (matches: (report: PartnerReport) => boolean) =>
-      new Set(
-        [...partners].filter((id) => {
-          const report = this.#reports.get(id);
-          return report !== undefined && matches(report);
-        }),
-      );
+    const select = (matches: (partner: PartnerState | undefined) => boolean) =>
+      new Set([...partners].filter((id) => matches(this.#partners.get(id))));
 
-    const notInSync = select(({ inSync }) => !inSync.has(partition));
+    const notInSync = select((partner) => partner?.inSync?.has(partition) === false);
     return {
       ...transfer,
-      synced: select(({ inSync }) => inSync.has(partition)),
-      full: select(({ refused }) => refused.has(partition)),
+      synced: select((partner) => partner?.inSync?.has(partition) === true),
+      full: select((partner) => partner?.refused.has(partition) === true),
       notInSync,
       merged: notInSync,
     };
   }
 
   /**
-   * Plans a round. A transfer that has to wait is synced only with the partners that have no
-   * report, and with one other, in turn. That makes up for a lost announcement, notices a disk that
-   * has space again, and moves the data of a transfer that stays blocked.
+   * Plans a round. A transfer that has to wait is synced with the partners whose state is unknown.
+   * If it is stuck, it is also synced with one other partner, in turn. That moves as much of its
+   * data as is possible, and notices a disk that has space again.
    */
   planSessions(
     transfers: Transfers,
     canFinish: (transfer: PartitionTransfer) => boolean,
   ): SessionPlan {
-    this.#updateReports({ hasTransfers: transfers.size > 0 });
+    this.#applyReports(transfers.size > 0 ? this.#context.placement.livePeers : []);
     const forecasts = [...transfers.values()].map((transfer) => this.forecast(transfer));
+    const possible = forecasts.filter(canFinish);
     const blocked = forecasts.filter((forecast) => !canFinish(forecast));
-    const waiting = [...blocked, ...this.#holdHandoffs(forecasts.filter(canFinish), blocked)];
+    const stuck = blocked.filter((forecast) => !this.#awaitsBootstrap(forecast));
+    const held = this.#holdHandoffs(possible, { expectsMore: stuck.length < blocked.length });
 
-    const awaitedIds = new Set(waiting.flatMap(({ partners }) => [...partners]));
-    const turnId = [...this.#reports.keys()].find((id) => awaitedIds.has(id));
-    const isDue = (id: string) => id === turnId || !this.#reports.has(id);
+    const plan = new Map<number, { partners: ReadonlySet<string> }>();
+    const syncWith = (transfer: PartitionTransfer, isDue: (id: string) => boolean) =>
+      plan.set(transfer.partition, { partners: new Set([...transfer.partners].filter(isDue)) });
+    const isUnknown = (id: string) => this.#partners.get(id)?.inSync === undefined;
+    const turnId = this.#leastRecentPartner(stuck);
 
-    const plan = new Map<number, { partners: ReadonlySet<string> }>(transfers);
-    for (const { partition, partners } of waiting) {
-      plan.set(partition, { partners: new Set([...partners].filter(isDue)) });
+    for (const forecast of possible) {
+      // A partner that is not in sync has nothing to contribute but that fact.
+      const needsAll = !canFinish({ ...forecast, notInSync: new Set() });
+      syncWith(forecast, (id) => needsAll || !forecast.notInSync.has(id));
+    }
+    for (const forecast of [...blocked, ...held]) {
+      syncWith(forecast, isUnknown);
+    }
+    for (const forecast of stuck) {
+      syncWith(forecast, (id) => isUnknown(id) || id === turnId);
     }
     return plan;
   }
 
-  /** Takes the reports from the sessions of a round. A partner whose session failed has none. */
+  /** Records what the sessions of a round have shown, and which of the planned ones have failed. */
   recordRound(plan: SessionPlan, sessions: ReadonlyMap<string, SyncResult>): void {
     const plannedIds = new Set([...plan.values()].flatMap(({ partners }) => [...partners]));
 
-    for (const id of plannedIds) {
-      const refused = new Set(this.#reports.get(id)?.refused);
+    for (const [id, partner] of this.#partners) {
       const session = sessions.get(id);
-      this.#reports.delete(id);
+      if (plannedIds.has(id)) {
+        partner.inSync = session?.peerInSync;
+        partner.lastSessionAt = performance.now();
+      }
       if (session !== undefined) {
+        const { refused } = partner;
         [...session.identical, ...session.reconciled].forEach((synced) => refused.delete(synced));
         session.refused.forEach((partition) => refused.add(partition));
-        this.#reports.set(id, { inSync: session.peerInSync, refused });
       }
     }
   }
 
-  /** Only the replicas of a partition get its announcements, so a new replica must ask afresh. */
-  bootstrapsStarted(): void {
-    this.#reports.clear();
+  /**
+   * Whether this is the handoff of a registered replica. Routine anti-entropy covers such a
+   * replica, so it can wait without sessions of its own. The sloppy writes on a fallback cannot.
+   */
+  #isReplicaHandoff({ partition }: PartitionTransfer): boolean {
+    const { placement } = this.#context;
+    return !placement.isAssigned(partition) && placement.states.registered.has(partition);
   }
 
-  /** Includes the other replicas of these partitions in the next {@linkcode announce}. */
-  bootstrapsFinished(partitions: readonly number[]): void {
-    const { routingTable } = this.#context.placement;
-    for (const id of partitions.flatMap((partition) => routingTable.replicasOf(partition))) {
-      this.#uninformedIds.add(id);
-    }
-  }
-
-  /** Sends the announcements that are due, in the background. */
-  announce(signal: AbortSignal): void {
-    const { placement, rpc } = this.#context;
-    const recipients = placement.livePeers.filter(({ id }) => this.#uninformedIds.has(id));
-    this.#uninformedIds.clear();
-
-    for (const peer of recipients) {
-      const request = {
-        memberId: placement.self.id,
-        inSyncPartitions: placement.states.inSync.toBytes(),
-      };
-      // The circuit breaker records a failure, and the next round tries again.
-      rpc
-        .to(peer)
-        .call("AnnounceInSync", request, signal)
-        .catch(() => this.#uninformedIds.add(peer.id));
-    }
-  }
-
-  /** Handles a peer's announcement. */
-  recordAnnouncement(memberId: string, inSync: PartitionSet): void {
-    if (this.#context.placement.findPeer(memberId) !== undefined) {
-      this.#announcements.set(memberId, inSync);
-    }
+  #awaitsBootstrap(forecast: PartitionTransfer): boolean {
+    const { preferenceList, notInSync } = forecast;
+    return this.#isReplicaHandoff(forecast) && preferenceList.some((id) => notInSync.has(id));
   }
 
   /**
    * Returns the handoffs to postpone because more are about to become possible. New replicas finish
    * one after another, and a handoff after each would sync with all partners as often as polling.
    */
-  #holdHandoffs(possible: PartitionTransfer[], blocked: PartitionTransfer[]): PartitionTransfer[] {
-    const { placement } = this.#context;
-    const isNewHandoff = ({ partition }: PartitionTransfer) =>
-      !placement.isAssigned(partition) && !placement.states.isDraining(partition);
-    const awaitsBootstrap = ({ preferenceList, notInSync }: PartitionTransfer) =>
-      preferenceList.some((id) => notInSync.has(id));
+  #holdHandoffs(
+    possible: PartitionTransfer[],
+    { expectsMore }: { expectsMore: boolean },
+  ): PartitionTransfer[] {
+    const { states } = this.#context.placement;
+    const handoffs = possible.filter(
+      (transfer) => this.#isReplicaHandoff(transfer) && !states.isDraining(transfer.partition),
+    );
 
-    const handoffs = possible.filter(isNewHandoff);
-    if (handoffs.length > 0 && blocked.filter(isNewHandoff).some(awaitsBootstrap)) {
+    if (handoffs.length > 0 && expectsMore) {
       this.#batchStartedAt ??= performance.now();
       if (performance.now() - this.#batchStartedAt < HANDOFF_BATCH_DELAY_MS) {
         return handoffs;
@@ -163,16 +150,31 @@ export class TransferScheduler {
     return [];
   }
 
-  #updateReports({ hasTransfers }: { hasTransfers: boolean }): void {
-    const liveIds = new Set(this.#context.placement.livePeers.map(({ id }) => id));
+  #leastRecentPartner(transfers: PartitionTransfer[]): string | undefined {
+    const ids = new Set(transfers.flatMap(({ partners }) => [...partners]));
+    return [...this.#partners]
+      .filter(([id, { inSync }]) => ids.has(id) && inSync !== undefined)
+      .sort(([, a], [, b]) => a.lastSessionAt - b.lastSessionAt)[0]?.[0];
+  }
 
-    for (const [id, report] of this.#reports) {
-      if (hasTransfers && liveIds.has(id)) {
-        this.#reports.set(id, { ...report, inSync: this.#announcements.get(id) ?? report.inSync });
-      } else {
-        this.#reports.delete(id);
+  /** Applies the reports of these peers that have changed, and forgets all other peers. */
+  #applyReports(peers: readonly { id: string }[]): void {
+    const previous = this.#partners;
+    this.#partners = new Map();
+
+    for (const { id } of peers) {
+      const partner = previous.get(id) ?? {
+        inSync: undefined,
+        report: undefined,
+        refused: new Set(),
+        lastSessionAt: 0,
+      };
+      const report = this.#reports.get(id);
+      if (report !== undefined && report !== partner.report) {
+        partner.inSync = PartitionSet.fromBytes(report.inSyncPartitions);
+        partner.report = report;
       }
+      this.#partners.set(id, partner);
     }
-    this.#announcements.clear();
   }
 }

@@ -32,7 +32,6 @@ export interface HandlerContext extends NodeContext {
   readonly hintDelivery: HintDelivery;
   readonly heartbeats: Heartbeats;
   localStatus(): Promise<RpcResponse<"GetStatus">>;
-  onAnnouncement(memberId: string, inSync: PartitionSet): void;
 }
 
 type Handlers = {
@@ -46,11 +45,6 @@ const handlers: Handlers = {
   async SyncRoutingTable({ placement }, { table }) {
     await placement.mergeRoutingTable(table);
     return { table: placement.routingTable.toMessage() };
-  },
-
-  async AnnounceInSync(context, { memberId, inSyncPartitions }) {
-    context.onAnnouncement(memberId, PartitionSet.fromBytes(inSyncPartitions));
-    return {};
   },
 
   async Replicate(context, { update }) {

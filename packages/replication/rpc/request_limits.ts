@@ -45,7 +45,6 @@ const ROUTING_TABLE_BYTES = 4 * MIB;
 
 const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
   SyncRoutingTable: { maxBytes: ROUTING_TABLE_BYTES, shape: { 1: { 1: {} } } },
-  AnnounceInSync: { maxBytes: 64 * KIB },
   Replicate: UPDATE_LIMITS,
   Repair: UPDATE_LIMITS,
   Read: {

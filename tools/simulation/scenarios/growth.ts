@@ -32,23 +32,11 @@ export const GROWTH_SCENARIOS: readonly Scenario[] = [
       await newcomer.start();
       await sleep(5 * SECOND_MS);
 
-      // Each second, a node may have one routine session and one for its handoffs.
-      assertSyncRpcs(await countRpcs(cluster, () => sleep(10 * SECOND_MS)), 8 * 10 * 2);
+      // Each second, a node may have one routine session.
+      assertSyncRpcs(await countRpcs(cluster, () => sleep(10 * SECOND_MS)), 8 * 10);
 
       release();
       await growTo(cluster, 9);
-    },
-  },
-  {
-    id: "lost-announcements",
-    title: "finishes handoffs although no bootstrap is announced",
-    size: 3,
-    replicationFactor: 3,
-    async run(cluster) {
-      await seedKeys(cluster, KEY_COUNT);
-      cluster.network.serviceDelayMs = ({ name }) => (name === "FetchPartitions" ? SECOND_MS : 0);
-      cluster.network.shouldDrop = ({ name }) => name === "AnnounceInSync";
-      await growTo(cluster, 5);
     },
   },
   {
@@ -61,6 +49,23 @@ export const GROWTH_SCENARIOS: readonly Scenario[] = [
       cluster.network.serviceDelayMs = ({ name }) =>
         name === "FetchPartitions" || name === "ListVersions" ? 8 * SECOND_MS : 0;
       await growTo(cluster, 4, { timeoutMs: 5 * MINUTE_MS });
+    },
+  },
+  {
+    // The probes of an open circuit must be as patient as the RPCs that it holds back.
+    id: "growth-with-slow-peer",
+    title: "grows after an outage of a node that takes three seconds for every RPC",
+    size: 1,
+    replicationFactor: 3,
+    async run(cluster, [slow]) {
+      await seedKeys(cluster, KEY_COUNT);
+      cluster.network.serviceDelayMs = ({ to }) => (to === slow.id ? 3 * SECOND_MS : 0);
+      cluster.network.shouldDrop = ({ to }) => to === slow.id;
+      await cluster.addNode().start();
+      await sleep(10 * SECOND_MS);
+
+      cluster.network.heal();
+      await growTo(cluster, 2, { timeoutMs: 3 * MINUTE_MS });
     },
   },
   {
@@ -82,7 +87,7 @@ export const GROWTH_SCENARIOS: readonly Scenario[] = [
 ];
 
 function assertSyncRpcs(traffic: Traffic, limit: number): void {
-  const names = ["GetDigests", "SyncRoutingTable", "AnnounceInSync"] as const;
+  const names = ["GetDigests", "SyncRoutingTable"] as const;
   const count = names.reduce((sum, name) => sum + (traffic.byName.get(name) ?? 0), 0);
   invariant(count <= limit, `${count} RPCs exceed the limit of ${limit}: ${describeRpcs(traffic)}`);
 }
