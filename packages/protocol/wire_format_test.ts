@@ -201,13 +201,13 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
   },
   {
     name: "GetDigestsRequest",
-    message: { partitions: [7] },
-    hex: "0a0107",
+    message: { partitions: [7], table },
+    hex: "0a010712100a090a016110021a02018010031a0176",
   },
   {
     name: "GetDigestsResponse",
-    message: { digests: Uint8Array.of(1, 2), status, drainingPartitions: [7] },
-    hex: "0a020102120c0a02018010ffffffffffff3f1a0107",
+    message: { digests: Uint8Array.of(1, 2), status, drainingPartitions: [7], table },
+    hex: "0a020102120c0a02018010ffffffffffff3f1a010722100a090a016110021a02018010031a0176",
   },
   {
     name: "ScanRequest",
@@ -226,8 +226,8 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
   },
   {
     name: "ListVersionsResponse",
-    message: { versions: [{ key: "k", version: "v" }], nextCursor: "k" },
-    hex: "0a060a016b12017612016b",
+    message: { versions: [{ key: "k", version: "v" }], nextCursor: "k", status },
+    hex: "0a060a016b12017612016b1a0c0a02018010ffffffffffff3f",
   },
   {
     name: "AwaitHintsRequest",
