@@ -10,7 +10,7 @@
 // single round.
 import type { SyncResult } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
-import type { MemberReport, ReportTable } from "../heartbeat/report_table.ts";
+import type { ReportTable } from "../heartbeat/report_table.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import type { PartitionTransfer, Transfers } from "./transfer.ts";
 
@@ -22,10 +22,10 @@ export type SessionPlan = ReadonlyMap<number, { readonly partners: ReadonlySet<s
 
 /** What this node last heard of a live peer. */
 interface PartnerState {
-  /** Undefined if the peer has not been heard of, or a session with it has failed since. */
-  inSync: PartitionSet | undefined;
-  /** The last report that was applied to `inSync`, which a later session may have overtaken. */
-  report: MemberReport | undefined;
+  /** Its in-sync partitions according to its report, and to the last session. Either can be older. */
+  reportedInSync: PartitionSet | undefined;
+  sessionInSync: PartitionSet | undefined;
+  hasSessionFailed: boolean;
   /** The partitions whose last repair the peer's full disk has refused. */
   readonly refused: Set<number>;
   lastSessionAt: number;
@@ -46,14 +46,22 @@ export class TransferScheduler {
   /** Returns a transfer as it would be after a round in which no partner has changed. */
   forecast(transfer: PartitionTransfer): PartitionTransfer {
     const { partition, partners } = transfer;
-    const select = (matches: (partner: PartnerState | undefined) => boolean) =>
-      new Set([...partners].filter((id) => matches(this.#partners.get(id))));
+    const select = (matches: (partner: PartnerState) => boolean) =>
+      new Set(
+        [...partners].filter((id) => {
+          const partner = this.#knownPartner(id);
+          return partner !== undefined && matches(partner);
+        }),
+      );
 
-    const notInSync = select((partner) => partner?.inSync?.has(partition) === false);
+    // If the two disagree, an attempt shows which is right. Waiting might never end.
+    const isInSync = ({ reportedInSync, sessionInSync }: PartnerState) =>
+      reportedInSync?.has(partition) === true || sessionInSync?.has(partition) === true;
+    const notInSync = select((partner) => !isInSync(partner));
     return {
       ...transfer,
-      synced: select((partner) => partner?.inSync?.has(partition) === true),
-      full: select((partner) => partner?.refused.has(partition) === true),
+      synced: select(isInSync),
+      full: select(({ refused }) => refused.has(partition)),
       notInSync,
       merged: notInSync,
     };
@@ -78,7 +86,7 @@ export class TransferScheduler {
     const plan = new Map<number, { partners: ReadonlySet<string> }>();
     const syncWith = (transfer: PartitionTransfer, isDue: (id: string) => boolean) =>
       plan.set(transfer.partition, { partners: new Set([...transfer.partners].filter(isDue)) });
-    const isUnknown = (id: string) => this.#partners.get(id)?.inSync === undefined;
+    const isUnknown = (id: string) => this.#knownPartner(id) === undefined;
     const turnId = this.#leastRecentPartner(stuck);
 
     for (const forecast of possible) {
@@ -102,15 +110,23 @@ export class TransferScheduler {
     for (const [id, partner] of this.#partners) {
       const session = sessions.get(id);
       if (plannedIds.has(id)) {
-        partner.inSync = session?.peerInSync;
+        partner.hasSessionFailed = session === undefined;
         partner.lastSessionAt = performance.now();
       }
       if (session !== undefined) {
         const { refused } = partner;
+        partner.sessionInSync = session.peerInSync;
         [...session.identical, ...session.reconciled].forEach((synced) => refused.delete(synced));
         session.refused.forEach((partition) => refused.add(partition));
       }
     }
+  }
+
+  /** Undefined for a peer that is down, has not been heard of, or whose last session has failed. */
+  #knownPartner(id: string): PartnerState | undefined {
+    const partner = this.#partners.get(id);
+    const isHeardOf = (partner?.reportedInSync ?? partner?.sessionInSync) !== undefined;
+    return isHeardOf && partner?.hasSessionFailed === false ? partner : undefined;
   }
 
   /**
@@ -153,28 +169,25 @@ export class TransferScheduler {
   #leastRecentPartner(transfers: PartitionTransfer[]): string | undefined {
     const ids = new Set(transfers.flatMap(({ partners }) => [...partners]));
     return [...this.#partners]
-      .filter(([id, { inSync }]) => ids.has(id) && inSync !== undefined)
+      .filter(([id]) => ids.has(id) && this.#knownPartner(id) !== undefined)
       .sort(([, a], [, b]) => a.lastSessionAt - b.lastSessionAt)[0]?.[0];
   }
 
-  /** Applies the reports of these peers that have changed, and forgets all other peers. */
+  /** Reads the reports of these peers, and forgets all other peers. */
   #applyReports(peers: readonly { id: string }[]): void {
     const previous = this.#partners;
     this.#partners = new Map();
 
     for (const { id } of peers) {
-      const partner = previous.get(id) ?? {
-        inSync: undefined,
-        report: undefined,
+      const report = this.#reports.get(id);
+      this.#partners.set(id, {
+        sessionInSync: undefined,
+        hasSessionFailed: false,
         refused: new Set(),
         lastSessionAt: 0,
-      };
-      const report = this.#reports.get(id);
-      if (report !== undefined && report !== partner.report) {
-        partner.inSync = PartitionSet.fromBytes(report.inSyncPartitions);
-        partner.report = report;
-      }
-      this.#partners.set(id, partner);
+        ...previous.get(id),
+        reportedInSync: report && PartitionSet.fromBytes(report.inSyncPartitions),
+      });
     }
   }
 }
