@@ -179,14 +179,21 @@ export class Rebalancer {
         digest === map.digests.partitions[partition],
         "a released replica has no write that came after its last sync",
       );
+      assertInvariant(
+        placement.states.isDraining(partition),
+        "a replica accepts no write between its last sync and its release",
+      );
     }
 
+    // A draining replica still accepts Repair. Nothing may be awaited between the comparison of the
+    // digests and the release, or a peer could push an entry and be told that this node is in sync.
+    placement.transition("release", handedOff);
     placement.transition("finishBootstrap", bootstrapped);
     if (initialized.length > 0) {
       await this.#options.onInitialize?.({ total: initialized.length, damaged: damaged.length });
     }
     if (handedOff.length > 0) {
-      await this.#release(handedOff, outcome.signal);
+      await this.#deleteReleased(handedOff, outcome.signal);
     } else if (bootstrapped.length > 0) {
       await placement.save();
     }
@@ -206,14 +213,9 @@ export class Rebalancer {
       : hasSyncedWithMajority(placement, transfer);
   }
 
-  /** Removes partitions from this node's registration, and deletes their data. */
-  async #release(partitions: readonly number[], signal: AbortSignal): Promise<void> {
+  /** Saves the release of partitions, and then deletes their data. */
+  async #deleteReleased(partitions: readonly number[], signal: AbortSignal): Promise<void> {
     const { placement } = this.#context;
-    assertInvariant(
-      partitions.every((partition) => placement.states.isDraining(partition)),
-      "a replica accepts no write between its last sync and its release",
-    );
-    placement.transition("release", partitions);
     try {
       await placement.save();
       for (const partition of partitions) {

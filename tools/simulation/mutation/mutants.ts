@@ -487,6 +487,30 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "",
     caughtBy: "decommissions-ahead-of-gossip",
   },
+  "a session relies on a peer that has released the partition meanwhile": {
+    file: "replication/anti_entropy/sync.ts",
+    original: "session.stillInSync.has(partition)",
+    replacement: "true",
+    caughtBy: "push-to-releasing-replica",
+  },
+  "a transfer is attempted although it has to wait": {
+    file: "replication/rebalance/transfer_scheduler.ts",
+    original: "syncWith(forecast, isUnknown)",
+    replacement: "syncWith(forecast, () => true)",
+    caughtBy: "waiting-handoffs",
+  },
+  "the timeouts of a session do not grow": {
+    file: "replication/anti_entropy/scheduler.ts",
+    original: "2 * state.timeoutMs",
+    replacement: "state.timeoutMs",
+    caughtBy: "growth-with-slow-disks",
+  },
+  "a slow response to a probe does not close the circuit": {
+    file: "replication/rpc/peer_channel.ts",
+    original: "new Uint8Array(), RPC_TIMEOUT_MS",
+    replacement: "new Uint8Array(), 2_000",
+    caughtBy: "growth-with-slow-peer",
+  },
   "a handoff accepts writes between its last sync and the release": {
     file: "replication/rebalance/rebalancer.ts",
     original: "placement.states.startDraining([partition]); handedOff.push(partition)",
@@ -663,6 +687,12 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     original: "hasPermanentReplica && ",
     replacement: "",
     caughtBy: "withdrawal-of-only-replica",
+  },
+  "a newcomer withdraws in favour of an assigned member that is draining": {
+    file: "replication/rebalance/withdrawal.ts",
+    original: "keepsCopy(transfer, id)",
+    replacement: "transfer.synced.has(id)",
+    caughtBy: "withdrawal-beside-decommission",
   },
   "a newcomer withdraws without syncing with a majority": {
     file: "replication/rebalance/withdrawal.ts",

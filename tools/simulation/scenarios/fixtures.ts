@@ -1,5 +1,5 @@
 // Keys, entries and setup steps that the scenarios share.
-import { type Entry, partitionOf } from "@dnd/protocol";
+import { decode, type Entry, partitionOf } from "@dnd/protocol";
 import {
   type ExecuteOptions,
   type StoredValue,
@@ -96,4 +96,29 @@ export function keysStoredOnlyOn(
 export async function rebalanceTo(node: SimulatedNode, replicationFactor: number): Promise<void> {
   await node.replicator.setReplicationFactor(replicationFactor);
   await sleep(15 * SECOND_MS);
+}
+
+/** Waits for a step of the handoff of a key's partition, and returns within a millisecond of it. */
+export async function awaitState(
+  node: SimulatedNode,
+  key: string,
+  state: "draining" | "released",
+): Promise<void> {
+  const deadline = Date.now() + 20 * SECOND_MS;
+  while (Date.now() < deadline) {
+    const response = await node.replicator.handleRpc("GetDigests", new Uint8Array());
+    const { drainingPartitions, status } = decode("GetDigestsResponse", response);
+    const isDraining = drainingPartitions.includes(partitionOf(key));
+    if (state === "draining" ? isDraining : !isInSync(status?.inSyncPartitions, key)) {
+      return;
+    }
+    await sleep(1);
+  }
+  invariant(false, `The partition of "${key}" is not ${state} on ${node.id}`);
+}
+
+/** Whether the in-sync partitions of a response include a key's. */
+export function isInSync(partitions: Uint8Array | undefined, key: string): boolean {
+  const partition = partitionOf(key);
+  return ((partitions?.[partition >> 3] ?? 0) & (1 << (partition & 7))) !== 0;
 }

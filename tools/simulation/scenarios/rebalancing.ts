@@ -2,12 +2,22 @@
 // rebalance/rebalancer.ts of @dnd/replication.
 import { decode, encode, type Entry, partitionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
+import type { SimulatedCluster } from "../cluster/cluster.ts";
+import { seedKeys } from "../cluster/growth.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
-import { abortAfter, SECOND_MS, sleep } from "../virtual_time.ts";
+import { abortAfter, SECOND_MS, sleep, waitUntil } from "../virtual_time.ts";
 import { assertNoStaleQuorumRead, assertReadableAfterHealing, assertReads } from "./assertions.ts";
-import { KEY, keyRankedFirstOn, put, rebalanceTo, textEntry } from "./fixtures.ts";
-import type { Scenario } from "./scenario.ts";
+import {
+  awaitState,
+  KEY,
+  keyRankedFirstOn,
+  put,
+  rankNodes,
+  rebalanceTo,
+  textEntry,
+} from "./fixtures.ts";
+import type { Nodes, Scenario } from "./scenario.ts";
 
 export const REBALANCING_SCENARIOS: readonly Scenario[] = [
   {
@@ -85,42 +95,52 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
     id: "decommission-to-unreachable-node",
     title: "keeps a write whose replicas all try to leave while their successor is unreachable",
     size: 4,
-    async run(cluster, [successor, ...leaving]) {
-      cluster.network.isolate([successor]);
-      await sleep(10 * SECOND_MS);
-      const entry = await put(leaving[0], { key: KEY, w: "quorum" });
-
-      // Without latency, the leaving nodes would all release the partition at the same instant.
-      cluster.network.maxLatencyMs = 0;
-      await Promise.all(
-        leaving.map(async (node) => {
-          node.isLeaving = true;
-          await Promise.allSettled([node.replicator.decommission(abortAfter(10 * SECOND_MS))]);
-          node.isLeaving = false;
-        }),
-      );
-
-      await assertReadableAfterHealing(cluster, entry);
-    },
+    run: (cluster, nodes) => leaveWithoutSuccessor(cluster, nodes, { isGossiped: true }),
   },
   {
     // Each replica believes that the other two stay, and are a majority of the assigned members.
     id: "decommissions-ahead-of-gossip",
     title: "keeps a write whose replicas all try to leave before they hear of each other's plans",
     size: 4,
-    async run(cluster, [successor, ...leaving]) {
-      cluster.network.isolate([successor]);
-      await sleep(10 * SECOND_MS);
-      const entry = await put(leaving[0], { key: KEY, w: "quorum" });
+    run: (cluster, nodes) => leaveWithoutSuccessor(cluster, nodes, { isGossiped: false }),
+  },
+  {
+    // The heir was not draining when the session began, and deletes the entry with its partition.
+    id: "push-to-releasing-replica",
+    title: "keeps an entry that is handed off to a replica while that replica releases it",
+    size: 3,
+    async run(cluster) {
+      const { network } = cluster;
+      const [heir, successor, previous] = rankNodes(cluster, KEY);
 
-      cluster.network.maxLatencyMs = 0;
-      await Promise.allSettled(
-        leaving.map((node) => node.replicator.decommission(abortAfter(10 * SECOND_MS))),
-      );
-      const copies = leaving.filter(({ map }) => map.get(KEY) !== undefined).length;
-      invariant(copies >= 2, `Only ${copies} of the replicas have kept the write`);
+      // The heir takes a while to delete these, so that the entry arrives before its turn.
+      await seedKeys(cluster, 100);
 
-      await assertReadableAfterHealing(cluster, entry);
+      // The successor stays in sync, because it cannot hand off.
+      network.maxLatencyMs = 0;
+      network.shouldDrop = ({ name, from }) => name === "GetDigests" && from === successor.id;
+      await previous.replicator.setReplicationFactor(1);
+      await awaitState(previous, KEY, "draining");
+
+      const entry = createEntry(textEntry(KEY), previous.map.clock.now());
+      await previous.map.merge([entry]);
+      network.hold(({ from, to }) => from === previous.id && to === successor.id);
+      let isPushing = false;
+      const deliverPush = network.hold(({ name }) => {
+        isPushing ||= name === "Repair";
+        return name === "Repair";
+      });
+      await waitUntil(() => isPushing, { timeoutMs: 2 * SECOND_MS, intervalMs: 10 });
+      invariant(isPushing, `${previous.id} has not pushed the entry`);
+
+      const leaving = Promise.allSettled([heir.replicator.decommission(abortAfter(5 * SECOND_MS))]);
+      await awaitState(heir, KEY, "released");
+      deliverPush();
+      await leaving;
+      await sleep(5 * SECOND_MS);
+
+      const isKept = cluster.nodes.some((node) => stores(node, entry));
+      invariant(isKept, `No node has "${KEY}" any more`);
     },
   },
   {
@@ -187,6 +207,31 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
     },
   },
 ];
+
+/** Decommissions all three replicas of a write while the only other member is unreachable. */
+async function leaveWithoutSuccessor(
+  cluster: SimulatedCluster,
+  [successor, ...leaving]: Nodes,
+  { isGossiped }: { isGossiped: boolean },
+): Promise<void> {
+  cluster.network.isolate([successor]);
+  await sleep(10 * SECOND_MS);
+  const entry = await put(leaving[0], { key: KEY, w: "quorum" });
+
+  // Without latency, the leaving nodes would all release the partition at the same instant.
+  cluster.network.maxLatencyMs = 0;
+  await Promise.all(
+    leaving.map(async (node) => {
+      node.isLeaving = isGossiped;
+      await Promise.allSettled([node.replicator.decommission(abortAfter(10 * SECOND_MS))]);
+      node.isLeaving = false;
+    }),
+  );
+  const copies = leaving.filter((node) => stores(node, entry)).length;
+  invariant(copies >= 2, `Only ${copies} of the replicas have kept the write`);
+
+  await assertReadableAfterHealing(cluster, entry);
+}
 
 /** Calls the Replicate RPC as a coordinator would. Returns the partitions that were refused. */
 async function sendReplicate(node: SimulatedNode, entries: Entry[]): Promise<number[]> {

@@ -1,5 +1,5 @@
 // The registers of consensus: how they move, how they are lost, and when they are removed.
-import { encode, partitionOf } from "@dnd/protocol";
+import { encode } from "@dnd/protocol";
 import { nextVersion } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
@@ -16,7 +16,7 @@ import {
   sleep,
   waitUntil,
 } from "../virtual_time.ts";
-import { KEY, keyRankedFirstOn, put, rankNodes } from "./fixtures.ts";
+import { isInSync, KEY, keyRankedFirstOn, put, rankNodes } from "./fixtures.ts";
 import {
   create,
   INCREMENT,
@@ -359,9 +359,4 @@ async function returnAfterSweep(cluster: SimulatedCluster, node: SimulatedNode):
   await node.start();
   await sleep(3 * SECOND_MS);
   await assertRegistersDisappear(cluster);
-}
-
-function isInSync(partitions: Uint8Array | undefined, key: string): boolean {
-  const partition = partitionOf(key);
-  return ((partitions?.[partition >> 3] ?? 0) & (1 << (partition & 7))) !== 0;
 }

@@ -7,7 +7,7 @@ import { invariant } from "../invariant_violation.ts";
 import { abortAfter, SECOND_MS, sleep, waitUntil } from "../virtual_time.ts";
 import { assertHealth, assertNoStaleQuorumRead, assertReads } from "./assertions.ts";
 import { Dataset } from "./dataset.ts";
-import { keysStoredOnlyOn, keyRankedFirstOn, put, textEntry } from "./fixtures.ts";
+import { awaitState, keysStoredOnlyOn, keyRankedFirstOn, put, textEntry } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 export const WITHDRAWAL_SCENARIOS: readonly Scenario[] = [
@@ -84,6 +84,26 @@ export const WITHDRAWAL_SCENARIOS: readonly Scenario[] = [
       const newcomer = await joinWithoutHandoff(cluster);
 
       invariant(!(await cluster.shutDown(newcomer)), `${newcomer.id} relied on a previous replica`);
+    },
+  },
+  {
+    // Gossip has not told the newcomer yet that the other assigned member is leaving.
+    id: "withdrawal-beside-decommission",
+    title: "keeps a stopping newcomer as a member if the other assigned member is draining",
+    size: 2,
+    replicationFactor: 2,
+    async run(cluster, [leaving, previous]) {
+      const { network } = cluster;
+      const newcomer = await joinWithoutHandoff(cluster);
+      const [key = ""] = keysStoredOnlyOn(cluster, [newcomer, leaving]);
+
+      network.shouldDrop = ({ name, from }) => name === "GetDigests" && from === previous.id;
+      const decommission = leaving.replicator.decommission(abortAfter(20 * SECOND_MS));
+      await awaitState(leaving, key, "draining");
+      network.hold(({ name, from }) => name === "GetDigests" && from === leaving.id);
+
+      invariant(!(await cluster.shutDown(newcomer)), `${newcomer.id} relied on a draining replica`);
+      await Promise.allSettled([decommission]);
     },
   },
   {
