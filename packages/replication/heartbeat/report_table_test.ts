@@ -30,7 +30,8 @@ describe("ReportTable", () => {
 
     for (const ordered of [reports, reports.toReversed()]) {
       const table = tableOf("a");
-      table.merge(ordered, performance.now());
+      const sentAt = performance.now();
+      ordered.forEach((report) => table.merge([report], sentAt));
       expect(table.get("b")).to.include({ isWritable: false });
     }
   });
