@@ -8,6 +8,7 @@
 //   - A command on whole databases is a barrier. It waits for all earlier commands, and all later
 //     ones wait for it.
 import { DndError } from "@dnd/api";
+import { InFlightMap } from "@dnd/async";
 import pLimit from "p-limit";
 import type { Step } from "./commands/command.ts";
 import type { Changed, Keyspace, Reserve, StoredValue } from "./host.ts";
@@ -40,7 +41,7 @@ export class Scheduler {
   readonly #keyspace: Keyspace;
   readonly #limit = pLimit(MAX_CONCURRENT_KEYS);
   /** The newest unfinished batch of each key, since the last barrier. */
-  readonly #batches = new Map<string, Batch>();
+  readonly #batches = new InFlightMap<string, Batch>();
   #barrier: Promise<unknown> = Promise.resolve();
 
   constructor(keyspace: Keyspace) {
@@ -57,7 +58,7 @@ export class Scheduler {
 
   /** Runs a task after everything that has been submitted, and before anything that will be. */
   exclusively<T>(task: () => Promise<T>): Promise<T> {
-    const earlier = [...this.#batches.values()].map(({ replies }) => replies);
+    const earlier = [...this.#batches].map(([, { replies }]) => replies);
     this.#batches.clear();
 
     const result = Promise.allSettled([this.#barrier, ...earlier]).then(task);

@@ -13,6 +13,7 @@ import {
   batched,
   type BatchQueue,
   DEFERRED,
+  InFlightMap,
   type ItemResult,
   offAbort,
   onAbort,
@@ -140,7 +141,7 @@ export class UpdateQueue {
 /** One queue for each key that has updates in progress. */
 class KeyQueues {
   readonly #run: RunBatch;
-  readonly #queues = new Map<string, KeyQueue>();
+  readonly #queues = new InFlightMap<string, KeyQueue>();
 
   constructor(run: RunBatch) {
     this.#run = run;
