@@ -30,8 +30,7 @@ describe("ReportTable", () => {
 
     for (const ordered of [reports, reports.toReversed()]) {
       const table = tableOf("a");
-      const sentAt = performance.now();
-      ordered.forEach((report) => table.merge([report], sentAt));
+      ordered.forEach((report) => table.merge([report], performance.now()));
       expect(table.get("b")).to.include({ isWritable: false });
     }
   });
@@ -45,6 +44,13 @@ describe("ReportTable", () => {
 
     expect(table.get("a")).to.include({ isWritable: true });
     expect(table.get("b")).to.equal(undefined);
+  });
+
+  it("takes one report of a member from each response", () => {
+    const table = tableOf("a");
+    table.merge([reportOf("b"), reportOf("b", { isWritable: false })], performance.now());
+
+    expect(table.get("b")).to.include({ isWritable: true });
   });
 
   const excesses: Record<string, Partial<Report>> = {
