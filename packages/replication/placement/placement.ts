@@ -48,6 +48,8 @@ export class Placement {
   readonly #routingTable: RoutingTable;
   readonly #states = new PartitionStates();
   readonly #lastMissedAt = new Map<number, number>();
+  /** The preference list that was last returned for each partition, under any assignment. */
+  readonly #latestLists: (readonly string[])[] = [];
   #provisionalReplicationFactor: ReplicationFactor | undefined;
   #isLeaving = false;
   #hasUnsavedChanges = false;
@@ -128,14 +130,18 @@ export class Placement {
 
   /**
    * Returns the ids of the members that a partition is assigned to. The same array is returned
-   * until the members or the replication factor change, so callers can detect that by identity.
+   * until a call finds other members, so callers can detect any change by identity, even one that
+   * has been undone since.
    */
   preferenceList(partition: number): readonly string[] {
     this.#assignment ??= this.#newAssignment();
     const { members, replicationFactor = "all", preferenceLists } = this.#assignment;
-    preferenceLists[partition] ??= preferenceList(partition, { members, replicationFactor }).map(
-      ({ id }) => id,
-    );
+    if (preferenceLists[partition] === undefined) {
+      const ids = preferenceList(partition, { members, replicationFactor }).map(({ id }) => id);
+      const previous = this.#latestLists[partition] ?? [];
+      preferenceLists[partition] = isDeepStrictEqual(ids, previous) ? previous : ids;
+      this.#latestLists[partition] = preferenceLists[partition];
+    }
     return preferenceLists[partition];
   }
 

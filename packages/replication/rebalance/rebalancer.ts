@@ -8,7 +8,6 @@
 // Handoff: a node with data of a partition that is not assigned to it pushes the data to the
 // assigned members, drains the partition, and deletes its copy. This covers both the previous
 // replicas after a membership change and the fallbacks of sloppy writes.
-import { isDeepStrictEqual } from "node:util";
 import { BUCKETS_PER_PARTITION, type KeyVersion } from "@dnd/protocol";
 import { assertInvariant } from "@dnd/store/replica";
 import type { SyncResult } from "../anti_entropy/sync.ts";
@@ -133,7 +132,7 @@ export class Rebalancer {
 
     for (const [partition, transfer] of transfers) {
       // If the partition was reassigned during the round, the next round starts over.
-      if (!isDeepStrictEqual(transfer.preferenceList, placement.preferenceList(partition))) {
+      if (transfer.preferenceList !== placement.preferenceList(partition)) {
         continue;
       }
 
