@@ -1,16 +1,23 @@
 // Supplies the store's clock with the times of the peers (see `model/clock.ts` in @dnd/store).
 //
-// Heartbeats keep a confirmed time up to date. They reach one peer per second, and none while this
+// Heartbeats keep a confirmed time up to date. They reach a few peers per second, and none while this
 // node is forgotten, which is when it needs the time to decide on a quarantine. A node therefore
 // asks with `GetTime` while its time is unconfirmed.
 import type { Issue } from "@dnd/api";
 import type { Clock } from "@dnd/store/replica";
+import pLimit from "p-limit";
 import type { HeartbeatResult } from "./heartbeat/heartbeats.ts";
 import type { Peer } from "./peer.ts";
 import type { Placement } from "./placement/placement.ts";
 import type { RpcClient } from "./rpc/client.ts";
 
 const SAMPLE_INTERVAL_MS = 1_000;
+
+/**
+ * Overloaded peers respond too late to confirm the time. If every node then asked every peer each
+ * second, those requests alone would keep a large cluster overloaded.
+ */
+const MAX_CONCURRENT_REQUESTS = 4;
 
 const REMEDY = "Check the time synchronization (NTP) of all members";
 
@@ -19,7 +26,7 @@ interface Components {
   rpc: RpcClient;
 }
 
-/** Asks a peer for its time when it comes up, and all peers while the time is unconfirmed. */
+/** Takes the peers' times from heartbeats, and asks for them while the time is unconfirmed. */
 export class ClockSync {
   readonly #clock: Clock;
   readonly #components: Components;
@@ -29,6 +36,9 @@ export class ClockSync {
   readonly #contacts = new Map<string, "first-request" | "known">();
   /** Each peer's wall clock minus the monotonic clock. The store's clock drops outvoted samples. */
   readonly #offsetsMs = new Map<string, number>();
+  readonly #limit = pLimit(MAX_CONCURRENT_REQUESTS);
+  /** The peers with a request that is in flight or waits for its turn. */
+  readonly #askedIds = new Set<string>();
   #isClosed = false;
 
   constructor(clock: Clock, components: Components) {
@@ -92,9 +102,7 @@ export class ClockSync {
   }
 
   recordHeartbeat({ peer, timeMs, sentAt }: HeartbeatResult): void {
-    if (this.#clock.isConfirmed) {
-      this.#addSample(peer, { timeMs, sentAt });
-    }
+    this.#addSample(peer, { timeMs, sentAt });
   }
 
   close(): void {
@@ -131,7 +139,20 @@ export class ClockSync {
   }
 
   async #sample(peer: Peer): Promise<void> {
-    if (this.#isClosed) {
+    if (this.#askedIds.has(peer.id)) {
+      return;
+    }
+
+    this.#askedIds.add(peer.id);
+    await this.#limit(() => this.#askIfUnconfirmed(peer));
+    this.#askedIds.delete(peer.id);
+    if (this.#contacts.has(peer.id)) {
+      this.#contacts.set(peer.id, "known");
+    }
+  }
+
+  async #askIfUnconfirmed(peer: Peer): Promise<void> {
+    if (this.#isClosed || this.#clock.isConfirmed) {
       return;
     }
 
@@ -141,10 +162,6 @@ export class ClockSync {
       this.#addSample(peer, { timeMs, sentAt });
     } catch {
       // The peer has no vote until a later round reaches it.
-    }
-
-    if (peer.isAlive) {
-      this.#contacts.set(peer.id, "known");
     }
   }
 }

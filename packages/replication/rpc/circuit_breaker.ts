@@ -7,7 +7,7 @@
 // once, and only a background probe is sent until the peer responds again.
 //
 // Both stages depend on silence, not on latency. A busy peer is slow, but it keeps responding.
-import { sleep, withTimeout } from "@dnd/async";
+import { resultWithin, sleep } from "@dnd/async";
 import { isRpcError, notDeliveredError } from "./transport.ts";
 
 export const SILENCE_THRESHOLD_MS = 250;
@@ -19,6 +19,9 @@ const PROBE_INTERVAL_MS = 250;
  */
 const PROBE_RETRY_MS = 2_000;
 
+/** Starts a probe once few enough others are waiting for their response. */
+export type ProbeLimit = (run: () => Promise<void>) => Promise<void>;
+
 interface RunOptions {
   /** Whether a healthy peer responds within milliseconds, so that a delay counts as silence. */
   isFast: boolean;
@@ -28,6 +31,7 @@ interface RunOptions {
 
 export class CircuitBreaker {
   readonly #probe: () => Promise<boolean>;
+  readonly #limitProbes: ProbeLimit;
   #failure: Error | undefined;
   #openedAt = 0;
   #responseCount = 0;
@@ -37,9 +41,13 @@ export class CircuitBreaker {
   #isProbing = false;
   #isStopped = false;
 
-  /** @param probe resolves to true if the peer has responded */
-  constructor(probe: () => Promise<boolean>) {
+  /**
+   * @param probe resolves to true if the peer has responded
+   * @param limitProbes is shared by the circuit breakers of a node. Default: no limit.
+   */
+  constructor(probe: () => Promise<boolean>, limitProbes: ProbeLimit = (run) => run()) {
     this.#probe = probe;
+    this.#limitProbes = limitProbes;
   }
 
   /** The error that opened the circuit. Undefined while it is closed. */
@@ -117,8 +125,7 @@ export class CircuitBreaker {
   async #probeUntilClosed(): Promise<void> {
     this.#isProbing = true;
     while (this.#failure !== undefined && !this.#isStopped) {
-      // The only error is the timeout, after which the probe goes on in the background.
-      await withTimeout(this.#sendProbe(), { timeoutMs: PROBE_RETRY_MS }).catch(() => undefined);
+      await this.#limitProbes(() => resultWithin(this.#sendProbe(), PROBE_RETRY_MS));
       if (this.#failure !== undefined) {
         await sleep(PROBE_INTERVAL_MS);
       }
@@ -127,7 +134,9 @@ export class CircuitBreaker {
   }
 
   async #sendProbe(): Promise<void> {
-    if (await this.#probe().catch(isResponseFromPeer)) {
+    // The circuit may have closed while the probe was waiting for its turn.
+    const isNeeded = this.#failure !== undefined && !this.#isStopped;
+    if (isNeeded && (await this.#probe().catch(isResponseFromPeer))) {
       this.reset();
     }
   }

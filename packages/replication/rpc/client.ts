@@ -1,5 +1,12 @@
+import pLimit from "p-limit";
 import type { Peer } from "../peer.ts";
 import { type ChannelOptions, PeerChannel } from "./peer_channel.ts";
+
+/**
+ * On an overloaded node, the circuits to all peers open at once. Each probe may take a new
+ * connection, so probing them all would keep a large cluster overloaded.
+ */
+const MAX_CONCURRENT_PROBES = 4;
 
 /** The client side of the peer RPCs: one {@linkcode PeerChannel} for each peer. */
 export class RpcClient {
@@ -7,6 +14,7 @@ export class RpcClient {
   readonly #channels = new Map<string, PeerChannel>();
   /** Spares each request the key of its channel. It is emptied whenever the members change. */
   #channelsByPeer = new WeakMap<Peer, PeerChannel>();
+  readonly #limitProbes = pLimit(MAX_CONCURRENT_PROBES);
   #isClosed = false;
 
   constructor(options: ChannelOptions) {
@@ -60,7 +68,7 @@ export class RpcClient {
   }
 
   #open(peer: Peer): PeerChannel {
-    const channel = new PeerChannel(peer, this.#options);
+    const channel = new PeerChannel(peer, this.#options, this.#limitProbes);
     this.#channels.set(channelKey(peer), channel);
     if (this.#isClosed) {
       channel.close();

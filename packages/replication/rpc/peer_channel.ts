@@ -28,7 +28,7 @@ import { displayName, type Peer } from "../peer.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { Quarantine } from "../rebalance/quarantine.ts";
-import { CircuitBreaker } from "./circuit_breaker.ts";
+import { CircuitBreaker, type ProbeLimit } from "./circuit_breaker.ts";
 import { drainingError, type PeerTransport } from "./transport.ts";
 
 export const RPC_TIMEOUT_MS = 5_000;
@@ -107,7 +107,7 @@ export class PeerChannel {
   readonly #events: ReplicationEmitter;
   readonly #quarantine: Quarantine;
   readonly #hints: HintStore;
-  readonly #breaker = new CircuitBreaker(() => this.#probe());
+  readonly #breaker: CircuitBreaker;
   readonly #deadlines = new SharedDeadlines({ timeoutMs: RPC_TIMEOUT_MS, graceMs: 0 });
   readonly #enqueueWrite = batched((writes: PendingWrite[]) => this.#sendWrites(writes), {
     sizeOf: ({ entry }) => entryBytes(entry),
@@ -132,7 +132,12 @@ export class PeerChannel {
   /** When gossip reported the peer as down. */
   #downAt: number | undefined;
 
-  constructor(peer: Peer, { placement, transport, events, quarantine, hints }: ChannelOptions) {
+  constructor(
+    peer: Peer,
+    { placement, transport, events, quarantine, hints }: ChannelOptions,
+    limitProbes: ProbeLimit,
+  ) {
+    this.#breaker = new CircuitBreaker(() => this.#probe(), limitProbes);
     this.#peer = peer;
     this.#placement = placement;
     this.#transport = transport;

@@ -69,6 +69,26 @@ export const HEARTBEAT_SCENARIOS: readonly Scenario[] = [
     },
   })),
   {
+    id: "overload-is-not-sustained",
+    title: "sends only a few RPCs a second while no peer responds in time, however many there are",
+    size: 24,
+    replicationFactor: REPLICATION_FACTOR,
+    async run(cluster) {
+      let sentCount = 0;
+      const newcomer = cluster.addNode();
+      cluster.network.shouldDrop = ({ from }) => {
+        sentCount += Number(from === newcomer.id);
+        return from === newcomer.id;
+      };
+      await newcomer.start();
+      await sleep(SPREAD_MS);
+
+      sentCount = 0;
+      await sleep(IDLE_SECONDS * SECOND_MS);
+      invariant(sentCount <= 8 * IDLE_SECONDS, `It sent ${sentCount} RPCs in ${IDLE_SECONDS} s`);
+    },
+  },
+  {
     id: "blocked-replacement-is-quiet",
     title: "asks no member for its status while the reports rule out a replacement",
     size: REPLICATION_FACTOR,
