@@ -111,18 +111,18 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
     size: 3,
     async run(cluster) {
       const { network } = cluster;
-      const [heir, successor, previous] = rankNodes(cluster, KEY);
-
-      // The heir takes a while to delete these, so that the entry arrives before its turn.
+      // This key is in one of the last partitions, so it arrives while the heir deletes the others.
+      const key = "late88";
       await seedKeys(cluster, 100);
+      const [heir, successor, previous] = rankNodes(cluster, key);
 
       // The successor stays in sync, because it cannot hand off.
       network.maxLatencyMs = 0;
       network.shouldDrop = ({ name, from }) => name === "GetDigests" && from === successor.id;
       await previous.replicator.setReplicationFactor(1);
-      await awaitState(previous, KEY, "draining");
+      await awaitState(previous, key, "draining");
 
-      const entry = createEntry(textEntry(KEY), previous.map.clock.now());
+      const entry = createEntry(textEntry(key), previous.map.clock.now());
       await previous.map.merge([entry]);
       network.hold(({ from, to }) => from === previous.id && to === successor.id);
       let isPushing = false;
@@ -133,14 +133,14 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
       await waitUntil(() => isPushing, { timeoutMs: 2 * SECOND_MS, intervalMs: 10 });
       invariant(isPushing, `${previous.id} has not pushed the entry`);
 
-      const leaving = Promise.allSettled([heir.replicator.decommission(abortAfter(5 * SECOND_MS))]);
-      await awaitState(heir, KEY, "released");
+      const leaving = Promise.allSettled([heir.replicator.decommission(abortAfter(8 * SECOND_MS))]);
+      await awaitState(heir, key, "released");
       deliverPush();
       await leaving;
       await sleep(5 * SECOND_MS);
 
       const isKept = cluster.nodes.some((node) => stores(node, entry));
-      invariant(isKept, `No node has "${KEY}" any more`);
+      invariant(isKept, `No node has "${key}" any more`);
     },
   },
   {
