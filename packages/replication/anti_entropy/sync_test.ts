@@ -54,6 +54,20 @@ describe("syncWithPeer", () => {
     }
   });
 
+  it("does not count a partition that the peer releases during the session", async () => {
+    const partition = partitionOf("pushed");
+    await local.map.set("pushed", "new");
+    cluster.network.intercept = ({ name }) => {
+      if (name === "Repair") {
+        remote.placement.transition("release", [partition]);
+      }
+    };
+
+    const { reconciled, deferred } = await sync();
+    expect(reconciled).to.deep.equal([]);
+    expect(deferred).to.deep.equal([partition]);
+  });
+
   const requestedBuckets = () =>
     cluster.network.rpcs
       .filter(({ name }) => name === "ListVersions")

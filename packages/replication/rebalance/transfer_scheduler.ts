@@ -22,7 +22,7 @@ export type SessionPlan = ReadonlyMap<number, { readonly partners: ReadonlySet<s
 
 /** What this node last heard of a live peer. */
 interface PartnerState {
-  /** Its in-sync partitions according to its report, and to the last session. Either can be older. */
+  /** Its in-sync partitions by its report, and by the last session. Either can be the older. */
   reportedInSync: PartitionSet | undefined;
   sessionInSync: PartitionSet | undefined;
   hasSessionFailed: boolean;

@@ -487,12 +487,6 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "",
     caughtBy: "decommissions-ahead-of-gossip",
   },
-  "a session relies on a peer that has released the partition meanwhile": {
-    file: "replication/anti_entropy/sync.ts",
-    original: "session.stillInSync.has(partition)",
-    replacement: "true",
-    caughtBy: "push-to-releasing-replica",
-  },
   "a transfer is attempted although it has to wait": {
     file: "replication/rebalance/transfer_scheduler.ts",
     original: "syncWith(forecast, isUnknown)",
