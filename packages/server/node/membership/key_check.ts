@@ -9,16 +9,23 @@
 // differ, because then it was left behind.
 import { lookup } from "node:dns/promises";
 import { EventEmitter } from "node:events";
-import type { Issue } from "@dnd/api";
+import { hasCode, type Issue } from "@dnd/api";
 import { sleep, withTimeout } from "@dnd/async";
 import { formatHostPort, type GossipMember, type GossipNode, parseHostPort } from "@dnd/gossip";
 import { decode, type Keyring } from "@dnd/protocol";
 import type { PeerClient, Replicator } from "@dnd/replication";
+import pLimit from "p-limit";
 import type { Logger } from "../../options.ts";
 import { type KeyMismatch, probePeerPort } from "./probe_peer_port.ts";
 
 const ROUND_INTERVAL_MS = 1_000;
 const PROBE_TIMEOUT_MS = 2_000;
+
+/**
+ * On an overloaded node, no member responds in time. Each check then takes a new connection, so
+ * checking them all at once would keep a large cluster overloaded.
+ */
+const MAX_CONCURRENT_CHECKS = 4;
 
 const DESCRIPTIONS: Record<KeyMismatch, string> = {
   "other-key": "has a key mismatch: it is running with another cluster key than this node",
@@ -51,6 +58,7 @@ interface Finding {
 export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
   readonly #options: KeyCheckOptions;
   readonly #shutdown = new AbortController();
+  readonly #limit = pLimit(MAX_CONCURRENT_CHECKS);
   #keyring: Keyring | undefined;
   /** The members that have matched since the keys last changed. */
   readonly #confirmedIds = new Set<string>();
@@ -75,8 +83,9 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
   start(gossip: GossipNode, replicator: Replicator): void {
     // A peer may restart with the wrong key before the next round has seen it match.
     gossip.on("change", (member) => {
-      if (!this.#confirmedIds.has(member.id) && !member.self && member.state === "alive") {
-        void this.#checkMember(member);
+      const isNew = !this.#confirmedIds.has(member.id) && !member.self && member.state === "alive";
+      if (isNew && this.#limit.pendingCount === 0) {
+        void this.#limit(() => this.#checkMember(member));
       }
     });
     void this.#run(gossip, replicator);
@@ -127,7 +136,7 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
       issues.some(({ member }) => member === id);
 
     const [ofMembers, ofSeeds] = await Promise.all([
-      Promise.all(peers.filter(needsCheck).map((member) => this.#checkMember(member))),
+      this.#limit.map(peers.filter(needsCheck), (member) => this.#checkMember(member)),
       this.#checkSeeds(gossip),
     ]);
     if (keyring === this.#keyring && !this.#shutdown.signal.aborted) {
@@ -151,9 +160,10 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
         this.#confirmedIds.add(id);
       }
       return { address, member, verdict: canDecrypt ? "match" : "other-key" };
-    } catch {
-      // The probe finds out whether the key is the reason.
-      return { address, member, verdict: await this.#probe(address, id) };
+    } catch (error) {
+      // A node with another key refuses a connection at once. The probe finds out if that is why.
+      const verdict = hasCode(error, "timeout") ? "unknown" : await this.#probe(address, id);
+      return { address, member, verdict };
     }
   }
 
