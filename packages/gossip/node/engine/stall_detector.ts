@@ -24,6 +24,12 @@ const HEARTBEATS_PER_THRESHOLD = 3;
 /** How often the worker looks for the end of a stall. */
 const RECOVERY_POLL_MS = 100;
 
+/**
+ * On an overloaded machine, a main thread stalls again and again. Every member would have to process
+ * each start and end, which adds to the overload. Stalls that are this close count as one instead.
+ */
+const FLAP_WINDOW_MS = 10_000;
+
 /** The main thread's side of the stall detector. */
 export interface Heartbeat {
   /** The time of the last heartbeat, in shared memory, for {@linkcode watchHeartbeat}. */
@@ -48,20 +54,28 @@ export function watchHeartbeat(
 ): void {
   const thresholdMs = STALL_THRESHOLDS_MS[profile];
   let wasStalled = false;
+  let lastBlockedAtMs = -Infinity;
+  let isFlapping = false;
 
   const check = (dueAtMs: number) => {
     const nowMs = monotonicMs();
     const remainingMs = Number(Atomics.load(timestamp, 0)) + thresholdMs - nowMs;
-    const isStalled = remainingMs <= 0;
+    const isBlocked = remainingMs <= 0;
+    const wasBlockedRecently = nowMs - lastBlockedAtMs < FLAP_WINDOW_MS;
 
     // If this timer is late too, the whole process was paused, and the main thread needs a moment.
     const wasPaused = nowMs - dueAtMs > thresholdMs / HEARTBEATS_PER_THRESHOLD;
-    if (isStalled !== wasStalled && !wasPaused) {
-      wasStalled = isStalled;
-      onChange(isStalled);
+    if (!wasPaused) {
+      const isStalled = isBlocked || (wasStalled && isFlapping && wasBlockedRecently);
+      lastBlockedAtMs = isBlocked ? nowMs : lastBlockedAtMs;
+      if (isStalled !== wasStalled) {
+        wasStalled = isStalled;
+        isFlapping = wasBlockedRecently;
+        onChange(isStalled);
+      }
     }
 
-    const delayMs = isStalled ? RECOVERY_POLL_MS : Math.ceil(remainingMs);
+    const delayMs = isBlocked ? RECOVERY_POLL_MS : Math.ceil(remainingMs);
     setTimeout(check, delayMs, nowMs + delayMs);
   };
   check(monotonicMs());

@@ -1,4 +1,5 @@
 // Adapts gossip's view of the cluster to what replication needs.
+import { isDeepStrictEqual } from "node:util";
 import type { Issue } from "@dnd/api";
 import {
   type DepartedMember,
@@ -74,18 +75,24 @@ export class NodeMembership {
 
   /** Starts to follow gossip, and notifies the replicator of every change. */
   connect(gossip: GossipNode, replicator: Replicator): void {
-    const refresh = () => {
-      this.#peers = gossip.members().filter(isPeer).map(toPeer);
+    const currentPeers = () => gossip.members().filter(isPeer).map(toPeer);
+    const refresh = (peers: Peer[]) => {
+      this.#peers = peers;
       replicator.membersChanged();
     };
 
     this.#gossip = gossip;
     this.#saved = undefined;
     replicator.discoveryStarted();
-    refresh();
+    refresh(currentPeers());
 
     gossip.on("change", (member) => {
-      refresh();
+      // A suspicion or a stall changes nothing for the replicator. Both are frequent under
+      // overload, when a round of maintenance for each would make things worse.
+      const peers = currentPeers();
+      if (member.self || !isDeepStrictEqual(peers, this.#peers)) {
+        refresh(peers);
+      }
 
       const wasRemoved = !member.self && !isPeer(member);
       if (wasRemoved) {
