@@ -86,6 +86,8 @@ export function batched<Item, Result>(
   /** The number of items that are waiting or running. */
   let queuedCount = 0;
   let queuedBytes = 0;
+  /** At least the size of the removed waiters that linger. */
+  let droppedBytes = 0;
   let isDraining = false;
 
   function hasRoomFor(bytes: number): boolean {
@@ -145,8 +147,10 @@ export function batched<Item, Result>(
     waiter.reject(signal.reason);
 
     // Behind a stalled consumer, nothing else would take dropped items out of the queue.
-    if (queue.length > 2 * queuedCount) {
+    droppedBytes += waiter.bytes;
+    if (queue.length > 2 * queuedCount || droppedBytes > MAX_BATCH_BYTES) {
       queue = queue.filter(({ state }) => state === "waiting");
+      droppedBytes = 0;
     }
   }
 

@@ -121,16 +121,14 @@ export class PeerClient {
     const protocol = agent instanceof https.Agent ? https : http;
     const clusterId = this.#identity.clusterId?.();
 
-    // Node.js sends a flat list as it is, whereas it copies the headers of an object one by one.
-    const headers = [
-      ...["Host", peer.address],
-      ...["Content-Type", RPC_CONTENT_TYPE],
-      ...["Content-Length", String(body.length)],
-      ...[RPC_HEADERS.cluster, encodeURIComponent(this.#identity.cluster)],
-      ...(clusterId === undefined ? [] : [RPC_HEADERS.clusterId, clusterId]),
-      ...[RPC_HEADERS.from, this.#identity.id],
-      ...[RPC_HEADERS.to, peer.id],
-    ];
+    const headers = {
+      "Content-Type": RPC_CONTENT_TYPE,
+      "Content-Length": body.length,
+      [RPC_HEADERS.cluster]: encodeURIComponent(this.#identity.cluster),
+      ...(clusterId === undefined ? {} : { [RPC_HEADERS.clusterId]: clusterId }),
+      [RPC_HEADERS.from]: this.#identity.id,
+      [RPC_HEADERS.to]: peer.id,
+    };
     const { host, port } = splitAddress(peer.address);
     return protocol.request({ host, port, method: "POST", path: rpcPath(name), agent, headers });
   }

@@ -133,7 +133,7 @@ function parseQuery(queryString: string): Record<string, unknown> {
     throw new DndError("invalid-argument", "Invalid query string: expected percent-encoded UTF-8");
   }
 
-  const parameters = querystring.parse(queryString);
+  const parameters = querystring.parse(queryString, "&", "=", { maxKeys: 0 });
   for (const name in parameters) {
     if (Array.isArray(parameters[name])) {
       throw new DndError("invalid-argument", `Duplicate query parameter ${JSON.stringify(name)}`);

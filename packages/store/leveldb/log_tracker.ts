@@ -19,8 +19,8 @@ import type { RowWrite } from "./level.ts";
 /** A log starts with the header of a record, whose last byte is a type other than 0. */
 const RECORD_TYPE_OFFSET = 6;
 
-/** LevelDB starts a new log once its write buffer takes 4 MiB. This leaves a margin. */
-const NEARLY_FULL_BUFFER_BYTES = 3.5 * 1024 * 1024;
+/** LevelDB starts a new log once its write buffer takes 4 MiB, of which a quarter may be unused. */
+const NEARLY_FULL_BUFFER_BYTES = 3 * 1024 * 1024;
 
 /** A row takes less than this much more in the write buffer than in the log. */
 const BUFFER_OVERHEAD_BYTES_PER_ROW = 48;

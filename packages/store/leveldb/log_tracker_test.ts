@@ -60,7 +60,7 @@ describe("The system calls of a new store", () => {
 
 describe("A store whose write buffer fills up", () => {
   // Tombstones have the smallest rows, which take the most space in the buffer relative to the log.
-  for (const valueBytes of [undefined, 1_000]) {
+  for (const valueBytes of [undefined, 800]) {
     it(`tests the disk before LevelDB creates a log, and rarely otherwise (${valueBytes ?? "no"} bytes)`, async () => {
       const directory = createDirectory();
       await using map = await VersionedMap.open(directory);

@@ -270,10 +270,11 @@ function encodePutValue(
 
 /** Serializes one result at a time, because a parsed JSON value can take twenty times its size. */
 function serializeResults(results: OperationResult[], operations: WireOperation[]): Buffer {
-  const elements = results.map((result, index) =>
-    JSON.stringify(toWireResult(result, operations[index])),
-  );
-  return Buffer.from(`{"results":[${elements.join(",")}]}`);
+  const elements = results.map((result, index) => {
+    const json = JSON.stringify(toWireResult(result, operations[index]));
+    return Buffer.from(index === 0 ? json : `,${json}`);
+  });
+  return Buffer.concat([Buffer.from('{"results":['), ...elements, Buffer.from("]}")]);
 }
 
 function toWireResult(result: OperationResult, operation?: WireOperation): WireResult {
