@@ -489,8 +489,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a transfer is attempted although it has to wait": {
     file: "replication/rebalance/transfer_scheduler.ts",
-    original: "syncWith(forecast, isUnknown)",
-    replacement: "syncWith(forecast, () => true)",
+    original: "forecast.notInSync.has(id) && isOutdated(id)",
+    replacement: "true",
     caughtBy: "waiting-handoffs",
   },
   "the timeouts of a session do not grow": {
