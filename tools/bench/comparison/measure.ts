@@ -63,10 +63,11 @@ export async function measureCases(
     }
   }
 
-  const warmedUp = new Set<Deployment>();
-  function warmUpSecondsOf(deployment: Deployment): number {
-    const isFirstRow = !warmedUp.has(deployment);
-    warmedUp.add(deployment);
+  // The drivers of one system use different code in it, so each needs the system's long warm-up.
+  const warmedUp = new Set<Driver>();
+  function warmUpSecondsOf(driver: Driver, deployment: Deployment): number {
+    const isFirstRow = !warmedUp.has(driver);
+    warmedUp.add(driver);
     return Math.max(warmUpSeconds, isFirstRow ? (deployment.warmUpSeconds ?? 0) : 0);
   }
 
@@ -77,7 +78,7 @@ export async function measureCases(
     // Reversing the order keeps a driver from always running after the same one.
     for (const each of round % 2 === 0 ? series : series.toReversed()) {
       const label = `${each.result.title}: ${each.driver.name}`;
-      const runSeconds = isWarmUp ? warmUpSecondsOf(each.deployment) : seconds;
+      const runSeconds = isWarmUp ? warmUpSecondsOf(each.driver, each.deployment) : seconds;
       const options = { ...each, checkout, seconds: runSeconds };
       const run = isWarmUp ? warmUp : measure;
       const measurement = await run(each.driver, options).catch((cause: unknown) => {
