@@ -3,7 +3,7 @@
 // every later table and its entries alive until a full garbage collection. A map with an entry per
 // request would therefore make each request survive, which costs more than serving it.
 
-/** The map is copied after this many deletions, or after as many as it has entries if that is more. */
+/** The map is copied after this many deletions, and at least as many as it has entries. */
 const MIN_DELETIONS_PER_COPY = 64;
 
 /**

@@ -1,8 +1,8 @@
 // Supplies the store's clock with the times of the peers (see `model/clock.ts` in @dnd/store).
 //
-// Heartbeats keep a confirmed time up to date. They reach a few peers per second, and none while this
-// node is forgotten, which is when it needs the time to decide on a quarantine. A node therefore
-// asks with `GetTime` while its time is unconfirmed.
+// Heartbeats keep a confirmed time up to date. They reach a few peers per second, and none while
+// this node is forgotten, which is when it needs the time to decide on a quarantine. A node
+// therefore asks with `GetTime` while its time is unconfirmed.
 import type { Issue } from "@dnd/api";
 import type { Clock } from "@dnd/store/replica";
 import pLimit from "p-limit";

@@ -46,7 +46,7 @@ export function readBody(
       } catch (error) {
         message.pause();
         chunks.length = 0;
-        reject(error as Error);
+        reject(error instanceof Error ? error : new Error(String(error)));
       }
     });
   });

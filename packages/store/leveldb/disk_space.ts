@@ -26,7 +26,10 @@ const COMPACTION_HEADROOM_BYTES = 256 * MIB;
 const AMPLE_BYTES = 1024 * MIB;
 const RECENT_MS = 100;
 
-/** Background tasks rely on one for longer. A commit still measures, which corrects them at once. */
+/**
+ * Background tasks rely on one for longer. A commit still measures, which corrects them at
+ * once.
+ */
 const BACKGROUND_RECENT_MS = 5_000;
 
 /** Manages the free space on the file system of a store's directory. */

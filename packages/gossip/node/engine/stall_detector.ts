@@ -25,8 +25,8 @@ const HEARTBEATS_PER_THRESHOLD = 3;
 const RECOVERY_POLL_MS = 100;
 
 /**
- * On an overloaded machine, a main thread stalls again and again. Every member would have to process
- * each start and end, which adds to the overload. Stalls that are this close count as one instead.
+ * On an overloaded machine, a main thread stalls again and again. Every member would process each
+ * start and end, which adds to the overload. Stalls that are this close count as one instead.
  */
 const FLAP_WINDOW_MS = 10_000;
 
