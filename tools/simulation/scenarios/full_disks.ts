@@ -128,6 +128,9 @@ export const FULL_DISK_SCENARIOS: readonly Scenario[] = [
     async run(cluster, [first, second, third]) {
       setFull([second, third], true);
       await put(first, { key: KEY });
+      // The new node has to get the value before it syncs with the full replicas.
+      await sleep(10 * SECOND_MS);
+      cluster.network.serviceDelayMs = ({ to }) => (to === second.id || to === third.id ? 500 : 0);
 
       const newcomer = cluster.addNode();
       await newcomer.start();
