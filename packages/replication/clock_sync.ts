@@ -102,7 +102,9 @@ export class ClockSync {
   }
 
   recordHeartbeat({ peer, timeMs, sentAt }: HeartbeatResult): void {
-    this.#addSample(peer, { timeMs, sentAt });
+    if (this.#clock.isConfirmed) {
+      this.#addSample(peer, { timeMs, sentAt });
+    }
   }
 
   close(): void {
