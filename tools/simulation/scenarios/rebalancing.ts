@@ -190,19 +190,27 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
       const newEntry = (key: string) => createEntry(textEntry(key), oldReplica.map.clock.now());
       await oldReplica.replicator.setReplicationFactor(1);
 
-      // The staying key makes each request wait for the disk, so one is always in progress.
-      const endsAt = Date.now() + 3 * SECOND_MS;
       let refusals = 0;
-      while (Date.now() < endsAt) {
+      const send = async () => {
         const entry = newEntry(movingKey);
         const refused = await sendReplicate(oldReplica, [entry, newEntry(stayingKey)]);
 
         if (refused.includes(partitionOf(movingKey))) {
           refusals += Number(!stores(oldReplica, entry));
-        } else {
-          invariant(stores(oldReplica, entry), `${oldReplica.id} acknowledged a refused entry`);
+          return true;
         }
+        return (oldReplica.map.entry(movingKey)?.version ?? "") >= entry.version;
+      };
+
+      // The staying key makes each request wait for the disk. The requests overlap, so that one is
+      // in progress even between two commits.
+      const requests: Promise<boolean>[] = [];
+      while (requests.length < 2_000) {
+        requests.push(send());
+        await sleep(2);
       }
+      const isEachStoredOrRefused = (await Promise.all(requests)).every(Boolean);
+      invariant(isEachStoredOrRefused, `${oldReplica.id} acknowledged a refused entry`);
       invariant(refusals > 0, `${oldReplica.id} never refused a write of "${movingKey}"`);
     },
   },
