@@ -4,8 +4,7 @@
 // further RPCs.
 //
 // Gossip does not notice a broken TCP link, so an idle node finds one only when that peer's turn
-// comes. A cycle through all peers therefore grows by only a second for every five of them. That
-// takes one heartbeat per second with three members, and never more than five.
+// comes. A cycle through all peers therefore takes only a second for every five of them.
 import { EventEmitter } from "node:events";
 import type { Messages, RpcResponse } from "@dnd/protocol";
 import { combineDigests } from "../anti_entropy/digests.ts";
@@ -126,7 +125,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
   #takeTurn(): void {
     void this.#checkDisk();
 
-    const cycleTurns = 1 + Math.ceil(this.#context.placement.peers.length / MAX_PEERS_PER_TURN);
+    const cycleTurns = Math.ceil(this.#context.placement.peers.length / MAX_PEERS_PER_TURN);
     const contacts = [...this.#contacts.values()].filter(({ isInFlight }) => !isInFlight);
     const longestWaiting = contacts
       .filter(({ hasFailed }) => !hasFailed)

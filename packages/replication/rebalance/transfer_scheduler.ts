@@ -17,9 +17,6 @@ import type { PartitionTransfer, Transfers } from "./transfer.ts";
 /** How long handoffs that could finish wait for others, with which they would share sessions. */
 const HANDOFF_BATCH_DELAY_MS = 10_000;
 
-/** A partner that is too slow for heartbeats sends no reports, so it is asked after this long. */
-const RECHECK_INTERVAL_MS = 60_000;
-
 /** For each partition that is being transferred, the partners to sync it with in one round. */
 export type SessionPlan = ReadonlyMap<number, { readonly partners: ReadonlySet<string> }>;
 
@@ -97,10 +94,8 @@ export class TransferScheduler {
       const needsAll = !canFinish({ ...forecast, notInSync: new Set() });
       syncWith(forecast, (id) => needsAll || !forecast.notInSync.has(id));
     }
-    const cutoff = performance.now() - RECHECK_INTERVAL_MS;
-    const isOutdated = (id: string) => (this.#knownPartner(id)?.lastSessionAt ?? 0) < cutoff;
     for (const forecast of [...blocked, ...held]) {
-      syncWith(forecast, (id) => isUnknown(id) || (forecast.notInSync.has(id) && isOutdated(id)));
+      syncWith(forecast, isUnknown);
     }
     for (const forecast of stuck) {
       syncWith(forecast, (id) => isUnknown(id) || id === turnId);
@@ -189,7 +184,7 @@ export class TransferScheduler {
         sessionInSync: undefined,
         hasSessionFailed: false,
         refused: new Set(),
-        lastSessionAt: performance.now(),
+        lastSessionAt: 0,
         ...previous.get(id),
         reportedInSync: report && PartitionSet.fromBytes(report.inSyncPartitions),
       });

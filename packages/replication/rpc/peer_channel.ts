@@ -33,9 +33,6 @@ import { drainingError, type PeerTransport } from "./transport.ts";
 
 export const RPC_TIMEOUT_MS = 5_000;
 
-/** With the cycle in heartbeats.ts, a broken link is noticed in 5 s and 1 s per five peers. */
-const HEARTBEAT_TIMEOUT_MS = RPC_TIMEOUT_MS - 1_000;
-
 /** A slower response would say too little about the peer's time. */
 const GET_TIME_TIMEOUT_MS = 1_000;
 
@@ -194,7 +191,7 @@ export class PeerChannel {
     name: Name,
     request: RpcRequest<Name>,
     signal?: AbortSignal,
-    timeoutMs: number = name === "Heartbeat" ? HEARTBEAT_TIMEOUT_MS : RPC_TIMEOUT_MS,
+    timeoutMs: number = RPC_TIMEOUT_MS,
   ): Promise<RpcResponse<Name>> {
     const transmit = () =>
       this.#transmit(name, encode(`${name}Request`, request), timeoutMs, signal);

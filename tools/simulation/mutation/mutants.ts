@@ -489,8 +489,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a transfer is attempted although it has to wait": {
     file: "replication/rebalance/transfer_scheduler.ts",
-    original: "forecast.notInSync.has(id) && isOutdated(id)",
-    replacement: "true",
+    original: "syncWith(forecast, isUnknown);",
+    replacement: "syncWith(forecast, () => true);",
     caughtBy: "waiting-handoffs",
   },
   "the timeouts of a session do not grow": {
@@ -769,6 +769,12 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     original: "this.#reports.mayHaveHints(member.id, memberIds)",
     replacement: "false",
     caughtBy: "hints-after-short-outage",
+  },
+  "heartbeats: identical replicas hide that the sessions with others fail": {
+    file: "replication/anti_entropy/scheduler.ts",
+    original: "sharesPartitions && !this.#hasFailingRepairs()",
+    replacement: "sharesPartitions",
+    caughtBy: "failing-sessions",
   },
   "heartbeats: one peer is called per second at any cluster size": {
     file: "replication/heartbeat/heartbeats.ts",

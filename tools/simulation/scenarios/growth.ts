@@ -69,6 +69,20 @@ export const GROWTH_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    // If heartbeats timed out sooner than sessions, no report would ever release the handoffs.
+    id: "growth-with-slow-newcomer",
+    title: "grows although the new node responds only just within the timeout of an RPC",
+    size: 3,
+    replicationFactor: 3,
+    async run(cluster) {
+      await seedKeys(cluster, KEY_COUNT);
+      const newcomer = cluster.addNode();
+      cluster.network.serviceDelayMs = ({ to }) => (to === newcomer.id ? 4.5 * SECOND_MS : 0);
+      await newcomer.start();
+      await growTo(cluster, 4);
+    },
+  },
+  {
     id: "growth-on-busy-machines",
     title: "grows although each node serves only five RPCs a second",
     size: 3,

@@ -1,4 +1,5 @@
 // What an idle cluster does. These scenarios test the folder heartbeat/ of @dnd/replication.
+import { DndError } from "@dnd/api";
 import { decode } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
@@ -16,8 +17,8 @@ const LARGE_SIZE = 12;
 const IDLE_SECONDS = 20;
 
 const IDLE_RATES = [
-  { size: 3, rpcsPerSecond: 1 },
-  { size: LARGE_SIZE, rpcsPerSecond: 3 },
+  { size: 3, rpcsPerSecond: 2 },
+  { size: LARGE_SIZE, rpcsPerSecond: 4 },
 ];
 
 /** RPCs share their timers, so one may time out slightly late. */
@@ -119,6 +120,29 @@ export const HEARTBEAT_SCENARIOS: readonly Scenario[] = [
       replicator.events.on("sync", () => sessionCount++);
       await sleep(SPREAD_MS);
       invariant(sessionCount === 0, `It reported ${sessionCount} sessions`);
+    },
+  },
+  {
+    id: "failing-sessions",
+    title: "does not count a heartbeat as a session while the sessions with another peer fail",
+    size: 3,
+    replicationFactor: REPLICATION_FACTOR,
+    async run(cluster, [observer, { map }]) {
+      await settle(cluster);
+      cluster.network.serviceDelayMs = ({ name }) => {
+        if (name === "GetDigests") {
+          throw new DndError("unavailable", "The session was refused");
+        }
+        return 0;
+      };
+      await map.merge([createEntry(textEntry(KEY), map.clock.now())]);
+      await sleep(SPREAD_MS);
+
+      let sessionCount = 0;
+      observer.replicator.events.on("sync", () => sessionCount++);
+      await sleep(SPREAD_MS);
+      invariant(sessionCount === 0, `It reported ${sessionCount} sessions`);
+      cluster.network.serviceDelayMs = () => 0;
     },
   },
   {
