@@ -25,6 +25,11 @@ interface Usage {
   rpcs: Map<string, number>;
 }
 
+interface PutCounts {
+  written: number;
+  failed: number;
+}
+
 /** Grows one cluster through {@linkcode SIZES}, and prints a Markdown table of what each costs. */
 export async function measureClusterSize(cluster: Cluster): Promise<void> {
   const rows = new Map<string, string[]>([["Nodes", []]]);
@@ -57,8 +62,10 @@ export async function measureClusterSize(cluster: Cluster): Promise<void> {
 
     await putFor(coordinator, WARM_UP_MS);
     const load = await measureUsage(cluster, () => putFor(coordinator, LOAD_MS));
-    report("CPU per quorum PUT, all nodes", `${((1000 * load.cpuMs) / load.result).toFixed()} µs`);
-    report("RPCs per quorum PUT", (sum(load.rpcs.values()) / load.result).toFixed(2));
+    const { written, failed } = load.result;
+    report("CPU per quorum PUT, all nodes", `${((1000 * load.cpuMs) / written).toFixed()} µs`);
+    report("RPCs per quorum PUT", (sum(load.rpcs.values()) / written).toFixed(2));
+    report("Failed PUTs", String(failed));
   }
 
   const lines = [...rows].map(([name, values]) => `| ${[name, ...values].join(" | ")} |`);
@@ -83,23 +90,30 @@ async function growTo(cluster: Cluster, size: number): Promise<void> {
   throw new Error(`${size} nodes have not settled after ${GROWTH_TIMEOUT_MS / 1000} s`);
 }
 
-function putFor(coordinator: NodeProcess, durationMs: number): Promise<number> {
+function putFor(coordinator: NodeProcess, durationMs: number): Promise<PutCounts> {
   const endsAt = performance.now() + durationMs;
   return putWhile(coordinator, () => performance.now() < endsAt);
 }
 
-/** Writes the keys in turn, each with a request of its own. Returns the number of writes. */
-async function putWhile({ url }: NodeProcess, shouldContinue: () => boolean): Promise<number> {
+/** Writes the keys in turn, each with a request of its own. */
+async function putWhile({ url }: NodeProcess, shouldContinue: () => boolean): Promise<PutCounts> {
   const client = createClient({ urls: [url], autoBatch: false });
-  let count = 0;
+  const counts = { written: 0, failed: 0 };
+  let nextIndex = 0;
 
   const runConnection = async () => {
     while (shouldContinue()) {
-      await client.put(keyAt(count++ % KEY_COUNT), VALUE, { w: "quorum" });
+      try {
+        await client.put(keyAt(nextIndex++ % KEY_COUNT), VALUE, { w: "quorum" });
+        counts.written++;
+      } catch {
+        // Thirty processes that optimize their code at once can overload a small machine.
+        counts.failed++;
+      }
     }
   };
   await Promise.all(Array.from({ length: CONNECTIONS }, runConnection));
-  return count;
+  return counts;
 }
 
 /** Runs an operation, and returns what the nodes have used meanwhile. */
