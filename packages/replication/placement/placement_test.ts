@@ -35,6 +35,20 @@ describe("Placement", () => {
       expect(restarted.replicationFactor).to.equal(2);
     });
 
+    it("returns a new preference list only after a change, even one that was undone", () => {
+      const original = placement.preferenceList(0);
+      placement.membersChanged();
+      expect(placement.preferenceList(0)).to.equal(original);
+
+      for (const members of [[{ id: "b", address: "b:1", isAlive: true }], []]) {
+        peers = members;
+        placement.membersChanged();
+        placement.preferenceList(0);
+      }
+      expect(placement.preferenceList(0)).to.deep.equal(original);
+      expect(placement.preferenceList(0)).not.to.equal(original);
+    });
+
     it("is no longer in sync once it learns that a peer has removed it", async () => {
       const peer = new Placement({ ...options, self: { id: "b" } });
       await peer.mergeRoutingTable(placement.routingTable.toMessage());

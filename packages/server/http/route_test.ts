@@ -4,6 +4,12 @@ import { useNode } from "./_test_utils.ts";
 describe("request validation", () => {
   const api = useNode();
 
+  it("reads a query parameter that follows a thousand empty ones", async () => {
+    const put = await api.request(`PUT /kv/a?${"&".repeat(1_000)}w=nonsense`, { body: "1" });
+
+    expect(put).to.include({ status: 400, code: "invalid-argument" });
+  });
+
   describe("keys in the path", () => {
     async function expectInvalidKey(encodedKey: string): Promise<void> {
       const put = await api.request(`PUT /kv/${encodedKey}`, { body: "1" });
