@@ -44,8 +44,7 @@ export class LocalReplica implements Replica {
     const { map, placement } = this.#context;
     const partition = partitionOf(key);
     const wasInSync = placement.states.isInSync(partition);
-    const cached = map.reader.peek(key, form);
-    const record = cached === undefined ? await map.reader.read(key, form, signal) : cached.record;
+    const record = await map.reader.read(key, form, signal);
     return { record, isInSync: wasInSync && placement.states.isInSync(partition) };
   }
 

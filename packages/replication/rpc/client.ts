@@ -12,8 +12,6 @@ const MAX_CONCURRENT_PROBES = 4;
 export class RpcClient {
   readonly #options: ChannelOptions;
   readonly #channels = new Map<string, PeerChannel>();
-  /** Spares each request the key of its channel. It is emptied whenever the members change. */
-  #channelsByPeer = new WeakMap<Peer, PeerChannel>();
   readonly #limitProbes = pLimit(MAX_CONCURRENT_PROBES);
   #isClosed = false;
 
@@ -26,12 +24,7 @@ export class RpcClient {
   }
 
   to(peer: Peer): PeerChannel {
-    let channel = this.#channelsByPeer.get(peer);
-    if (channel === undefined) {
-      channel = this.#channels.get(channelKey(peer)) ?? this.#open(peer);
-      this.#channelsByPeer.set(peer, channel);
-    }
-    return channel;
+    return this.#channels.get(channelKey(peer)) ?? this.#open(peer);
   }
 
   /** Whether it is pointless to keep waiting for these peers. */
@@ -46,7 +39,6 @@ export class RpcClient {
 
   /** Updates the channels, and closes those of members that were removed or have moved. */
   membersChanged(): void {
-    this.#channelsByPeer = new WeakMap();
     const peers = new Map(this.#options.placement.peers.map((peer) => [channelKey(peer), peer]));
     for (const [key, channel] of this.#channels) {
       if (!peers.has(key)) {
