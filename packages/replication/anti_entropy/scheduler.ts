@@ -254,18 +254,10 @@ export class AntiEntropyScheduler {
     state.hasSynced = true;
     delete state.lastError;
     forgetMismatches(state, [...state.repairDueAt.keys()], performance.now());
-    // Heartbeats that have nothing to repair must not hide that the real sessions fail.
-    if (sharesPartitions && !this.#hasFailingRepairs()) {
+    // Comparing nothing always succeeds, which would hide that the real sessions fail.
+    if (sharesPartitions) {
       this.#context.events.emit("sync", { peer, deferredPartitions: 0 });
     }
-  }
-
-  /** Whether a peer responds to heartbeats and differs, but its latest session has failed. */
-  #hasFailingRepairs(): boolean {
-    return this.#context.placement.livePeers.some((peer) => {
-      const { hasResponded, mayDiffer, lastError } = this.#stateOf(peer);
-      return hasResponded && mayDiffer && lastError !== undefined;
-    });
   }
 
   /** Of the peers that may differ in a shared partition, the one synced least recently. */

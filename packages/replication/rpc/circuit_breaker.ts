@@ -7,6 +7,7 @@
 // once, and only a background probe is sent until the peer responds again.
 //
 // Both stages depend on silence, not on latency. A busy peer is slow, but it keeps responding.
+import { hasCode } from "@dnd/api";
 import { resultWithin, sleep } from "@dnd/async";
 import { isRpcError, notDeliveredError } from "./transport.ts";
 
@@ -43,9 +44,9 @@ export class CircuitBreaker {
 
   /**
    * @param probe resolves to true if the peer has responded
-   * @param limitProbes is shared by the circuit breakers of a node. Default: no limit.
+   * @param limitProbes is shared by the circuit breakers of a node
    */
-  constructor(probe: () => Promise<boolean>, limitProbes: ProbeLimit = (run) => run()) {
+  constructor(probe: () => Promise<boolean>, limitProbes: ProbeLimit) {
     this.#probe = probe;
     this.#limitProbes = limitProbes;
   }
@@ -125,7 +126,10 @@ export class CircuitBreaker {
   async #probeUntilClosed(): Promise<void> {
     this.#isProbing = true;
     while (this.#failure !== undefined && !this.#isStopped) {
-      await this.#limitProbes(() => resultWithin(this.#sendProbe(), PROBE_RETRY_MS));
+      // Overload shows as timeouts. A peer that has merely reset a connection must not stay
+      // unreachable while the probes of silent peers take up the limit.
+      const probe = () => resultWithin(this.#sendProbe(), PROBE_RETRY_MS);
+      await (hasCode(this.#failure, "timeout") ? this.#limitProbes(probe) : probe());
       if (this.#failure !== undefined) {
         await sleep(PROBE_INTERVAL_MS);
       }

@@ -11,7 +11,10 @@ describe("CircuitBreaker", () => {
 
   beforeEach(() => {
     isPeerUp = false;
-    breaker = new CircuitBreaker(async () => isPeerUp);
+    breaker = new CircuitBreaker(
+      async () => isPeerUp,
+      (probe) => probe(),
+    );
   });
   afterEach(() => breaker.stop());
 

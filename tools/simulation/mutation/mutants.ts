@@ -770,11 +770,11 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "false",
     caughtBy: "hints-after-short-outage",
   },
-  "heartbeats: identical replicas hide that the sessions with others fail": {
-    file: "replication/anti_entropy/scheduler.ts",
-    original: "sharesPartitions && !this.#hasFailingRepairs()",
-    replacement: "sharesPartitions",
-    caughtBy: "failing-sessions",
+  "a peer that refused a connection waits behind the probes of silent peers": {
+    file: "replication/rpc/circuit_breaker.ts",
+    original: 'hasCode(this.#failure, "timeout")',
+    replacement: "true",
+    caughtBy: "recovery-beside-silent-peers",
   },
   "heartbeats: one peer is called per second at any cluster size": {
     file: "replication/heartbeat/heartbeats.ts",

@@ -1,5 +1,4 @@
 // What an idle cluster does. These scenarios test the folder heartbeat/ of @dnd/replication.
-import { DndError } from "@dnd/api";
 import { decode } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
@@ -123,26 +122,30 @@ export const HEARTBEAT_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    id: "failing-sessions",
-    title: "does not count a heartbeat as a session while the sessions with another peer fail",
-    size: 3,
+    id: "recovery-beside-silent-peers",
+    title: "uses a link again soon after a reset, although many other peers are silent",
+    size: LARGE_SIZE,
     replicationFactor: REPLICATION_FACTOR,
-    async run(cluster, [observer, { map }]) {
+    async run(cluster, [observer, healthy]) {
+      const { network } = cluster;
       await settle(cluster);
-      cluster.network.serviceDelayMs = ({ name }) => {
-        if (name === "GetDigests") {
-          throw new DndError("unavailable", "The session was refused");
+      network.shouldDrop = ({ from, to }) => from === observer.id && to !== healthy.id;
+      await sleep(SPREAD_MS);
+
+      network.serviceDelayMs = ({ from }) => {
+        if (from === observer.id) {
+          throw new Error("The connection was reset");
         }
         return 0;
       };
-      await map.merge([createEntry(textEntry(KEY), map.clock.now())]);
-      await sleep(SPREAD_MS);
+      await sleep(5 * SECOND_MS);
+      await assertUnreachable(observer, healthy);
 
-      let sessionCount = 0;
-      observer.replicator.events.on("sync", () => sessionCount++);
-      await sleep(SPREAD_MS);
-      invariant(sessionCount === 0, `It reported ${sessionCount} sessions`);
-      cluster.network.serviceDelayMs = () => 0;
+      network.serviceDelayMs = () => 0;
+      await sleep(SECOND_MS / 2);
+      const issues = await observer.replicator.issues();
+      invariant(!issues.some(({ member }) => member === healthy.id), "The circuit is still open");
+      network.heal();
     },
   },
   {

@@ -25,7 +25,7 @@ const memberSchema = z.strictObject({
     .nullable()
     .describe("When this node will replace the member, if that is safe (RFC 3339); null if never"),
   self: z.boolean().describe("Whether the member is this node"),
-  stalled: z.boolean().describe("Whether the member's event loop is blocked"),
+  stalled: z.boolean().describe("Whether the member's event loop was blocked in the last 10 s"),
   keyMismatch: z
     .boolean()
     .describe(

@@ -87,7 +87,7 @@ export class NodeMembership {
     refresh(currentPeers());
 
     gossip.on("change", (member) => {
-      // A suspicion or a stall changes nothing for the replicator. Both are frequent under
+      // A suspicion changes nothing for the replicator. Suspicions are frequent under
       // overload, when a round of maintenance for each would make things worse.
       const peers = currentPeers();
       if (member.self || !isDeepStrictEqual(peers, this.#peers)) {
