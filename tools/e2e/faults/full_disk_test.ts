@@ -51,7 +51,8 @@ describe("A node whose disk has no room for more values", function () {
 
   describe("after another program has used up the reserved space too", () => {
     before(async () => {
-      await full.client.put("earlier", "value");
+      // Until gossip reports that its peer stays, the full node is the only replica that it knows.
+      await eventually(() => full.client.put("earlier", "value"));
 
       const filler = Buffer.alloc(DISK_MEGABYTES * 2 ** 20);
       await rejects(writeFile(join(disk.path, "filler"), filler), { code: "ENOSPC" });
