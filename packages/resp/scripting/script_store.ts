@@ -25,7 +25,7 @@ export interface Script {
 /** A script in a bucket. Its SHA is computed from it, so no write can replace it with another. */
 interface StoredScript {
   source: string;
-  /** Whether SCRIPT LOAD has stored it. Programs that generate a script for each EVAL are common. */
+  /** Whether SCRIPT LOAD has stored it. Some programs generate a script for each EVAL. */
   isLoaded: boolean;
 }
 

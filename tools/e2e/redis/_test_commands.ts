@@ -167,7 +167,7 @@ const connectionCommand = fc.oneof(
   flag("MULTI", "EXEC", "DISCARD"),
 );
 
-/** Runs a command on a key from a script. Remaining times differ, and cannot be told apart there. */
+/** Runs a command on a key from a script. TTL is left out, as it needs a tolerance. */
 function inScript(key: string, command: fc.Arbitrary<Command>): fc.Arbitrary<Command> {
   const sources = ["call", "pcall"].map((name) => `return redis.${name}(unpack(ARGV))`);
   return fc
