@@ -1,15 +1,8 @@
 // Runs the plans of a transaction. A command outside of MULTI is a transaction of one.
 import { DndError } from "@dnd/api";
-import {
-  type DatabasePlan,
-  keysOf,
-  modify,
-  type Plan,
-  readStep,
-  type Step,
-} from "./commands/command.ts";
+import { type DatabasePlan, modify, type Plan, readStep, type Step } from "./commands/command.ts";
 import type { Keyspace, Reserve } from "./host.ts";
-import { type Reply, ReplyError, sizeOf } from "./reply.ts";
+import { type Reply, ReplyError } from "./reply.ts";
 import { OUT_OF_MEMORY, type Scheduler } from "./scheduler.ts";
 
 /** The memory that a step takes while it waits. */
@@ -38,15 +31,21 @@ export class StoreFailure extends Error {
  */
 export async function runTransaction(plans: readonly Plan[], context: Context): Promise<Reply[]> {
   const { scheduler, reserve } = context;
-  const keys = plans.flatMap(keysOf);
-  const databasePlanCount = plans.filter(({ type }) => type === "databases").length;
+  const keys: string[] = [];
+  let databasePlanCount = 0;
+  for (const plan of plans) {
+    if (plan.type === "keys") {
+      plan.steps.forEach(({ key }) => keys.push(key));
+    } else {
+      databasePlanCount++;
+    }
+  }
   if (!reserve(keys.length * (1 + databasePlanCount) * STEP_BYTES)) {
     throw new StoreFailure(OUT_OF_MEMORY, { mayHaveApplied: false });
   }
 
   const failures: unknown[] = [];
   let mayHaveApplied = false;
-  const onWrite = () => void (mayHaveApplied = true);
   const track = async (work: Promise<Reply>, isWrite: boolean): Promise<Reply> => {
     try {
       const reply = await work;
@@ -62,42 +61,26 @@ export async function runTransaction(plans: readonly Plan[], context: Context): 
     }
   };
 
-  const withinMemory = (reply: Reply) => {
-    if (!reserve(sizeOf(reply))) {
-      throw OUT_OF_MEMORY;
-    }
-    return reply;
-  };
-
   // All steps are submitted before any barrier, so that those on one key are not separated.
   const ownKeys = new Set(databasePlanCount > 0 ? keys : []);
   const submitted = plans.map((plan) => {
-    if (plan.type === "task") {
-      const run = () => plan.run(onWrite);
-      const changesKeys = plan.keys.length > 0;
-      const reply = changesKeys ? scheduler.withKeys(plan.keys, run) : run();
-      return { plan, parts: Promise.all([track(reply.then(withinMemory), changesKeys)]) };
-    }
-
     const steps = plan.type === "keys" ? plan.steps : stepsOnOwnKeys(plan, ownKeys);
     const replies = steps.map((step) =>
-      track(scheduler.submit(step, context), step.kind !== "read"),
+      track(scheduler.submit(step, reserve), step.kind !== "read"),
     );
-    return { plan, parts: Promise.all(replies) };
+    return { plan, stepReplies: Promise.all(replies) };
   });
 
   const replies = await Promise.all(
-    submitted.map(async ({ plan, parts }) => {
-      if (plan.type === "task") {
-        return (await parts)[0] ?? null;
-      }
+    submitted.map(async ({ plan, stepReplies }) => {
       if (plan.type === "keys") {
-        return plan.combine(await parts);
+        return plan.combine(await stepReplies);
       }
 
       const run = async () => {
-        const existing = (await parts).filter((key) => typeof key === "string");
-        return runOnDatabases(plan, context, { ownKeys, existing, onWrite });
+        const existing = (await stepReplies).filter((key) => typeof key === "string");
+        const onDelete = () => (mayHaveApplied = true);
+        return runOnDatabases(plan, context, { ownKeys, existing, onDelete });
       };
       return track(scheduler.exclusively(run), plan.deletesKeys);
     }),
@@ -113,18 +96,13 @@ export async function runTransaction(plans: readonly Plan[], context: Context): 
  * A command on whole databases must see a transaction's own keys as they are at its place in the
  * transaction. It handles them with steps, whose reply is the key if it then exists.
  */
-function stepsOnOwnKeys(
-  { prefixes, deletesKeys, filter }: DatabasePlan,
-  ownKeys: Set<string>,
-): Step[] {
+function stepsOnOwnKeys({ prefixes, deletesKeys }: DatabasePlan, ownKeys: Set<string>): Step[] {
   return [...ownKeys]
     .filter((key) => prefixes.some((prefix) => key.startsWith(prefix)))
     .map((key) =>
       deletesKeys
         ? modify(key, () => ({ next: null, result: null }))
-        : readStep(key, (current) =>
-            current === undefined || filter?.(current) === false ? null : key,
-          ),
+        : readStep(key, (current) => (current === undefined ? null : key)),
     );
 }
 
@@ -132,21 +110,19 @@ function stepsOnOwnKeys(
 function runOnDatabases(
   plan: DatabasePlan,
   { keyspace, scheduler, reserve }: Context,
-  options: { ownKeys: Set<string>; existing: string[]; onWrite: () => void },
+  options: { ownKeys: Set<string>; existing: string[]; onDelete: () => void },
 ): Promise<Reply> {
-  const { ownKeys, existing, onWrite } = options;
+  const { ownKeys, existing, onDelete } = options;
 
   return plan.run({
     reserve,
     async scan(prefix, position, count) {
       const { keys, next } = await keyspace.scan({ prefix, position, count });
-      const others = keys.filter((key) => !ownKeys.has(key));
-      const passing = plan.filter ? await scheduler.filter(others, plan.filter) : others;
-      return { keys: [...existing.splice(0), ...passing], next };
+      return { keys: [...existing.splice(0), ...keys.filter((key) => !ownKeys.has(key))], next };
     },
     async delete(keys) {
       if (keys.length > 0) {
-        onWrite();
+        onDelete();
         await scheduler.delete(keys);
       }
     },

@@ -33,14 +33,11 @@ export function isInt64(integer: bigint): boolean {
 }
 
 /** Parses a signed 64-bit integer in its shortest decimal form. */
-export function toInteger(
-  bytes: Uint8Array,
-  complaint: string = "value is not an integer or out of range",
-): bigint {
+export function toInteger(bytes: Uint8Array): bigint {
   const text = bytes.length <= MAX_INTEGER_LENGTH ? toText(bytes) : "";
   const integer = INTEGER.test(text) ? BigInt(text) : undefined;
   if (integer === undefined || !isInt64(integer)) {
-    throw new ReplyError(`ERR ${complaint}`);
+    throw new ReplyError("ERR value is not an integer or out of range");
   }
   return integer;
 }
