@@ -44,7 +44,8 @@ export class LocalReplica implements Replica {
     const { map, placement } = this.#context;
     const partition = partitionOf(key);
     const wasInSync = placement.states.isInSync(partition);
-    const record = await map.reader.read(key, form, signal);
+    const cached = map.reader.peek(key, form);
+    const record = cached === undefined ? await map.reader.read(key, form, signal) : cached.record;
     return { record, isInSync: wasInSync && placement.states.isInSync(partition) };
   }
 
