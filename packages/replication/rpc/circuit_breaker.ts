@@ -125,11 +125,16 @@ export class CircuitBreaker {
 
   async #probeUntilClosed(): Promise<void> {
     this.#isProbing = true;
+    let isSilent = hasCode(this.#failure, "timeout");
+    const probe = async () => {
+      const ended = this.#sendProbe().then(() => true);
+      isSilent = (await resultWithin(ended, PROBE_RETRY_MS)) === undefined;
+    };
+
     while (this.#failure !== undefined && !this.#isStopped) {
-      // Overload shows as timeouts. A peer that has merely reset a connection must not stay
+      // Overload shows as silence. A peer that has merely reset a connection must not stay
       // unreachable while the probes of silent peers take up the limit.
-      const probe = () => resultWithin(this.#sendProbe(), PROBE_RETRY_MS);
-      await (hasCode(this.#failure, "timeout") ? this.#limitProbes(probe) : probe());
+      await (isSilent ? this.#limitProbes(probe) : probe());
       if (this.#failure !== undefined) {
         await sleep(PROBE_INTERVAL_MS);
       }

@@ -29,6 +29,23 @@ describe("CircuitBreaker", () => {
     );
   });
 
+  it("limits the probes of a peer that has reset a connection once one goes unanswered", async () => {
+    let probeCount = 0;
+    let unlimitedCount: number | undefined;
+    breaker = new CircuitBreaker(
+      () => new Promise(() => probeCount++),
+      (probe) => {
+        unlimitedCount ??= probeCount;
+        return probe();
+      },
+    );
+
+    await fail(new Error("Connection reset"));
+    await until("a second probe is sent", () => probeCount > 1);
+
+    expect(unlimitedCount).to.equal(1);
+  });
+
   it("closes when a background probe succeeds", async () => {
     await fail(new Error("Connection refused"));
     isPeerUp = true;

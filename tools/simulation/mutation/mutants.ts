@@ -770,10 +770,10 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "false",
     caughtBy: "hints-after-short-outage",
   },
-  "a peer that refused a connection waits behind the probes of silent peers": {
+  "a peer that reset a connection waits behind the probes of silent peers": {
     file: "replication/rpc/circuit_breaker.ts",
-    original: 'hasCode(this.#failure, "timeout")',
-    replacement: "true",
+    original: "isSilent ? this.#limitProbes(probe)",
+    replacement: "true ? this.#limitProbes(probe)",
     caughtBy: "recovery-beside-silent-peers",
   },
   "heartbeats: one peer is called per second at any cluster size": {
