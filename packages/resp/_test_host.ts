@@ -19,6 +19,7 @@ export class MemoryKeyspace implements Keyspace {
   readonly values: Map<string, StoredValue> = new Map();
   /** Each operation so far, as in `put redis/0/a`. */
   readonly operations: string[] = [];
+  readonly #versions = new Map<string, number>();
   time = 1_000_000;
   /** Runs before each operation. It may delay it, or throw to fail it. */
   intercept: (operation: string) => unknown = () => setImmediate();
@@ -34,7 +35,7 @@ export class MemoryKeyspace implements Keyspace {
 
   async put(key: string, content: StoredValue, ttlMs?: number): Promise<void> {
     await this.#begin(`put ${key}`);
-    this.values.set(key, { ...content, expiresAt: ttlMs && this.time + ttlMs });
+    this.#store(key, { ...content, expiresAt: ttlMs && this.time + ttlMs });
   }
 
   async delete(key: string): Promise<void> {
@@ -46,12 +47,14 @@ export class MemoryKeyspace implements Keyspace {
     await this.#begin(`modify ${key}`);
     // A consensus round that has lost a race evaluates the change again.
     change(undefined, this.time);
-    const { next, result } = change(this.#live(key), this.time);
+    const current = this.#live(key);
+    const version = String(this.#versions.get(key));
+    const { next, result } = change(current && { ...current, version }, this.time);
 
     if (next === null) {
       this.values.delete(key);
     } else if (next !== undefined) {
-      this.values.set(key, next);
+      this.#store(key, next);
     }
     return result;
   }
@@ -65,6 +68,12 @@ export class MemoryKeyspace implements Keyspace {
   async #begin(operation: string): Promise<void> {
     this.operations.push(operation);
     await this.intercept(operation);
+  }
+
+  #store(key: string, content: StoredValue): void {
+    const { value, contentType, expiresAt } = content;
+    this.values.set(key, { value, contentType, expiresAt });
+    this.#versions.set(key, (this.#versions.get(key) ?? 0) + 1);
   }
 
   #live(key: string): StoredValue | undefined {
@@ -92,12 +101,13 @@ export class MemoryHost implements Host {
 }
 
 /** Sends commands as one pipeline, and resolves to their replies with spaces for line ends. */
-export type Send = (...commands: string[]) => Promise<string[]>;
+export type Send = (...commands: (string | string[])[]) => Promise<string[]>;
 
 export function connect(host: Host, reserve: Reserve = () => true): Send {
   const session = new Session(host);
-  const send = async (command: string) => {
-    const request = command.split(" ").map((word) => Buffer.from(word, "latin1"));
+  const send = async (command: string | string[]) => {
+    const words = typeof command === "string" ? command.split(" ") : command;
+    const request = words.map((word) => Buffer.from(word, "latin1"));
     const chunks = await session.execute(request, reserve);
     return Buffer.concat(chunks).toString("latin1").replaceAll("\r\n", " ").trimEnd();
   };

@@ -32,7 +32,10 @@ export interface Keyspace {
   put(key: string, content: Omit<StoredValue, "expiresAt">, ttlMs?: number): Promise<void>;
   /** Deletes a key without reading it. */
   delete(key: string): Promise<void>;
-  /** Applies a change atomically and at most once, and resolves to its result. */
+  /**
+   * Applies a change atomically and at most once, and resolves to its result. RENAME notices a
+   * concurrent write only if the change is given the `version` of the value.
+   */
   modify<T>(key: string, change: ChangeFunction<T>): Promise<T>;
   /** Lists a page of keys. A key that exists throughout a scan is on one of its pages. */
   scan(request: KeyScan): Promise<ScanPage>;
@@ -54,7 +57,7 @@ export interface Permissions {
 export type CommandStatus = "ok" | "error" | "unsupported";
 
 export interface CommandReport {
-  /** The lowercase name of the command. If it is unsupported, the name is the client's input. */
+  /** The lowercase name of the command. For an unsupported one, it may be the client's input. */
   name: string;
   status: CommandStatus;
   durationMs: number;

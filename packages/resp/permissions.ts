@@ -1,6 +1,6 @@
 // Confines a command to the keys of its password. This works on plans rather than on arguments, so
 // it applies to every command, and no command has to know about it.
-import type { DatabasePlan, Databases, Plan } from "./commands/command.ts";
+import { type DatabasePlan, type Databases, keysOf, type Plan } from "./commands/command.ts";
 import type { ScanPage } from "./host.ts";
 import { ReplyError } from "./reply.ts";
 
@@ -22,7 +22,7 @@ export function confine(plan: Plan, permitted: () => readonly string[]): Plan {
   }
 
   const prefixes = permitted();
-  if (!plan.steps.every(({ key }) => isUnderAny(prefixes, key))) {
+  if (!keysOf(plan).every((key) => isUnderAny(prefixes, key))) {
     throw new ReplyError("NOPERM No permissions to access a key");
   }
   return plan;

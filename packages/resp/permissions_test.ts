@@ -33,22 +33,29 @@ describe("Permissions", () => {
   const isIn = (prefixes: readonly string[], key = "") => prefixes.some((p) => key.startsWith(p));
   const deletedKeys = () => STORE_KEYS.filter((key) => !host.keyspace.values.has(key));
 
-  for (const { name, arity, access, keys } of SUPPORTED_COMMANDS) {
+  for (const { name, group, arity, access, keys } of SUPPORTED_COMMANDS) {
     it(`confines ${name} to the keys of each password`, async () => {
       for (const [password, { read, write }] of Object.entries(PASSWORDS)) {
         const permitted = access === "write" ? write : read;
 
         for (const key of keys === undefined ? [name === "keys" ? "*" : "0"] : KEYS) {
           const words = name.split("|");
-          const args = [key, "7", "7"].slice(0, Math.abs(arity) - words.length);
+          const args = [key, name === "rename" ? key : "7", "7"].slice(
+            0,
+            Math.abs(arity) - words.length,
+          );
           const command = [...words, ...args].join(" ");
           const label = `${command} as ${password}`;
 
           const send = await signIn(password);
+          if (group === "hash") {
+            host.keyspace.values.clear();
+          }
           const [alone] = await send(command);
           const [, queued, executed] = await send("multi", command, "exec");
 
-          for (const operation of host.keyspace.operations) {
+          const isOnScripts = (operation: string) => operation.includes(" redis/scripts/");
+          for (const operation of host.keyspace.operations.filter((each) => !isOnScripts(each))) {
             expect(isIn(permitted, operation.split(" ")[1]), `${label}: ${operation}`).to.equal(
               true,
             );
@@ -67,6 +74,30 @@ describe("Permissions", () => {
       }
     });
   }
+
+  it("gives a script the permissions of its caller", async () => {
+    const send = await signIn("mixed");
+    const run = (command: string, key: string) => [
+      "eval",
+      `return redis.call('${command}', KEYS[1])`,
+      "1",
+      key,
+    ];
+
+    const replies = await send(
+      run("incr", "own:a"),
+      run("get", "shared:a"),
+      run("incr", "shared:a"),
+      run("get", "secret"),
+      "rename shared:a own:b",
+      "rename own:a shared:b",
+      "script flush",
+    );
+
+    expect(replies.slice(0, 2)).to.deep.equal([":2", "$1 1"]);
+    replies.slice(2).forEach((reply) => expect(reply).to.match(/^-NOPERM/));
+    expect(host.keyspace.operations).not.to.include("modify redis/0/shared:a");
+  });
 
   it("refuses the whole of a command with one forbidden key", async () => {
     const send = await signIn("writer");

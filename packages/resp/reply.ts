@@ -7,10 +7,24 @@
 /** A larger value is sent from its own buffer. A smaller one is cheaper to copy. */
 const MAX_COPIED_BYTES = 4096;
 
+/** The memory that an element of a reply takes, besides its bytes. */
+const ELEMENT_BYTES = 128;
+
 export type ProtocolVersion = 2 | 3;
 
 /** An error reply. Its message starts with an uppercase prefix, such as `ERR`. */
 export class ReplyError extends Error {}
+
+/** An error for a use of a command that Redis supports. The operator is told about it. */
+export class UnsupportedError extends ReplyError {
+  /** A few lowercase words for the log. */
+  readonly feature: string;
+
+  constructor(feature: string, message: string) {
+    super(message);
+    this.feature = feature;
+  }
+}
 
 /** Strings and bytes are bulk strings, and numbers are integers. */
 export type Reply =
@@ -27,6 +41,24 @@ export type Reply =
   | { verbatim: string };
 
 export const OK: Reply = { simple: "OK" };
+
+/** Estimates the memory that a reply takes until it has been sent, in bytes. */
+export function sizeOf(reply: Reply): number {
+  if (typeof reply === "string" || reply instanceof Uint8Array) {
+    return reply.length;
+  }
+  if (reply === null || typeof reply !== "object") {
+    return 0;
+  }
+  if (reply instanceof ReplyError) {
+    return reply.message.length;
+  }
+
+  const isAggregate = Symbol.iterator in reply;
+  const elements: Reply[] = isAggregate ? [...reply] : Object.values(reply);
+  const overheadBytes = isAggregate ? elements.length * ELEMENT_BYTES : 0;
+  return elements.reduce<number>((bytes, element) => bytes + sizeOf(element), overheadBytes);
+}
 
 /** Encodes a reply as chunks to be written in order. */
 export function encodeReply(reply: Reply, protocol: ProtocolVersion): Uint8Array[] {

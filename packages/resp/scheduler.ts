@@ -5,14 +5,16 @@
 //   - The steps that are waiting for a key are composed, in order, into one operation on the store.
 //     Nothing starts in the tick in which it is submitted, so that makes a transaction atomic on
 //     each of its keys. It also lets a pipeline on a hot key share its round trips.
+//   - A script may have to wait. The operation then ends before the script's transaction, and the
+//     remaining steps become another one.
 //   - A command on whole databases is a barrier. It waits for all earlier commands, and all later
 //     ones wait for it.
 import { DndError } from "@dnd/api";
 import { InFlightMap } from "@dnd/async";
 import pLimit from "p-limit";
-import type { Step } from "./commands/command.ts";
+import { type Gate, type Step, tryChange } from "./commands/command.ts";
 import type { Changed, Keyspace, Reserve, StoredValue } from "./host.ts";
-import { type Reply, ReplyError } from "./reply.ts";
+import { type Reply, sizeOf } from "./reply.ts";
 
 /** One connection leaves room for others, however many keys its commands name. */
 const MAX_CONCURRENT_KEYS = 64;
@@ -22,19 +24,27 @@ export const OUT_OF_MEMORY: DndError = new DndError(
   "The node has no memory to spare for a command of this size; retry later, or with fewer keys",
 );
 
-interface Submitted {
-  step: Step;
+/** The steps that are submitted with the same object become part of the same operation. */
+interface Transaction {
   reserve: Reserve;
-  /** What the step has been granted so far. A change function may be evaluated several times. */
-  reservedBytes: number;
 }
 
-/** The steps on one key that become one operation. */
+interface Submitted {
+  step: Step;
+  transaction: Transaction;
+  /** What the step has been granted so far. A change function may be evaluated several times. */
+  reservedBytes: number;
+  resolve: (reply: Reply) => void;
+  reject: (error: unknown) => void;
+}
+
+/** The steps on one key that run together. */
 interface Batch {
   steps: Submitted[];
   /** Whether more steps may still join. */
   isOpen: boolean;
-  replies: Promise<Reply[]>;
+  /** Never rejects. */
+  ended: Promise<void>;
 }
 
 export class Scheduler {
@@ -49,19 +59,33 @@ export class Scheduler {
   }
 
   /** Resolves to the reply of a step, and rejects if the store fails. */
-  async submit(step: Step, reserve: Reserve): Promise<Reply> {
+  submit(step: Step, transaction: Transaction): Promise<Reply> {
     const newest = this.#batches.get(step.key);
     const batch = newest?.isOpen === true ? newest : this.#openBatch(step.key, newest);
-    const index = batch.steps.push({ step, reserve, reservedBytes: 0 }) - 1;
-    return (await batch.replies)[index] ?? null;
+    step.gate?.prepare();
+
+    return new Promise((resolve, reject) => {
+      batch.steps.push({ step, transaction, reservedBytes: 0, resolve, reject });
+    });
+  }
+
+  /** Runs a task after the submitted steps on some keys, and before any later ones on them. */
+  withKeys<T>(keys: string[], task: () => Promise<T>): Promise<T> {
+    const earlier = keys.map((key) => this.#batches.get(key)?.ended ?? this.#barrier);
+    const result = Promise.all(earlier).then(() => this.#limit(task));
+
+    const end = () => keys.forEach((key) => this.#forget(key, batch));
+    const batch: Batch = { steps: [], isOpen: false, ended: result.then(end, end) };
+    keys.forEach((key) => this.#batches.set(key, batch));
+    return result;
   }
 
   /** Runs a task after everything that has been submitted, and before anything that will be. */
   exclusively<T>(task: () => Promise<T>): Promise<T> {
-    const earlier = [...this.#batches].map(([, { replies }]) => replies);
+    const earlier = [...this.#batches].map(([, { ended }]) => ended);
     this.#batches.clear();
 
-    const result = Promise.allSettled([this.#barrier, ...earlier]).then(task);
+    const result = Promise.all([this.#barrier, ...earlier]).then(task);
     // The caller handles a failure. Later commands only need to know that the task has ended.
     this.#barrier = result.then(ignore, ignore);
     return result;
@@ -74,30 +98,74 @@ export class Scheduler {
     await Promise.all(deletes);
   }
 
+  /** Reads keys on behalf of an exclusive task, and returns those whose values pass. */
+  async filter(keys: string[], passes: (value: StoredValue) => boolean): Promise<string[]> {
+    const check = async (key: string) => {
+      const value = await this.#keyspace.get(key);
+      return value !== undefined && passes(value);
+    };
+    const results = await Promise.all(keys.map((key) => this.#limit(check, key)));
+    return keys.filter((_, index) => results[index]);
+  }
+
   #openBatch(key: string, previous: Batch | undefined): Batch {
     const run = async () => {
       batch.isOpen = false;
-      try {
-        return await runSteps(this.#keyspace, key, batch.steps);
-      } finally {
-        if (this.#batches.get(key) === batch) {
-          this.#batches.delete(key);
-        }
-      }
+      await runBatch(this.#keyspace, key, batch.steps);
+      this.#forget(key, batch);
     };
 
     // Most connections have few keys in progress, and are spared the cost of the queue.
     const start = () => (this.#batches.size > MAX_CONCURRENT_KEYS ? this.#limit(run) : run());
-    const replies = (previous?.replies ?? this.#barrier).then(start, start);
-    const batch: Batch = { steps: [], isOpen: true, replies };
+    const ended = (previous?.ended ?? this.#barrier).then(start);
+    const batch: Batch = { steps: [], isOpen: true, ended };
     this.#batches.set(key, batch);
     return batch;
+  }
+
+  #forget(key: string, batch: Batch): void {
+    if (this.#batches.get(key) === batch) {
+      this.#batches.delete(key);
+    }
   }
 }
 
 function ignore(): void {}
 
-/** Runs steps as the cheapest single operation that can do it. */
+/** Settles every step. After a failure of the store, the remaining steps fail with it. */
+async function runBatch(keyspace: Keyspace, key: string, steps: Submitted[]): Promise<void> {
+  try {
+    while (steps.length > 0) {
+      for (const gate of gatesAt(steps, 0)) {
+        await gate.wait();
+      }
+      const replies = await runSteps(keyspace, key, steps);
+      steps
+        .slice(0, replies.length)
+        .forEach(({ resolve }, index) => resolve(replies[index] ?? null));
+      steps = steps.slice(replies.length);
+    }
+  } catch (error) {
+    steps.forEach(({ reject }) => reject(error));
+  }
+}
+
+/** Returns the gates of the transaction that begins at an index, or none if none begins there. */
+function gatesAt(steps: readonly Submitted[], start: number): Gate[] {
+  const gates: Gate[] = [];
+  const transaction = steps[start]?.transaction;
+  if (steps[start - 1]?.transaction !== transaction) {
+    for (let index = start; steps[index]?.transaction === transaction; index++) {
+      const gate = steps[index]?.step.gate;
+      if (gate !== undefined) {
+        gates.push(gate);
+      }
+    }
+  }
+  return gates;
+}
+
+/** Runs steps, up to the first closed gate, as the cheapest single operation that can do it. */
 async function runSteps(keyspace: Keyspace, key: string, steps: Submitted[]): Promise<Reply[]> {
   const change = (current: StoredValue | undefined, now: number) => compose(steps, current, now);
   let replies: Reply[] | undefined;
@@ -131,13 +199,17 @@ function compose(
   let current = initial;
   let hasDeleted = false;
 
-  for (const submitted of steps) {
-    const { step, reserve, reservedBytes } = submitted;
+  for (const [index, submitted] of steps.entries()) {
+    if (!gatesAt(steps, index).every((gate) => gate.tryEnter())) {
+      break;
+    }
+
+    const { step, transaction, reservedBytes } = submitted;
     const { next = current, result } = tryChange(step, current, now);
     const isComputed = step.kind === "modify" && next?.value !== current?.value;
     const computedBytes = isComputed ? (next?.value.length ?? 0) : 0;
-    const neededBytes = computedBytes + (result instanceof Uint8Array ? result.length : 0);
-    if (neededBytes > reservedBytes && !reserve(neededBytes - reservedBytes)) {
+    const neededBytes = computedBytes + sizeOf(result);
+    if (neededBytes > reservedBytes && !transaction.reserve(neededBytes - reservedBytes)) {
       return { result: undefined };
     }
     submitted.reservedBytes = Math.max(reservedBytes, neededBytes);
@@ -150,16 +222,4 @@ function compose(
   // The store needs to hear of a delete even if there was no value, which may merely have expired.
   const isUnchanged = current === initial && !hasDeleted;
   return { next: isUnchanged ? undefined : (current ?? null), result: replies };
-}
-
-/** As in Redis, a step that fails does not undo the others. */
-function tryChange(step: Step, current: StoredValue | undefined, now: number): Changed<Reply> {
-  try {
-    return step.change(current, now);
-  } catch (error) {
-    if (error instanceof ReplyError) {
-      return { result: error };
-    }
-    throw error;
-  }
 }

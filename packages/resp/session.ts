@@ -4,15 +4,18 @@ import {
   type Args,
   type ClientState,
   type Command,
+  type CommandLookup,
   type CommandSpec,
+  hasArity,
   type Plan,
   replyWith,
 } from "./commands/command.ts";
-import { type CommandLookup, lookUp, unsupportedError } from "./commands/table.ts";
+import { lookUp, unsupportedError } from "./commands/table.ts";
 import type { CommandStatus, Host, Reserve } from "./host.ts";
 import { confine, isUnderAny } from "./permissions.ts";
-import { encodeReply, OK, type Reply, ReplyError, toText } from "./reply.ts";
+import { encodeReply, OK, type Reply, ReplyError, toText, UnsupportedError } from "./reply.ts";
 import { OUT_OF_MEMORY, Scheduler } from "./scheduler.ts";
+import { ScriptClient } from "./scripting/script_client.ts";
 import { runTransaction, StoreFailure } from "./transaction.ts";
 
 /** The memory that a queued argument takes, besides its bytes. */
@@ -66,7 +69,11 @@ export class Session {
   constructor(host: Host) {
     this.#host = host;
     this.#scheduler = new Scheduler(host.keyspace);
-    this.#client = createClient(++lastClientId, host);
+    this.#client = createClient({
+      id: ++lastClientId,
+      host,
+      scripts: new ScriptClient(host.keyspace),
+    });
   }
 
   /** Whether the client has given a password that is still valid, or needs none. */
@@ -96,7 +103,8 @@ export class Session {
   async execute(request: readonly Buffer[], reserve: Reserve): Promise<Uint8Array[]> {
     const startedAt = performance.now();
     const lookup = lookUp(request);
-    const isUnsupported = lookup.spec === undefined && this.isAuthenticated;
+    // Clients without a password do not get to write to the log.
+    let unsupported = lookup.spec === undefined && this.isAuthenticated ? lookup.name : undefined;
     const wasIdle = this.#runningCount++ === 0;
     const number = ++this.#startedCount;
     let { protocol } = this.#client;
@@ -110,6 +118,7 @@ export class Session {
       const context = { keyspace: this.#host.keyspace, scheduler: this.#scheduler, reserve };
       const replies = await runTransaction(Array.isArray(work) ? work : [work], context);
       reply = Array.isArray(work) ? replies : (replies[0] ?? null);
+      unsupported = replies.find((each) => each instanceof UnsupportedError)?.feature;
     } catch (error) {
       if (error instanceof ReplyError) {
         reply = error;
@@ -124,9 +133,8 @@ export class Session {
 
     const status: CommandStatus = reply instanceof ReplyError ? "error" : "ok";
     this.#host.onCommand({
-      // Clients without a password do not get to write to the log.
-      name: lookup.spec !== undefined || isUnsupported ? lookup.name : "unknown",
-      status: isUnsupported ? "unsupported" : status,
+      name: unsupported ?? lookup.spec?.name ?? "unknown",
+      status: unsupported === undefined ? status : "unsupported",
       durationMs: performance.now() - startedAt,
       failure: cause,
     });
@@ -218,7 +226,7 @@ export class Session {
     }
     if (name === "reset") {
       this.#queue = undefined;
-      this.#client = createClient(this.#client.id, this.#host);
+      this.#client = createClient(this.#client);
       return replyWith({ simple: "RESET" });
     }
     if (name === "multi") {
@@ -288,12 +296,12 @@ export class Session {
   }
 }
 
-function createClient(id: number, host: Host): ClientState {
-  return { id, host, protocol: 2, database: 0, name: undefined, password: undefined };
-}
-
-function hasArity({ length }: readonly Buffer[], { arity }: CommandSpec): boolean {
-  return arity < 0 ? length >= -arity : length === arity;
+function createClient({
+  id,
+  host,
+  scripts,
+}: Pick<ClientState, "id" | "host" | "scripts">): ClientState {
+  return { id, host, scripts, protocol: 2, database: 0, name: undefined, password: undefined };
 }
 
 /**

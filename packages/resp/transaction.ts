@@ -1,8 +1,15 @@
 // Runs the plans of a transaction. A command outside of MULTI is a transaction of one.
 import { DndError } from "@dnd/api";
-import { type DatabasePlan, modify, type Plan, readStep, type Step } from "./commands/command.ts";
+import {
+  type DatabasePlan,
+  keysOf,
+  modify,
+  type Plan,
+  readStep,
+  type Step,
+} from "./commands/command.ts";
 import type { Keyspace, Reserve } from "./host.ts";
-import { type Reply, ReplyError } from "./reply.ts";
+import { type Reply, ReplyError, sizeOf } from "./reply.ts";
 import { OUT_OF_MEMORY, type Scheduler } from "./scheduler.ts";
 
 /** The memory that a step takes while it waits. */
@@ -31,21 +38,15 @@ export class StoreFailure extends Error {
  */
 export async function runTransaction(plans: readonly Plan[], context: Context): Promise<Reply[]> {
   const { scheduler, reserve } = context;
-  const keys: string[] = [];
-  let databasePlanCount = 0;
-  for (const plan of plans) {
-    if (plan.type === "keys") {
-      plan.steps.forEach(({ key }) => keys.push(key));
-    } else {
-      databasePlanCount++;
-    }
-  }
+  const keys = plans.flatMap(keysOf);
+  const databasePlanCount = plans.filter(({ type }) => type === "databases").length;
   if (!reserve(keys.length * (1 + databasePlanCount) * STEP_BYTES)) {
     throw new StoreFailure(OUT_OF_MEMORY, { mayHaveApplied: false });
   }
 
   const failures: unknown[] = [];
   let mayHaveApplied = false;
+  const onWrite = () => void (mayHaveApplied = true);
   const track = async (work: Promise<Reply>, isWrite: boolean): Promise<Reply> => {
     try {
       const reply = await work;
@@ -61,26 +62,42 @@ export async function runTransaction(plans: readonly Plan[], context: Context): 
     }
   };
 
+  const withinMemory = (reply: Reply) => {
+    if (!reserve(sizeOf(reply))) {
+      throw OUT_OF_MEMORY;
+    }
+    return reply;
+  };
+
   // All steps are submitted before any barrier, so that those on one key are not separated.
   const ownKeys = new Set(databasePlanCount > 0 ? keys : []);
   const submitted = plans.map((plan) => {
+    if (plan.type === "task") {
+      const run = () => plan.run(onWrite);
+      const changesKeys = plan.keys.length > 0;
+      const reply = changesKeys ? scheduler.withKeys(plan.keys, run) : run();
+      return { plan, parts: Promise.all([track(reply.then(withinMemory), changesKeys)]) };
+    }
+
     const steps = plan.type === "keys" ? plan.steps : stepsOnOwnKeys(plan, ownKeys);
     const replies = steps.map((step) =>
-      track(scheduler.submit(step, reserve), step.kind !== "read"),
+      track(scheduler.submit(step, context), step.kind !== "read"),
     );
-    return { plan, stepReplies: Promise.all(replies) };
+    return { plan, parts: Promise.all(replies) };
   });
 
   const replies = await Promise.all(
-    submitted.map(async ({ plan, stepReplies }) => {
+    submitted.map(async ({ plan, parts }) => {
+      if (plan.type === "task") {
+        return (await parts)[0] ?? null;
+      }
       if (plan.type === "keys") {
-        return plan.combine(await stepReplies);
+        return plan.combine(await parts);
       }
 
       const run = async () => {
-        const existing = (await stepReplies).filter((key) => typeof key === "string");
-        const onDelete = () => (mayHaveApplied = true);
-        return runOnDatabases(plan, context, { ownKeys, existing, onDelete });
+        const existing = (await parts).filter((key) => typeof key === "string");
+        return runOnDatabases(plan, context, { ownKeys, existing, onWrite });
       };
       return track(scheduler.exclusively(run), plan.deletesKeys);
     }),
@@ -96,13 +113,18 @@ export async function runTransaction(plans: readonly Plan[], context: Context): 
  * A command on whole databases must see a transaction's own keys as they are at its place in the
  * transaction. It handles them with steps, whose reply is the key if it then exists.
  */
-function stepsOnOwnKeys({ prefixes, deletesKeys }: DatabasePlan, ownKeys: Set<string>): Step[] {
+function stepsOnOwnKeys(
+  { prefixes, deletesKeys, filter }: DatabasePlan,
+  ownKeys: Set<string>,
+): Step[] {
   return [...ownKeys]
     .filter((key) => prefixes.some((prefix) => key.startsWith(prefix)))
     .map((key) =>
       deletesKeys
         ? modify(key, () => ({ next: null, result: null }))
-        : readStep(key, (current) => (current === undefined ? null : key)),
+        : readStep(key, (current) =>
+            current === undefined || filter?.(current) === false ? null : key,
+          ),
     );
 }
 
@@ -110,19 +132,21 @@ function stepsOnOwnKeys({ prefixes, deletesKeys }: DatabasePlan, ownKeys: Set<st
 function runOnDatabases(
   plan: DatabasePlan,
   { keyspace, scheduler, reserve }: Context,
-  options: { ownKeys: Set<string>; existing: string[]; onDelete: () => void },
+  options: { ownKeys: Set<string>; existing: string[]; onWrite: () => void },
 ): Promise<Reply> {
-  const { ownKeys, existing, onDelete } = options;
+  const { ownKeys, existing, onWrite } = options;
 
   return plan.run({
     reserve,
     async scan(prefix, position, count) {
       const { keys, next } = await keyspace.scan({ prefix, position, count });
-      return { keys: [...existing.splice(0), ...keys.filter((key) => !ownKeys.has(key))], next };
+      const others = keys.filter((key) => !ownKeys.has(key));
+      const passing = plan.filter ? await scheduler.filter(others, plan.filter) : others;
+      return { keys: [...existing.splice(0), ...passing], next };
     },
     async delete(keys) {
       if (keys.length > 0) {
-        onDelete();
+        onWrite();
         await scheduler.delete(keys);
       }
     },

@@ -7,7 +7,9 @@ export const REDIS_PAGE_URL: URL = new URL("../redis.md", import.meta.resolve("@
 
 const GROUP_TITLES: Record<CommandSpec["group"], string> = {
   string: "Strings and counters",
+  hash: "Hashes",
   generic: "Keys and expiry",
+  scripting: "Scripting",
   transactions: "Transactions",
   connection: "Connection",
   server: "Server",

@@ -33,11 +33,14 @@ export function isInt64(integer: bigint): boolean {
 }
 
 /** Parses a signed 64-bit integer in its shortest decimal form. */
-export function toInteger(bytes: Uint8Array): bigint {
+export function toInteger(
+  bytes: Uint8Array,
+  complaint: string = "value is not an integer or out of range",
+): bigint {
   const text = bytes.length <= MAX_INTEGER_LENGTH ? toText(bytes) : "";
   const integer = INTEGER.test(text) ? BigInt(text) : undefined;
   if (integer === undefined || !isInt64(integer)) {
-    throw new ReplyError("ERR value is not an integer or out of range");
+    throw new ReplyError(`ERR ${complaint}`);
   }
   return integer;
 }

@@ -140,6 +140,12 @@ function getConfig(patterns: readonly Buffer[], { host }: ClientState): Reply {
   return new Map(Object.entries(parameters).filter(([name]) => isRequested(name)));
 }
 
+/** The seconds and the microseconds of a time in Unix milliseconds. */
+export function timeReply(now: number): Reply {
+  const ms = Math.floor(now);
+  return [String(Math.floor(ms / 1000)), String((ms % 1000) * 1000)];
+}
+
 export const CLIENT_COMMANDS: Command[] = [
   {
     name: "hello",
@@ -255,6 +261,14 @@ export const CLIENT_COMMANDS: Command[] = [
     arity: -1,
     access: "read",
     plan: (sections, client) => replyWith(info(sections.map(toKeyword), client)),
+  },
+  {
+    name: "time",
+    group: "server",
+    summary: "Returns the time by which keys expire, to the millisecond.",
+    arity: 1,
+    access: "read",
+    plan: (_args, { host }) => replyWith(timeReply(host.keyspace.now())),
   },
   {
     name: "config|get",

@@ -1,8 +1,9 @@
-// A command does no I/O. It turns its arguments into a plan, mostly of pure functions from the
+// A command turns its arguments into a plan without any I/O. Most plans are pure functions from the
 // state of one key to the next. Several of those compose into one, which is all that a transaction
-// needs to be atomic on that key.
-import type { ChangeFunction, Host, Reserve, ScanPage, StoredValue } from "../host.ts";
-import type { ProtocolVersion, Reply } from "../reply.ts";
+// or a script needs to be atomic on that key.
+import type { Changed, ChangeFunction, Host, Reserve, ScanPage, StoredValue } from "../host.ts";
+import { type ProtocolVersion, type Reply, ReplyError } from "../reply.ts";
+import type { ScriptClient } from "../scripting/script_client.ts";
 
 /** What a command does to one key. `change` may throw a `ReplyError`, and then has no effect. */
 export interface Step {
@@ -10,6 +11,17 @@ export interface Step {
   /** A `read` changes nothing, and a `write` ignores the old state. Neither needs consensus. */
   kind: "read" | "write" | "modify";
   change: ChangeFunction<Reply>;
+  gate?: Gate;
+}
+
+/** Holds back a step that cannot run at just any time, along with the rest of its transaction. */
+export interface Gate {
+  /** Called once, in the order of the connection's commands. */
+  prepare(): void;
+  /** Resolves when `tryEnter` is worth calling. */
+  wait(): Promise<void>;
+  /** Whether `change` may be called now. */
+  tryEnter(): boolean;
 }
 
 export interface KeyPlan {
@@ -31,15 +43,27 @@ export interface DatabasePlan {
   /** The key prefixes that the command lists or deletes. */
   prefixes: string[];
   deletesKeys: boolean;
+  /** Hides the keys whose values do not pass. It costs a read of each key. */
+  filter?: ((value: StoredValue) => boolean) | undefined;
   run(databases: Databases): Promise<Reply>;
 }
 
-export type Plan = KeyPlan | DatabasePlan;
+/** A command that takes several operations of the store, or none on a key of a database. */
+export interface TaskPlan {
+  type: "task";
+  /** The keys that it changes. No other command of its connection uses them meanwhile. */
+  keys: string[];
+  /** Must call `onWrite` once it has changed a key. Without keys, it starts synchronously. */
+  run(onWrite: () => void): Promise<Reply>;
+}
+
+export type Plan = KeyPlan | DatabasePlan | TaskPlan;
 
 /** The settings of one connection. */
 export interface ClientState {
   readonly id: number;
   readonly host: Host;
+  readonly scripts: ScriptClient;
   protocol: ProtocolVersion;
   database: number;
   name: string | undefined;
@@ -50,7 +74,7 @@ export interface ClientState {
 export interface CommandSpec {
   /** In lowercase. A subcommand is named as in `client|id`. */
   name: string;
-  group: "connection" | "server" | "string" | "generic" | "transactions";
+  group: "connection" | "server" | "string" | "hash" | "generic" | "transactions" | "scripting";
   summary: string;
   /** The number of arguments including the name, or the negative of their minimum number. */
   arity: number;
@@ -70,6 +94,14 @@ export interface Command extends CommandSpec {
   plan(args: Args, client: ClientState): Plan;
 }
 
+export interface CommandLookup {
+  name: string;
+  /** Absent if the command is not supported. */
+  spec: CommandSpec | Command | undefined;
+  /** The arguments after the name, and after that of a subcommand. */
+  args: Buffer[];
+}
+
 export const FIRST_KEY: CommandSpec["keys"] = [1, 1, 1];
 export const EVERY_ARGUMENT: CommandSpec["keys"] = [1, -1, 1];
 
@@ -83,6 +115,11 @@ export function onKey(step: Step): Plan {
   return { type: "keys", steps: [step], combine: ([reply = null]) => reply };
 }
 
+/** The plan of a command that has to wait for something other than a key. */
+export function task(run: () => Promise<Reply>): Plan {
+  return { type: "task", keys: [], run };
+}
+
 export function readStep(
   key: string,
   replyOf: (current: StoredValue | undefined, now: number) => Reply,
@@ -92,4 +129,32 @@ export function readStep(
 
 export function modify(key: string, change: ChangeFunction<Reply>): Step {
   return { key, kind: "modify", change };
+}
+
+/** As in Redis, a step that fails does not undo the others. */
+export function tryChange(
+  step: Step,
+  current: StoredValue | undefined,
+  now: number,
+): Changed<Reply> {
+  try {
+    return step.change(current, now);
+  } catch (error) {
+    if (error instanceof ReplyError) {
+      return { result: error };
+    }
+    throw error;
+  }
+}
+
+export function hasArity({ length }: readonly Buffer[], { arity }: CommandSpec): boolean {
+  return arity < 0 ? length >= -arity : length === arity;
+}
+
+/** The keys that a plan names. */
+export function keysOf(plan: Plan): string[] {
+  if (plan.type === "databases") {
+    return [];
+  }
+  return plan.type === "task" ? plan.keys : plan.steps.map(({ key }) => key);
 }

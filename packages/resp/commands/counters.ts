@@ -4,14 +4,13 @@ import { FLOAT_BUFFER_BYTES, formatSum, type LongDouble, parseLongDouble } from 
 import { ReplyError, toText } from "../reply.ts";
 import { isInt64, toInteger, toKey, toStoredValue } from "./arguments.ts";
 import { type Command, FIRST_KEY, modify, onKey, type Plan } from "./command.ts";
+import { stringOf } from "./types.ts";
 
 function increment(key: string, by: bigint): Plan {
   return onKey(
     modify(key, (current) => {
-      const sum = (current === undefined ? 0n : toInteger(current.value)) + by;
-      if (!isInt64(sum)) {
-        throw new ReplyError("ERR increment or decrement would overflow");
-      }
+      const value = stringOf(current);
+      const sum = addIntegers(value ? toInteger(value) : 0n, by);
       return { next: withNumber(current, String(sum)), result: sum };
     }),
   );
@@ -25,12 +24,30 @@ function withNumber(current: StoredValue | undefined, text: string): StoredValue
     : { value, contentType: current.contentType, expiresAt: current.expiresAt };
 }
 
-function toFloat(bytes: Uint8Array): LongDouble {
+export function toFloat(
+  bytes: Uint8Array,
+  complaint: string = "value is not a valid float",
+): LongDouble {
   const number = bytes.length < FLOAT_BUFFER_BYTES ? parseLongDouble(toText(bytes)) : undefined;
   if (number === undefined) {
-    throw new ReplyError("ERR value is not a valid float");
+    throw new ReplyError(`ERR ${complaint}`);
   }
   return number;
+}
+
+export function addIntegers(a: bigint, b: bigint): bigint {
+  if (!isInt64(a + b)) {
+    throw new ReplyError("ERR increment or decrement would overflow");
+  }
+  return a + b;
+}
+
+export function addFloats(a: LongDouble, b: LongDouble): string {
+  const sum = formatSum(a, b);
+  if (sum === undefined) {
+    throw new ReplyError("ERR increment would produce NaN or Infinity");
+  }
+  return sum;
 }
 
 const COUNTER = { group: "string", access: "write", keys: FIRST_KEY } as const;
@@ -78,10 +95,8 @@ export const COUNTER_COMMANDS: Command[] = [
     plan: ([key, by], client) =>
       onKey(
         modify(toKey(key, client), (current) => {
-          const sum = formatSum(current === undefined ? 0n : toFloat(current.value), toFloat(by));
-          if (sum === undefined) {
-            throw new ReplyError("ERR increment would produce NaN or Infinity");
-          }
+          const value = stringOf(current);
+          const sum = addFloats(value ? toFloat(value) : 0n, toFloat(by));
           return { next: withNumber(current, sum), result: sum };
         }),
       ),

@@ -8,6 +8,7 @@ import {
   EVERY_ARGUMENT,
   type ClientState,
   type Command,
+  type DatabasePlan,
   type Databases,
   FIRST_KEY,
   modify,
@@ -15,6 +16,7 @@ import {
   type Plan,
   readStep,
 } from "./command.ts";
+import { typeOf } from "./types.ts";
 
 const DEFAULT_SCAN_COUNT = 10;
 const MAX_PAGE_KEYS = 1000;
@@ -33,7 +35,7 @@ function listing(
   client: ClientState,
   pattern: string,
   run: (listPage: ListPage, databases: Databases) => Promise<Reply>,
-): Plan {
+): DatabasePlan {
   const database = databasePrefix(client.database);
 
   return {
@@ -96,8 +98,14 @@ function toPosition(cursor: Buffer): number {
   return Math.min(Number(text), Number.MAX_SAFE_INTEGER);
 }
 
-function parseScanOptions(args: Buffer[]): { pattern: string; count: number; type: string } {
-  const options = { pattern: "*", count: DEFAULT_SCAN_COUNT, type: "string" };
+interface ScanOptions {
+  pattern: string;
+  count: number;
+  type?: string;
+}
+
+function parseScanOptions(args: Buffer[]): ScanOptions {
+  const options: ScanOptions = { pattern: "*", count: DEFAULT_SCAN_COUNT };
 
   for (let index = 0; index < args.length; index += 2) {
     const keyword = toKeyword(args[index] as Buffer);
@@ -179,12 +187,14 @@ export const GENERIC_COMMANDS: Command[] = [
   {
     name: "type",
     group: "generic",
-    summary: "Returns `string`, or `none` if the key does not exist.",
+    summary: "Returns `string` or `hash`, or `none` if the key does not exist.",
     arity: 2,
     access: "read",
     keys: FIRST_KEY,
     plan: ([key], client) =>
-      onKey(readStep(toKey(key, client), (current) => ({ simple: current ? "string" : "none" }))),
+      onKey(
+        readStep(toKey(key, client), (current) => ({ simple: current ? typeOf(current) : "none" })),
+      ),
   },
   {
     name: "scan",
@@ -196,11 +206,12 @@ export const GENERIC_COMMANDS: Command[] = [
       const position = toPosition(cursor);
       const { pattern, count, type } = parseScanOptions(options);
 
-      return listing(client, pattern, async (listPage, databases) => {
-        const { keys, next } = type === "string" ? await listPage(position, count) : { keys: [] };
+      const plan = listing(client, pattern, async (listPage, databases) => {
+        const { keys, next } = await listPage(position, count);
         reserveKeys(databases, keys);
         return [String(next ?? 0), keys];
       });
+      return type === undefined ? plan : { ...plan, filter: (value) => typeOf(value) === type };
     },
   },
   {

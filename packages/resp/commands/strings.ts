@@ -1,10 +1,11 @@
 // Reading and writing values.
 import type { StoredValue } from "../host.ts";
-import { OK } from "../reply.ts";
+import { OK, UnsupportedError } from "../reply.ts";
 import {
   arityError,
   checkStringLength,
   syntaxError,
+  toInteger,
   toKey,
   toKeyword,
   toStoredValue,
@@ -16,10 +17,12 @@ import {
   FIRST_KEY,
   modify,
   onKey,
+  type Plan,
   readStep,
   type Step,
 } from "./command.ts";
 import { type Expiry, TIME_FORMATS, toExpiry, withExpiry } from "./expiry.ts";
+import { stringOf, typeOf } from "./types.ts";
 
 /** The options of SET and GETEX. Two different ones for the same field are a syntax error. */
 interface Options {
@@ -97,7 +100,25 @@ function set(
 }
 
 function valueOf(current: StoredValue | undefined): Uint8Array | null {
-  return current?.value ?? null;
+  return stringOf(current) ?? null;
+}
+
+/** The plan of SETNX, and of MSETNX with one key. */
+function setIfAbsent(args: readonly [Buffer, Buffer], client: ClientState): Plan {
+  return {
+    type: "keys",
+    steps: [set("setnx", args, { condition: "nx" }, client)],
+    combine: ([reply]) => (reply === null ? 0 : 1),
+  };
+}
+
+/** Negative offsets count from the end. Redis moves those before the start to the first byte. */
+function rangeOf(value: Uint8Array, start: bigint, end: bigint): Uint8Array {
+  const toIndex = (offset: bigint) =>
+    Math.max(0, Number(offset) + (offset < 0n ? value.length : 0));
+  const isReversed = start < 0n && end < 0n && start > end;
+  // A view would keep the whole value in memory, although only the range is reserved.
+  return Buffer.from(value.subarray(toIndex(start), isReversed ? 0 : toIndex(end) + 1));
 }
 
 const READS_KEY = { group: "string", access: "read", keys: FIRST_KEY } as const;
@@ -117,7 +138,22 @@ export const STRING_COMMANDS: Command[] = [
     summary: "Returns the length of a value.",
     arity: 2,
     plan: ([key], client) =>
-      onKey(readStep(toKey(key, client), (current) => current?.value.length ?? 0)),
+      onKey(readStep(toKey(key, client), (current) => stringOf(current)?.length ?? 0)),
+  },
+  {
+    ...READS_KEY,
+    name: "getrange",
+    summary: "Returns the bytes of a value from one offset to another.",
+    arity: 4,
+    plan([key, from, to], client) {
+      const [start, end] = [toInteger(from), toInteger(to)];
+      return onKey(
+        readStep(toKey(key, client), (current) => {
+          const value = stringOf(current);
+          return value ? rangeOf(value, start, end) : "";
+        }),
+      );
+    },
   },
   {
     ...READS_KEY,
@@ -127,7 +163,11 @@ export const STRING_COMMANDS: Command[] = [
     keys: EVERY_ARGUMENT,
     plan: (keys, client) => ({
       type: "keys",
-      steps: keys.map((key) => readStep(toKey(key, client), valueOf)),
+      steps: keys.map((key) =>
+        readStep(toKey(key, client), (current) =>
+          current && typeOf(current) === "string" ? current.value : null,
+        ),
+      ),
       combine: (values) => values,
     }),
   },
@@ -160,11 +200,23 @@ export const STRING_COMMANDS: Command[] = [
     name: "setnx",
     summary: "Sets the value of a key if it does not exist.",
     arity: 3,
-    plan: ([key, value], client) => ({
-      type: "keys",
-      steps: [set("setnx", [key, value], { condition: "nx" }, client)],
-      combine: ([reply]) => (reply === null ? 0 : 1),
-    }),
+    plan: ([key, value], client) => setIfAbsent([key, value], client),
+  },
+  {
+    ...WRITES_KEY,
+    name: "msetnx",
+    summary: "The same as SETNX. More than one key is an error.",
+    arity: -3,
+    plan([key, value, ...others], client) {
+      if (others.length % 2 === 1) {
+        throw arityError("msetnx");
+      }
+      if (others.length > 0) {
+        const message = "ERR MSETNX takes only one key, because several cannot be set atomically";
+        throw new UnsupportedError("msetnx with several keys", message);
+      }
+      return setIfAbsent([key, value], client);
+    },
   },
   {
     ...WRITES_KEY,
@@ -215,9 +267,10 @@ export const STRING_COMMANDS: Command[] = [
           if (current === undefined) {
             return { result: null };
           }
-          // Redis checks the time only if the key exists.
+          // Redis checks the time only if the key holds a string.
+          const value = valueOf(current);
           const expiresAt = expiryOf(options, "getex", now)?.(now);
-          return { next: withExpiry(current, expiresAt, now), result: current.value };
+          return { next: withExpiry(current, expiresAt, now), result: value };
         }),
       );
     },
@@ -230,7 +283,7 @@ export const STRING_COMMANDS: Command[] = [
     plan: ([key, suffix], client) =>
       onKey(
         modify(toKey(key, client), (current) => {
-          checkStringLength((current?.value.length ?? 0) + suffix.length, client);
+          checkStringLength((stringOf(current)?.length ?? 0) + suffix.length, client);
           const value = current === undefined ? suffix : Buffer.concat([current.value, suffix]);
           return { next: toStoredValue(value, current?.expiresAt), result: value.length };
         }),

@@ -2,10 +2,13 @@
 import { type Reply, ReplyError } from "../reply.ts";
 import { arityError, MAX_QUOTED_BYTES, quote, toKeyword } from "./arguments.ts";
 import { CLIENT_COMMANDS } from "./client.ts";
-import { type Command, type CommandSpec, replyWith } from "./command.ts";
+import { type Command, type CommandLookup, type CommandSpec, replyWith } from "./command.ts";
 import { COUNTER_COMMANDS } from "./counters.ts";
 import { EXPIRY_COMMANDS } from "./expiry.ts";
 import { GENERIC_COMMANDS } from "./generic.ts";
+import { HASH_COMMANDS } from "./hashes.ts";
+import { RENAME_COMMAND } from "./rename.ts";
+import { scriptCommands } from "./scripts.ts";
 import { STRING_COMMANDS } from "./strings.ts";
 
 /** A description is many times larger than the name that asks for it. */
@@ -89,17 +92,6 @@ const INTROSPECTION_COMMANDS: Command[] = [
   },
 ];
 
-const WITH_SUBCOMMANDS = ["client", "config", "command"];
-
-const HELP_COMMANDS = WITH_SUBCOMMANDS.map((container): Command => ({
-  ...INTROSPECTION,
-  name: `${container}|help`,
-  group: container === "client" ? "connection" : "server",
-  summary: "Lists the supported subcommands.",
-  arity: 2,
-  plan: () => replyWith(help(container)),
-}));
-
 /** The commands that only select a subcommand. */
 const CONTAINERS: CommandSpec[] = [
   {
@@ -110,7 +102,19 @@ const CONTAINERS: CommandSpec[] = [
     access: "read",
   },
   { name: "config", group: "server", summary: "Server parameters.", arity: -2, access: "read" },
+  { name: "script", group: "scripting", summary: "Stored scripts.", arity: -2, access: "read" },
 ];
+
+const WITH_SUBCOMMANDS = ["client", "config", "command", "script"];
+
+const HELP_COMMANDS = WITH_SUBCOMMANDS.map((container): Command => ({
+  ...INTROSPECTION,
+  name: `${container}|help`,
+  group: CONTAINERS.find(({ name }) => name === container)?.group ?? "server",
+  summary: "Lists the supported subcommands.",
+  arity: 2,
+  plan: () => replyWith(help(container)),
+}));
 
 /**
  * The commands and subcommands that a {@linkcode Session} implements. Any other gets an error.
@@ -119,29 +123,24 @@ const CONTAINERS: CommandSpec[] = [
  * ```ts
  * import { SUPPORTED_COMMANDS } from "@dnd/resp";
  *
- * console.log(SUPPORTED_COMMANDS.some(({ name }) => name === "eval")); // false
+ * console.log(SUPPORTED_COMMANDS.some(({ name }) => name === "zadd")); // false
  * ```
  */
 export const SUPPORTED_COMMANDS: readonly CommandSpec[] = [
   ...STRING_COMMANDS,
   ...COUNTER_COMMANDS,
+  ...HASH_COMMANDS,
   ...GENERIC_COMMANDS,
+  RENAME_COMMAND,
   ...EXPIRY_COMMANDS,
   ...SESSION_COMMANDS,
+  ...scriptCommands(lookUp),
   ...CLIENT_COMMANDS,
   ...INTROSPECTION_COMMANDS,
   ...HELP_COMMANDS,
 ];
 
 const COMMANDS = new Map([...SUPPORTED_COMMANDS, ...CONTAINERS].map((spec) => [spec.name, spec]));
-
-export interface CommandLookup {
-  name: string;
-  /** Absent if the command is not supported. */
-  spec: CommandSpec | Command | undefined;
-  /** The arguments after the name, and after that of a subcommand. */
-  args: Buffer[];
-}
 
 export function lookUp(request: readonly Buffer[]): CommandLookup {
   const [first = Buffer.alloc(0), second] = request;

@@ -122,19 +122,19 @@ describe("The Redis port", function () {
 
     // The client works without this feature, and every new connection asks for it.
     expect(await client.call("CLIENT", "MAINT_NOTIFICATIONS", "ON")).to.match(/^-ERR/);
-    for (const name of ["WATCH", "SCRIPT", "EVALSHA", "EVAL", "EVAL", "forged\nline"]) {
+    for (const name of ["WATCH", "FUNCTION", "LPUSH", "ZADD", "ZADD", "forged\nline"]) {
       expect(await client.call(name)).to.match(/^-ERR/);
     }
     for (let index = 0; index < 200; index++) {
       await client.call(index.toString(2).replaceAll("0", "a").replaceAll("1", "b"));
     }
 
-    expect(await metric('dnd_redis_unsupported_commands_total{command="eval"}')).to.equal(2);
+    expect(await metric('dnd_redis_unsupported_commands_total{command="zadd"}')).to.equal(2);
     expect((await node.metrics()).match(/^dnd_redis_unsupported/gm)).to.have.length.below(70);
     expect(warnings.filter((line) => String(line).includes("not supported"))).to.have.length.below(
       70,
     );
-    expect(warnings.filter((line) => String(line).includes("EVAL failed"))).to.have.length(1);
+    expect(warnings.filter((line) => String(line).includes("ZADD failed"))).to.have.length(1);
     expect(warnings.join() + (await node.metrics())).not.to.match(/forged|maint_notifications/i);
   });
 });

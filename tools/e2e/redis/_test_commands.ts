@@ -54,6 +54,9 @@ const float = fc.oneof(
 );
 const value = fc.oneof(integer, integer, float, notInteger, bytes);
 
+const offset = mostly(fc.integer({ min: -12, max: 12 }).map(String), fc.oneof(integer, notInteger));
+const field = mostly(oneOf("f", "2", "1"), fc.oneof(oneOf("__proto__", '"', "\\"), bytes));
+
 const invalidTime = fc.oneof(notInteger, oneOf("0", "-1", "-100000", `${INT64_MIN}`));
 const rank = fc.nat(3);
 const seconds = mostly(
@@ -98,7 +101,8 @@ const stringCommand = (key: fc.Arbitrary<string>) =>
     words("SET", key, value, upTo(2, flag("NX", "XX", "GET", "KEEPTTL", "PERSIST"))),
     words("SETEX", key, seconds, value),
     words("PSETEX", key, milliseconds, value),
-    words(flag("SETNX", "GETSET", "APPEND"), key, value),
+    words(flag("SETNX", "MSETNX", "GETSET", "APPEND"), key, value),
+    words("GETRANGE", key, offset, offset),
     words(flag("GET", "GETDEL", "STRLEN"), key),
     words("GETEX", key, upTo(2, fc.oneof(expiry, flag("PERSIST", "KEEPTTL")))),
     words("MGET", key, upTo(3, key)),
@@ -106,6 +110,17 @@ const stringCommand = (key: fc.Arbitrary<string>) =>
     words(flag("INCR", "DECR"), key),
     words(flag("INCRBY", "DECRBY"), key, mostly(integer, notInteger)),
     words("INCRBYFLOAT", key, mostly(float, value)),
+  );
+
+const hashCommand = (key: fc.Arbitrary<string>) =>
+  fc.oneof(
+    words(flag("HSET", "HMSET"), key, field, value, upTo(2, words(field, value))),
+    words("HSETNX", key, field, value),
+    words(flag("HGET", "HEXISTS"), key, field),
+    words(flag("HMGET", "HDEL"), key, field, upTo(2, field)),
+    words(flag("HGETALL", "HLEN", "HKEYS", "HVALS"), key),
+    words("HINCRBY", key, field, mostly(integer, notInteger)),
+    words("HINCRBYFLOAT", key, field, mostly(float, value)),
   );
 
 const keyCommand = (key: fc.Arbitrary<string>) =>
@@ -152,9 +167,21 @@ const connectionCommand = fc.oneof(
   flag("MULTI", "EXEC", "DISCARD"),
 );
 
+/** Runs a command on a key from a script. TTL is left out, as it needs a tolerance. */
+function inScript(key: string, command: fc.Arbitrary<Command>): fc.Arbitrary<Command> {
+  const sources = ["call", "pcall"].map((name) => `return redis.${name}(unpack(ARGV))`);
+  return fc
+    .tuple(oneOf("EVAL", "EVAL", "EVAL_RO"), oneOf(...sources), command)
+    .filter(([, , inner]) => !/TTL|EXPIRETIME/.test(nameOf(inner)))
+    .map(([name, source, inner]) => [name, source, "1", key, ...inner]);
+}
+
 const wellFormed = fc.oneof(
   { arbitrary: stringCommand(key), weight: 10 },
   { arbitrary: keyCommand(key), weight: 7 },
+  { arbitrary: hashCommand(key), weight: 7 },
+  { arbitrary: words("RENAME", key, key), weight: 2 },
+  { arbitrary: key.chain((name) => inScript(name, hashCommand(oneOf(name)))), weight: 2 },
   { arbitrary: databaseCommand, weight: 2 },
   { arbitrary: connectionCommand, weight: 2 },
 );
@@ -164,6 +191,8 @@ const malformed = fc
   .tuple(wellFormed, fc.nat(), fc.boolean())
   // Before 7.2, Redis applies each option of HELLO before it checks the syntax of the next one.
   .filter(([command]) => nameOf(command) !== "HELLO" || command.length <= 2)
+  // A script could come to name a key that it has not declared.
+  .filter(([command]) => !nameOf(command).startsWith("EVAL"))
   .map(([command, offset, isTooLong]): Command => {
     const index = 1 + (offset % command.length);
     return isTooLong ? command.toSpliced(index, 0, "BOGUS") : command.toSpliced(index, 1);
@@ -186,14 +215,26 @@ export const script: fc.Arbitrary<Command[][]> = fc
   .map((pipelines) => pipelines.map((pipeline) => pipeline.flatMap(withPreparation)));
 
 const onlyKey = oneOf("a");
+const onOnlyKey = fc.oneof(stringCommand(onlyKey), keyCommand(onlyKey), hashCommand(onlyKey));
 
 /** Gives a key a random state, runs one command on it, and reads the whole state back. */
 const transition = fc
   .tuple(
-    mostly(words("SET", onlyKey, value, upTo(1, expiry)), words("DEL", onlyKey)),
-    fc.oneof(stringCommand(onlyKey), keyCommand(onlyKey)),
+    fc.oneof(
+      fc.tuple(mostly(words("SET", onlyKey, value, upTo(1, expiry)), words("DEL", onlyKey))),
+      fc.tuple(
+        words("DEL", onlyKey),
+        words("HSET", onlyKey, field, value),
+        words("PEXPIREAT", onlyKey, unixMilliseconds),
+      ),
+    ),
+    fc.oneof(onOnlyKey, inScript("a", onOnlyKey)),
   )
-  .map((commands) => [...commands, ["GET", "a"], ["EXPIRETIME", "a"], ["PEXPIRETIME", "a"]]);
+  .map(([setUp, command]) => [
+    ...setUp,
+    command,
+    ...["GET", "HGETALL", "EXPIRETIME", "PEXPIRETIME"].map((name) => [name, "a"]),
+  ]);
 
 /** Reaches combinations of a state and a command that are rare in a {@linkcode script}. */
 export const transitions: fc.Arbitrary<Command[][]> = fc

@@ -19,6 +19,7 @@ import {
   scanAll,
   textOf,
 } from "./_test_connection.ts";
+import { SCRIPT_COMMANDS } from "./_test_scripts.ts";
 
 const PROPERTY_RUNS = Number(process.env["PROPERTY_RUNS"] ?? 40);
 
@@ -33,7 +34,10 @@ const INSPECTION: Command[] = [
     ["SELECT", database],
     ["KEYS", "*"],
     ["MGET", "a", "b", "c"],
-    ...["a", "b", "c"].map((key) => ["PEXPIRETIME", key]),
+    ...["a", "b", "c"].flatMap((key) => [
+      ["HGETALL", key],
+      ["PEXPIRETIME", key],
+    ]),
   ]),
 ];
 
@@ -62,6 +66,8 @@ describe("The Redis port of a node, compared with redis-server", function () {
     }
 
     const flags = ["--port", "0", "--unixsocket", socketPath, "--save", ""];
+    // Redis keeps the fields of a hash in order only while all of them are this short.
+    flags.push("--hash-max-listpack-value", "100000");
     redisServer = spawn("redis-server", flags, { stdio: "ignore" });
     await startCluster([node]);
     await eventually(async () => {
@@ -125,6 +131,10 @@ describe("The Redis port of a node, compared with redis-server", function () {
       );
 
       await fc.assert(property, { numRuns: PROPERTY_RUNS, includeErrorInReport: true });
+    });
+
+    it(`converts the values and errors of scripts alike in RESP${version}`, async () => {
+      await expectSameReplies([[["HELLO", version]], SCRIPT_COMMANDS]);
     });
   }
 

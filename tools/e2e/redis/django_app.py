@@ -42,6 +42,21 @@ class RedisPyTest(unittest.TestCase):
         self.assertEqual(other.mget(b"\xff", "n", "absent"), [b"\x00\xfe", b"1", None])
         self.assertEqual(set(other.scan_iter()), {b"\xff", b"n"})
 
+    def test_lock(self):
+        first, second = (redis.Redis.from_url(url) for url in (FIRST_URL, SECOND_URL))
+        lock, rival = (client.lock("lock", timeout=600) for client in (first, second))
+
+        self.assertTrue(lock.acquire(blocking=False))
+        self.assertFalse(rival.acquire(blocking=False))
+        self.assertTrue(lock.extend(600))
+        self.assertGreater(second.ttl("lock"), 600)
+        self.assertTrue(lock.reacquire())
+        lock.release()
+
+        self.assertTrue(rival.acquire(blocking=False))
+        first.delete("lock")
+        self.assertRaises(redis.exceptions.LockNotOwnedError, rival.release)
+
 
 class DjangoTest(unittest.TestCase):
     def setUp(self):

@@ -79,11 +79,26 @@ for (const password of [undefined, WRITE_TOKEN]) {
         expect([...new Set(scanned)]).to.have.members(KEYS);
       });
 
+      it("keeps a session in a hash, which HTTP clients can read", async () => {
+        const [writer, reader] = [await connectNodeRedis(first), await connectNodeRedis(second)];
+
+        await writer.hSet("session:old", { user: "Jäck", visits: 1 });
+        await writer.expire("session:old", HOUR_SECONDS);
+        await reader.rename("session:old", "session:new");
+
+        expect(await writer.exists("session:old")).to.equal(0);
+        expect(await writer.ttl("session:new")).to.be.within(1, HOUR_SECONDS);
+        expect(await third.client.get("redis/0/session:new", { r: "quorum" })).to.deep.equal({
+          user: "Jäck",
+          visits: "1",
+        });
+      });
+
       it("receives an error for an unsupported command, and stays connected", async () => {
         const client = await connectNodeRedis(first);
         const id = await client.clientId();
 
-        const error = await client.eval("return 1").catch((error: unknown) => error);
+        const error = await client.lPush("queue", "job").catch((error: unknown) => error);
 
         expect(error).to.be.instanceOf(Error).with.property("message").that.matches(/^ERR /);
         expect(await client.clientId()).to.equal(id);
@@ -222,7 +237,7 @@ for (const password of [undefined, WRITE_TOKEN]) {
     });
 
     describe("redis-py and Django", () => {
-      it("keep a cache, a counter and sessions", async function () {
+      it("keep a cache, a counter, a lock and sessions", async function () {
         const python =
           PYTHON_CANDIDATES.find(hasDjangoWithRedis) ??
           skip(this, "this test needs redis-py and Django, with django-redis before Django 4");

@@ -1,0 +1,205 @@
+// Hashes. A hash is one value, so every command reads all of it, and every change rewrites it.
+import { escapeKey } from "../keys.ts";
+import { OK, type Reply, ReplyError, toText } from "../reply.ts";
+import { arityError, toInteger, toKey } from "./arguments.ts";
+import {
+  type ClientState,
+  type Command,
+  FIRST_KEY,
+  modify,
+  onKey,
+  type Plan,
+  readStep,
+} from "./command.ts";
+import { addFloats, addIntegers, toFloat } from "./counters.ts";
+import { encodeHash, type Fields, fieldsOf, HASH_TYPE, toBytes } from "./types.ts";
+
+function readHash(key: Buffer, client: ClientState, replyOf: (fields: Fields) => Reply): Plan {
+  return onKey(readStep(toKey(key, client), (current) => replyOf(fieldsOf(current))));
+}
+
+/** The new value of each field that changes, with null for one that is deleted. */
+type Edit = (fields: Fields) => { changes: Map<string, string | null>; result: Reply };
+
+function editHash(key: Buffer, client: ClientState, edit: Edit): Plan {
+  return onKey(
+    modify(toKey(key, client), (current) => {
+      const previous = fieldsOf(current);
+      const { changes, result } = edit(previous);
+      if (changes.size === 0) {
+        return { result };
+      }
+
+      const fields = new Map(previous);
+      changes.forEach((value, name) =>
+        value === null ? fields.delete(name) : fields.set(name, value),
+      );
+      if (fields.size === 0) {
+        return { next: null, result };
+      }
+
+      const value = encodeHash(fields);
+      const { maxValueBytes } = client.host.keyspace;
+      if (value.length > maxValueBytes) {
+        throw new ReplyError(
+          `ERR hash exceeds maximum allowed size: it takes ${value.length} bytes as JSON, and the ` +
+            `limit is ${maxValueBytes} (--max-value-bytes)`,
+        );
+      }
+      return { next: { value, contentType: HASH_TYPE, expiresAt: current?.expiresAt }, result };
+    }),
+  );
+}
+
+function valueOf(fields: Fields, name: Buffer): Buffer | null {
+  const value = fields.get(escapeKey(name));
+  return value === undefined ? null : toBytes(value);
+}
+
+function setCommand(name: string, summary: string, replyOf: (added: number) => Reply): Command {
+  return {
+    ...WRITES_HASH,
+    name,
+    summary,
+    arity: -4,
+    plan([key, ...pairs], client) {
+      if (pairs.length % 2 === 1) {
+        throw arityError(name);
+      }
+
+      return editHash(key, client, (fields) => {
+        const changes = new Map<string, string>();
+        for (let index = 0; index < pairs.length; index += 2) {
+          changes.set(escapeKey(pairs[index] as Buffer), escapeKey(pairs[index + 1] as Buffer));
+        }
+        const added = [...changes.keys()].filter((field) => !fields.has(field));
+        return { changes, result: replyOf(added.length) };
+      });
+    },
+  };
+}
+
+const READS_HASH = { group: "hash", access: "read", keys: FIRST_KEY } as const;
+const WRITES_HASH = { group: "hash", access: "write", keys: FIRST_KEY } as const;
+
+export const HASH_COMMANDS: Command[] = [
+  setCommand("hset", "Sets fields, and returns how many are new.", (added) => added),
+  setCommand("hmset", "Sets fields.", () => OK),
+  {
+    ...WRITES_HASH,
+    name: "hsetnx",
+    summary: "Sets a field if it does not exist.",
+    arity: 4,
+    plan: ([key, name, value], client) =>
+      editHash(key, client, (fields) =>
+        fields.has(escapeKey(name))
+          ? { changes: new Map(), result: 0 }
+          : { changes: new Map([[escapeKey(name), escapeKey(value)]]), result: 1 },
+      ),
+  },
+  {
+    ...WRITES_HASH,
+    name: "hdel",
+    summary: "Deletes fields, and with the last one the key.",
+    arity: -3,
+    plan: ([key, ...names], client) =>
+      editHash(key, client, (fields) => {
+        const existing = names.map(escapeKey).filter((name) => fields.has(name));
+        const changes = new Map(existing.map((name) => [name, null]));
+        return { changes, result: changes.size };
+      }),
+  },
+  {
+    ...WRITES_HASH,
+    name: "hincrby",
+    summary: "Adds a number to a field that holds a signed 64-bit integer.",
+    arity: 4,
+    plan([key, name, argument], client) {
+      const by = toInteger(argument);
+      return editHash(key, client, (fields) => {
+        const value = valueOf(fields, name);
+        const sum = addIntegers(value ? toInteger(value, "hash value is not an integer") : 0n, by);
+        return { changes: new Map([[escapeKey(name), String(sum)]]), result: sum };
+      });
+    },
+  },
+  {
+    ...WRITES_HASH,
+    name: "hincrbyfloat",
+    summary: "Adds a number to a field that holds a floating-point number.",
+    arity: 4,
+    plan([key, name, argument], client) {
+      const by = toFloat(argument);
+      if (by === "infinite") {
+        throw new ReplyError("ERR value is NaN or Infinity");
+      }
+      return editHash(key, client, (fields) => {
+        const value = valueOf(fields, name);
+        const sum = addFloats(value ? toFloat(value, "hash value is not a float") : 0n, by);
+        return { changes: new Map([[escapeKey(name), sum]]), result: sum };
+      });
+    },
+  },
+  {
+    ...READS_HASH,
+    name: "hget",
+    summary: "Returns the value of a field.",
+    arity: 3,
+    plan: ([key, name], client) => readHash(key, client, (fields) => valueOf(fields, name)),
+  },
+  {
+    ...READS_HASH,
+    name: "hmget",
+    summary: "Returns the values of several fields.",
+    arity: -3,
+    plan: ([key, ...names], client) =>
+      readHash(key, client, (fields) => {
+        // A request can name one large field many times, and memory is only reserved afterwards.
+        const distinct = new Map(names.map((name) => [toText(name), name]));
+        const values = new Map([...distinct].map(([text, name]) => [text, valueOf(fields, name)]));
+        return names.map((name) => values.get(toText(name)) ?? null);
+      }),
+  },
+  {
+    ...READS_HASH,
+    name: "hgetall",
+    summary: "Returns all fields and their values.",
+    arity: 2,
+    plan: ([key], client) =>
+      readHash(
+        key,
+        client,
+        (fields) =>
+          new Map([...fields].map(([name, value]) => [toText(toBytes(name)), toBytes(value)])),
+      ),
+  },
+  {
+    ...READS_HASH,
+    name: "hkeys",
+    summary: "Returns the names of all fields.",
+    arity: 2,
+    plan: ([key], client) => readHash(key, client, (fields) => [...fields.keys()].map(toBytes)),
+  },
+  {
+    ...READS_HASH,
+    name: "hvals",
+    summary: "Returns the values of all fields.",
+    arity: 2,
+    plan: ([key], client) => readHash(key, client, (fields) => [...fields.values()].map(toBytes)),
+  },
+  {
+    ...READS_HASH,
+    name: "hexists",
+    summary: "Returns whether a field exists.",
+    arity: 3,
+    plan: ([key, name], client) =>
+      readHash(key, client, (fields) => Number(fields.has(escapeKey(name)))),
+  },
+  {
+    ...READS_HASH,
+    name: "hlen",
+    summary: "Returns the number of fields.",
+    arity: 2,
+    plan: ([key], client) => readHash(key, client, (fields) => fields.size),
+  },
+];

@@ -1,0 +1,56 @@
+// The replies of the commands are compared with those of redis-server in tools/e2e/redis.
+import { expect } from "chai";
+import { connect, MemoryHost, type Send } from "../_test_host.ts";
+import { HASH_TYPE } from "./types.ts";
+
+describe("A hash", () => {
+  let host: MemoryHost;
+  let send: Send;
+
+  beforeEach(() => {
+    host = new MemoryHost();
+    send = connect(host);
+  });
+
+  function store(json: string): void {
+    host.keyspace.values.set("redis/0/h", { value: Buffer.from(json), contentType: HASH_TYPE });
+  }
+
+  it("is stored as a JSON object, with bytes that are not UTF-8 escaped", async () => {
+    await send("hset h user J\xc3\xa4ck __proto__ \xff");
+
+    const { value = [], contentType } = host.keyspace.values.get("redis/0/h") ?? {};
+    expect(Buffer.from(value).toString()).to.equal('{"user":"Jäck","__proto__":"\ufffdff"}');
+    expect(contentType).to.equal(HASH_TYPE);
+  });
+
+  it("is read in the order of its JSON, however that is formatted", async () => {
+    store('{\n  "b": "\\"\\u0041",\n  "1": ""\n}');
+
+    expect(await send("hgetall h")).to.deep.equal(['*4 $1 b $2 "A $1 1 $0']);
+  });
+
+  it("reports JSON that is not an object of strings, and leaves it alone", async () => {
+    for (const json of ['{"a":1}', '["a","b"]', '{"a":"b"', "null"]) {
+      store(json);
+      expect((await send("hset h a b"))[0], json).to.match(/^-ERR the hash is not a JSON object/);
+    }
+  });
+
+  it("does not grow beyond the size limit", async () => {
+    const value = "x".repeat(host.keyspace.maxValueBytes / 2);
+
+    const replies = await send(`hset h a ${value}`, `hset h b ${value} c 1`, "hkeys h");
+
+    expect(replies[1]).to.match(/^-ERR hash exceeds maximum allowed size/);
+    expect(replies[2]).to.equal("*1 $1 a");
+  });
+
+  it("reserves memory for each copy of a field in a reply", async () => {
+    await send(`hset h a ${"x".repeat(5_000)}`);
+
+    const [reply] = await connect(host, (bytes) => bytes < 100_000)(`hmget h${" a".repeat(100)}`);
+
+    expect(reply).to.match(/^-OOM/);
+  });
+});

@@ -1,0 +1,150 @@
+// EVAL and SCRIPT. The folder scripting/ has what runs and stores the scripts.
+import { isUnderAny } from "../permissions.ts";
+import { OK, ReplyError, UnsupportedError } from "../reply.ts";
+import { type EvalRequest, Evaluation, READ_ONLY_SCRIPT } from "../scripting/evaluation.ts";
+import { noScriptError } from "../scripting/script_client.ts";
+import { type Script, SCRIPTS_PREFIX, sha1Hex } from "../scripting/script_store.ts";
+import { toInteger, toKey, toKeyword } from "./arguments.ts";
+import { type Args, type ClientState, type Command, onKey, type Plan, task } from "./command.ts";
+
+const SHA_LENGTH = 40;
+
+/** Each one is a read of the store. */
+const MAX_QUERIED_SCRIPTS = 1000;
+
+const NO_WRITE_PERMISSION = "NOPERM No permissions to write the key of the script";
+
+/** A script that only reads needs no more than a password that can read. */
+const SCRIPTING = { group: "scripting", access: "read" } as const;
+
+type LookUp = EvalRequest["lookUp"];
+
+function toScript(source: Buffer): Script {
+  return { source, sha: sha1Hex(source) };
+}
+
+function mayWrite({ host, password }: ClientState, keyOrPrefix: string): boolean {
+  return isUnderAny(host.authenticate(password)?.write ?? [], keyOrPrefix);
+}
+
+function bySource(source: Buffer, { scripts }: ClientState): EvalRequest["findScript"] {
+  const script = toScript(source);
+  return () => scripts.peek(script.sha) ?? scripts.offer(script);
+}
+
+function bySha(argument: Buffer, { scripts }: ClientState): EvalRequest["findScript"] {
+  if (argument.length !== SHA_LENGTH) {
+    throw noScriptError();
+  }
+  const sha = toKeyword(argument);
+  return () => scripts.peek(sha) ?? scripts.find(sha);
+}
+
+function toKeyCount(argument: Buffer, available: number): number {
+  const count = Number(toInteger(argument));
+  if (count > available) {
+    throw new ReplyError("ERR Number of keys can't be greater than number of args");
+  }
+  if (count < 0) {
+    throw new ReplyError("ERR Number of keys can't be negative");
+  }
+  // Some clients retry forever after "unknown command" or NOSCRIPT, so this must be neither.
+  if (count > 1) {
+    const message = `ERR a script can declare at most one key, but this one has ${count}`;
+    throw new UnsupportedError("eval with several keys", message);
+  }
+  return count;
+}
+
+function planEval(
+  [script, keyCount, ...rest]: Args,
+  client: ClientState,
+  { find, isReadOnly, lookUp }: { find: typeof bySha; isReadOnly: boolean; lookUp: LookUp },
+): Plan {
+  const findScript = find(script, client);
+  const keys = rest.splice(0, toKeyCount(keyCount, rest.length));
+  const key = keys[0] && toKey(keys[0], client);
+  const isForbidden = key !== undefined && !mayWrite(client, key);
+  const writeRefusal = isReadOnly
+    ? READ_ONLY_SCRIPT
+    : isForbidden
+      ? NO_WRITE_PERMISSION
+      : undefined;
+
+  // The script runs later, when a SELECT may have changed the database of the connection.
+  const request = { findScript, lookUp, keys, key, args: rest, writeRefusal };
+  const evaluation = new Evaluation({ ...request, client: { ...client } });
+
+  if (key === undefined) {
+    return task(async () => {
+      evaluation.prepare();
+      while (!evaluation.tryEnter()) {
+        await evaluation.wait();
+      }
+      return evaluation.change(undefined, client.host.keyspace.now()).result;
+    });
+  }
+  return onKey({
+    key,
+    kind: writeRefusal === undefined ? "modify" : "read",
+    change: (current, now) => evaluation.change(current, now),
+    gate: evaluation,
+  });
+}
+
+/** @param lookUp finds the commands of `redis.call` in the table that these become part of */
+export function scriptCommands(lookUp: LookUp): Command[] {
+  const evalCommand = (name: string, find: typeof bySha, summary: string): Command => ({
+    ...SCRIPTING,
+    name,
+    summary,
+    arity: -3,
+    plan: (args, client) =>
+      planEval(args, client, { find, isReadOnly: name.endsWith("_ro"), lookUp }),
+  });
+
+  return [
+    evalCommand("eval", bySource, "Runs a Lua script on at most one key."),
+    evalCommand("evalsha", bySha, "Runs a stored script on at most one key."),
+    evalCommand("eval_ro", bySource, "Runs a Lua script that does not write."),
+    evalCommand("evalsha_ro", bySha, "Runs a stored script that does not write."),
+    {
+      ...SCRIPTING,
+      name: "script|load",
+      summary: "Stores a script for every node, and returns its SHA-1.",
+      arity: 3,
+      plan([source], { scripts }) {
+        const script = toScript(source);
+        return task(() => scripts.load(script).then(() => script.sha));
+      },
+    },
+    {
+      ...SCRIPTING,
+      name: "script|exists",
+      summary: "Returns which of the scripts are stored.",
+      arity: -3,
+      plan(shas, { scripts }) {
+        if (shas.length > MAX_QUERIED_SCRIPTS) {
+          throw new ReplyError(`ERR ask for at most ${MAX_QUERIED_SCRIPTS} scripts at a time`);
+        }
+        return task(async () => (await scripts.exist(shas.map(toKeyword))).map(Number));
+      },
+    },
+    {
+      ...SCRIPTING,
+      name: "script|flush",
+      summary: "Deletes all stored scripts.",
+      arity: -2,
+      access: "write",
+      plan(args, client) {
+        if (args.length > 1 || !args.every((mode) => /^a?sync$/.test(toKeyword(mode)))) {
+          throw new ReplyError("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
+        }
+        if (!mayWrite(client, SCRIPTS_PREFIX)) {
+          throw new ReplyError("NOPERM No permissions to delete the scripts of all clients");
+        }
+        return task(() => client.scripts.flush().then(() => OK));
+      },
+    },
+  ];
+}

@@ -1,0 +1,103 @@
+// What a script cannot do. Its conversions are compared with redis-server in tools/e2e/redis.
+import { expect } from "chai";
+import { connect, MemoryHost, type Send } from "../_test_host.ts";
+
+const TIME = /^-ERR the script has exceeded its time limit/;
+const MEMORY = /^-ERR the script has exceeded its memory limit/;
+/** A slow machine runs out of time before it runs out of memory. */
+const EITHER = /^-ERR the script has exceeded/;
+
+const HOSTILE_SCRIPTS: Record<string, [source: string, error: RegExp]> = {
+  "a loop": ["while true do end", TIME],
+  "a loop inside pcall": ["while true do pcall(function() while true do end end) end", TIME],
+  "a loop of commands": ["while true do redis.call('get', KEYS[1]) end", TIME],
+  "a loop in an error's text": [
+    "error(setmetatable({}, { __tostring = function() while true do end end }))",
+    TIME,
+  ],
+  "a backtracking pattern": ["string.find(('a'):rep(5000), ('a*'):rep(20) .. 'b')", TIME],
+  "a recursing pattern": ["string.find(('a'):rep(3e5), ('a?'):rep(3e5))", EITHER],
+  "a growing string": ["local s = 'x' while true do s = s .. s end", MEMORY],
+  "a memory error that is caught": ["pcall(string.rep, ('x'):rep(1e6), 1e3) return 1", MEMORY],
+  "many small tables": ["local t while true do t = { t } end", EITHER],
+  "a cyclic reply": ["local t = {} t[1] = t return t", MEMORY],
+  "an exponential reply": ["local t = {} for _ = 1, 50 do t = { t, t } end return t", EITHER],
+  "a reply that repeats a string": [
+    "local s, t = ('x'):rep(1e6), {} for i = 1, 1e3 do t[i] = s end return t",
+    MEMORY,
+  ],
+  "a command that repeats a string": [
+    "local s, t = ('x'):rep(1e6), {} for i = 1, 1e3 do t[i] = s end redis.pcall(unpack(t))",
+    MEMORY,
+  ],
+};
+
+describe("The Lua engine", function () {
+  this.timeout(20_000);
+  let host: MemoryHost;
+  let send: Send;
+
+  beforeEach(() => {
+    host = new MemoryHost();
+    send = connect(host);
+  });
+
+  async function evaluate(source: string, ...args: string[]): Promise<string | undefined> {
+    const [reply] = await send(["eval", source, "1", "key", ...args]);
+    return reply;
+  }
+
+  for (const [name, [source, error]] of Object.entries(HOSTILE_SCRIPTS)) {
+    it(`stops ${name}, undoes its write, and runs the next script`, async () => {
+      expect(await evaluate(`redis.call('set', KEYS[1], 1) ${source}`)).to.match(error);
+      expect(await evaluate("return redis.call('exists', KEYS[1])")).to.equal(":0");
+    });
+  }
+
+  it("turns endless recursion into an error", async () => {
+    for (const call of ["1 + f()", "string.gsub('a', '.', f)", "table.sort({ 1, 2 }, f)"]) {
+      const reply = await evaluate(`local function f() return ${call} end return f()`);
+      expect(reply, call).to.match(/^-ERR .*(stack overflow|exceeded)/);
+    }
+  });
+
+  it("has no globals that load code, reach the host or differ between runs", async () => {
+    const list = "local t = {} for name in pairs(_G) do t[#t + 1] = name end table.sort(t) ";
+
+    expect((await evaluate(`${list} return { ok = table.concat(t, ' ') }`))?.slice(1)).to.equal(
+      "ARGV KEYS _G _VERSION assert error getmetatable ipairs math next pairs pcall rawequal " +
+        "rawget rawset redis select setmetatable string table tonumber tostring type unpack xpcall",
+    );
+    expect(await evaluate("return math.random or math.randomseed or string.dump")).to.equal("$-1");
+    expect(await evaluate("return tostring({})")).to.equal(await evaluate("return tostring({})"));
+  });
+
+  it("does not run bytecode", async () => {
+    expect(await evaluate("\x1bLuaQ\x00\x01\x04\x04\x04\x08\x00")).to.include("unexpected symbol");
+  });
+
+  it("refuses an unpack whose count overflows", async () => {
+    for (const range of ["0, 2^31 - 1", "-2^31, 2^31 - 1", "'0', '2147483647'", "0, 0/0"]) {
+      expect(await evaluate(`return unpack({ 1 }, ${range})`), range).to.include(
+        "too many results",
+      );
+    }
+  });
+
+  it("leaves nothing of one script behind for the next", async () => {
+    await evaluate(
+      `rawset(_G, 'secret', ARGV[1]) string.len, redis.call, tostring = nil, nil, nil
+       getmetatable('').__index = nil setmetatable(_G, nil)`,
+      "password",
+    );
+
+    const probe = "return { rawget(_G, 'secret') or 0, ('ab'):len(), #ARGV, redis.call('ping') }";
+    expect(await evaluate(probe)).to.equal("*4 :0 :2 :0 +PONG");
+  });
+
+  it("collects garbage, so that only the live memory counts", async () => {
+    const source = "local s = ('x'):rep(1e5) for i = 1, 200 do local _ = s .. i end return 1";
+
+    expect(await evaluate(source)).to.equal(":1");
+  });
+});

@@ -1,0 +1,192 @@
+// One EVAL. The script runs inside a change function, and `redis.call` applies the steps of the
+// ordinary commands to a local copy of the key. The store sees only the final state, so a script
+// has the same guarantees as INCR.
+import { toKeyword } from "../commands/arguments.ts";
+import { timeReply } from "../commands/client.ts";
+import {
+  type Args,
+  type ClientState,
+  type CommandLookup,
+  type Gate,
+  hasArity,
+  tryChange,
+} from "../commands/command.ts";
+import type { Changed, StoredValue } from "../host.ts";
+import { type Reply, ReplyError, toText, UnsupportedError } from "../reply.ts";
+import { LimitError } from "./runner.ts";
+import type { Script } from "./script_store.ts";
+
+/** The commands that a script may call although they name no key. */
+const KEYLESS_COMMANDS = ["echo", "ping", "time"];
+
+const NO_WRITES_SHEBANG = /^#!lua .*\bno-writes\b/;
+const MAX_SHEBANG_BYTES = 256;
+
+export interface EvalRequest {
+  /** Returns the script, or a promise of it. It is called in the order of the commands. */
+  findScript(): Script | Promise<Script>;
+  lookUp(request: readonly Buffer[]): CommandLookup;
+  /** At most one. */
+  keys: Buffer[];
+  /** The store's key for it. */
+  key: string | undefined;
+  args: Buffer[];
+  /** Why the script may not write, if it may not. */
+  writeRefusal: string | undefined;
+  client: ClientState;
+}
+
+/** What the commands of one run have done so far. */
+interface Effects {
+  readonly now: number;
+  current: StoredValue | undefined;
+  next?: StoredValue | null;
+  /** Fails the script even if it catches the error. */
+  violation?: ReplyError;
+  /** The name of an unsupported command that the script has tried. */
+  unsupported?: string;
+}
+
+export class Evaluation implements Gate {
+  readonly #request: EvalRequest;
+  #finding: Promise<void> | undefined;
+  #script: Script | undefined;
+  /** Why the script cannot run, or need not run again. */
+  #failure: Error | undefined;
+  #hasRun = false;
+  #enteredAt = 0;
+
+  constructor(request: EvalRequest) {
+    this.#request = request;
+  }
+
+  prepare(): void {
+    const found = this.#request.findScript();
+    if (found instanceof Promise) {
+      this.#finding = found.then(
+        (script) => void (this.#script = script),
+        (error: Error) => void (this.#failure = error),
+      );
+    } else {
+      this.#script = found;
+    }
+  }
+
+  async wait(): Promise<void> {
+    await this.#finding;
+    if (this.#failure === undefined) {
+      await this.#request.client.scripts.runner.whenReady();
+    } else if (!(this.#failure instanceof ReplyError)) {
+      throw this.#failure;
+    }
+  }
+
+  tryEnter(): boolean {
+    const { runner } = this.#request.client.scripts;
+    this.#enteredAt = performance.now();
+    if (this.#failure instanceof ReplyError) {
+      return true;
+    }
+    // If the rest that a script has earned held back its own second run, it might never commit.
+    return this.#script !== undefined && (this.#hasRun ? runner.hasEngine : runner.isReady);
+  }
+
+  /** Call it only after `tryEnter` has succeeded. */
+  change(current: StoredValue | undefined, now: number): Changed<Reply> {
+    const { client, keys, args } = this.#request;
+    if (this.#failure !== undefined) {
+      throw this.#failure;
+    }
+
+    const effects: Effects = { now: Math.floor(now), current };
+    const call = (request: Buffer[]) => this.#call(request, effects);
+    let reply: Reply;
+    try {
+      this.#hasRun = true;
+      const invocation = { keys, args, call };
+      reply = client.scripts.runner.run(this.#script as Script, invocation, this.#enteredAt);
+    } catch (error) {
+      if (error instanceof LimitError) {
+        this.#failure = error;
+      }
+      throw error;
+    }
+
+    if (effects.violation !== undefined) {
+      throw effects.violation;
+    }
+    // Half of a library's script could take a lock that the library knows nothing of.
+    if (effects.unsupported !== undefined && reply instanceof ReplyError) {
+      throw new UnsupportedError(effects.unsupported, reply.message);
+    }
+    // As in Redis, any other error leaves the earlier writes of the script in place.
+    return { next: effects.next, result: reply };
+  }
+
+  #call(request: Buffer[], effects: Effects): Reply {
+    try {
+      return this.#runCommand(request, effects);
+    } catch (error) {
+      if (error instanceof ReplyError) {
+        return error;
+      }
+      throw error;
+    }
+  }
+
+  #runCommand(request: Buffer[], effects: Effects): Reply {
+    const { client, key } = this.#request;
+    if (request[0] === undefined) {
+      throw new ReplyError("ERR Please specify at least one argument for this redis lib call");
+    }
+
+    const { name, spec, args } = this.#request.lookUp(request);
+    if (spec === undefined) {
+      effects.unsupported = toKeyword(request[0]);
+      throw new ReplyError("ERR Unknown Redis command called from script");
+    }
+    if (!hasArity(request, spec)) {
+      throw new ReplyError("ERR Wrong number of args calling Redis command from script");
+    }
+    if (!("plan" in spec) || (spec.keys === undefined && !KEYLESS_COMMANDS.includes(name))) {
+      throw new ReplyError("ERR This Redis command is not allowed from script");
+    }
+    if (spec.access === "write") {
+      this.#checkMayWrite();
+    }
+    if (name === "time") {
+      return timeReply(effects.now);
+    }
+
+    const plan = spec.plan(args as readonly Buffer[] as Args, client);
+    if (plan.type !== "keys" || plan.steps.some((step) => step.key !== key)) {
+      const rule = "a script can only use the one key that it declares, and has changed nothing";
+      effects.violation = new UnsupportedError("eval on another key", `ERR ${name}: ${rule}`);
+      throw effects.violation;
+    }
+
+    const replies = plan.steps.map((step) => {
+      const { next, result } = tryChange(step, effects.current, effects.now);
+      if (next !== undefined) {
+        effects.next = next;
+        effects.current = next ?? undefined;
+      }
+      return result;
+    });
+    return plan.combine(replies);
+  }
+
+  #checkMayWrite(): void {
+    const { writeRefusal } = this.#request;
+    if (writeRefusal !== undefined) {
+      throw new ReplyError(writeRefusal);
+    }
+
+    const { source } = this.#script as Script;
+    if (NO_WRITES_SHEBANG.test(toText(source.subarray(0, MAX_SHEBANG_BYTES)))) {
+      throw new ReplyError(READ_ONLY_SCRIPT);
+    }
+  }
+}
+
+export const READ_ONLY_SCRIPT = "ERR Write commands are not allowed from read-only scripts.";

@@ -1,0 +1,101 @@
+import { expect } from "chai";
+import { connect, MemoryHost, type Send } from "../_test_host.ts";
+
+const INCREMENT = ["eval", "return redis.call('incr', KEYS[1])", "1", "key"];
+const LOOP = "while true do end";
+
+describe("A script", function () {
+  this.timeout(30_000);
+  let host: MemoryHost;
+  let send: Send;
+
+  beforeEach(() => {
+    host = new MemoryHost();
+    send = connect(host);
+  });
+
+  const operationsOnKey = () => host.keyspace.operations.filter((each) => each.endsWith("/key"));
+
+  it("is one operation of the store, together with its transaction", async () => {
+    const replies = await send("multi", "set key 5", INCREMENT, INCREMENT, "expire key 9", "exec");
+
+    expect(replies.at(-1)).to.equal("*4 +OK :6 :7 :1");
+    expect(operationsOnKey()).to.deep.equal(["modify redis/0/key"]);
+  });
+
+  it("keeps its place and its database in a pipeline while it is being compiled", async () => {
+    const replies = await send("set key 5", INCREMENT, "incr key", "select 1", INCREMENT);
+
+    expect(replies).to.deep.equal(["+OK", ":6", ":7", "+OK", ":1"]);
+  });
+
+  it("gets the time of its change function from TIME", async () => {
+    host.keyspace.time = 1_700_000_000_123;
+
+    expect(await send(["eval", "return redis.call('time')", "1", "key"])).to.deep.equal([
+      "*2 $10 1700000000 $6 123000",
+    ]);
+  });
+
+  it("changes nothing if it touches another key, even if it catches the error", async () => {
+    for (const call of ["'get', 'other'", "'del', KEYS[1], 'other'", "'rename', KEYS[1], 'b'"]) {
+      const source = `redis.call('set', KEYS[1], 1) redis.pcall(${call}) return 1`;
+
+      const replies = await send(["eval", source, "1", "key"], "dbsize");
+      expect(replies[0], call).to.include("can only use the one key that it declares");
+      expect(replies[1]).to.equal(":0");
+    }
+  });
+
+  it("changes nothing if an unsupported command fails it, and is reported", async () => {
+    const source = "redis.call('set', KEYS[1], 1) redis.call('PUBLISH', 'channel', 1)";
+
+    const replies = await send(["eval", source, "1", "key"], "exists key");
+
+    expect(replies[0]).to.match(/^-ERR Unknown Redis command called from script/);
+    expect(replies[1]).to.equal(":0");
+    expect(host.reports[0]).to.include({ name: "publish", status: "unsupported" });
+  });
+
+  it("with several keys gets an error that no client retries, before it is looked up", async () => {
+    const [reply] = await send(`evalsha ${"0".repeat(40)} 2 a b`);
+
+    expect(reply).to.equal("-ERR a script can declare at most one key, but this one has 2");
+    expect(host.reports[0]).to.include({ name: "eval with several keys", status: "unsupported" });
+  });
+
+  it("commits although each of its runs is slow", async () => {
+    const source = "for _ = 1, 1e6 do end return redis.call('incr', KEYS[1])";
+    const slow = ["eval", source, "1", "key"];
+
+    expect(await send(slow, slow, slow, slow)).to.deep.equal([":1", ":2", ":3", ":4"]);
+  });
+
+  it("shares its time limit with the other scripts of its transaction", async () => {
+    const loop = ["eval", LOOP, "1", "key"];
+
+    const replies = await send("multi", loop, loop, INCREMENT, "incr key", "exec");
+
+    expect(replies.at(-1)).to.match(/^\*4( -ERR the script has exceeded [^:-]+){3} :1$/);
+  });
+
+  for (const [where, keysOf] of Object.entries({
+    "one key": () => ["1", "hot"],
+    "distinct keys": (index: number) => ["1", `key${index}`],
+    "no key": () => ["0"],
+  })) {
+    it(`runs in turns with a pipeline of endless scripts on ${where}`, async () => {
+      const loops = Array.from({ length: 8 }, (_, index) => ["eval", LOOP, ...keysOf(index)]);
+      const stoppedCount = () => host.reports.filter(({ status }) => status === "error").length;
+      const hostile = connect(host)(...loops);
+
+      // Each of these needs turns of the event loop, and at times a new engine.
+      for (let count = 1; stoppedCount() < 2 && count < 100_000; count++) {
+        expect(await send(INCREMENT)).to.deep.equal([`:${count}`]);
+      }
+
+      expect(stoppedCount()).to.be.below(loops.length);
+      await hostile;
+    });
+  }
+});

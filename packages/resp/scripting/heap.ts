@@ -1,0 +1,90 @@
+// The memory of a Lua state. Lua asks one function for all of it (`lua_Alloc` in the Lua 5.1
+// manual, section 3.7), so whoever provides that function can limit a state, and can also copy it.
+//
+// Every script needs a state that no other script has touched, but opening the libraries takes
+// several times as long as a typical script. The state is therefore built once, at the start of an
+// arena, and those bytes are put back after each script.
+
+export const MAX_HEAP_BYTES: number = 16 * 1024 * 1024;
+
+/** Holds the initial state and all that a typical script allocates. Its blocks are never reused. */
+const ARENA_BYTES = 512 * 1024;
+const ALIGNMENT = 8;
+
+/** The allocator and the memory of an Emscripten module. */
+export interface WasmMemory {
+  /** It is replaced whenever the memory grows. */
+  readonly HEAPU8: Uint8Array;
+  _malloc(bytes: number): number;
+  _free(pointer: number): void;
+}
+
+export class LuaHeap {
+  /** Whether an allocation was refused since the last `restore`. A script can hide that error. */
+  isExhausted = false;
+
+  readonly #memory: WasmMemory;
+  readonly #arena: number;
+  /** The blocks outside of the arena. */
+  readonly #blocks = new Set<number>();
+  #snapshot = new Uint8Array();
+  #arenaOffset = 0;
+  #usedBytes = 0;
+
+  constructor(memory: WasmMemory) {
+    this.#memory = memory;
+    this.#arena = memory._malloc(ARENA_BYTES);
+  }
+
+  /** Allocates, resizes or frees a block. As in C, the address 0 means none. */
+  reallocate(pointer: number, oldBytes: number, newBytes: number): number {
+    let block = 0;
+    if (newBytes > 0) {
+      const fits = newBytes <= oldBytes || this.#usedBytes + newBytes - oldBytes <= MAX_HEAP_BYTES;
+      block = fits ? this.#allocate(newBytes) : 0;
+      if (block === 0) {
+        this.isExhausted = true;
+        return 0;
+      }
+      this.#memory.HEAPU8.copyWithin(block, pointer, pointer + Math.min(oldBytes, newBytes));
+    }
+
+    if (this.#blocks.delete(pointer)) {
+      this.#memory._free(pointer);
+    }
+    this.#usedBytes += newBytes - oldBytes;
+    return block;
+  }
+
+  /** Makes the present state the one that `restore` returns to. */
+  saveSnapshot(): void {
+    if (this.#blocks.size > 0) {
+      throw new Error(`The initial Lua state does not fit in ${ARENA_BYTES} bytes`);
+    }
+    this.#snapshot = this.#memory.HEAPU8.slice(this.#arena, this.#arena + this.#arenaOffset);
+    this.restore();
+  }
+
+  restore(): void {
+    this.#blocks.forEach((block) => this.#memory._free(block));
+    this.#blocks.clear();
+    this.#memory.HEAPU8.set(this.#snapshot, this.#arena);
+    this.#arenaOffset = this.#snapshot.length;
+    this.#usedBytes = this.#snapshot.length;
+    this.isExhausted = false;
+  }
+
+  #allocate(bytes: number): number {
+    const offset = this.#arenaOffset;
+    if (offset + bytes <= ARENA_BYTES) {
+      this.#arenaOffset += Math.ceil(bytes / ALIGNMENT) * ALIGNMENT;
+      return this.#arena + offset;
+    }
+
+    const block = this.#memory._malloc(bytes);
+    if (block !== 0) {
+      this.#blocks.add(block);
+    }
+    return block;
+  }
+}

@@ -1,0 +1,87 @@
+import pLimit from "p-limit";
+import type { Keyspace } from "../host.ts";
+import { ReplyError } from "../reply.ts";
+import { ScriptRunner } from "./runner.ts";
+import { type Script, ScriptStore } from "./script_store.ts";
+
+/**
+ * One connection's use of scripts. Its calls take effect in their order, because clients send
+ * SCRIPT LOAD or EVAL, and then EVALSHA in the same pipeline.
+ */
+export class ScriptClient {
+  readonly runner: ScriptRunner = new ScriptRunner();
+  readonly #store: ScriptStore;
+  readonly #inOrder = pLimit(1);
+
+  constructor(keyspace: Keyspace) {
+    this.#store = ScriptStore.of(keyspace);
+  }
+
+  /** Returns a script if that needs no waiting. */
+  peek(sha: string): Script | undefined {
+    const isIdle = this.#inOrder.activeCount + this.#inOrder.pendingCount === 0;
+    return isIdle ? this.#store.peek(sha) : undefined;
+  }
+
+  /** @throws {ReplyError} NOSCRIPT */
+  find(sha: string): Promise<Script> {
+    return this.#inOrder(async () => {
+      const script = this.#store.peek(sha) ?? (await this.#store.get(sha));
+      if (script === undefined) {
+        throw noScriptError();
+      }
+      return script;
+    });
+  }
+
+  /** Asks the store even about cached scripts, because the caller may go on to use another node. */
+  exist(shas: string[]): Promise<boolean[]> {
+    return this.#inOrder(async () => {
+      const results: boolean[] = [];
+      for (const sha of shas) {
+        results.push((await this.#store.get(sha)) !== undefined);
+      }
+      return results;
+    });
+  }
+
+  /** Stores the script of a SCRIPT LOAD. */
+  load(script: Script): Promise<void> {
+    return this.#inOrder(async () => {
+      await this.#compile(script);
+      await this.#store.add(script, { isLoaded: true });
+    });
+  }
+
+  /** Stores the script of an EVAL, if that is possible. */
+  offer(script: Script): Promise<Script> {
+    return this.#inOrder(async () => {
+      if (this.#store.peek(script.sha) === undefined) {
+        await this.#compile(script);
+        // The EVAL itself needs no stored script, and a later EVALSHA will get NOSCRIPT.
+        await this.#store.add(script, { isLoaded: false }).catch(() => undefined);
+      }
+      return script;
+    });
+  }
+
+  flush(): Promise<void> {
+    return this.#inOrder(() => this.#store.flush());
+  }
+
+  /** @throws {ReplyError} if the script is not valid Lua */
+  async #compile(script: Script): Promise<void> {
+    while (!this.runner.isReady) {
+      await this.runner.whenReady();
+    }
+
+    const reply = this.runner.run(script, undefined, performance.now());
+    if (reply instanceof ReplyError) {
+      throw reply;
+    }
+  }
+}
+
+export function noScriptError(): ReplyError {
+  return new ReplyError("NOSCRIPT No matching script. Please use EVAL.");
+}

@@ -1,0 +1,160 @@
+// The scripts of a cluster. A connection pool behind a load balancer loads a script through one
+// node and runs it through another, so scripts are kept in the store, outside of every database.
+//
+// They are spread over a fixed number of keys, the *buckets*, and a full bucket drops its oldest
+// script. That bounds them without any bookkeeping. Clients expect to get NOSCRIPT at any time,
+// and then send the script again.
+import { createHash } from "node:crypto";
+import type { Keyspace, StoredValue } from "../host.ts";
+import { ReplyError, toText } from "../reply.ts";
+
+export const SCRIPTS_PREFIX = "redis/scripts/";
+
+const BUCKET_COUNT = 64;
+const MAX_BUCKET_SCRIPTS = 16;
+const MAX_BUCKET_BYTES = 128 * 1024;
+
+/** A node runs a script from memory for this long, before it checks for a SCRIPT FLUSH. */
+const CACHE_TTL_MS = 1_000;
+
+export interface Script {
+  source: Buffer;
+  sha: string;
+}
+
+/** A script in a bucket. Its SHA is computed from it, so no write can replace it with another. */
+interface StoredScript {
+  source: string;
+  /** Whether SCRIPT LOAD has stored it. Some programs generate a script for each EVAL. */
+  isLoaded: boolean;
+}
+
+interface CachedBucket {
+  scripts: Map<string, Script>;
+  checkedAt: number;
+}
+
+const stores = new WeakMap<Keyspace, ScriptStore>();
+
+export function sha1Hex(bytes: Uint8Array): string {
+  return createHash("sha1").update(bytes).digest("hex");
+}
+
+export class ScriptStore {
+  readonly #keyspace: Keyspace;
+  readonly #maxBucketBytes: number;
+  readonly #cache = new Map<string, CachedBucket>();
+
+  /** Returns the store that all connections to a keyspace share. */
+  static of(keyspace: Keyspace): ScriptStore {
+    const store = stores.get(keyspace) ?? new ScriptStore(keyspace);
+    stores.set(keyspace, store);
+    return store;
+  }
+
+  constructor(keyspace: Keyspace) {
+    this.#keyspace = keyspace;
+    this.#maxBucketBytes = Math.min(MAX_BUCKET_BYTES, keyspace.maxValueBytes);
+  }
+
+  /** Returns a script that was in the store a moment ago. */
+  peek(sha: string): Script | undefined {
+    const cached = this.#cache.get(bucketOf(sha));
+    const isRecent = cached !== undefined && performance.now() - cached.checkedAt < CACHE_TTL_MS;
+    return isRecent ? cached.scripts.get(sha) : undefined;
+  }
+
+  /** Reads a script from the store. */
+  async get(sha: string): Promise<Script | undefined> {
+    const bucket = bucketOf(sha);
+    const cached = this.#cache.get(bucket);
+    // While this caller waits, the others go on with the cached scripts.
+    if (cached !== undefined) {
+      cached.checkedAt = performance.now();
+    }
+
+    try {
+      return this.#remember(bucket, decode(await this.#keyspace.get(bucket))).get(sha);
+    } catch (error) {
+      // A script must keep running on the keys that are available while its bucket is not.
+      if (cached?.scripts.has(sha) !== true) {
+        throw error;
+      }
+      return cached.scripts.get(sha);
+    }
+  }
+
+  /** @throws {ReplyError} if the script is too large */
+  async add({ source, sha }: Script, { isLoaded }: { isLoaded: boolean }): Promise<void> {
+    const added = { source: toText(source), isLoaded };
+    const { length } = encode([added]);
+    if (length > this.#maxBucketBytes) {
+      throw new ReplyError(
+        `ERR the script takes ${length} bytes, and at most ${this.#maxBucketBytes} can be ` +
+          "stored: run it with EVAL",
+      );
+    }
+
+    const bucket = bucketOf(sha);
+    const scripts = await this.#keyspace.modify(bucket, (current) => {
+      const stored = decode(current);
+      const existing = stored.find((script) => script.source === added.source);
+      if (existing !== undefined && (existing.isLoaded || !isLoaded)) {
+        return { result: stored };
+      }
+
+      const others = stored.filter((script) => script !== existing);
+      const kept = this.#evict(others, added);
+      return { next: { value: encode(kept), contentType: "application/json" }, result: kept };
+    });
+    this.#remember(bucket, scripts);
+  }
+
+  async flush(): Promise<void> {
+    const buckets = Array.from({ length: BUCKET_COUNT }, (_, index) => SCRIPTS_PREFIX + index);
+    await Promise.all(buckets.map((bucket) => this.#keyspace.delete(bucket)));
+    this.#cache.clear();
+  }
+
+  /** Makes room for a script. Only a script of SCRIPT LOAD can displace another one of those. */
+  #evict(others: StoredScript[], added: StoredScript): StoredScript[] {
+    const scripts = [...others, added];
+    while (scripts.length > MAX_BUCKET_SCRIPTS || encode(scripts).length > this.#maxBucketBytes) {
+      const oldestOfEval = scripts.findIndex(({ isLoaded }) => !isLoaded);
+      scripts.splice(Math.max(0, oldestOfEval), 1);
+    }
+    return scripts;
+  }
+
+  #remember(bucket: string, stored: StoredScript[]): Map<string, Script> {
+    const scripts = new Map<string, Script>();
+    for (const { source: text } of stored) {
+      const source = Buffer.from(text, "latin1");
+      const sha = sha1Hex(source);
+      scripts.set(sha, { source, sha });
+    }
+    this.#cache.set(bucket, { scripts, checkedAt: performance.now() });
+    return scripts;
+  }
+}
+
+function bucketOf(sha: string): string {
+  return SCRIPTS_PREFIX + ((Number.parseInt(sha.slice(0, 2), 16) || 0) % BUCKET_COUNT);
+}
+
+function encode(scripts: StoredScript[]): Buffer {
+  return Buffer.from(JSON.stringify(scripts));
+}
+
+/** A bucket that an HTTP client has overwritten counts as empty, and clients load it again. */
+function decode(bucket: StoredValue | undefined): StoredScript[] {
+  if (bucket === undefined || bucket.value.length > MAX_BUCKET_BYTES) {
+    return [];
+  }
+  try {
+    const scripts = JSON.parse(Buffer.from(bucket.value).toString()) as StoredScript[];
+    return scripts.filter(({ source }) => typeof source === "string").slice(-MAX_BUCKET_SCRIPTS);
+  } catch {
+    return [];
+  }
+}
