@@ -8,8 +8,8 @@ export const DATABASE_COUNT = 16;
 
 /** The replacement character, which real keys rarely contain, unlike `%` or `\`. */
 const ESCAPE = "\ufffd";
-const ESCAPE_SEQUENCE = /\ufffd(\ufffd|[89a-f][0-9a-f])/;
 const ESCAPE_BYTES = Buffer.from(ESCAPE).toString("latin1");
+const ESCAPE_SEQUENCE = new RegExp(`${ESCAPE_BYTES}(${ESCAPE_BYTES}|[89a-f][0-9a-f])`, "g");
 
 /** The bytes of a character (RFC 3629, section 4), or else one byte that is not UTF-8. */
 const NON_ASCII = new RegExp(
@@ -41,18 +41,23 @@ export function escapeKey(key: Buffer): string {
   return Buffer.from(escaped, "latin1").toString();
 }
 
-/** Reverses `escapeKey`. Returns undefined for text that no Redis key is escaped to. */
-export function unescapeKey(escaped: string): Buffer | undefined {
+/** Reverses `escapeKey`. A U+FFFD that starts no escape sequence stands for itself. */
+export function unescapeBytes(escaped: string): Buffer {
   if (!escaped.includes(ESCAPE)) {
     return Buffer.from(escaped);
   }
 
-  // The parts alternate between plain text and the payload of an escape sequence.
-  const parts = escaped.split(ESCAPE_SEQUENCE).map((part, index) => {
-    const isHex = index % 2 === 1 && part !== ESCAPE;
-    return Buffer.from(part, isHex ? "hex" : "utf8");
-  });
-  const key = Buffer.concat(parts);
+  const bytes = Buffer.from(escaped)
+    .toString("latin1")
+    .replace(ESCAPE_SEQUENCE, (_, payload: string) =>
+      payload === ESCAPE_BYTES ? payload : String.fromCharCode(parseInt(payload, 16)),
+    );
+  return Buffer.from(bytes, "latin1");
+}
+
+/** Returns undefined for text that no Redis key is escaped to, which an HTTP client has written. */
+export function unescapeKey(escaped: string): Buffer | undefined {
+  const key = unescapeBytes(escaped);
   return escapeKey(key) === escaped ? key : undefined;
 }
 

@@ -108,3 +108,6 @@ export function encodeReply(reply: Reply, protocol: ProtocolVersion): Uint8Array
 export function toText(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
 }
+
+/** A command was stopped, and nothing remains of what its transaction has done to its key. */
+export class LimitError extends ReplyError {}

@@ -5,19 +5,30 @@
 //   - The steps that are waiting for a key are composed, in order, into one operation on the store.
 //     Nothing starts in the tick in which it is submitted, so that makes a transaction atomic on
 //     each of its keys. It also lets a pipeline on a hot key share its round trips.
-//   - A script may have to wait. The operation then ends before the script's transaction, and the
-//     remaining steps become another one.
+//   - The operation ends early, between two transactions, if a script has to wait or if the steps
+//     have held the event loop for long. The remaining steps become another operation.
 //   - A command on whole databases is a barrier. It waits for all earlier commands, and all later
 //     ones wait for it.
 import { DndError } from "@dnd/api";
 import { InFlightMap } from "@dnd/async";
 import pLimit from "p-limit";
-import { type Gate, type Step, tryChange } from "./commands/command.ts";
+import { type Step, tryChange } from "./commands/command.ts";
 import type { Changed, Keyspace, Reserve, StoredValue } from "./host.ts";
-import { type Reply, sizeOf } from "./reply.ts";
+import { LimitError, type Reply, sizeOf } from "./reply.ts";
 
 /** One connection leaves room for others, however many keys its commands name. */
 const MAX_CONCURRENT_KEYS = 64;
+
+/** An operation that has computed for this long takes on no further transaction. */
+const TIME_SLICE_MS = 50;
+
+/** The steps of a transaction on one key cannot pause, and each may rewrite a large hash. */
+const TRANSACTION_TIMEOUT_MS = 500;
+
+const TRANSACTION_TIMEOUT = new LimitError(
+  `ERR the commands of the transaction on this key have exceeded ${TRANSACTION_TIMEOUT_MS} ms, ` +
+    "and have changed nothing; send fewer at a time",
+);
 
 export const OUT_OF_MEMORY: DndError = new DndError(
   "too-many-requests",
@@ -34,6 +45,8 @@ interface Submitted {
   transaction: Transaction;
   /** What the step has been granted so far. A change function may be evaluated several times. */
   reservedBytes: number;
+  /** Set once its transaction has exceeded a limit, so that no later evaluation repeats it. */
+  limitError?: LimitError;
   resolve: (reply: Reply) => void;
   reject: (error: unknown) => void;
 }
@@ -136,13 +149,13 @@ function ignore(): void {}
 async function runBatch(keyspace: Keyspace, key: string, steps: Submitted[]): Promise<void> {
   try {
     while (steps.length > 0) {
-      for (const gate of gatesAt(steps, 0)) {
-        await gate.wait();
+      for (const { step } of transactionAt(steps, 0)) {
+        if (step.gate !== undefined) {
+          await step.gate.wait();
+        }
       }
       const replies = await runSteps(keyspace, key, steps);
-      steps
-        .slice(0, replies.length)
-        .forEach(({ resolve }, index) => resolve(replies[index] ?? null));
+      replies.forEach((reply, index) => steps[index]?.resolve(reply));
       steps = steps.slice(replies.length);
     }
   } catch (error) {
@@ -150,22 +163,16 @@ async function runBatch(keyspace: Keyspace, key: string, steps: Submitted[]): Pr
   }
 }
 
-/** Returns the gates of the transaction that begins at an index, or none if none begins there. */
-function gatesAt(steps: readonly Submitted[], start: number): Gate[] {
-  const gates: Gate[] = [];
-  const transaction = steps[start]?.transaction;
-  if (steps[start - 1]?.transaction !== transaction) {
-    for (let index = start; steps[index]?.transaction === transaction; index++) {
-      const gate = steps[index]?.step.gate;
-      if (gate !== undefined) {
-        gates.push(gate);
-      }
-    }
+/** Returns the steps of the transaction that begins at an index. */
+function transactionAt(steps: readonly Submitted[], start: number): Submitted[] {
+  let end = start + 1;
+  while (end < steps.length && steps[end]?.transaction === steps[start]?.transaction) {
+    end++;
   }
-  return gates;
+  return steps.slice(start, end);
 }
 
-/** Runs steps, up to the first closed gate, as the cheapest single operation that can do it. */
+/** Runs as many of the steps as it can, as the cheapest single operation that can do it. */
 async function runSteps(keyspace: Keyspace, key: string, steps: Submitted[]): Promise<Reply[]> {
   const change = (current: StoredValue | undefined, now: number) => compose(steps, current, now);
   let replies: Reply[] | undefined;
@@ -189,37 +196,76 @@ async function runSteps(keyspace: Keyspace, key: string, steps: Submitted[]): Pr
   return replies;
 }
 
-/** Applies steps in order. If their values do not fit in memory, there is no result or change. */
+/** Applies transactions in order. If their values do not fit in memory, nothing changes. */
 function compose(
   steps: readonly Submitted[],
   initial: StoredValue | undefined,
   now: number,
 ): Changed<Reply[] | undefined> {
+  const startedAt = performance.now();
   const replies: Reply[] = [];
-  let current = initial;
-  let hasDeleted = false;
+  let next: Changed<unknown>["next"];
 
-  for (const [index, submitted] of steps.entries()) {
-    if (!gatesAt(steps, index).every((gate) => gate.tryEnter())) {
+  do {
+    const transaction = transactionAt(steps, replies.length);
+    const limitError = transaction[0]?.limitError;
+    if (limitError !== undefined) {
+      transaction.forEach(() => replies.push(limitError));
+      continue;
+    }
+    if (!transaction.every(({ step }) => step.gate?.tryEnter() ?? true)) {
       break;
     }
 
+    const changed = applyTransaction(transaction, stateAfter(initial, next), now);
+    if (changed.result === undefined) {
+      return changed;
+    }
+    changed.result.forEach((reply) => replies.push(reply));
+    next = changed.next === undefined ? next : changed.next;
+  } while (replies.length < steps.length && performance.now() - startedAt < TIME_SLICE_MS);
+
+  return { next, result: replies };
+}
+
+function applyTransaction(
+  steps: readonly Submitted[],
+  initial: StoredValue | undefined,
+  now: number,
+): Changed<Reply[] | undefined> {
+  const startedAt = performance.now();
+  const replies: Reply[] = [];
+  let next: Changed<unknown>["next"];
+
+  for (const submitted of steps) {
     const { step, transaction, reservedBytes } = submitted;
-    const { next = current, result } = tryChange(step, current, now);
-    const isComputed = step.kind === "modify" && next?.value !== current?.value;
-    const computedBytes = isComputed ? (next?.value.length ?? 0) : 0;
-    const neededBytes = computedBytes + sizeOf(result);
+    const current = stateAfter(initial, next);
+    const isLate = replies.length > 0 && performance.now() - startedAt > TRANSACTION_TIMEOUT_MS;
+    const changed = isLate ? { result: TRANSACTION_TIMEOUT } : tryChange(step, current, now);
+    if (changed.result instanceof LimitError) {
+      const limitError = changed.result;
+      steps.forEach((each) => (each.limitError = limitError));
+      return { result: steps.map(() => limitError) };
+    }
+
+    const isComputed = step.kind === "modify" && changed.next?.value !== current?.value;
+    const computedBytes = isComputed ? (changed.next?.value.length ?? 0) : 0;
+    const neededBytes = computedBytes + sizeOf(changed.result);
     if (neededBytes > reservedBytes && !transaction.reserve(neededBytes - reservedBytes)) {
       return { result: undefined };
     }
     submitted.reservedBytes = Math.max(reservedBytes, neededBytes);
 
-    replies.push(result);
-    hasDeleted ||= next === null;
-    current = next ?? undefined;
+    replies.push(changed.result);
+    next = changed.next === undefined ? next : changed.next;
   }
+  return { next, result: replies };
+}
 
-  // The store needs to hear of a delete even if there was no value, which may merely have expired.
-  const isUnchanged = current === initial && !hasDeleted;
-  return { next: isUnchanged ? undefined : (current ?? null), result: replies };
+/** `next` is undefined while no step has changed the key, and null after a delete. */
+function stateAfter(
+  initial: StoredValue | undefined,
+  next: Changed<unknown>["next"],
+): StoredValue | undefined {
+  return next === undefined ? initial : (next ?? undefined);
 }

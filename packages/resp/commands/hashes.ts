@@ -1,5 +1,5 @@
 // Hashes. A hash is one value, so every command reads all of it, and every change rewrites it.
-import { escapeKey } from "../keys.ts";
+import { escapeKey, unescapeBytes } from "../keys.ts";
 import { OK, type Reply, ReplyError, toText } from "../reply.ts";
 import { arityError, toInteger, toKey } from "./arguments.ts";
 import {
@@ -12,7 +12,7 @@ import {
   readStep,
 } from "./command.ts";
 import { addFloats, addIntegers, toFloat } from "./counters.ts";
-import { encodeHash, type Fields, fieldsOf, HASH_TYPE, toBytes } from "./types.ts";
+import { encodeHash, type Fields, fieldsOf, HASH_TYPE } from "./types.ts";
 
 function readHash(key: Buffer, client: ClientState, replyOf: (fields: Fields) => Reply): Plan {
   return onKey(readStep(toKey(key, client), (current) => replyOf(fieldsOf(current))));
@@ -53,7 +53,7 @@ function editHash(key: Buffer, client: ClientState, edit: Edit): Plan {
 
 function valueOf(fields: Fields, name: Buffer): Buffer | null {
   const value = fields.get(escapeKey(name));
-  return value === undefined ? null : toBytes(value);
+  return value === undefined ? null : unescapeBytes(value);
 }
 
 function setCommand(name: string, summary: string, replyOf: (added: number) => Reply): Command {
@@ -170,7 +170,9 @@ export const HASH_COMMANDS: Command[] = [
         key,
         client,
         (fields) =>
-          new Map([...fields].map(([name, value]) => [toText(toBytes(name)), toBytes(value)])),
+          new Map(
+            [...fields].map(([name, value]) => [toText(unescapeBytes(name)), unescapeBytes(value)]),
+          ),
       ),
   },
   {
@@ -178,14 +180,16 @@ export const HASH_COMMANDS: Command[] = [
     name: "hkeys",
     summary: "Returns the names of all fields.",
     arity: 2,
-    plan: ([key], client) => readHash(key, client, (fields) => [...fields.keys()].map(toBytes)),
+    plan: ([key], client) =>
+      readHash(key, client, (fields) => [...fields.keys()].map(unescapeBytes)),
   },
   {
     ...READS_HASH,
     name: "hvals",
     summary: "Returns the values of all fields.",
     arity: 2,
-    plan: ([key], client) => readHash(key, client, (fields) => [...fields.values()].map(toBytes)),
+    plan: ([key], client) =>
+      readHash(key, client, (fields) => [...fields.values()].map(unescapeBytes)),
   },
   {
     ...READS_HASH,

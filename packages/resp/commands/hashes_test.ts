@@ -46,6 +46,17 @@ describe("A hash", () => {
     expect(replies[2]).to.equal("*1 $1 a");
   });
 
+  it("does not hold the event loop for a whole pipeline when it is large", async () => {
+    const names = Array.from({ length: 20_000 }, (_, index) => `"${index}":""`);
+    Object.assign(host.keyspace, { maxValueBytes: 2 ** 20 });
+    store(`{${names.join(",")}}`);
+
+    const replies = await send(...Array.from({ length: 40 }, () => "hincrby h count 1"));
+
+    expect(replies).to.deep.equal(replies.map((_, index) => `:${index + 1}`));
+    expect(host.keyspace.operations).to.have.length.above(1);
+  }).timeout(30_000);
+
   it("reserves memory for each copy of a field in a reply", async () => {
     await send(`hset h a ${"x".repeat(5_000)}`);
 

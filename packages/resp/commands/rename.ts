@@ -7,39 +7,30 @@ import { toKey } from "./arguments.ts";
 import type { Command } from "./command.ts";
 import { withExpiry } from "./expiry.ts";
 
-const MAX_ATTEMPTS = 8;
-
 async function rename(
   keyspace: Keyspace,
   { source, destination, onWrite }: { source: string; destination: string; onWrite: () => void },
 ): Promise<Reply> {
   // Only a change function gets the version in the form that the delete will compare.
-  let latest = await keyspace.modify(source, (current) => ({ result: current }));
-  if (latest === undefined) {
+  const copied = await keyspace.modify(source, (current) => ({ result: current }));
+  if (copied === undefined) {
     throw new ReplyError("ERR no such key");
   }
   if (source === destination) {
     return OK;
   }
 
-  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-    const copied: NonNullable<typeof latest> = latest;
-    await keyspace.modify(destination, (_, now) => ({
-      next: withExpiry(copied, copied.expiresAt, now),
-      result: undefined,
-    }));
-    onWrite();
+  await keyspace.modify(destination, (_, now) => ({
+    next: withExpiry(copied, copied.expiresAt, now),
+    result: undefined,
+  }));
+  onWrite();
 
-    latest = await keyspace.modify(source, (current) =>
-      current === undefined || current.version === copied.version
-        ? { next: null, result: undefined }
-        : { result: current },
-    );
-    if (latest === undefined) {
-      return OK;
-    }
-  }
-  throw new ReplyError("ERR the key was copied but not deleted, because it keeps being written");
+  // A write that has reached the source meanwhile stays there, as if it had come after the RENAME.
+  return keyspace.modify(source, (current) => {
+    const isRewritten = current !== undefined && current.version !== copied.version;
+    return { next: isRewritten ? undefined : null, result: OK };
+  });
 }
 
 export const RENAME_COMMAND: Command = {

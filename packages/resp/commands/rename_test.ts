@@ -42,10 +42,10 @@ describe("RENAME", () => {
     });
   }
 
-  it("moves a write that arrives between the copy and the delete", async () => {
-    before(2, () => connect(host)("set a 2"));
+  it("keeps the writes that arrive between the copy and the delete", async () => {
+    before(2, () => connect(host)("set a 2", "set b 3"));
 
-    expect(await send("rename a b", "mget a b")).to.deep.equal(["+OK", "*2 $-1 $1 2"]);
+    expect(await send("rename a b", "mget a b")).to.deep.equal(["+OK", "*2 $1 2 $1 3"]);
   });
 
   it("keeps the value while another client renames it back", async () => {

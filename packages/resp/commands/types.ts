@@ -1,7 +1,6 @@
 // The two types of a key. A hash is a JSON object of strings with a media type of its own, so HTTP
 // clients and the dashboard can read it. Any other value is a string.
 import type { StoredValue } from "../host.ts";
-import { unescapeKey } from "../keys.ts";
 import { ReplyError } from "../reply.ts";
 
 export const HASH_TYPE = "application/vnd.dnd.redis-hash+json";
@@ -37,16 +36,10 @@ export function fieldsOf(current: StoredValue | undefined): Fields {
 }
 
 export function encodeHash(fields: Fields): Uint8Array {
-  const members = Array.from(fields, (field) =>
-    field.map((text) => JSON.stringify(text)).join(":"),
-  );
+  const members: string[] = [];
+  fields.forEach((value, name) => members.push(`${JSON.stringify(name)}:${JSON.stringify(value)}`));
   latestHash = { value: Buffer.from(`{${members.join(",")}}`), fields };
   return latestHash.value;
-}
-
-/** Returns the bytes of a field's name or value. Text from an HTTP client is not escaped. */
-export function toBytes(escaped: string): Buffer {
-  return unescapeKey(escaped) ?? Buffer.from(escaped);
 }
 
 function checkType(current: StoredValue | undefined, expected: "string" | "hash"): void {

@@ -7,9 +7,8 @@ import { createContext, Script as VmScript } from "node:vm";
 import { LUA_REGISTRYINDEX, LuaApi, LuaType } from "wasmoon-lua5.1";
 import { OK, type Reply, ReplyError, toText } from "../reply.ts";
 import { LuaHeap, MAX_HEAP_BYTES, type WasmMemory } from "./heap.ts";
-
+import { type Invocation, SCRIPT_TIMEOUT_MS, stoppedScriptError } from "./invocation.ts";
 import { PRELUDE } from "./prelude.ts";
-import { LimitError } from "./runner.ts";
 import { type Script, sha1Hex } from "./script_store.ts";
 
 /** What a value that leaves Lua is assumed to take, besides its bytes. */
@@ -33,13 +32,6 @@ interface WasmModule extends WasmMemory {
   ): number;
   removeFunction(pointer: number): void;
   ccall(name: string, returns: "number", types: "number"[], args: number[]): number;
-}
-
-export interface Invocation {
-  keys: readonly Buffer[];
-  args: readonly Buffer[];
-  /** Serves `redis.call`. It returns an error reply instead of throwing it. */
-  call(request: Buffer[]): Reply;
 }
 
 export class LuaEngine {
@@ -89,13 +81,13 @@ export class LuaEngine {
    *
    * @throws {LimitError}
    */
-  run(script: Script, invocation: Invocation | undefined, timeoutMs: number): Reply {
+  run(script: Script, invocation: Invocation | undefined): Reply {
     let reply: Reply = null;
     this.#task = () => (reply = this.#evaluate(script, invocation));
     this.#invocation = invocation;
 
     try {
-      this.#entry.runInContext(this.#context, { timeout: Math.ceil(timeoutMs) });
+      this.#entry.runInContext(this.#context, { timeout: SCRIPT_TIMEOUT_MS });
     } catch (error) {
       this.isUsable = false;
       throw toLimitError(error);
@@ -108,7 +100,7 @@ export class LuaEngine {
     this.#heap.restore();
     this.isUsable = this.#module.HEAPU8.length <= MAX_ENGINE_BYTES;
     if (isExhausted) {
-      throw new LimitError("memory");
+      throw stoppedScriptError("memory");
     }
     return reply;
   }
@@ -363,8 +355,8 @@ export class LuaEngine {
 function toLimitError(error: unknown): unknown {
   const { code, name } = error as NodeJS.ErrnoException;
   if (code === "ERR_SCRIPT_EXECUTION_TIMEOUT") {
-    return new LimitError("time");
+    return stoppedScriptError("time");
   }
   // A pattern recurses for each repetition, until the native stack overflows or WebAssembly traps.
-  return name === "RangeError" || name === "RuntimeError" ? new LimitError("memory") : error;
+  return name === "RangeError" || name === "RuntimeError" ? stoppedScriptError("memory") : error;
 }

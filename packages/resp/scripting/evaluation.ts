@@ -13,7 +13,6 @@ import {
 } from "../commands/command.ts";
 import type { Changed, StoredValue } from "../host.ts";
 import { type Reply, ReplyError, toText, UnsupportedError } from "../reply.ts";
-import { LimitError } from "./runner.ts";
 import type { Script } from "./script_store.ts";
 
 /** The commands that a script may call although they name no key. */
@@ -51,10 +50,9 @@ export class Evaluation implements Gate {
   readonly #request: EvalRequest;
   #finding: Promise<void> | undefined;
   #script: Script | undefined;
-  /** Why the script cannot run, or need not run again. */
+  /** Why the script cannot run. */
   #failure: Error | undefined;
   #hasRun = false;
-  #enteredAt = 0;
 
   constructor(request: EvalRequest) {
     this.#request = request;
@@ -83,7 +81,6 @@ export class Evaluation implements Gate {
 
   tryEnter(): boolean {
     const { runner } = this.#request.client.scripts;
-    this.#enteredAt = performance.now();
     if (this.#failure instanceof ReplyError) {
       return true;
     }
@@ -100,17 +97,8 @@ export class Evaluation implements Gate {
 
     const effects: Effects = { now: Math.floor(now), current };
     const call = (request: Buffer[]) => this.#call(request, effects);
-    let reply: Reply;
-    try {
-      this.#hasRun = true;
-      const invocation = { keys, args, call };
-      reply = client.scripts.runner.run(this.#script as Script, invocation, this.#enteredAt);
-    } catch (error) {
-      if (error instanceof LimitError) {
-        this.#failure = error;
-      }
-      throw error;
-    }
+    this.#hasRun = true;
+    const reply = client.scripts.runner.run(this.#script as Script, { keys, args, call });
 
     if (effects.violation !== undefined) {
       throw effects.violation;

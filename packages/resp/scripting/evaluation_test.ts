@@ -1,3 +1,4 @@
+import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
 import { connect, MemoryHost, type Send } from "../_test_host.ts";
 
@@ -71,12 +72,37 @@ describe("A script", function () {
     expect(await send(slow, slow, slow, slow)).to.deep.equal([":1", ":2", ":3", ":4"]);
   });
 
-  it("shares its time limit with the other scripts of its transaction", async () => {
-    const loop = ["eval", LOOP, "1", "key"];
+  it("that is stopped fails the other commands of its transaction on its key", async () => {
+    const transaction = ["set key 5", "set other 1", ["eval", LOOP, "1", "key"], INCREMENT];
 
-    const replies = await send("multi", loop, loop, INCREMENT, "incr key", "exec");
+    const replies = await send("multi", ...transaction, "exec", "mget key other");
 
-    expect(replies.at(-1)).to.match(/^\*4( -ERR the script has exceeded [^:-]+){3} :1$/);
+    expect(replies.at(-2)).to.match(/^\*4 -ERR .+ \+OK( -ERR the script has exceeded [^:-]+){2}$/);
+    expect(replies.at(-1)).to.equal("*2 $-1 $1 1");
+  });
+
+  it("is not applied in part if its transaction takes too long", async () => {
+    const source = "for _ = 1, 1e5 do end return redis.call('incr', KEYS[1])";
+    const transaction = Array.from({ length: 5_000 }, () => ["eval", source, "1", "key"]);
+
+    const replies = await send("multi", ...transaction, "exec", "exists key");
+
+    expect(replies.at(-2)).to.match(/^\*5000 -ERR the commands of the transaction on this key/);
+    expect(replies.at(-1)).to.equal(":0");
+  });
+
+  it("runs in turns with keyless scripts that break the engine at once", async () => {
+    const overflow = ["eval", "return string.find(('a'):rep(1e6), ('a?'):rep(1e6))", "0"];
+    const overflows = Array.from({ length: 12 }, () => overflow);
+    const stoppedCount = () => host.reports.filter(({ status }) => status === "error").length;
+    await send(INCREMENT);
+    host.keyspace.intercept = () => setTimeout(2);
+    const hostile = [1, 2, 3].map(() => connect(host)(...overflows));
+
+    expect(await send(INCREMENT)).to.deep.equal([":2"]);
+
+    expect(stoppedCount()).to.be.below(overflows.length);
+    await Promise.all(hostile);
   });
 
   for (const [where, keysOf] of Object.entries({

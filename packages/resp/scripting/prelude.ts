@@ -9,8 +9,8 @@ export const PRELUDE: string = String.raw`
 local call, protectedCall, sha1hex = ...
 local error, pcall, rawget, rawset, select = error, pcall, rawget, rawset, select
 local tonumber, tostring, type, unpack, xpcall = tonumber, tostring, type, unpack, xpcall
-local find, format, gsub, rep = string.find, string.format, string.gsub, string.rep
-local abs, floor, max = math.abs, math.floor, math.max
+local find, format, gsub, rep, sub = string.find, string.format, string.gsub, string.rep, string.sub
+local abs, floor, max, min = math.abs, math.floor, math.max, math.min
 local getinfo = debug.getinfo
 
 -- These load code, print, run code after a script has ended, or are not deterministic.
@@ -28,6 +28,15 @@ function _G.unpack(list, first, last)
     error("too many results to unpack", 2)
   end
   return unpack(list, first, last)
+end
+
+-- A position that does not fit into 32 bits would turn negative.
+local function clamp(position)
+  return type(position) == "number" and max(-2^30, min(2^30, position)) or position
+end
+
+function string.sub(text, first, last)
+  return sub(text, clamp(first), clamp(last))
 end
 
 -- In WebAssembly, C's long has 32 bits, which is too few for a time in milliseconds.
@@ -127,6 +136,7 @@ redis = {
   log = ignore,
   set_repl = ignore,
   replicate_commands = function() return true end,
+  REDIS_VERSION = "7.2.0", REDIS_VERSION_NUM = 0x070200,
   LOG_DEBUG = 0, LOG_VERBOSE = 1, LOG_NOTICE = 2, LOG_WARNING = 3,
   REPL_NONE = 0, REPL_AOF = 1, REPL_SLAVE = 2, REPL_REPLICA = 2, REPL_ALL = 3,
 }

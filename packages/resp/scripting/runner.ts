@@ -4,32 +4,24 @@
 // is owed a rest.
 //
 // Each script earns the event loop a rest of half its duration. Scripts go on until the rest that
-// is owed exceeds a limit, which is lower for a connection whose last script was slow. After each
-// slow script, the other connections therefore have the engine to themselves for a while.
+// is owed exceeds a limit, which is lower for a connection that has just run a slow script. After
+// each slow script, the other connections therefore have the engine to themselves for a while.
 import { setTimeout } from "node:timers/promises";
-import { type Reply, ReplyError } from "../reply.ts";
-import type { Invocation, LuaEngine } from "./engine.ts";
-import { MAX_HEAP_BYTES } from "./heap.ts";
+import type { Reply } from "../reply.ts";
+import type { LuaEngine } from "./engine.ts";
+import { type Invocation, stoppedScriptError } from "./invocation.ts";
 import type { Script } from "./script_store.ts";
 
-/** The scripts of one transaction on one key share this time. */
-export const SCRIPT_TIMEOUT_MS = 250;
-
 const SLOW_SCRIPT_MS = 10;
+
+/** Without an end, fast scripts that keep the engine busy would starve such a connection. */
+const SLOW_SCRIPT_PENALTY_MS = 2000;
+
 const REST_PER_MS = 0.5;
-const MAX_OWED_REST_MS = { afterFastScript: 50, afterSlowScript: 5 };
+const MAX_OWED_REST_MS = { normal: 50, penalized: 5 };
 
-const LIMITS = {
-  time: `its time limit of ${SCRIPT_TIMEOUT_MS} ms`,
-  memory: `its memory limit of ${MAX_HEAP_BYTES / 2 ** 20} MiB, or nested too deeply`,
-};
-
-/** A script was stopped. Unlike after its other errors, none of its writes remain. */
-export class LimitError extends ReplyError {
-  constructor(limit: keyof typeof LIMITS) {
-    super(`ERR the script has exceeded ${LIMITS[limit]}, and has changed nothing`);
-  }
-}
+/** A script can break an engine faster than a new one loads, so the load earns a rest as well. */
+const REST_AFTER_LOAD_MS = 30;
 
 // A process has one event loop, so its nodes share the engine and the rest.
 let engine: LuaEngine | undefined;
@@ -38,7 +30,7 @@ let restedAt = 0;
 
 /** One connection's access to the engine. */
 export class ScriptRunner {
-  #maxOwedRestMs: number = MAX_OWED_REST_MS.afterFastScript;
+  #penalizedUntil = 0;
 
   get hasEngine(): boolean {
     return engine?.isUsable === true;
@@ -61,28 +53,28 @@ export class ScriptRunner {
   /**
    * Runs a script, or only compiles it if there is no invocation.
    *
-   * @param enteredAt when the caller found the runner ready, by `performance.now()`
-   * @throws {LimitError} also if an earlier script since then has used up the time or the engine
+   * @throws {LimitError} also if an earlier script of the transaction has used up the engine
    */
-  run(script: Script, invocation: Invocation | undefined, enteredAt: number): Reply {
-    const startedAt = performance.now();
-    const timeoutMs = enteredAt + SCRIPT_TIMEOUT_MS - startedAt;
-    if (engine?.isUsable !== true || timeoutMs <= 0) {
-      throw new LimitError(timeoutMs <= 0 ? "time" : "memory");
+  run(script: Script, invocation?: Invocation): Reply {
+    if (engine?.isUsable !== true) {
+      throw stoppedScriptError("memory");
     }
 
+    const startedAt = performance.now();
     try {
-      return engine.run(script, invocation, timeoutMs);
+      return engine.run(script, invocation);
     } finally {
       const durationMs = performance.now() - startedAt;
       restedAt = Math.max(restedAt, startedAt) + durationMs * (1 + REST_PER_MS);
-      const { afterFastScript, afterSlowScript } = MAX_OWED_REST_MS;
-      this.#maxOwedRestMs = durationMs > SLOW_SCRIPT_MS ? afterSlowScript : afterFastScript;
+      if (durationMs > SLOW_SCRIPT_MS || !this.hasEngine) {
+        this.#penalizedUntil = performance.now() + SLOW_SCRIPT_PENALTY_MS;
+      }
     }
   }
 
   get #delayMs(): number {
-    return restedAt - performance.now() - this.#maxOwedRestMs;
+    const now = performance.now();
+    return restedAt - now - MAX_OWED_REST_MS[now < this.#penalizedUntil ? "penalized" : "normal"];
   }
 }
 
@@ -90,4 +82,5 @@ async function loadEngine(): Promise<void> {
   engine = undefined;
   const { LuaEngine } = await import("./engine.ts");
   engine = await LuaEngine.load();
+  restedAt = Math.max(restedAt, performance.now() + REST_AFTER_LOAD_MS);
 }

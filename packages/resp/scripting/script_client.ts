@@ -75,7 +75,7 @@ export class ScriptClient {
       await this.runner.whenReady();
     }
 
-    const reply = this.runner.run(script, undefined, performance.now());
+    const reply = this.runner.run(script);
     if (reply instanceof ReplyError) {
       throw reply;
     }

@@ -50,6 +50,7 @@ const RETURNED = [
   ...["tostring(1700000000123)", "tostring(2^53)", "10 / 4 .. ''", "tonumber('0x10')"],
   ...["tonumber('123456789abc', 16)", "tonumber('z', 36)", "tonumber('x')", "ARGV[2] + 1"],
   ...["string.format('%5.2f%% %s %q', 1.005, 2, 'a')", "unpack({ 1, 2, 3 }, 2)"],
+  ...["string.sub('abc', 2, 2^40)", "('abc'):sub(-2^40, 2)", "string.sub('abc', '2')"],
   ...["redis.replicate_commands()", "redis.log(redis.LOG_DEBUG, 'text')", "redis.setresp(2)"],
   ...FORMATS.flatMap((format) => FORMATTED.map((n) => `string.format('${format}', ${n})`)),
   ...NUMBERS.map((number) => `redis.call('echo', ${number})`),
