@@ -3,6 +3,7 @@ import { once } from "node:events";
 import http, { type IncomingMessage, type ServerResponse } from "node:http";
 import https from "node:https";
 import type { AddressInfo, Socket } from "node:net";
+import { finished } from "node:stream/promises";
 import { DndError } from "@dnd/api";
 import {
   encode,
@@ -167,7 +168,13 @@ export class PeerServer {
         this.#onRejection(code);
       }
 
-      // Closing the connection saves reading the rest of a refused request.
+      // A newer node must learn that this one lacks the RPC. If the connection closed while it was
+      // still sending a large body, it would see only EPIPE, and take this node for unreachable.
+      if (code === "unknown-rpc") {
+        // A request that breaks off has no caller left to read the response.
+        await finished(request.resume()).catch(() => undefined);
+      }
+      // Closing the connection saves reading the rest of any other refused request.
       if (!request.readableEnded) {
         response.setHeader("Connection", "close");
       }

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { connect } from "node:tls";
 import type { DndError } from "@dnd/api";
-import { decode, Keyring, type Psk, rpcPath } from "@dnd/protocol";
+import { decode, Keyring, type Psk, type RpcName, rpcPath } from "@dnd/protocol";
 import { expect } from "chai";
 import { patiently } from "../_test_utils.ts";
 import { readResponseBody, TLS_OPTIONS } from "./http.ts";
@@ -38,7 +38,11 @@ describe("PeerServer", () => {
   describe("without keys", () => {
     beforeEach(() => listen([]));
 
-    async function post({ path = rpcPath("Read"), headers = {} }): Promise<IncomingMessage> {
+    async function post({
+      path = rpcPath("Read"),
+      headers = {},
+      bytes = 0,
+    }): Promise<IncomingMessage> {
       const options = {
         host: HOST,
         port,
@@ -46,7 +50,8 @@ describe("PeerServer", () => {
         method: "POST",
         headers: { ...HEADERS, ...headers },
       };
-      const [response] = (await once(request(options).end(), "response")) as [IncomingMessage];
+      const sent = request(options).end(Buffer.alloc(bytes));
+      const [response] = (await once(sent, "response")) as [IncomingMessage];
       return response;
     }
 
@@ -103,6 +108,23 @@ describe("PeerServer", () => {
         (error: DndError) => error.code === "wrong-cluster" && error.peer?.cluster === "dnd",
       );
       client.close();
+    });
+
+    it("tells a newer PeerClient that it does not know an RPC", async () => {
+      const client = new PeerClient(IDENTITY);
+      const peer = { id: "a", address: `${HOST}:${port}`, isAlive: true };
+      const name = "FutureRpc" as RpcName;
+      const sent = client.send(peer, { name, body: Buffer.of(1), ...patiently() });
+
+      await assert.rejects(sent, { code: "unknown-rpc" }).finally(() => client.close());
+      expect(errors).to.deep.equal([]);
+    });
+
+    it("does not hang up on a caller that is still sending an unknown RPC", async () => {
+      const response = await post({ path: rpcPath("FutureRpc" as RpcName), bytes: 2 ** 24 });
+
+      expect(response.resume().statusCode).to.equal(404);
+      expect(response.headers.connection).to.equal("keep-alive");
     });
   });
 
