@@ -1,0 +1,102 @@
+// Every later version must open the files in testdata/0.1.0. Never regenerate them: a release that
+// writes a new format adds a folder beside that one.
+//
+// They are the data directories of a cluster of two nodes, and an export of it. Both stores have a
+// table and a log. Node a was stopped gracefully. Then b alone stored a tombstone for `deleted` and
+// accepted a proposal that changes `proposed` from 1 to 2, and was killed.
+import { cpSync } from "node:fs";
+import { join } from "node:path";
+import { runDnd, startCluster } from "@dnd/harness";
+import { expect } from "chai";
+import { useNodeProcesses } from "../support/fixtures.ts";
+
+const FROZEN = join(import.meta.dirname, "../../compatibility/testdata/0.1.0");
+const WRITTEN_AT = Date.parse("2026-12-28T23:25:00Z");
+const MINUTE_MS = 60_000;
+const QUORUM = { r: "quorum" } as const;
+
+const VALUES = {
+  json: { name: "Jack" },
+  "text/é🔑": "hello",
+  binary: Uint8Array.of(0, 255, 10),
+  logged: "late write",
+  counter: 41,
+  "ttl/century": "late",
+};
+
+describe("The data directories of version 0.1.0", () => {
+  for (const [when, ageMs] of Object.entries({
+    "a minute later": MINUTE_MS,
+    "a day later": 24 * 60 * MINUTE_MS,
+  })) {
+    describe(when, function () {
+      const { define } = useNodeProcesses(this);
+      const [a, b] = [define("a"), define("b")];
+
+      before(async () => {
+        for (const node of [a, b]) {
+          cpSync(join(FROZEN, node.name), node.dataDir, { recursive: true });
+          node.clockOffsetMs = WRITTEN_AT + ageMs - Date.now();
+        }
+        await startCluster([a, b]);
+      });
+
+      it("start as the same members, without any damage", async () => {
+        const { clusterId, issues } = await a.client.cluster();
+
+        expect([a.id, b.id, clusterId]).to.deep.equal([
+          "fb130e29b482e79d36f54ace0df0371c",
+          "959623d8fac20059ab9f846db3e72dac",
+          "98302710526572d3",
+        ]);
+        expect(issues.map(({ code }) => code)).not.to.include("data-loss");
+        expect([...a.log, ...b.log]).to.deep.equal([]);
+      });
+
+      it("keep their values, types and versions", async () => {
+        for (const [key, value] of Object.entries(VALUES)) {
+          expect(await a.client.get(key, QUORUM), key).to.deep.equal(value);
+        }
+        expect(await a.client.entry("binary", QUORUM)).to.include({
+          contentType: "image/png",
+          version: "0i4tcvwmlts8pmdhq4a",
+        });
+      });
+
+      it("keep their expiry times", async () => {
+        const [hour, century] = await Promise.all(
+          ["ttl/hour", "ttl/century"].map((key) => a.client.entry(key, QUORUM)),
+        );
+
+        expect(hour?.value).to.equal(ageMs < 60 * MINUTE_MS ? "soon" : undefined);
+        expect(century?.expiresAt).to.equal(Date.parse("2126-12-04T23:24:24.820Z"));
+      });
+
+      it("let the tombstone override the value that the other node has", async () => {
+        expect(await a.client.get("deleted", QUORUM)).to.equal(undefined);
+      });
+
+      it("finish the proposal before the next update", async () => {
+        expect(await a.client.increment("proposed")).to.include({ value: 3 });
+      });
+    });
+  }
+});
+
+describe("The export of version 0.1.0", function () {
+  const node = useNodeProcesses(this).define("a");
+
+  it("restores the values and their expiry times", async () => {
+    node.clockOffsetMs = WRITTEN_AT - Date.now();
+    await startCluster([node]);
+
+    const result = await runDnd("import", join(FROZEN, "export.ndjson"), `--url=${node.url}`);
+
+    expect(result).to.include({ exitCode: 0 });
+    for (const [key, value] of Object.entries({ ...VALUES, proposed: 1, "ttl/hour": "soon" })) {
+      expect(await node.client.get(key), key).to.deep.equal(value);
+    }
+    const hour = await node.client.entry("ttl/hour");
+    expect(hour?.expiresAt).to.be.closeTo(Date.parse("2026-12-29T00:24:24.788Z"), MINUTE_MS);
+  });
+});
