@@ -6,18 +6,21 @@ import {
   ExportVerifier,
   invalidArgument,
   serializeExport,
+  splitLines,
 } from "@dnd/api";
 import type { Client } from "@dnd/client";
 import type { Command } from "commander";
 import { createFileAtomically } from "../atomic_file.ts";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
 import { ExitCode } from "../exit_code.ts";
-import { readImportLines } from "../import_input.ts";
 import { formatCount, print, printJson } from "../output.ts";
 import { Progress } from "../progress.ts";
 
 /** `--json` reports up to 1,000 failed lines; the text output stops after this many. */
 const MAX_PRINTED_FAILURES = 20;
+
+/** Turns indented entries, arrays and the pages of a list into one entry per line. */
+const JQ_COMMAND = "jq -c '[.] | flatten[] | (.items // [.])[]'";
 
 /** Registers `dnd export` and `dnd import`. */
 export function register(program: Command): void {
@@ -31,8 +34,8 @@ export function register(program: Command): void {
   addClientCommand(program, "import [file]")
     .summary("restore entries from an export")
     .description(
-      "store the entries of an export, or of a list with values, as new writes. Reads a file " +
-        "or standard input",
+      "store the entries of an export, or of any input with one JSON entry per line, as new " +
+        "writes. Reads a file or standard input",
     )
     .addHelpText("after", "\nExample: dnd import backup.ndjson")
     .action(importEntries);
@@ -119,7 +122,7 @@ async function importEntries(file: string | undefined, flags: ClientFlags): Prom
   }
 
   const result = await createClientFromFlags(flags)
-    .import(readImportLines(chunksWithProgress(), { onIncomplete: warnOfMorePages }))
+    .import(readEntryLines(chunksWithProgress()))
     .finally(() => progress.clear());
 
   const { imported, skipped = 0, failed, omittedFailures = 0 } = result;
@@ -141,14 +144,47 @@ async function importEntries(file: string | undefined, flags: ClientFlags): Prom
   await print(`Imported ${formatCount(imported, "entry", "entries")}${expired}${failures}\n`);
 }
 
-function warnOfMorePages(): void {
-  process.stderr.write("dnd: The list has more pages. To copy all keys, use `dnd export`\n");
+/**
+ * Splits the input into lines. The first one decides whether the input has the right form at all:
+ * an indented array would otherwise be imported in part, as far as its lines happen to be entries.
+ */
+async function* readEntryLines(chunks: AsyncIterable<string>): AsyncGenerator<string, void> {
+  let isChecked = false;
+
+  for await (const line of splitLines(chunks)) {
+    // `trim()` also removes the byte order mark that some editors put before the first line.
+    const text = isChecked ? line : line.trim();
+    if (!isChecked && text !== "") {
+      checkFirstLine(text);
+      isChecked = true;
+    }
+    yield text;
+  }
+}
+
+function checkFirstLine(line: string): void {
+  if (!isEntryOrHeader(line)) {
+    throw invalidArgument(
+      `Cannot import: expected one JSON entry per line, but the first line begins with ` +
+        `${JSON.stringify(line.slice(0, 40))}. To convert an array, a page of a list or indented ` +
+        `JSON, run: ${JQ_COMMAND} <file> | dnd import`,
+    );
+  }
+}
+
+function isEntryOrHeader(line: string): boolean {
+  try {
+    const { key, dnd } = JSON.parse(line) as { key?: unknown; dnd?: unknown };
+    return key !== undefined || dnd !== undefined;
+  } catch {
+    return false;
+  }
 }
 
 /** Rejects a truncated export before any of it is imported. */
 async function verifyExportFile(file: string): Promise<void> {
   const verifier = new ExportVerifier();
-  for await (const line of readImportLines(createReadStream(file, "utf8"))) {
+  for await (const line of readEntryLines(createReadStream(file, "utf8"))) {
     verifier.read(line);
   }
   verifier.end();
