@@ -3,18 +3,15 @@
 //
 //     npx nx run bench:scale                                   all, with 5 million keys
 //     npx nx run bench:scale -- --keys 200000 --only repair    some of BENCHMARKS
-//     npx nx run bench:scale -- --only size,simulated-size     what grows with the cluster instead
+//     npx nx run bench:scale -- --only size                    what grows with the cluster instead
 import { parseArgs } from "node:util";
 import { Cluster, parsePositive, runProgram, select } from "@dnd/harness";
-import { printRpcCounts } from "@dnd/simulation/rpc-counts";
 import { measureClusterSize } from "./cluster_size.ts";
 import { measureBootstrap, measureDecommission, measureQuarantine } from "./membership.ts";
-import { measurePlacementStall } from "./placement.ts";
 import { measureRepair } from "./repair.ts";
 import { measureExport, measureStartup } from "./single_node.ts";
 
 const BENCHMARKS = [
-  { name: "placement", measure: measurePlacementStall },
   { name: "repair", measure: measureRepair },
   { name: "startup", measure: measureStartup },
   { name: "export", measure: measureExport },
@@ -22,7 +19,6 @@ const BENCHMARKS = [
   { name: "decommission", measure: measureDecommission },
   { name: "quarantine", measure: measureQuarantine },
   { name: "size", measure: measureClusterSize },
-  { name: "simulated-size", measure: printRpcCounts },
 ];
 
 await runProgram(async () => {
