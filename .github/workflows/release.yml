@@ -25,7 +25,6 @@ jobs:
       - run: npm ci
       - run: npm run ok
       - run: npm run compat-check
-      - run: npm run release-check
       - name: Commit and tag the versions and changelogs
         run: |
           git config user.name "github-actions[bot]"

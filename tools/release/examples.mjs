@@ -30,16 +30,16 @@ const CONSUMER_TSCONFIG = {
 };
 
 /** Creates a project in a new directory, and installs packages or tarballs into it. */
-export function createProject(projectDir, specs, { env } = {}) {
+export function createProject(projectDir, specs) {
   mkdirSync(projectDir);
   writeFileSync(join(projectDir, "package.json"), '{ "private": true, "type": "module" }');
-  install(projectDir, specs, { env });
+  install(projectDir, specs);
 }
 
 /** Installs packages or tarballs into a project. */
-export function install(projectDir, specs, { env } = {}) {
+export function install(projectDir, specs) {
   const flags = ["--no-audit", "--no-fund", "--prefer-offline"];
-  run("npm", ["install", ...flags, ...specs], { cwd: projectDir, env });
+  run("npm", ["install", ...flags, ...specs], { cwd: projectDir });
 }
 
 /** Returns the first TypeScript example of a package's README. */
@@ -99,14 +99,15 @@ export function runPrograms(programs, project) {
   }
 }
 
-/** Starts an ephemeral node with a `dnd` command, and returns the URL of its web port. */
-export async function startNode(command = [process.execPath, DND_SCRIPT]) {
+/** Starts an ephemeral node, and returns the URL of its web port. */
+export async function startNode() {
   run(process.execPath, ["tools/build.mjs", "tools/harness"], { cwd: ROOT });
   const { readReadyLine } = await import("@dnd/harness");
 
-  const [program, ...args] = command;
   const flags = ["--ephemeral", "--port", "0", "--server-port", "0", "-q"];
-  const node = spawn(program, [...args, ...flags], { stdio: ["ignore", "pipe", "inherit"] });
+  const node = spawn(process.execPath, [DND_SCRIPT, ...flags], {
+    stdio: ["ignore", "pipe", "inherit"],
+  });
 
   const ready = await readReadyLine(node.stdout);
   if (ready === undefined) {
