@@ -1,6 +1,7 @@
 /**
  * The web dashboard of a dnd node, which shows cluster status and lets users browse and edit keys.
- * This module provides it as static files for an HTTP server to serve.
+ * This module provides it as static files for an HTTP server to serve. `dnd status` shares its
+ * summary of a cluster.
  *
  * @example
  * ```ts
@@ -12,4 +13,5 @@
  *
  * @module
  */
+export { type ClusterState, summarize, type Summary } from "./cluster/summary.ts";
 export { type Dashboard, readDashboard, type WebFile } from "./read_dashboard.ts";

@@ -1,5 +1,5 @@
 // Figures and predicates that several parts of the cluster page derive from the API's responses.
-import type { Issue, Member, Ring, RingMember } from "@dnd/client";
+import type { Issue, Member, Ring, RingMember } from "@dnd/api";
 
 const MAX_CLOCK_SKEW_MS = 1000;
 

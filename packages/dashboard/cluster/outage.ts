@@ -1,6 +1,6 @@
 // Answers an operator's questions about members that are down: since when, which requests work,
 // what the cluster will do by itself, and what is left for the operator.
-import type { Member, Ring } from "@dnd/client";
+import type { Member, Ring } from "@dnd/api";
 import { formatDateTime, describeDuration, formatNames } from "../shared/format.ts";
 import { isResponding } from "./cluster_stats.ts";
 

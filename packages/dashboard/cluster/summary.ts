@@ -1,7 +1,7 @@
-// Chooses the headline of the cluster page. The node reports the cluster's health, and the checks
-// here look for a cause or another problem. The first check that applies wins, so they are ordered
-// by importance.
-import type { ClusterInfo, Member, Ring } from "@dnd/client";
+// Chooses the headline of the cluster page and of `dnd status`. The node reports the cluster's
+// health, and the checks here look for a cause or another problem. The first check that applies
+// wins, so they are ordered by importance.
+import type { ClusterInfo, Member, Ring } from "@dnd/api";
 import { formatDateTime, describeDuration, formatNames } from "../shared/format.ts";
 import { groupIssues, hasClockSkew, isCatchingUp, isResponding } from "./cluster_stats.ts";
 import {
@@ -12,7 +12,7 @@ import {
   describeStates,
 } from "./outage.ts";
 
-/** Everything that the dashboard knows about the cluster. */
+/** The responses of one node to `cluster()` and `ring()`. */
 export interface ClusterState {
   cluster: ClusterInfo;
   ring: Ring;
@@ -22,6 +22,7 @@ export interface ClusterState {
   now: number;
 }
 
+/** A verdict on a cluster, with its consequences and its remedy. */
 export interface Summary {
   severity: "ok" | "warning" | "error";
   title: string;
@@ -42,7 +43,7 @@ interface Condition {
   remedy: string;
 }
 
-/** Describes the health of the cluster, and its most important problem. */
+/** Describes the health of the cluster, and its most important problem, in English sentences. */
 export function summarize(state: ClusterState): Summary {
   if (state.isDisconnected) {
     return describeLostConnection(state);

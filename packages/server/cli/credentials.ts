@@ -4,26 +4,38 @@ import type { CredentialStatus, RingMember } from "@dnd/api";
 import { formatCount } from "./output.ts";
 
 const DAY_MS = 86_400_000;
+const RELOAD_FAILURE =
+  "the last reload failed; correct the file that its log names, and send SIGHUP";
 
-/** Returns a label and its lines for the cluster keys, the certificates and the last reloads. */
+/**
+ * Returns a label and its lines for the cluster keys, the certificates and the last reloads.
+ * Members that did not respond are left out, and so is a feature that no member uses.
+ */
 export function describeCredentials(
   members: readonly RingMember[],
 ): [label: string, ...lines: string[]][] {
+  const responding = members
+    .flatMap(({ name, credentials }) => (credentials ? { name, ...credentials } : []))
+    .sort((a, b) => a.name.localeCompare(b.name));
+  const hasKeys = responding.some(({ clusterKeys }) => clusterKeys.length > 0);
+  const hasCertificates = responding.some(({ certificateExpires }) => certificateExpires !== null);
+  const failed = responding.filter(({ lastReloadFailed }) => lastReloadFailed);
+
   return [
-    ["Encryption", ...groupMembers(members, describeKeys)],
-    ["TLS", ...groupMembers(members, describeCertificate)],
-    ["Reload", ...groupMembers(members, describeReload)],
+    ["Encryption", ...groupMembers(hasKeys ? responding : [], describeKeys)],
+    ["TLS", ...groupMembers(hasCertificates ? responding : [], describeCertificate)],
+    ["Reload", ...groupMembers(failed, () => RELOAD_FAILURE)],
   ];
 }
 
 function groupMembers(
-  members: readonly RingMember[],
+  members: readonly (CredentialStatus & { name: string })[],
   describe: (credentials: CredentialStatus) => string,
 ): string[] {
   const namesByText = new Map<string, string[]>();
-  for (const { name, credentials } of members.toSorted((a, b) => a.name.localeCompare(b.name))) {
-    const text = credentials ? describe(credentials) : "unknown";
-    namesByText.set(text, [...(namesByText.get(text) ?? []), name]);
+  for (const member of members) {
+    const text = describe(member);
+    namesByText.set(text, [...(namesByText.get(text) ?? []), member.name]);
   }
   return [...namesByText].map(([text, names]) => `${names.join(", ")}: ${text}`);
 }
@@ -45,8 +57,4 @@ function describeCertificate({ certificateExpires }: CredentialStatus): string {
   return days < 0
     ? `certificate expired ${time}`
     : `certificate expires ${time} (${formatCount(days, "day")} left)`;
-}
-
-function describeReload({ lastReloadFailed }: CredentialStatus): string {
-  return lastReloadFailed ? "the last reload failed; its log has the reason" : "no failure";
 }

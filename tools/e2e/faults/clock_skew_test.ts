@@ -45,6 +45,6 @@ describe("A cluster with one clock ten years ahead and one an hour behind", func
     const args = [DND_BIN, "status", `--url=${slow.url}`, `--timeout=${DEADLINE_MS}ms`];
     const { stdout } = await promisify(execFile)(process.execPath, args);
 
-    expect(stdout).to.match(/fast is 31536\d{4} s ahead/);
+    expect(stdout).to.match(/fast is 3650 days ahead/);
   });
 });

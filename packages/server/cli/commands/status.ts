@@ -1,11 +1,6 @@
-import {
-  describeMemberState,
-  DndError,
-  type Readiness,
-  type Ring,
-  type RingMember,
-} from "@dnd/api";
+import { DndError, type Readiness, type Ring, type RingMember } from "@dnd/api";
 import type { Client } from "@dnd/client";
+import { summarize } from "@dnd/dashboard";
 import type { Command } from "commander";
 import {
   addClientCommand,
@@ -13,11 +8,10 @@ import {
   createClientFromFlags,
   toUrls,
 } from "../client_options.ts";
-import { describeClockSkew, MAX_CLOCK_SKEW_MS } from "../clock_skew.ts";
 import { describeCredentials } from "../credentials.ts";
 import { CommandError, ExitCode } from "../exit_code.ts";
 import { describeHealth, describeIssues, describeTolerance } from "../health.ts";
-import { printFields, printJson } from "../output.ts";
+import { formatCount, printFields, printJson, printParagraph } from "../output.ts";
 
 interface StatusFlags extends ClientFlags {
   ready?: boolean;
@@ -74,7 +68,8 @@ async function checkCluster(client: Client): Promise<void> {
 
 async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
   const readiness = await client.readiness();
-  const { members, ...info } = await client.cluster();
+  const cluster = await client.cluster();
+  const { members, ...info } = cluster;
   const ring = await client.ring();
   const reporters = withReadinessIssues(ring, { nodeId: info.node, readiness });
 
@@ -96,25 +91,22 @@ async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
     return;
   }
 
-  const notAlive = members.filter(({ state, keyMismatch }) => state !== "alive" || keyMismatch);
-  const aliveCount = members.length - notAlive.length;
+  const { title, facts } = summarize({ cluster, ring, isDisconnected: false, now: Date.now() });
+  const { "What to do": remedy, ...otherFacts } = facts;
+  const aliveCount = members.filter((each) => each.state === "alive" && !each.keyMismatch).length;
+  const nodeState = `${describeReadiness(readiness)}, ${formatCount(info.keys, "local key")}`;
 
+  // A field without lines is not printed.
+  await printParagraph(title);
   await printFields([
-    ["Node", `${info.name} (${info.node})`],
-    ["Version", info.version],
-    ["State", describeReadiness(readiness)],
-    ["Local keys", String(info.keys)],
-    [
-      "Cluster",
-      `${info.cluster} (${aliveCount} of ${members.length} members alive)`,
-      ...notAlive.map((member) => `${member.name}: ${describeMemberState(member)}`),
-    ],
-    ["Cluster id", info.clusterId ?? "none until this node meets a peer"],
-    ["Health", describeHealth(ring)],
-    ["Tolerance", describeTolerance(ring)],
-    ["Clock skew", ...orElse(describeClockSkew(members), `within ${MAX_CLOCK_SKEW_MS / 1000} s`)],
+    ["What to do", ...toLines(remedy)],
+    ...Object.entries(otherFacts).map(([label, text]) => [label, ...toLines(text)] as const),
+    ["Issues", ...describeIssues(reporters)],
+    ["Node", `${info.name}, version ${info.version}: ${nodeState}`],
+    ["Node id", info.node],
+    ["Cluster", `${info.cluster} (${aliveCount} of ${members.length} members alive)`],
+    ["Cluster id", ...toLines(info.clusterId)],
     ...describeCredentials(ring.members),
-    ["Issues", ...orElse(describeIssues(reporters), "none")],
   ]);
 }
 
@@ -138,6 +130,6 @@ function describeReadiness({ ready, alone }: Readiness): string {
   return alone ? "ready (no live peers)" : "ready";
 }
 
-function orElse(lines: string[], fallback: string): string[] {
-  return lines.length > 0 ? lines : [fallback];
+function toLines(text: string | null | undefined): string[] {
+  return text?.split("\n") ?? [];
 }

@@ -15,7 +15,7 @@ const CREDENTIALS: CredentialStatus = {
   lastReloadFailed: true,
 };
 
-/** The responses of db1, which is not ready. Its peer db2 has a full disk and a slow clock. */
+/** The responses of db1, which is not ready. Its peer db2 had a full disk, and is dead. */
 const RESPONSES = {
   "/health/ready": { ready: false, issues: [CATCHING_UP, DISK_STALLED] },
   "/cluster": {
@@ -27,7 +27,7 @@ const RESPONSES = {
     keys: 7,
     members: [
       { id: "a", name: "db1", state: "alive", clockOffsetMs: null },
-      { id: "b", name: "db2", state: "suspect", clockOffsetMs: -55_000 },
+      { id: "b", name: "db2", state: "dead", stateSince: null, clockOffsetMs: null },
     ],
   },
   "/ring": {
@@ -64,30 +64,45 @@ describe("dnd status", () => {
     }
   });
 
-  it("shows health and clock skew, and lists each issue once, with the member that has it", async () => {
+  it("leads with the verdict and the remedy, and lists each issue once", async () => {
+    const { stdout } = await runDnd("status", "--url", node.address);
+    const [verdict, remedy] = stdout.split("\n");
+
+    expect(verdict).to.match(/unavailable.*db2/);
+    expect(remedy).to.match(/^What to do +Restart db2/);
+    for (const { message } of [CATCHING_UP, DISK_STALLED, DISK_FULL]) {
+      expect(stdout.split(message), message).to.have.length(2);
+    }
+  });
+
+  it("shows the credentials of the members that respond", async () => {
     const { stdout } = await runDnd("status", "--url", node.address);
 
-    expect(stdout.trimEnd().split("\n")).to.deep.equal([
-      "Node        db1 (a)",
-      "Version     1.2.3",
-      "State       not ready",
-      "Local keys  7",
-      "Cluster     dnd (1 of 2 members alive)",
-      "            db2: suspect",
-      "Cluster id  9b71ff01a73b3793",
-      "Health      unavailable (61 of 1024 partitions without a reachable replica)",
-      "Tolerance   0 (500 of 1024 partitions without a quorum)",
-      "Clock skew  db2 is 55 s behind this node",
-      "Encryption  db1: keys 58fb0b459350e976 (primary), 0c1d2e3f40516273",
-      "            db2: unknown",
-      "TLS         db1: certificate expired 2001-02-03T04:05:06Z",
-      "            db2: unknown",
-      "Reload      db1: the last reload failed; its log has the reason",
-      "            db2: unknown",
-      "Issues      db1: Catching up",
-      "            db1: The disk is stalled",
-      "            db2: The disk is full",
-    ]);
+    expect(stdout)
+      .to.match(/^Encryption +db1: .*58fb0b459350e976 \(primary\), 0c1d2e3f40516273$/m)
+      .and.to.match(/^TLS +db1: .*2001-02-03/m)
+      .and.to.match(/^Reload +db1: /m)
+      .and.not.to.include("unknown");
+  });
+
+  it("leaves out the fields that have nothing to report", async () => {
+    const credentials = { clusterKeys: [], certificateExpires: null, lastReloadFailed: false };
+    const members = RESPONSES["/ring"].members.map((each) => ({
+      ...each,
+      credentials,
+      issues: [],
+    }));
+    await using quiet = await startStubNode({
+      "/health/ready": { ready: true },
+      "/cluster": { ...RESPONSES["/cluster"], clusterId: null },
+      "/ring": { ...RESPONSES["/ring"], members },
+    });
+
+    const { stdout } = await runDnd("status", "--url", quiet.address);
+
+    expect(stdout)
+      .to.include("db1")
+      .and.not.to.match(/^(Encryption|TLS|Reload|Issues|Cluster id)/m);
   });
 
   it("prints typed issues with --json", async () => {

@@ -2,7 +2,6 @@
 import type { HostPort } from "@dnd/gossip";
 import { DatagramError } from "@dnd/protocol";
 import { ping } from "../../node/membership/ping.ts";
-import { MAX_CLOCK_SKEW_MS } from "../clock_skew.ts";
 import {
   CHECK_TIMEOUT_MS,
   type CheckOptions,
@@ -11,6 +10,9 @@ import {
   passed,
   UNSUPPORTED_VERSION,
 } from "./check.ts";
+
+/** With a larger skew, last-write-wins can prefer the earlier of two writes. */
+const MAX_CLOCK_SKEW_MS = 1_000;
 
 /** Returns the result of the UDP check and, if that passes, of the clock check. */
 export async function checkGossip(target: HostPort, options: CheckOptions): Promise<CheckResult[]> {
