@@ -106,7 +106,7 @@ function scoreOf(partition: number, member: PlacementMember): number {
   return -weight / Math.log(uniform);
 }
 
-/** Only the member's id gets a cryptographic hash. One for each partition would be too slow. */
+/** Hashes a member's id once. A SHA-1 for each member and partition would be too slow. */
 function seedOf(member: PlacementMember): number {
   let seed = seeds.get(member);
   if (seed === undefined) {

@@ -19,8 +19,9 @@
 // that is all a quorum relies on.
 //
 // In any state a partition can also be *draining*, between `startDraining` and `stopDraining`. It
-// then refuses writes, so that its contents stay fixed during the final handoff, and so no longer
-// counts as caught up. Draining is often cancelled, and it then continues in the state it had.
+// then refuses writes, so that its contents stay fixed during the last round of a handoff, and no
+// longer counts as caught up. Draining is a flag and not a state, because it is often cancelled,
+// and the replica must then return to the state that it had.
 //
 // A partition is *damaged* from a loss of its local data until its next bootstrap has finished.
 import { ALL_PARTITIONS, PartitionSet } from "./partition_set.ts";
@@ -33,15 +34,16 @@ export type Transition =
 const TRANSITIONS: Record<Transition, { from: PartitionState[]; to: PartitionState }> = {
   // The partition was assigned to this node.
   startBootstrap: { from: ["absent"], to: "bootstrapping" },
-  // This node has synced it with a majority of its replicas.
+  // This node has synced it with a majority of its replicas, or is its first in-sync replica.
   finishBootstrap: { from: ["bootstrapping"], to: "caught-up" },
-  // This process was paused, or could not store a write.
+  // This process was paused, or has missed a write.
   markStale: { from: ["caught-up"], to: "stale" },
   // This node has synced it with another replica, or no other replica is alive.
   catchUp: { from: ["stale"], to: "caught-up" },
   // This node has lost some of its entries.
   markOutOfSync: { from: ["stale", "caught-up"], to: "bootstrapping" },
-  // This node has handed it off, or the cluster has removed this node.
+  // This node has handed it off or withdrawn from it, was removed, or has stopped being
+  // provisional.
   release: { from: ["bootstrapping", "stale", "caught-up"], to: "absent" },
 };
 

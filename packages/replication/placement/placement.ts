@@ -129,9 +129,9 @@ export class Placement {
   }
 
   /**
-   * Returns the ids of the members that a partition is assigned to. The same array is returned
-   * until a call finds other members, so callers can detect any change by identity, even one that
-   * has been undone since.
+   * Returns the ids of the members that a partition is assigned to. The array is the same object
+   * until a call computes a different list. A caller that keeps it can therefore detect with `!==`
+   * that the list has changed, even if it has changed back since.
    */
   preferenceList(partition: number): readonly string[] {
     this.#assignment ??= this.#newAssignment();
@@ -210,8 +210,9 @@ export class Placement {
   }
 
   /**
-   * Records that this node could not store some writes. It has not acknowledged them, so it still
-   * counts in quorums, but it leaves plain reads to the other replicas if any of them is alive.
+   * Records that this node lacks some writes, because its disk refused them or was too slow. It has
+   * not acknowledged them, so it still counts in quorums. Their partitions become stale, unless no
+   * other replica is alive to answer plain reads.
    */
   markMissed(writes: readonly { key: string }[]): void {
     const partitions = writes
@@ -221,7 +222,7 @@ export class Placement {
     partitions.forEach((partition) => this.#lastMissedAt.set(partition, performance.now()));
   }
 
-  /** Whether {@linkcode markMissed} has named a partition since a time on the monotonic clock. */
+  /** Whether this node has missed a write to a partition since `time`, a `performance.now()`. */
   hasMissedSince(partition: number, time: number): boolean {
     return (this.#lastMissedAt.get(partition) ?? -Infinity) >= time;
   }
@@ -281,7 +282,9 @@ export class Placement {
     this.#updateAssignment();
   }
 
-  /** Assumes a replication factor. It stays out of the routing table, so no peer adopts it. */
+  /**
+   * Makes this node provisional. The factor stays out of the routing table, so no peer adopts it.
+   */
   beginProvisional(replicationFactor: ReplicationFactor): void {
     this.#provisionalReplicationFactor = replicationFactor;
     this.membersChanged();
@@ -333,7 +336,8 @@ export class Placement {
       inSync: PartitionSet.fromBytes(inSyncPartitions),
     });
 
-    // The snapshot was saved by a provisional node.
+    // A table without a replication factor was saved by a provisional node, whose replicas say
+    // nothing about the cluster's data. The node starts over as a new one.
     if (!this.isInitialized) {
       this.transition("release", ALL_PARTITIONS);
     }

@@ -22,7 +22,7 @@ import type { ReplicationFactor } from "./consistent_hashing.ts";
 /** How the protocol encodes the replication factor `all`. */
 const ALL_ON_THE_WIRE = 0;
 
-/** As many as the members that gossip keeps track of. */
+/** Equal to the limit on the number of members that gossip keeps track of. */
 const MAX_REGISTRATIONS = 16_384;
 
 const MAX_TOMBSTONES = 256;
@@ -133,7 +133,8 @@ export class RoutingTable {
 
   /** Adopts whatever is newer in another node's table. Returns whether this table changed. */
   merge(table: RoutingTableMessage): boolean {
-    // Adopting the tombstones of unknown members would bring back those that were dropped here.
+    // Skip the tombstones of members that this table has no row for. This node may have evicted
+    // them already, and would get them back with every merge.
     const registrations = table.registrations.filter(
       ({ memberId, partitions }) =>
         this.#registrationOf(memberId) !== NO_REGISTRATION ||
@@ -199,7 +200,8 @@ export class RoutingTable {
       if (this.#tombstones.size <= MAX_TOMBSTONES) {
         break;
       }
-      // This node's next registration has to continue from its last revision.
+      // This node's own tombstone is never evicted. Its next registration would otherwise start at
+      // revision 1, and lose to the tombstone that its peers still have.
       if (oldestId !== this.#selfId) {
         this.#tombstones.delete(oldestId);
       }

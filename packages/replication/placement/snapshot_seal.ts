@@ -1,7 +1,7 @@
 // A placement snapshot claims that this node's store is in sync for some partitions. That is true
 // only of the node and the store that it was saved with, so it is sealed with their ids and a
-// checksum. The two also witness each other: the seal has the store's commit number, and the store
-// records the seal's sequence number. An older copy of either one is therefore recognized.
+// checksum. In addition, the seal records the store's commit number, and the store records the
+// seal's sequence number. If either is restored from an older copy, the other reveals that.
 import { decode, encode, type PlacementSnapshot, type SealedSnapshot } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { isSameOrLaterId, prependChecksum, verifyChecksum } from "@dnd/store/replica";
@@ -31,9 +31,14 @@ export interface SealOptions extends PlacementOptions {
 /** Verifies the snapshot that a node starts from, and seals those that it saves. */
 export class SnapshotSeal {
   readonly problem: SnapshotProblem | undefined;
-  /** The options for a `Placement`, which only sees snapshots that are unsealed and true. */
+  /**
+   * The options for a `Placement`. Its snapshot has no seal, and no claim that failed the check.
+   */
   readonly placementOptions: PlacementOptions;
-  /** The id of the store. A loss changes it only once a saved snapshot has recorded that loss. */
+  /**
+   * The id of the store when the snapshot was last saved. A store that loses data takes a new id,
+   * but this keeps the old one until a snapshot records the loss, so that a crash cannot hide it.
+   */
   storeId: string;
   readonly #options: PlacementOptions;
   readonly #map: VersionedMap;
@@ -56,8 +61,9 @@ export class SnapshotSeal {
       this.#expectsPeers = sealed.expectsPeers;
 
       if (sealed.nodeId !== options.self.id) {
-        // The old id's registration would be a replica that never answers. But if the node had
-        // peers, it must not found a cluster of its own with their data.
+        // The node has a new id, so discard the routing table: quorums would wait forever for the
+        // replicas of the old id. If the table shows that the node had peers, it waits for one of
+        // them, instead of founding a cluster of its own with that cluster's data.
         this.#expectsPeers ||= hasOtherReplicas(snapshot, sealed.nodeId);
         snapshot.table = undefined;
       }
