@@ -1,10 +1,10 @@
-// The one conversation of an idle node. It calls its peers in turn, and learns from each response
-// whether the peer's port is reachable, what time the peer has, and whether the two differ in their
-// replicas, their routing tables or their reports (report_table.ts). Only a difference leads to
-// further RPCs.
+// Heartbeats are the only RPCs that an idle node sends. It calls its peers in turn, and learns from
+// each response whether the peer's port is reachable, what time the peer has, and whether the two
+// differ in their replicas, their routing tables or their reports (report_table.ts). Only a
+// difference leads to further RPCs.
 //
 // Gossip does not notice a broken TCP link, so an idle node finds one only when that peer's turn
-// comes. A cycle through all peers therefore takes only a second for every five of them.
+// comes. To keep that delay short, a node calls up to five peers per second.
 import { EventEmitter } from "node:events";
 import type { Messages, RpcResponse } from "@dnd/protocol";
 import { combineDigests } from "../anti_entropy/digests.ts";
@@ -93,7 +93,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
     clearInterval(this.#turnTimer);
   }
 
-  /** Calls each peer that has come up. */
+  /** Sends a heartbeat at once to each peer that has come up, and forgets those that are down. */
   membersChanged(): void {
     const { livePeers } = this.#context.placement;
     const liveIds = new Set(livePeers.map(({ id }) => id));
@@ -110,7 +110,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
     }
   }
 
-  /** Serves a peer's heartbeat. It never waits, least of all for the disk. */
+  /** Serves a peer's heartbeat from memory, so that a stalled disk cannot delay the response. */
   respond(request: Messages["HeartbeatRequest"]): Omit<RpcResponse<"Heartbeat">, "status"> {
     const { map } = this.#context;
     this.#updateOwnReport();
@@ -132,8 +132,8 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
       .sort((a, b) => a.sentAt - b.sentAt)
       .slice(0, Math.ceil(this.#contacts.size / cycleTurns));
 
-    // A peer counts as unreachable until a heartbeat succeeds, so it does not wait for its turn.
-    // While its circuit breaker is open, the attempt sends nothing.
+    // A peer whose last heartbeat failed is reported as unreachable until one succeeds, so it is
+    // retried in every turn. That is cheap: while its circuit breaker is open, nothing is sent.
     const failed = contacts.filter(({ hasFailed }) => hasFailed);
     for (const contact of [...longestWaiting, ...failed]) {
       void this.#send(contact);
@@ -157,7 +157,8 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
     contact.sentAt = sentAt;
     contact.isInFlight = true;
 
-    // The circuit breaker keeps the error, and the node reports it as an issue.
+    // Ignoring the error is safe: the circuit breaker keeps it, and the node reports it as an
+    // issue.
     const response = await rpc
       .to(peer)
       .call("Heartbeat", request)
@@ -207,7 +208,8 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
     // Checks must not pile up on a stalled disk.
     if (!this.#isCheckingDisk) {
       this.#isCheckingDisk = true;
-      // The store reports the error. A disk that cannot be measured takes no writes either.
+      // A disk whose free space cannot be measured accepts no writes, so it counts as full. The
+      // store reports the error itself.
       this.#isDiskFull = await this.#context.map.disk.isFull().catch(() => true);
       this.#isCheckingDisk = false;
     }

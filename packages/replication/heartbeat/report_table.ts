@@ -5,10 +5,11 @@
 // A report may be a few seconds old. That is good enough for metrics, and for choosing whom to ask,
 // but no decision that could lose data relies on one.
 //
-// Of two reports of a member, the younger one wins. Ages need neither synchronized clocks nor a
-// counter that survives restarts. They count from the moment of the request, so a delayed response
-// makes its reports look older, never younger. A forged report lasts only until the next heartbeat
-// to its member, whose own copy always has the age zero.
+// Of two reports of a member, the younger one wins. Unlike timestamps or counters, ages need
+// neither synchronized clocks nor state that survives a restart. The receiver counts an age back
+// from the moment when it sent its request, so a delayed response makes its reports look older,
+// never younger. A forged report lasts only until the next heartbeat to the member that it
+// describes, because a member's report about itself always has the age zero.
 import { hash } from "node:crypto";
 import type { Messages } from "@dnd/protocol";
 import { PartitionSet } from "../placement/partition_set.ts";
@@ -53,7 +54,10 @@ export class ReportTable {
     return this.#rows.get(memberId)?.report;
   }
 
-  /** Whether a peer has hints for one of these members, or has not reported that it has none. */
+  /**
+   * Whether a peer may have hints for one of these members. That is also assumed if there is no
+   * report from the peer, or if its list is full and may have been truncated.
+   */
   mayHaveHints(peerId: string, memberIds: readonly string[]): boolean {
     const hintedIds = this.get(peerId)?.hintedIds;
     if (hintedIds === undefined || hintedIds.length === MAX_IDS_PER_LIST) {
@@ -62,7 +66,7 @@ export class ReportTable {
     return memberIds.some((id) => hintedIds.includes(id));
   }
 
-  /** Drops the reports of all other peers, which would be outdated when those peers return. */
+  /** Keeps only the reports of these peers. That of a peer that is down would be outdated later. */
   setLivePeers(ids: ReadonlySet<string>): void {
     this.#livePeerIds = ids;
     for (const id of this.#rows.keys()) {
@@ -89,14 +93,14 @@ export class ReportTable {
    * @param sentAt the monotonic time at which the peer was asked
    */
   merge(reports: readonly Messages["MemberReport"][], sentAt: number): void {
-    // A peer that repeats a member must not make this node store more than one report of it.
+    // Only the first report of each live peer is considered, however often the response lists it.
     const remainingIds = new Set(this.#livePeerIds);
 
     for (const { ageMs, ...report } of reports) {
       const observedAt = sentAt - ageMs;
       const isYounger = observedAt >= (this.#rows.get(report.memberId)?.observedAt ?? -Infinity);
       if (remainingIds.delete(report.memberId) && isYounger && isWithinLimits(report, ageMs)) {
-        // The bitmap is a view of the whole message, which it would keep in memory.
+        // Copy the bitmap. It is a view of the response, and would keep all of that in memory.
         const inSyncPartitions = PartitionSet.fromBytes(report.inSyncPartitions).toBytes();
         this.#store({ ...report, inSyncPartitions }, observedAt);
       }
