@@ -2,9 +2,10 @@
 // missed (hint_store.ts). That costs one read and one write per key, whereas anti-entropy has to
 // scan the whole bucket of each key, on both replicas.
 //
-// The saving is lost if anti-entropy gets there first, and any member may have coordinated the
-// missed writes. So before a session scans, it asks the members that have reported hints for the
-// two replicas to deliver them, and defers the scan for as long as a delivery makes progress.
+// That saving is lost if anti-entropy scans before the hints are delivered, and any member may have
+// hints, because any member may have coordinated the missed writes. So before a session scans, it
+// asks the members that have reported hints for either of its two replicas to deliver them, and
+// defers the scan for as long as a delivery makes progress.
 //
 // No guarantee depends on hints. A stale replica still catches up only by comparing digests, and a
 // delivery sends what anti-entropy would: an entry that a member stores now, in a `Repair` RPC that
@@ -28,7 +29,7 @@ const POLL_INTERVAL_MS = 50;
 /** Anti-entropy stops waiting for a delivery that has made no progress for this long. */
 const MAX_STALL_MS = 5_000;
 
-/** It also stops after this long, because new hints may arrive as fast as old ones are sent. */
+/** The limit on the whole wait, because new hints may arrive as fast as old ones are sent. */
 const MAX_WAIT_MS = 120_000;
 
 /** Since when anti-entropy has been waiting for the hints for one peer. */
@@ -68,7 +69,9 @@ export class HintDelivery {
     }
   }
 
-  /** A peer that goes down is waited for afresh when it returns. */
+  /**
+   * Forgets the waits for peers that are down, so that their time limits restart on their return.
+   */
   membersChanged(): void {
     for (const id of this.#waits.keys()) {
       if (this.#context.placement.findPeer(id)?.isAlive !== true) {
@@ -78,8 +81,9 @@ export class HintDelivery {
   }
 
   /**
-   * Waits for a moment for this node's hints for some members to be delivered. A member that seems
-   * to be down is waited for too, because the caller may have learned of its return first.
+   * Waits up to a second for this node to deliver its hints for some members. It also waits for a
+   * member that it considers down, because the caller may have learned of that member's return
+   * first.
    *
    * @returns whether it is worth waiting longer
    */
@@ -97,7 +101,10 @@ export class HintDelivery {
     return false;
   }
 
-  /** Like {@linkcode awaitLocalHints}, for the hints of all members for this node and a peer. */
+  /**
+   * Like {@linkcode awaitLocalHints}, but for the hints that any member has for either side of an
+   * anti-entropy session: this node or `peer`.
+   */
   async awaitClusterHints(peer: Peer, signal: AbortSignal): Promise<boolean> {
     const { placement, rpc } = this.#context;
     const memberIds = [placement.self.id, peer.id];
@@ -151,7 +158,8 @@ export class HintDelivery {
       }
     };
 
-    // A peer with a full disk fails every attempt, so the first batch is a single entry.
+    // A peer with a full disk refuses every delivery, and each round retries. Try a single entry
+    // first, so that those retries do not read and send whole batches.
     if (await this.#deliverBatch(peer, 1)) {
       await Promise.all(Array.from({ length: CONCURRENCY }, deliverBatches));
     }

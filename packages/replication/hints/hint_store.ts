@@ -71,7 +71,7 @@ export class HintStore {
       return;
     }
 
-    // A key may be a slice of a whole request, which V8 would keep in memory with it.
+    // Copy the key. V8 may represent it as a slice of the request, and keep all of that in memory.
     hints.keys.add(Buffer.from(key).toString());
     hints.bytes += bytes;
     this.#bytes += bytes;
