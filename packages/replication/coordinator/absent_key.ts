@@ -1,18 +1,26 @@
-// Versions for a key that has neither an entry nor a tombstone. Everywhere else, a quorum operation
-// takes its place in the order from the version that it has read. Here only the clocks are left.
+// Versions for a key that has neither an entry nor a tombstone. A quorum operation normally derives
+// its version from the one that it has read. For an absent key there is none, so only the clocks
+// can order concurrent operations.
 //
-// A read-modify-write that finds the key absent must sort before any PUT that it has missed. It
-// therefore builds on an imaginary tombstone from the past. A node that has restarted and reaches
-// only one peer cannot tell which of two clocks is wrong, so the tombstone goes by the earlier
-// clock, and the PUT by the later one.
+// An update that finds the key absent must sort before any PUT that it has missed, or it would
+// overwrite that PUT without having seen it. It therefore builds on an imaginary tombstone from the
+// past. A node that has restarted and reaches only one peer cannot tell which of their two clocks
+// is wrong. To keep the order either way, the tombstone is dated by the earlier clock, and the PUT
+// by the later one.
 import { sleep } from "@dnd/async";
 import { type Clock, nextVersion } from "@dnd/store/replica";
 import type { NodeContext } from "../context.ts";
 
-/** Before any write that is still in flight, and after any tombstone that has been purged. */
+/**
+ * The age of the imaginary tombstone. It must be older than any write that is still in flight, but
+ * newer than any purged tombstone, so that the version of a recreated key does not go down.
+ */
 const ABSENT_KEY_AGE_MS = 30 * 60_000;
 
-/** A PUT keeps its own time unless that is this far behind, so mere drift changes nothing. */
+/**
+ * A first PUT is dated at most this long before the later clock, which keeps it newer than the
+ * imaginary tombstone. Within that margin it keeps its own time, so mere drift changes nothing.
+ */
 const MAX_WRITE_AGE_MS = 10 * 60_000;
 
 const POLL_INTERVAL_MS = 20;

@@ -15,10 +15,10 @@ import { queryQuorum } from "./read.ts";
 
 export const MAX_PAGE_ENTRIES = 1000;
 
-/** Values are read from disk even if they are not returned, so that work is bounded too. */
+/** Limits the bytes that a page reads from disk, including the values that it does not return. */
 export const MAX_SCANNED_BYTES: number = 64 * 1024 * 1024;
 
-/** Keys of other partitions are skipped, so a page may otherwise scan the whole store. */
+/** Limits the keys that a page examines. It skips other partitions, and might never fill up. */
 export const MAX_SCANNED_ENTRIES = 50_000;
 
 /** How long the coordinator waits for one peer before it also queries the next. */
@@ -120,7 +120,7 @@ async function listStale(
   const requested = PartitionSet.of(partitions);
   const pages = new Map<string, PartialList>();
 
-  // A member that fails is missing from the quorums below.
+  // Ignoring a failure is safe: that member has no page, and does not count in the quorums below.
   const peers = placement.livePeers.filter((peer) => rpc.to(peer).isResponsive);
   await Promise.allSettled(
     [placement.self, ...peers].map(async (member) => {
@@ -146,7 +146,8 @@ async function listStale(
   const [upTo] = parts.flatMap(({ nextCursor }) => nextCursor ?? []).sort(compareKeys);
   const page = toPage([...newestByKey.values()], upTo, request.limit);
 
-  // Pages have no tombstones, so a replica that has missed a delete still lists the key.
+  // Pages have no tombstones, so a replica that has missed a delete still lists the key. Read each
+  // key from a quorum to find such deletes.
   const unlessDeleted = async (entry: ListedEntry) => {
     const { newest } = await queryQuorum(context, entry.key, "header", MIN_STALE_REPLICAS, signal);
     const isNewer = newest !== undefined && toClientEntry(newest).version > entry.version;

@@ -40,7 +40,9 @@ interface Outcomes {
 
 /** How an update varies the wait for a quorum. */
 export interface QuorumHooks {
-  /** Selects the replicas that get up to 250 ms more after the quorum, if they are responsive. */
+  /**
+   * Selects replicas to keep waiting for once there is a quorum: up to 250 ms, while responsive.
+   */
   alsoAwaits?: ((memberId: string) => boolean) | undefined;
   /** Called, possibly many times, while the responsive in-sync replicas are no majority. */
   onNoMajority?: (() => void) | undefined;
@@ -61,8 +63,9 @@ interface QuorumRequest<T = ReplicaResponse> extends QuorumHooks {
 }
 
 /**
- * If no replica is caught up, as when all disks are full, a quorum of stale ones answers a plain
- * read. One alone may not, because a fallback member may have accepted writes in its absence.
+ * The fewest stale replicas that may answer a plain read together if none is caught up, as when all
+ * disks are full. They must also be a majority. A single stale replica is never enough, even if it
+ * is the only one, because a fallback may have accepted writes while it was away.
  */
 export const MIN_STALE_REPLICAS = 2;
 
@@ -131,9 +134,11 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
   readonly errors = new Map<string, Error>();
   readonly #context: NodeContext;
   readonly #request: QuorumRequest<T>;
-  /** When each replica may be contacted again. That is never while its request is outstanding. */
+  /**
+   * When each replica may be contacted again. `Infinity` while a request is pending or has counted.
+   */
   readonly #retryAt = new Map<string, number>();
-  /** Covers hedging, retries, and a routing table that changes while nothing is outstanding. */
+  /** Advances the call when no response does: to hedge, to retry, and to notice new replicas. */
   readonly #recheckTimer: NodeJS.Timeout;
   #graceTimer: NodeJS.Timeout | undefined;
   /** Undefined once the call has ended. */
@@ -168,9 +173,10 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
     const registered = placement.routingTable.replicasOf(partition);
     const assigned = placement.preferenceList(partition);
 
-    // Responses that are on their way get a moment, so that the error blames no healthy replica.
-    const canJudge = this.#isOverdue || (this.errors.size > 0 && this.#outstanding === 0);
-    const suspects = canJudge ? [...new Set([...registered, ...assigned])] : [];
+    // Do not declare the quorum lost until the first recheck, or until all responses are in. The
+    // error would otherwise list healthy replicas, whose responses are on their way, as missing.
+    const mayGiveUp = this.#isOverdue || (this.errors.size > 0 && this.#outstanding === 0);
+    const suspects = mayGiveUp ? [...new Set([...registered, ...assigned])] : [];
     const failed = suspects.filter((id) => hasFailed(this.#context, id, this));
     const verdict = countQuorum(
       { registered, assigned, responses: this.responses, failed },
@@ -179,7 +185,7 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
 
     const isDecided =
       verdict === "lost" || (verdict === "won" && !this.#awaitsStragglers(registered));
-    if (isDecided || signal.aborted || (canJudge && rpc.isClosed)) {
+    if (isDecided || signal.aborted || (mayGiveUp && rpc.isClosed)) {
       this.#finish(verdict === "won");
       return;
     }
@@ -302,8 +308,9 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
 }
 
 /**
- * Chooses just enough replicas for a quorum: this node, then the responsive peers that follow it in
- * the order of ids. That spreads the load evenly, but lets a coordinator's reads share few RPCs.
+ * Chooses just enough replicas for a quorum: this node if it is one, then the responsive peers that
+ * follow it in the order of ids. Different coordinators thus prefer different peers, which spreads
+ * the load, while one coordinator keeps to the same few, so that its reads share RPCs.
  *
  * @returns undefined if too few replicas are responsive
  */
@@ -337,7 +344,8 @@ function isResponsive(context: NodeContext, id: string): boolean {
 }
 
 /**
- * Whether there will be a majority if the responsive replicas that have yet to answer are in sync.
+ * Whether a majority is still within reach without waiting for a silent replica. Replicas that are
+ * responsive and have not answered yet are assumed to be in sync.
  */
 export function hasResponsiveMajority(
   context: NodeContext,
@@ -346,7 +354,8 @@ export function hasResponsiveMajority(
 ): boolean {
   const { placement } = context;
   const replicaIds = placement.routingTable.replicasOf(partition);
-  // If this node is the only replica, giving up on its stalled disk would gain nothing.
+  // A sole replica counts as responsive even while its disk is stalled. An update would otherwise
+  // become a sloppy update, which has to wait for the same disk.
   const isSoleReplica = replicaIds.every((id) => id === placement.self.id);
   const expected = new Map(outcomes?.responses);
   for (const id of replicaIds) {
@@ -378,7 +387,10 @@ export function isCoveredByQuorum(
   return isQuorum(responses, routingTable.replicasOf(partition), required);
 }
 
-/** Whether it is pointless to wait for a replica. Overload and transfers pass, so they are not. */
+/**
+ * Whether it is pointless to wait for a replica, because it is unreachable or its storage has
+ * failed. One that is overloaded, bootstrapping or draining has not failed: a retry may succeed.
+ */
 function hasFailed({ placement, rpc }: NodeContext, id: string, outcomes: Outcomes): boolean {
   if (outcomes.responses.get(id)?.isInSync === true) {
     return false;

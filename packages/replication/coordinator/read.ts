@@ -84,8 +84,9 @@ async function readQuorum(
       if (!hasCode(error, "storage-full")) {
         throw error;
       }
-      // Full disks keep this version from reaching a majority. Any quorum may answer a read, so the
-      // next attempt looks for one without it. Each attempt can only find an older version.
+      // Full disks keep this version from reaching a majority, so it must not be returned: the next
+      // read could miss it. Any quorum may answer a read, so retry with the replicas that lack this
+      // version. The loop ends, because each attempt can only find an older one.
       refusedVersion = newest.version;
     }
   }
@@ -179,8 +180,9 @@ async function requireOlder<T extends ReadResponse>(
 }
 
 /**
- * Finds a key's record at the consistency level `one`. Peers are consulted only if the
- * local replica is missing, stale or slow.
+ * Finds a key's record at the consistency level `one`. Peers are consulted only if the local
+ * replica is missing, stale or slow. `isInSync` in the result means that a caught-up replica has
+ * responded.
  */
 export async function queryOne<F extends RecordForm>(
   context: NodeContext,
@@ -221,7 +223,8 @@ export async function queryOne<F extends RecordForm>(
     local = await awaitDisk(localRead, signal);
   }
 
-  // A damaged replica may have gone back to older values, which only another replica can reveal.
+  // A damaged replica may have gone back to older values, which only another replica can reveal. If
+  // there are other replicas and none has responded, a read must not return the local record.
   const isUnverified =
     responses.length === 0 &&
     placement.states.isDamaged(partition) &&

@@ -40,7 +40,9 @@ export class LocalReplica implements Replica {
     form: F,
     { signal }: { signal?: AbortSignal } = {},
   ): Promise<ReadResponse<Records[F]>> {
-    // A bootstrap may finish during the read, and the read itself may detect corruption.
+    // The replica counts only if it is in sync both before and after the read. A bootstrap that
+    // finishes meanwhile may bring a write that the read missed, and the read may detect
+    // corruption.
     const { map, placement } = this.#context;
     const partition = partitionOf(key);
     const wasInSync = placement.states.isInSync(partition);

@@ -216,7 +216,8 @@ async function scanRemote(
   peer: Peer,
   { request, signal }: Query,
 ): Promise<ReplicaPage> {
-  // One replica decides alone, so it must have this coordinator's earlier writes.
+  // In a plain scan, one replica's page decides a partition. Wait for the writes that this
+  // coordinator has sent to the peer, or a client could miss a key that it has just written.
   if (request.requireCaughtUp) {
     await rpc.to(peer).awaitPendingWrites(undefined, signal);
   }

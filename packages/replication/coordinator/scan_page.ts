@@ -95,7 +95,10 @@ export class PageBuilder {
     return { keys: this.#found.map(({ key }) => key), end: this.#end };
   }
 
-  /** Keys with the same position stay together, because no page can start between them. */
+  /**
+   * Drops the keys beyond the limit, and moves the end of the page before them. Keys with the same
+   * position stay together, because the next page could not start between them.
+   */
   #trim(): void {
     const sorted = this.#found.sort((a, b) => a.position - b.position);
     const last = sorted[this.#limit - 1]?.position ?? Infinity;

@@ -30,7 +30,8 @@ export async function sloppyWrite(
     return;
   }
 
-  // Only before the entry is sent anywhere can an overload be reported as having had no effect.
+  // Check for room before the entry is sent anywhere. `too-many-requests` promises that the write
+  // had no effect, which this node cannot know afterwards.
   const isWritingLocally = isReplica && !map.writer.isStalled;
   const hasRoom = isWritingLocally
     ? map.writer.hasRoomFor(entry.value?.length ?? 0)
@@ -43,7 +44,8 @@ export async function sloppyWrite(
 
   const remoteWrites = peers.map((peer) => rpc.to(peer).replicate(entry));
   for (const remoteWrite of remoteWrites) {
-    // Usually nothing waits for the peers. Ignoring their failures is safe, as those leave hints.
+    // If the local write succeeds, nothing awaits these promises. Ignoring a failure is safe,
+    // because it leaves a hint.
     remoteWrite.catch(() => undefined);
   }
 
@@ -86,7 +88,8 @@ export async function sloppyWrite(
     }
   }
 
-  // Another replica has a write that this node lacks.
+  // Only other replicas have stored the write. If this node is a replica too, it becomes stale, so
+  // that the client's next read through it does not return the old value.
   placement.markMissed([entry]);
 }
 

@@ -7,7 +7,10 @@ const POLL_INTERVAL_MS = 50;
 /** How long a starting node looks for a replica before it accepts sloppy writes. */
 const DISCOVERY_MS = 2_000;
 
-/** Peers that started together with this node may catch up a round or two later. */
+/**
+ * How long the gate keeps retrying requests after this node has caught up. Peers that started at
+ * the same time may need another round or two.
+ */
 const SETTLING_MS = 2_000;
 
 /** A longer startup counts as an outage, so requests then fail at once instead of waiting. */
@@ -103,7 +106,10 @@ export class StartupGate {
     this.#resumeAll();
   }
 
-  /** Until this node has caught up, the peers that seem to be down may be starting as well. */
+  /**
+   * Whether a request has failed without effect, for a reason that may end with the startup. A
+   * missed quorum counts only until this node has caught up: its peers may be starting as well.
+   */
   #isRetryable(error: unknown): boolean {
     if (!(error instanceof DndError) || error.outcome !== "not-applied") {
       return false;
@@ -112,7 +118,10 @@ export class StartupGate {
     return error.code === "not-ready" || mayGetQuorum;
   }
 
-  /** A write sent before the replicas are known would land where the next read does not look. */
+  /**
+   * Whether this node knows enough about a partition's replicas to send a write. Before that, the
+   * write would go to a fallback or to only some replicas, and the next read could miss it.
+   */
   #canRouteWrite(partition: number): boolean {
     const placement = this.#placement;
     if (placement.states.acceptsWrites(partition)) {

@@ -5,7 +5,7 @@ import type { ReplicaResponse } from "../rpc/peer_channel.ts";
 export interface Tally {
   /** The members that accept writes for the partition, old and new. */
   registered: readonly string[];
-  /** The members that it is assigned to. They may still bootstrap, and then count. */
+  /** The members that the partition is assigned to. Each counts once it has bootstrapped. */
   assigned: readonly string[];
   responses: ReadonlyMap<string, ReplicaResponse>;
   /** The members for which it is pointless to wait. */
@@ -24,7 +24,8 @@ export function countQuorum(
     return "pending";
   }
 
-  // A bootstrap cannot make up for a lost majority, because it needs one too.
+  // If half of the replicas that may be in sync have failed, waiting for a new replica does not
+  // help: its bootstrap has to sync with a majority of the same replicas.
   const possiblyInSync = registered.filter((id) => responses.get(id)?.isInSync !== false);
   const lost = possiblyInSync.filter((id) => failed.includes(id));
   const isMajorityLost = lost.length > 0 && lost.length >= possiblyInSync.length / 2;

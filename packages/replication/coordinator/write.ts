@@ -46,7 +46,8 @@ export async function write(
     await awaitSecondClock(context, signal);
   }
   if (signal.aborted) {
-    // `stored` may be a write that the client made after it gave up on this one.
+    // The client has given up on this write, and may have made another since. If `stored` is that
+    // later write, continuing would give this one a greater version, and overwrite it.
     const message = `Cannot write ${JSON.stringify(key)}: timed out reading its current version`;
     throw new DndError("timeout", message, { outcome: "not-applied" });
   }
@@ -91,7 +92,8 @@ async function lastOf(writes: Promise<number>[]): Promise<number> {
   const hadNoEffect = (result: PromiseSettledResult<number>) =>
     result.status === "rejected" && (result.reason as DndError).outcome === "not-applied";
   if (hadNoEffect(last) && !results.every(hadNoEffect)) {
-    // `too-many-requests` promises that there was no effect.
+    // An earlier write of the run may have been applied, but `too-many-requests` promises no
+    // effect.
     const code = error.code === "too-many-requests" ? "not-ready" : error.code;
     throw new DndError(code, error.message, { outcome: "unknown" });
   }
