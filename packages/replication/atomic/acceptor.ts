@@ -56,8 +56,10 @@ async function vote(
     reader.read(proposalKey(key), "header"),
   ]);
 
-  // A higher promise may have expired and been removed. Checking last covers a pause in between.
-  // Removal never goes by the faster of two clocks, so neither does this check.
+  // Refuse an old ballot, because the higher promise that should block it may have expired and been
+  // removed. The check follows the reads, in case the process paused before them. It uses the
+  // earlier of two disputed clocks, as the removal does, so that a fast clock refuses no valid
+  // ballot.
   if (versionTime(ballot) < clock.earliest() - BALLOT_LIFETIME_MS) {
     return { ...EMPTY_VOTE, abstention: "the ballot has expired; check the members' clocks" };
   }
@@ -73,7 +75,8 @@ async function vote(
   }
   response.bytes += (header?.size ?? 0) + (proposal?.size ?? 0);
 
-  // The entry is read last, because the proposal may be removed as soon as the entry covers it.
+  // Read the proposal before the entry. A proposal may be removed as soon as the entry covers it,
+  // so in the other order a vote could have the old entry and no proposal, and miss the result.
   const accepted = proposal && (await reader.read(proposalKey(key), "entry"));
   return {
     ...EMPTY_VOTE,
@@ -89,7 +92,10 @@ function later(ballot = "", other = ""): string {
   return ballot > other ? ballot : other;
 }
 
-/** A proposal that could never be committed would block its key for good. */
+/**
+ * Refuses a proposal with an invalid entry. Every later round would adopt it and fail to commit it,
+ * which would block the key for good.
+ */
 function checkMessage({ key, proposal }: PaxosMessage): void {
   checkKey(key);
   if (proposal === undefined) {

@@ -6,19 +6,26 @@
 // others are refused without disturbing it, and they wait. The ballot acts as a short reservation,
 // and the proposer that has lost most often gets the longest.
 //
-// Reservations and the random backoff have limits, but a round has none: values may be large, disks
-// slow and replicas distant. Proposers that retry sooner than a round takes outbid each other
-// forever (Lamport, "Paxos Made Simple", section 2.4). A proposer whose Accept is refused therefore
-// also waits for as long as a round takes, which leaves the higher ballot the time to finish.
+// Reservations and the random backoff are capped, but a round can take longer than either cap:
+// values may be large, disks slow and replicas distant. Proposers that retry sooner than a round
+// takes outbid each other forever (Lamport, "Paxos Made Simple", section 2.4). A proposer whose
+// Accept is refused therefore also waits for as long as a round takes, which leaves the higher
+// ballot the time to finish.
 import { sleep } from "@dnd/async";
 import type { Vote } from "@dnd/protocol";
 import { type Clock, secondStamp, nextVersion, versionTime } from "@dnd/store/replica";
 
-/** A reservation leaves the key idle once its round has ended, so the first retries make none. */
+/**
+ * A reservation blocks the other proposers even after its round has ended, which wastes time. A
+ * proposer therefore makes one only after this many conflicts.
+ */
 const CONFLICTS_BEFORE_RESERVING = 2;
 const MAX_RESERVATION_MS = 1_000;
 
-/** The backoff shrinks with each conflict, so that whoever has waited longest retries first. */
+/**
+ * The longest random backoff after the first conflict, as a multiple of the round's duration. It
+ * shrinks with each further conflict, so that the proposer that has waited longest retries first.
+ */
 const FIRST_BACKOFF_ROUNDS = 12;
 const MAX_BACKOFF_MS = 500;
 
@@ -48,10 +55,13 @@ export class Ballots {
     return this.#current;
   }
 
-  /** Returns false if the votes are all in favour of the current ballot, and otherwise waits. */
+  /**
+   * If a vote shows a higher ballot, backs off and returns true. Otherwise returns false at once.
+   */
   async backOffIfOutbid(votes: readonly Vote[]): Promise<boolean> {
-    // The result would sort before a state with a greater second stamp. The first stamp is that of
-    // a plain write, which the result inherits, so a plain write never competes with a proposer.
+    // The ballot becomes the second stamp of the result's version. It must therefore also exceed
+    // the second stamp of every stored entry, or the result would sort before the entry that it
+    // replaces. First stamps do not matter, because the result inherits its own from that entry.
     const stamps = votes.flatMap(({ highestBallot, entry }) => [
       highestBallot,
       secondStamp(entry?.version ?? ""),
@@ -74,17 +84,19 @@ export class Ballots {
     const earliest = this.#clock.earliest();
     const totalAheadMs = Math.max(0, versionTime(highest) - earliest);
 
-    // A competitor that knows more clocks than this node may go by any time up to the latest.
-    // Waiting for such ballots would never end, so this proposer dates its own as far ahead
-    // instead.
+    // A ballot from the future need not be a reservation. A competitor that has sampled more clocks
+    // than this node may use any time up to `latest()`, and then all its ballots seem to be ahead.
+    // Waiting for them would never end, so this proposer adds that skew to its own ballots instead.
     const skewMs = Math.min(totalAheadMs, this.#clock.latest() - earliest);
     const aheadMs = totalAheadMs - skewMs;
 
-    // A stamp that is too far ahead to be a reservation comes from a wrong clock, and is followed.
+    // A stamp that is further ahead than any reservation comes from a wrong clock. This proposer
+    // does not wait for that time, but dates its next ballot equally far ahead.
     const isReservation = aheadMs <= MAX_RESERVATION_MS;
     this.#leadMs = skewMs + (isReservation ? reservationMs : aheadMs);
 
-    // The slower of a round's two phases may only have waited for the end of an outage.
+    // Estimate the competitor's round as twice the faster of this round's two phases. The slower
+    // one may have waited for the end of an outage, and would make the backoff far too long.
     const phaseMs = Math.min(this.#prepareMs, roundMs - this.#prepareMs);
     const competitorMs = Math.max(isReservation ? aheadMs : 0, 2 * phaseMs);
     await sleep(competitorMs + Math.random() * windowMs, this.#signal);

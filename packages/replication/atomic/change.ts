@@ -8,9 +8,14 @@ import { checkContent, checkTtl, withoutBallot } from "@dnd/store/replica";
 export interface UpdateRequest {
   key: string;
   change: ChangeFunction<unknown>;
-  /** The size of the value or patch that the function holds, which limits the queue. Default: 0. */
+  /**
+   * The size of the function's value or patch, which counts against the queue's limit. Default: 0.
+   */
   inputBytes?: number | undefined;
-  /** Whether the function parses the whole value, which limits its round. Default: false. */
+  /**
+   * Whether the function parses the whole value. Its size then counts against the bytes that one
+   * round may process. Default: false.
+   */
   parsesValue?: boolean;
   /** Whether the result may be purged an hour after it expires. Default: false. */
   mayLeaveShortTombstone?: boolean;
@@ -47,7 +52,8 @@ export function runChange(
     if (next !== null) {
       const { value, contentType, expiresAt } = next;
       checkValue(key, next, now);
-      // Only the confirmed time may end a TTL that the change has merely kept.
+      // A value that has already expired is treated as a delete, unless the change has merely kept
+      // the current expiry time. `now` may come from a fast clock, which must not delete a value.
       if (expiresAt === undefined || expiresAt > now || expiresAt === current?.expiresAt) {
         return { outcome, next: { value, contentType, expiresAt } };
       }
@@ -58,8 +64,9 @@ export function runChange(
     const needsTombstone = current !== undefined || state?.expiresAt !== undefined;
     return needsTombstone ? { outcome, next: null } : { outcome };
   } catch (cause) {
-    const needsOutcome = cause instanceof DndError && cause.outcome !== "not-applied";
-    const reason = needsOutcome
+    // A change that throws has no effect, whatever outcome its error states.
+    const claimsPossibleEffect = cause instanceof DndError && cause.outcome !== "not-applied";
+    const reason = claimsPossibleEffect
       ? new DndError(cause.code, cause.message, { outcome: "not-applied", cause })
       : cause;
     return { outcome: { status: "rejected", reason } };

@@ -46,7 +46,8 @@ export function findCurrentState(
   const { entry: proposed, attempts = [], hasStoredBase = false } = accepted ?? {};
   const found = { entry: newest, attempts, partialWrite: isPartial ? newest : undefined };
 
-  // A replica that has been away still has the tombstone that the others have purged.
+  // A tombstone that is due for purging counts as purged. A replica that has been away may still
+  // have it, although the others have purged it and may have purged later writes too.
   const isPurged =
     newest === undefined || isDueForGc(applyExpiry(newest, confirmedTime), confirmedTime);
   const hasLostBase = hasStoredBase && isPurged && versionTime(acceptedBallot) < expiryHorizon;

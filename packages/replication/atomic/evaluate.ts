@@ -59,12 +59,14 @@ export function evaluateAll(
   let processedBytes = 0;
 
   const results = commands.map(({ request, signal }): Evaluated["results"][number] => {
-    // The state may include writes that the client has made since it gave up on this command.
+    // Skip a command whose client has given up: the state may include that client's later writes,
+    // which the command would overwrite. Also defer the rest once the round has processed enough.
     if (signal.aborted || processedBytes > MAX_MESSAGE_BYTES) {
       return { status: "deferred" };
     }
 
-    // Of two clocks that disagree, a lock must expire by neither before its TTL has passed.
+    // If two clocks disagree, a TTL starts at the later time. The value, which may be a lock, then
+    // lasts for its whole TTL by either clock.
     const now = Math.floor(clock.latest());
     const state = stateForUpdate(replaced, clock);
     const { outcome, next } = runChange(request, state, now);
@@ -100,9 +102,10 @@ export function markProposed(
 }
 
 /**
- * Returns a state as it is proposed under a ballot. It must outlast the proposals that it
- * supersedes, so its tombstone gets a full grace period. Only a short tombstone that an update has
- * asked for stays short, or every conflict between two rate limiters would leave a long one.
+ * Returns a state as it is proposed under a ballot. If the state is deleted or has expired, its
+ * grace period restarts at the ballot's time, because its tombstone must outlast the proposals that
+ * it supersedes. For the same reason, a short tombstone from a plain write becomes a long one. One
+ * from an update stays short, or every conflict between two rate limiters would leave a long one.
  */
 function underBallot(state: Entry, ballot: string): Entry {
   const ballotTime = Math.floor(versionTime(ballot));

@@ -20,7 +20,7 @@ const JSON_NUMBER = /^[ \t\r\n]*(-?)((?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)[
 /** A longer value is not examined, so that a failing increment is as cheap as any other. */
 const MAX_COUNTER_BYTES = 1024;
 
-/** Returns the update for an operation. A built-in one results in whether the key had a value. */
+/** Returns the update for an operation. Except for `modify`, it reports whether the key existed. */
 export function toUpdateRequest(operation: WriteOperation, maxValueBytes: number): UpdateRequest {
   if (operation.op === "modify") {
     return { key: operation.key, change: operation.change };

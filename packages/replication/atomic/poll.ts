@@ -30,7 +30,7 @@ export async function pollQuorum(
   hints.addForDownReplicas(registerKey(message));
 
   let isOutbid = false;
-  const count = (response: VoteResponse) => {
+  const checkVote = (response: VoteResponse) => {
     const { isDiskFull, abstention, highestBallot } = response.vote;
     if (isDiskFull === true && !isPrepare) {
       throw diskFullError();
@@ -49,7 +49,7 @@ export async function pollQuorum(
     signal,
     onNoMajority,
     alsoAwaits: () => awaitsAll && !isOutbid,
-    send: (replica) => replica.vote(message).then(count),
+    send: (replica) => replica.vote(message).then(checkVote),
   });
 
   if (!reachedQuorum) {
@@ -59,7 +59,10 @@ export async function pollQuorum(
   return [...responses.map(({ vote }) => vote), ...extraVotes];
 }
 
-/** A coordinator without a replica may have a sloppy write that it has not handed off yet. */
+/**
+ * Returns this node's entry as an extra vote if it is a fallback for the key. It may have a sloppy
+ * write that it has not handed off yet, and the update must build on that write.
+ */
 async function readAsFallback({ map, placement }: NodeContext, key: string): Promise<Vote[]> {
   const partition = partitionOf(key);
   const isFallback =

@@ -95,9 +95,10 @@ export async function propose(
     const writeBack = async () =>
       partialWrite && readRepair(context, partialWrite, signal, { onNoMajority });
 
-    // Nothing may be built on an entry, or be reported from it, that a later quorum could miss. An
-    // entry that a proposal has been built on is safe to build on again.
-    const refusal =
+    // If only some voters have the newest entry, write it back to a majority first. A later quorum
+    // could otherwise miss the entry that this round has built on or reported. A committed entry
+    // needs no write-back before a new proposal, because a majority has accepted its proposal.
+    const writeBackError =
       kind === "written" ? await writeBack().catch((error: Error) => error) : undefined;
 
     // 2. Evaluate. Nothing is awaited between this and the Accept, or a client could give up on a
@@ -110,8 +111,8 @@ export async function propose(
 
     // Full disks refuse the write-back of a value, but must still allow its deletion.
     const isDelete = hasChanges && entry.value === undefined;
-    if (refusal !== undefined && !(isDelete && hasCode(refusal, "storage-full"))) {
-      throw refusal;
+    if (writeBackError !== undefined && !(isDelete && hasCode(writeBackError, "storage-full"))) {
+      throw writeBackError;
     }
 
     const hasOpenProposal = kind === "unfinished" || kind === "orphaned";
@@ -122,7 +123,9 @@ export async function propose(
       return { entry, results, acked: 0 };
     }
 
-    // An Accept that only a minority has space for would fail now, and take effect much later.
+    // If too many disks are full for a quorum, fail before the Accept. The replicas with space
+    // would store the proposal, and a round could finish it long after the client has seen the
+    // error.
     const spareCount = placement.routingTable.replicasOf(partitionOf(key)).length - required;
     if (
       entry.value !== undefined &&
@@ -141,9 +144,10 @@ export async function propose(
     }
     const proposal = { entry, attempts: included, hasStoredBase };
     if (await ballots.backOffIfOutbid(await poll({ key, ballot, proposal }))) {
-      // A retry could miss the value that was not written back, and so not supersede this attempt.
-      if (refusal !== undefined) {
-        throw refusal;
+      // Do not retry a delete whose write-back has failed. The next Prepare could miss the value,
+      // and propose an older state, which would not supersede the proposal that was just sent.
+      if (writeBackError !== undefined) {
+        throw writeBackError;
       }
       continue;
     }
@@ -157,7 +161,10 @@ export async function propose(
   throw new DndError("timeout", message);
 }
 
-/** Whether the proposals up to `ballot` may have stopped listing an attempt. */
+/**
+ * Whether an attempt is so much older than `ballot` that proposals may have stopped listing it. Its
+ * proposer then cannot tell whether it was applied, and must not retry.
+ */
 function isForgotten(attempt: string, ballot: string): boolean {
   return versionTime(ballot) - versionTime(attempt) > BALLOT_LIFETIME_MS;
 }

@@ -57,9 +57,9 @@ export function hasExpired(map: VersionedMap, ballot: string): boolean {
 }
 
 /**
- * Whether a committed entry includes or has overruled a proposed state. Versions alone cannot tell:
- * competing proposals for an absent key each have a base stamp of their own, and the one with the
- * greater stamp may have lost.
+ * Whether a committed entry includes or has overruled a proposed state. Comparing versions is not
+ * enough: competing proposals for an absent key each invent their own first stamp, so the one that
+ * lost may have the greater version. The entry's higher ballot then shows that it has won.
  */
 export function isCovered(proposed: KeyVersion, committed: KeyVersion | undefined): boolean {
   const version = committed?.version ?? "";

@@ -32,8 +32,9 @@ export async function sloppyUpdate(
   const { clock } = context.map;
   const current = await readOne(context, key, signal);
 
-  // Under the ballot of `current`, the result would lose to a proposal that a failed proposer has
-  // left on an unreachable replica, and so would all later sloppy updates.
+  // Use a fresh ballot. A failed proposer may have left a proposal with a higher ballot than that
+  // of `current` on an unreachable replica. If sloppy updates inherited the old ballot, all of them
+  // would lose to that proposal when the replica returns.
   const ballot = nextVersion(clock.earliest(), secondStamp(current?.version ?? ""));
   const { entry, results } = evaluateAll(key, current, commands, ballot, clock);
   if (!results.some(isApplied)) {

@@ -39,7 +39,8 @@ export async function update(
   const allowsSloppyUpdate = w !== undefined && !needsQuorum(w);
   let required = 1;
 
-  // Updates of all levels share rounds, which wait for a majority. Each run awaits the rest alone.
+  // Updates of all levels share rounds, so a round commits only to a majority. A run that requires
+  // more replicas sends the committed entry again, once for each round, and waits for them itself.
   const confirmations = new Map<Entry, ReturnType<typeof replicateToQuorum>>();
   const confirm = async (committed: Entry) => {
     const acks =
@@ -51,8 +52,9 @@ export async function update(
 
   const apply = async (operation: WriteOperation, signal: AbortSignal): Promise<Result> => {
     const request = toUpdateRequest(operation, maxValueBytes);
-    // Rate limiters create keys all the time. Any other key may be a lock, whose fencing tokens
-    // could go down if a replica returned with a tombstone that the others had purged.
+    // Only an increment at `w=one` may leave a short tombstone, because rate limiters create such
+    // keys all the time. Any other key may be a lock. Its fencing token could go down if a replica
+    // returned with an old tombstone after the others had purged the newer ones.
     request.mayLeaveShortTombstone = operation.op === "increment" && allowsSloppyUpdate;
 
     const result = allowsSloppyUpdate
@@ -126,7 +128,8 @@ async function applyUntilFailure(
   const withdraw = () => rest.abort();
   const failures: DndError[] = [];
   const fail = (error: DndError): Result => {
-    // The queue reports a withdrawn update as a timeout.
+    // The queue reports a withdrawn update as a timeout. Report the first failure instead, which is
+    // the real cause, but keep this update's own outcome.
     const [cause] = failures;
     const wasWithdrawn = cause instanceof DndError && hasCode(error, "timeout");
     const reason = wasWithdrawn

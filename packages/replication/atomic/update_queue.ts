@@ -76,7 +76,8 @@ export class UpdateQueue {
   /** Like {@linkcode submit}, but makes a sloppy update as soon as no majority is responsive. */
   submitWithFallback(request: UpdateRequest, signal: AbortSignal): Promise<CommittedResult> {
     if (!this.#canPropose(request.key)) {
-      // The earlier updates go first, or their round could build on the same state as this one.
+      // First move the key's waiting updates to the sloppy queue. Their round could otherwise build
+      // on the same state as this update, and one result would overwrite the other.
       this.#fallBack(request.key);
       return this.#sloppy.submit(request, { signal });
     }
@@ -116,8 +117,9 @@ export class UpdateQueue {
     signal: AbortSignal,
   ): Promise<Decided> {
     if (commands.some(({ fallBack }) => fallBack !== undefined)) {
-      // When a majority returns, the round would otherwise overwrite the last sloppy updates. If
-      // the wait is aborted, `propose` reports the timeout.
+      // Wait for the key's sloppy updates that are still in progress from before the majority
+      // returned. The round would otherwise miss them, and overwrite them. Ignoring an abort is
+      // safe, because `propose` then reports the timeout.
       const sloppyUpdates = Promise.allSettled(this.#sloppy.pendingOf(key).values());
       await withTimeout(sloppyUpdates, { signal }).catch(() => {});
     }
@@ -130,7 +132,8 @@ export class UpdateQueue {
 
   #fallBack(key: string): void {
     for (const { wasProposed, signal, fallBack } of this.#rounds.pendingOf(key).keys()) {
-      // Another round may finish a proposal, and the update would then be applied twice.
+      // An update that has been proposed must not fall back. Another round may still finish its
+      // proposal, and it would then be applied twice.
       if (!wasProposed && !signal.aborted) {
         fallBack?.();
       }
