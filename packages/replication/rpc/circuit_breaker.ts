@@ -15,8 +15,8 @@ export const SILENCE_THRESHOLD_MS = 250;
 const PROBE_INTERVAL_MS = 250;
 
 /**
- * A probe may have been lost, so the next one is sent after this long. A later response still
- * counts, or the circuit of a peer that is always this slow would never close.
+ * How long to wait for a probe before sending the next, in case it was lost. A response that
+ * arrives later still closes the circuit, or it would stay open for a peer that is always slow.
  */
 const PROBE_RETRY_MS = 2_000;
 
@@ -92,7 +92,8 @@ export class CircuitBreaker {
       if (isResponseFromPeer(error)) {
         this.reset();
       } else if (signal?.aborted !== true && responseCount === this.#responseCount) {
-        // One failure among successes concerns that request, not the peer.
+        // The circuit opens only if no other request got a response while this one was in flight.
+        // Otherwise the peer is reachable, and the failure concerns only this request.
         this.#open(error as Error);
       }
       throw error;
@@ -132,8 +133,9 @@ export class CircuitBreaker {
     };
 
     while (this.#failure !== undefined && !this.#isStopped) {
-      // Overload shows as silence. A peer that has merely reset a connection must not stay
-      // unreachable while the probes of silent peers take up the limit.
+      // Only the probes of silent peers are limited, because those pile up on an overloaded node. A
+      // peer that has merely reset a connection is probed at once, or it would stay unreachable
+      // while its probe waits behind theirs.
       await (isSilent ? this.#limitProbes(probe) : probe());
       if (this.#failure !== undefined) {
         await sleep(PROBE_INTERVAL_MS);

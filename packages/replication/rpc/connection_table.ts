@@ -1,9 +1,10 @@
 // Bounds the sockets, time and memory that callers can take from the peer port.
 //
-// A limit that refuses newcomers would let whoever fills it lock the members out. So at each limit
-// the oldest holder is closed instead: a member completes an RPC within milliseconds, and it
-// reconnects if an idle connection was closed. Connections that have not sent a valid RPC yet are
-// on probation. They have a limit of their own, so they never displace an established connection.
+// If a limit refused new connections, any caller could lock the members out by filling it. So at
+// each limit the oldest connection is closed instead: a member completes an RPC within
+// milliseconds, and it reconnects if an idle connection was closed. Connections that have not sent
+// a valid RPC yet are *on probation*. They have a limit of their own, so they never displace an
+// established connection.
 import type { Socket } from "node:net";
 import { DndError } from "@dnd/api";
 import { InFlightMap } from "@dnd/async";

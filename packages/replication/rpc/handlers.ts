@@ -50,13 +50,16 @@ const handlers: Handlers = {
   async Replicate(context, { update }) {
     const { placement } = context;
     const entries = update?.entries ?? [];
-    // The response must name these even if they stop draining before it is sent.
+    // Entries of draining partitions are dropped below. The response must list those partitions
+    // even if they stop draining before it is sent, or the coordinator would count an
+    // acknowledgement.
     const wereDraining = placement.states.draining;
     const accepted = entries.filter(({ key }) => !placement.states.isDraining(partitionOf(key)));
     const { stored, refused } = await mergeWhatFits(context, accepted, "write");
 
     for (const entry of stored) {
-      // The coordinator may not know yet which replicas are taking over from this node.
+      // This node is handing the partition off, so it forwards the entry. The coordinator may not
+      // know the new replicas yet.
       if (!placement.shouldReplicate(partitionOf(entry.key))) {
         replicateAsync(context, entry);
       }
@@ -120,8 +123,9 @@ const handlers: Handlers = {
   },
 
   async GetDigests({ map, placement }, { partitions, table }) {
-    // The table comes first. A write that is too late for the digests is then acknowledged with a
-    // routing digest that makes its coordinator include the caller.
+    // Merge the caller's table before reading the digests. A bootstrapping caller then misses no
+    // write: either the write is in the digests, or its acknowledgement carries the new routing
+    // digest, which makes its coordinator learn of the caller and send it the write as well.
     await placement.mergeRoutingTable(table);
 
     try {
@@ -173,7 +177,8 @@ const handlers: Handlers = {
 export function createRpcHandler(context: HandlerContext): RpcHandler {
   return async function handleRpc(name, body, senderId) {
     context.quarantine.checkRpc(name, senderId);
-    // A peer's first RPC can arrive before gossip reports that peer.
+    // A provisional node must not tell a peer that it is in sync, and a peer's first RPC can arrive
+    // before gossip reports that peer.
     context.placement.endProvisional();
     const request = decodeRequest(name, body);
 

@@ -17,7 +17,7 @@ import { displayName, type Peer } from "../peer.ts";
 import { type PeerIdentity, readResponseBody, TLS_OPTIONS } from "./http.ts";
 import { notDeliveredError, type PeerTransport, type TransportRequest } from "./transport.ts";
 
-/** Shorter than the server's timeout, so that it never closes a connection about to be reused. */
+/** Shorter than the server's idle timeout, so the server never closes a socket as it is reused. */
 const IDLE_TIMEOUT_MS = 30_000;
 const MAX_SOCKETS_PER_PEER = 8;
 
@@ -64,8 +64,8 @@ export class PeerClient {
         throw notDeliveredError(message, error);
       }
 
-      // The peer probably closed an idle connection. All RPCs are idempotent, so they can be
-      // resent.
+      // If a reused connection is reset before any response, the peer has probably closed it as
+      // idle. All RPCs are idempotent, so the request can be sent again.
       const wasIdleClosed =
         response === undefined && outgoing.reusedSocket && code === "ECONNRESET";
       if (wasIdleClosed) {

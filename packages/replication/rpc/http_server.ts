@@ -86,7 +86,7 @@ export class PeerServer {
     this.#server.keepAliveTimeout = limits.idleMs;
     this.#server.on("connection", (socket: Socket) => this.#connections.add(socket));
     this.#server.on("error", (error) => {
-      // Before that, `listen()` rejects with the error.
+      // An error before the server is listening is reported by `listen()`, which rejects with it.
       if (this.#server.listening) {
         this.#onError(error);
       }

@@ -36,7 +36,11 @@ export const RPC_TIMEOUT_MS = 5_000;
 /** A slower response would say too little about the peer's time. */
 const GET_TIME_TIMEOUT_MS = 1_000;
 
-/** In a rolling restart, the news that one member is down can overtake that another is back. */
+/**
+ * How long a peer must be unreachable before quorums stop waiting for it. In a rolling restart, the
+ * news that one member is down can arrive before the news that the previous one is back, and a
+ * quorum would seem impossible for a moment.
+ */
 const OUTAGE_CONFIRMATION_MS = 750;
 
 /** The RPCs that a healthy peer completes within milliseconds. */
@@ -47,7 +51,10 @@ const ENTRY_OVERHEAD_BYTES = 200;
 
 /** One replica's response to a read or a write of a key. */
 export interface ReplicaResponse {
-  /** Only an in-sync replica counts in a quorum, or can confirm that a key is absent. */
+  /**
+   * Only an in-sync replica counts in a quorum, or can confirm that a key is absent. For a read
+   * with `requireCaughtUp`, this is true only if the replica is also caught up.
+   */
   isInSync: boolean;
 }
 
@@ -74,9 +81,9 @@ interface KeyRequest {
 interface ReplicaReadOptions {
   /** For a read that relies on one replica: a stale one is not reported as in sync. */
   requireCaughtUp?: boolean;
-  /** Drops the read unless it has been sent. */
+  /** Drops the read if it aborts while the read is still queued. */
   signal?: AbortSignal | undefined;
-  /** Also drops it, by returning false when its turn comes. */
+  /** Called just before the read is sent. If it returns false, the read is dropped. */
   isNeeded?: () => boolean;
 }
 
@@ -124,7 +131,7 @@ export class PeerChannel {
   readonly #enqueueTableSync = batched((digests: number[]) => this.#syncIfDifferent(digests));
   /** The latest unacknowledged write of each key. */
   readonly #pendingWrites = new InFlightMap<string, PendingWrite>();
-  /** Writes complete in order, so this one completes last. Undefined once it has. */
+  /** The newest unacknowledged write. Writes complete in order, so waiting for it waits for all. */
   #lastWrite: PendingWrite | undefined;
   /** When gossip reported the peer as down. */
   #downAt: number | undefined;
@@ -221,7 +228,10 @@ export class PeerChannel {
     await this.call("SyncRoutingTable", request, signal);
   }
 
-  /** One exchange serves all the responses that have shown a difference before it began. */
+  /**
+   * Exchanges routing tables once for a batch of responses whose routing digests differed, unless
+   * the tables have become equal in the meantime.
+   */
   async #syncIfDifferent(peerDigests: number[]): Promise<void[]> {
     if (peerDigests.some((digest) => digest !== this.#placement.routingTable.digest)) {
       await this.syncRoutingTable();

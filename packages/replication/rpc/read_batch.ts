@@ -43,7 +43,7 @@ export async function readBatch(map: VersionedMap, keys: readonly string[]): Pro
   return { entries, remainingKeys: keys.slice(limit) };
 }
 
-/** Reads the headers of the keys that the store has. Those of one request always fit a message. */
+/** Reads the headers of the keys that the store has. Headers are small, so all fit one message. */
 export async function readHeaders(
   map: VersionedMap,
   keys: readonly string[],

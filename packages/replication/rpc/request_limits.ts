@@ -22,7 +22,7 @@ const MAX_FIELDS = 100_000;
 
 interface RequestLimits<Name extends RpcName> {
   maxBytes: number;
-  /** The nested messages, whose fields count too. */
+  /** The field numbers of the nested messages, whose own fields also count towards `MAX_FIELDS`. */
   shape?: MessageShape;
   check?(request: Messages[`${Name}Request`]): void;
 }

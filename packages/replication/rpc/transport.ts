@@ -54,9 +54,9 @@ export function drainingError(partition: number): DndError {
 }
 
 /**
- * Describes a failure to a reader who may not see all keys: a peer's clients, or a caller without a
- * token. Only RPC errors are worded for them. Other messages may quote a key or a path, so they are
- * left to the log.
+ * Describes a failure without revealing a key or a path, because the text may reach a peer's
+ * clients or a caller without a token. The messages of RPC errors are written with that in mind.
+ * For any other error, only the code is returned, and the message is left to the log.
  */
 export function publicReason(error: unknown): string {
   if (isRpcError(error)) {
