@@ -208,7 +208,7 @@ export class MaintenanceLoop {
     });
     const { sessions, hasBacklog } = await this.#antiEntropy.runRound({
       transfers: plan.sessionPlan,
-      orphans: this.#rebalancer.orphans,
+      partitionsToInitialize: this.#rebalancer.partitionsToInitialize,
       canPull,
       signal,
     });
@@ -240,9 +240,9 @@ export class MaintenanceLoop {
   }
 
   /**
-   * A stale replica with no live peer to catch up from serves what it has, to stay available. One
-   * with a full disk may have refused writes for days, so it does that only if it is the sole
-   * replica.
+   * Marks a stale replica as caught up if no other replica is alive to catch up from, so that plain
+   * reads stay available. With a full disk, this node may have refused writes for days, so it then
+   * does that only for the partitions of which it is the sole replica.
    */
   #serveIsolatedPartitions({ isDiskFull }: { isDiskFull: boolean }): void {
     const { placement } = this.#context;

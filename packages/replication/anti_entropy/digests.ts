@@ -18,13 +18,13 @@ export function encodeDigests(digests: readonly BigUint64Array[]): Uint8Array {
 }
 
 export function decodeDigests(bytes: Uint8Array): BigUint64Array {
-  // The copy aligns the bytes.
+  // A BigUint64Array must start at a multiple of 8 bytes, and a view of a message may not.
   return new BigUint64Array(new Uint8Array(bytes).buffer);
 }
 
 /** The root of the tree for some partitions: the XOR of their digests, encoded like one of them. */
 export function combineDigests(digests: BigUint64Array, partitions: PartitionSet): Uint8Array {
-  // Every heartbeat needs this, and each operation on a bigint would allocate.
+  // This runs for every heartbeat, so it works on 32-bit halves: each XOR of bigints allocates.
   const halves = new Int32Array(digests.buffer, digests.byteOffset, 2 * PARTITION_COUNT);
   let low = 0;
   let high = 0;

@@ -30,7 +30,8 @@ export async function rebuildFromReplicas(
         return;
       }
     } catch (error) {
-      // Entries that cannot be read any more cannot be saved either.
+      // The local store is corrupted, so a session may fail to read it. Those entries are lost
+      // already, and must not prevent the rebuild.
       if (!isDiskError(error)) {
         throw error;
       }

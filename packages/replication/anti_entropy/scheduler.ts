@@ -16,7 +16,10 @@ import { type SyncResult, syncWithPeer } from "./sync.ts";
 /** Short rounds disturb clients less, and let transferred partitions go into service sooner. */
 const MAX_PARTITIONS_PER_ROUND = 128;
 
-/** A draining replica refuses writes for a whole round, so its sessions must not add up. */
+/**
+ * Sessions run concurrently to keep a round short, because a draining replica refuses writes until
+ * the round ends.
+ */
 const MAX_CONCURRENT_SESSIONS = 8;
 
 /** A round waits for all its sessions, so this is also how long one peer can hold it up. */
@@ -32,7 +35,10 @@ interface PeerSyncState {
   mayDiffer: boolean;
   /** Whether the last heartbeat or session reached the peer. */
   hasResponded: boolean;
-  /** Whether the replicas have been compared since the peer came up. If not, repairs are urgent. */
+  /**
+   * Whether the replicas have been compared since the peer came up. Until then, a mismatch is
+   * repaired at once, because one of the two has probably missed writes.
+   */
   hasSynced: boolean;
   /** The timeout for the RPCs of the next session. */
   timeoutMs: number;
@@ -50,8 +56,8 @@ interface PeerSyncState {
 export interface RoundPlan {
   /** The partitions that are being transferred, each with the ids of the peers to sync it with. */
   transfers: ReadonlyMap<number, { readonly partners: ReadonlySet<string> }>;
-  /** The partitions to pull even from peers that are not in sync, because no replica is. */
-  orphans: ReadonlySet<number>;
+  /** The partitions that have no in-sync replica. They are pulled from bootstrapping peers too. */
+  partitionsToInitialize: ReadonlySet<number>;
   /** Whether the disk has space for entries from peers. */
   canPull: boolean;
   /** Abandons the round. */
@@ -79,7 +85,9 @@ export class AntiEntropyScheduler {
   readonly #limitSessions = pLimit(MAX_CONCURRENT_SESSIONS);
   /** Sessions that repaired at the same time would each fetch the same missing entries. */
   readonly #limitRepairs = pLimit(1);
-  /** Counts the calls of `discardSessionsInFlight`. */
+  /**
+   * Incremented by `discardSessionsInFlight`. A session's result is ignored if this has changed.
+   */
   #generation = 0;
 
   constructor(context: NodeContext, hintDelivery: HintDelivery, heartbeats: Heartbeats) {
@@ -112,7 +120,10 @@ export class AntiEntropyScheduler {
     }
   }
 
-  /** After a process pause, the digests that a session compared before it are outdated. */
+  /**
+   * Ignores the results of the running sessions. They may have compared digests before a process
+   * pause, and would mark replicas as caught up that have missed writes since.
+   */
   discardSessionsInFlight(): void {
     this.#generation++;
   }
@@ -141,8 +152,10 @@ export class AntiEntropyScheduler {
           return true;
         }
         const isCatchingUp = transfer === undefined && this.#isStale(partition);
-        const isTurn = peer.id === routinePeerId || isCatchingUp;
-        return isTurn && registered.has(partition) && placement.states.acceptsWrites(partition);
+        const isSyncWanted = peer.id === routinePeerId || isCatchingUp;
+        return (
+          isSyncWanted && registered.has(partition) && placement.states.acceptsWrites(partition)
+        );
       };
 
       const candidates = peer.id === routinePeerId ? ALL_PARTITIONS : pending;
@@ -173,8 +186,9 @@ export class AntiEntropyScheduler {
     const isDue = (partition: number) =>
       (state.repairDueAt.get(partition) ?? Infinity) <= startedAt;
     const shouldPull = (partition: number) => round.canPull && placement.shouldReplicate(partition);
-    const isWaiting = (partition: number) => {
-      // Retrying refused handoffs in every round would leave no turn for those that can finish.
+    const wantsRepair = (partition: number) => {
+      // A handoff that the peer's full disk has refused is not urgent. Otherwise such handoffs
+      // would take up the round's limit of partitions, and starve the transfers that can finish.
       const isBlocked = state.refused.has(partition) && !shouldPull(partition);
       const isUrgent =
         !state.hasSynced ||
@@ -183,7 +197,7 @@ export class AntiEntropyScheduler {
       return isUrgent || isDue(partition);
     };
     const shouldRepair = (partition: number) => {
-      if (!isWaiting(partition)) {
+      if (!wantsRepair(partition)) {
         return false;
       }
       if (round.admitted.size < MAX_PARTITIONS_PER_ROUND) {
@@ -198,9 +212,10 @@ export class AntiEntropyScheduler {
         shouldCompare,
         shouldRepair,
         shouldPull,
-        shouldMerge: (partition) => round.orphans.has(partition) && shouldPull(partition),
+        shouldMerge: (partition) =>
+          round.partitionsToInitialize.has(partition) && shouldPull(partition),
         awaitHints: () => this.#hintDelivery.awaitClusterHints(peer, signal),
-        takeTurn: this.#limitRepairs,
+        runExclusively: this.#limitRepairs,
         timeoutMs: state.timeoutMs,
         signal,
       });
@@ -221,15 +236,16 @@ export class AntiEntropyScheduler {
       return;
     }
 
-    // A session that has waited for a stalled disk did not see the writes that were missed
-    // meanwhile.
+    // If this node has missed a write since the session began, as when its disk stalls, the digests
+    // that the session compared do not include that write. The partition stays stale.
     const caughtUp = [...result.identical, ...result.reconciled].filter(
       (partition) => shouldPull(partition) && !placement.hasMissedSince(partition, startedAt),
     );
     placement.transition("catchUp", caughtUp);
 
-    // A first mismatch is no backlog: while clients write, every session finds some.
-    const backlog = result.deferred.filter(isWaiting);
+    // A partition that differs for the first time does not count as backlog. While clients write,
+    // every session finds such partitions, and the loop would never return to its normal interval.
+    const backlog = result.deferred.filter(wantsRepair);
     state.hasResponded = true;
     state.hasSynced = true;
     delete state.lastError;
@@ -254,7 +270,8 @@ export class AntiEntropyScheduler {
     state.hasSynced = true;
     delete state.lastError;
     forgetMismatches(state, [...state.repairDueAt.keys()], performance.now());
-    // Comparing nothing always succeeds, which would hide that the real sessions fail.
+    // Peers without a shared partition always look identical. Reporting that as a successful sync
+    // would hide that the sessions with the other peers fail.
     if (sharesPartitions) {
       this.#context.events.emit("sync", { peer, deferredPartitions: 0 });
     }

@@ -3,9 +3,9 @@
 //
 //     partition digests -> bucket digests -> pages of versions -> entries, in both directions
 //
-// It therefore scans only the buckets that differ, and only once hints have had their chance. Each
-// page is repaired before the next is requested, so a session that fails keeps its progress. The
-// same session serves bootstrap and handoff, which are only larger differences.
+// It therefore scans only the buckets that differ, and only after pending hints were delivered.
+// Each page is repaired before the next is requested, so a session that fails keeps its progress.
+// The same session serves bootstrap and handoff, which are only larger differences.
 import { hasCode } from "@dnd/api";
 import { sleep, withTimeout } from "@dnd/async";
 import {
@@ -31,7 +31,10 @@ const CONCURRENCY = 2;
 /** Long enough for most writes in flight to reach both replicas. */
 const SETTLE_DELAY_MS = 20;
 
-/** How long one session fetches whole partitions. With large values, even a few take long. */
+/**
+ * The time limit for fetching whole partitions in one session. With large values, even a few
+ * partitions could hold up the round for a long time.
+ */
 const FETCH_BUDGET_MS = 1_000;
 
 /** Selects the partitions of a session. */
@@ -50,8 +53,8 @@ export interface SyncOptions {
    */
   awaitHints?: () => Promise<boolean>;
   /** Delays the repairs until those of concurrent sessions have ended. Default: no delay. */
-  takeTurn?: (repair: () => Promise<SyncResult>) => Promise<SyncResult>;
-  /** The timeout of each RPC. Default: the usual one. */
+  runExclusively?: (repair: () => Promise<SyncResult>) => Promise<SyncResult>;
+  /** The timeout of each RPC. Default: `RPC_TIMEOUT_MS`. */
   timeoutMs?: number;
   /** Abandons the session. */
   signal?: AbortSignal | undefined;
@@ -102,7 +105,7 @@ export async function syncWithPeer(
   options: SyncOptions,
 ): Promise<SyncResult> {
   const { map, placement, rpc } = context;
-  const { takeTurn = (repair) => repair(), timeoutMs, signal } = options;
+  const { runExclusively = (repair) => repair(), timeoutMs, signal } = options;
   await withTimeout(map.digestsReady, { signal });
 
   // The routing table goes along, because during rebalancing it differs in almost every session.
@@ -122,7 +125,7 @@ export async function syncWithPeer(
   };
 
   const session = { ...context, ...options, peer, peerDigests, stillInSync: peerInSync, result };
-  return takeTurn(() => compareAndRepair(session));
+  return runExclusively(() => compareAndRepair(session));
 }
 
 async function compareAndRepair(session: Session): Promise<SyncResult> {
@@ -149,7 +152,7 @@ async function compareAndRepair(session: Session): Promise<SyncResult> {
     }
   }
 
-  // Pages are read in ascending order.
+  // `ListVersions` pages through buckets in ascending order, so undo the reversal.
   toRepair.sort((a, b) => a - b);
 
   const shares = Array.from({ length: CONCURRENCY }, (_, worker) =>
@@ -323,7 +326,8 @@ async function repairPage(
       newerOnPeer.delete(key);
     }
     if (version > peerVersion && result.peerInSync.has(partitionOf(key))) {
-      // A peer that has refused one value would refuse the rest, but tombstones free its space.
+      // Once the peer's full disk has refused a value, sending more values is pointless. Tombstones
+      // are still sent, because they free space there.
       if (result.refused.size > 0 && isCounted(header)) {
         result.refused.add(partitionOf(key));
       } else {
@@ -371,7 +375,8 @@ async function pushEntries(session: Session, keys: string[]): Promise<void> {
       const { storedCount } = await callPeer(session, "Repair", { update: { entries } });
       recordRepair(session, "pushed", entries, storedCount);
     } catch (error) {
-      // The session goes on, or a new node could never bootstrap from replicas that are full.
+      // A full disk on the peer does not fail the session. Otherwise a new node with a value that
+      // the peer lacks could never finish its bootstrap from that peer.
       if (!hasCode(error, "storage-full")) {
         throw error;
       }

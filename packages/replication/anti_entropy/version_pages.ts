@@ -18,7 +18,10 @@ const MAX_VERSIONS_PER_PAGE = 2_000;
 /** Starting a scan costs about as much as reading this many keys. */
 const SCAN_COST_IN_KEYS = 32;
 
-/** The size of the store does not include tombstones, so it may understate the keys in a gap. */
+/**
+ * The most unwanted buckets that one scan reads through. `map.size` does not count tombstones, so a
+ * gap may have far more rows than `maxGapIn` estimates.
+ */
 const MAX_GAP_BUCKETS = 16;
 
 interface ScanOptions {

@@ -72,7 +72,10 @@ export async function decommission(
   }
 }
 
-/** Once nothing is left to hand off, stops accepting sloppy writes: they would be lost. */
+/**
+ * If nothing is left to hand off, drains all partitions and returns true. Otherwise this node could
+ * still accept a sloppy write as a fallback, which would be lost when it leaves.
+ */
 async function tryFinalDrain(
   { map, placement }: NodeContext,
   progress: Progress,

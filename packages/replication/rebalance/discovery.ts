@@ -58,7 +58,8 @@ export class Discovery {
       return;
     }
 
-    // A member that has not responded may know an earlier setting, which this one would override.
+    // Wait for every live peer. One that has not responded may know the cluster's replication
+    // factor, and a factor that is set here would override it, because its version is newer.
     const allResponded =
       responders.size > 0 && placement.livePeers.every(({ id }) => responders.has(id));
     if (isAlone || allResponded) {

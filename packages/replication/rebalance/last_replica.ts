@@ -23,7 +23,7 @@ export async function partitionsAtRisk(context: NodeContext, memberId: string): 
   const registered = placement.routingTable.partitionsOf(memberId);
 
   return ALL_PARTITIONS.filter((partition) => {
-    // The assignment covers a member whose registration has not reached this node.
+    // The member's registration may not have reached this node, so its assignment counts as well.
     const isReplica =
       registered.has(partition) || placement.preferenceList(partition).includes(memberId);
     return isReplica && !inSyncSets.some((inSync) => inSync.has(partition));

@@ -27,7 +27,9 @@ const MERGE_MARGIN_MS = 3_600_000;
 /** A longer gap between two observations of the peers means that the process was suspended. */
 const MAX_OBSERVATION_GAP_MS = 600_000;
 const CLOCK_POLL_INTERVAL_MS = 100;
-/** The caller tries again after a failure, and can log its reason meanwhile. */
+/**
+ * The wait for the time fails after this long, so that the caller can log why before it retries.
+ */
 const CLOCK_TIMEOUT_MS = 5_000;
 const BATCH_SIZE = 500;
 const BUCKET_COUNT = PARTITION_COUNT * BUCKETS_PER_PARTITION;
@@ -46,7 +48,7 @@ export class Quarantine {
   readonly #map: VersionedMap;
   readonly #events: ReplicationEmitter;
   readonly #options: QuarantineOptions;
-  /** By the monotonic clock. Writes that this node has accepted since are not quarantined. */
+  /** When this process started, by the monotonic clock. */
   readonly #startedAt = performance.now();
   #lastInMajorityAt: number | undefined;
   #lastObservedAt: number;
@@ -100,7 +102,7 @@ export class Quarantine {
    * @throws {DndError} `unavailable` if the RPC could spread outdated values
    */
   checkRpc(name: RpcName, senderId?: string): void {
-    // A forgotten member needs the time before it can rejoin.
+    // `GetTime` carries no entries, and a forgotten member needs it to measure its absence.
     if (name === "GetTime") {
       return;
     }
@@ -111,7 +113,8 @@ export class Quarantine {
         "Cannot replicate until this node has confirmed its time and checked for outdated data",
       );
     }
-    // A returning member starts anti-entropy before gossip tells it of its removal.
+    // A returning member starts anti-entropy before gossip tells it of its removal, so it is the
+    // receiver that has to refuse.
     if (senderId !== undefined && this.#options.hasDeparted?.(senderId) === true) {
       const message = `Member ${senderId} was removed and must rejoin before it replicates`;
       throw new DndError("unavailable", message);
@@ -122,7 +125,7 @@ export class Quarantine {
   async prepareToRejoin(): Promise<void> {
     const { clock } = this.#map;
     this.#isInProgress = true;
-    await this.#awaitConfirmedTime();
+    await this.#awaitCorroboratedTime();
 
     const startedAt = this.#startTime();
     const lastInMajorityAt = this.#lastInMajorityAt ?? startedAt;
@@ -133,7 +136,9 @@ export class Quarantine {
       return;
     }
 
-    // A node that was paused or cut off has kept running, so its absence began after its start.
+    // Entries that were written during the absence are new, and stay. For a node that was down,
+    // those date from after its start. A node that was paused or cut off has kept running, so they
+    // date from after it was last in a majority.
     const cutoff = Math.max(startedAt, lastInMajorityAt);
     const count = await this.#moveEntriesBefore(cutoff);
     this.#lastInMajorityAt = clock.now();
@@ -141,8 +146,11 @@ export class Quarantine {
     this.#events.emit("rejoin", { absentMs, quarantined: { count, cutoff } });
   }
 
-  /** Most of the members that this node remembers may be long gone, so one peer is enough. */
-  async #awaitConfirmedTime(): Promise<void> {
+  /**
+   * Waits until at least one peer agrees with this node's time, and none disputes it. A majority is
+   * not required, because most of the members that this node remembers may be long gone.
+   */
+  async #awaitCorroboratedTime(): Promise<void> {
     const deadline = performance.now() + CLOCK_TIMEOUT_MS;
     while (!this.#map.clock.isCorroborated) {
       if (performance.now() > deadline) {

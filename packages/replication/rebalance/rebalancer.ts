@@ -30,13 +30,14 @@ import { type SessionPlan, TransferScheduler } from "./transfer_scheduler.ts";
 const PURGE_BATCH_SIZE = 500;
 
 /**
- * Replicas that leave a partition together could drain it in alternate rounds, and pass new writes
- * to each other forever. Chance breaks that rhythm. Staying drained until the end would instead
- * keep them out of the quorums for as long as the handoff is blocked.
+ * How likely a replica is to keep draining after new entries have spoiled its last round. If it
+ * always stopped, two replicas that hand off the same partition could drain in alternate rounds:
+ * each would accept writes and push them to the other, and neither would finish. If it never
+ * stopped, it would be missing from write quorums for as long as its handoff is blocked.
  */
 const DRAIN_AGAIN_PROBABILITY = 0.5;
 
-interface Knowledge {
+interface PeerKnowledge {
   /** Whether discovery is over and every live peer has responded, so no replica is unknown. */
   hasHeardFromAllPeers: boolean;
 }
@@ -47,7 +48,7 @@ interface RoundPlan {
   sessionPlan: SessionPlan;
 }
 
-interface RoundOutcome extends Knowledge {
+interface RoundOutcome extends PeerKnowledge {
   /** The results of the round's anti-entropy sessions, by peer id. */
   sessions: ReadonlyMap<string, SyncResult>;
   /** Interrupts the deletion of released data, which a later handoff then completes. */
@@ -57,7 +58,8 @@ interface RoundOutcome extends Knowledge {
 export interface RebalancerOptions {
   /**
    * Called when this node has become the first in-sync replica of some partitions, before that is
-   * saved. What it has lost in the `damaged` ones, no replica could restore. Must not reject.
+   * saved. `damaged` counts those in which it has lost data that no replica could restore. Must not
+   * reject.
    */
   onInitialize?: (partitionCounts: { total: number; damaged: number }) => Promise<void>;
 }
@@ -67,7 +69,7 @@ export class Rebalancer {
   readonly #options: RebalancerOptions;
   readonly #scheduler: TransferScheduler;
   #blockingPeerIds: ReadonlySet<string> = new Set();
-  #orphans: ReadonlySet<number> = new Set();
+  #partitionsToInitialize: ReadonlySet<number> = new Set();
 
   constructor(context: NodeContext, reports: ReportTable, options: RebalancerOptions) {
     this.#context = context;
@@ -75,9 +77,11 @@ export class Rebalancer {
     this.#scheduler = new TransferScheduler(context, reports);
   }
 
-  /** The partitions that had no in-sync replica in the last round, and fall to this node. */
-  get orphans(): ReadonlySet<number> {
-    return this.#orphans;
+  /**
+   * The partitions that had no in-sync replica in the last round, and that this node initializes.
+   */
+  get partitionsToInitialize(): ReadonlySet<number> {
+    return this.#partitionsToInitialize;
   }
 
   /** The members whose silence kept a transfer from finishing in the last round. */
@@ -100,8 +104,8 @@ export class Rebalancer {
     }
   }
 
-  /** Plans the transfers of the next round. With a full disk, only those that pull nothing. */
-  planTransfers({ canPull, ...knowledge }: Knowledge & { canPull: boolean }): RoundPlan {
+  /** Plans the transfers of the next round. A full disk postpones bootstraps that copy data. */
+  planTransfers({ canPull, ...knowledge }: PeerKnowledge & { canPull: boolean }): RoundPlan {
     const context = this.#context;
     const possible = ALL_PARTITIONS.filter((partition) => needsTransfer(context, partition))
       .map((partition) => beginTransfer(context, partition))
@@ -157,23 +161,26 @@ export class Rebalancer {
       }
     }
 
-    const orphans = [...transfers.values()].filter((transfer) =>
+    const initializable = [...transfers.values()].filter((transfer) =>
       canInitialize(placement, transfer),
     );
-    this.#orphans = new Set(orphans.map(({ partition }) => partition));
-    const initialized = bootstrapped.filter((partition) => this.#orphans.has(partition));
+    this.#partitionsToInitialize = new Set(initializable.map(({ partition }) => partition));
+    const initialized = bootstrapped.filter((partition) =>
+      this.#partitionsToInitialize.has(partition),
+    );
     const damaged = initialized.filter((partition) => placement.states.isDamaged(partition));
 
     for (const partition of bootstrapped) {
-      const hasSource = this.#orphans.has(partition) || transfers.get(partition)?.synced.size !== 0;
+      const hasSource =
+        this.#partitionsToInitialize.has(partition) || transfers.get(partition)?.synced.size !== 0;
       assertInvariant(hasSource, "only the first replica gets in sync without copying another");
     }
     for (const partition of handedOff) {
       const { synced, full, digest } = transfers.get(partition) as PartitionTransfer;
-      const hasHeir = placement
+      const hasAssignedCopy = placement
         .preferenceList(partition)
         .some((id) => synced.has(id) && !full.has(id));
-      assertInvariant(hasHeir, "an assigned member has the data of a released replica");
+      assertInvariant(hasAssignedCopy, "an assigned member has the data of a released replica");
       assertInvariant(
         digest === map.digests.partitions[partition],
         "a released replica has no write that came after its last sync",
@@ -184,8 +191,9 @@ export class Rebalancer {
       );
     }
 
-    // A draining replica still accepts Repair. Nothing may be awaited between the comparison of the
-    // digests and the release, or a peer could push an entry and be told that this node is in sync.
+    // Nothing may be awaited between the comparison of the digests above and this release. A
+    // draining replica still accepts `Repair`, so a peer could push an entry in between, count this
+    // node as an in-sync copy of it, and release its own copy while this node deletes the entry.
     placement.transition("release", handedOff);
     placement.transition("finishBootstrap", bootstrapped);
     if (initialized.length > 0) {
@@ -201,7 +209,7 @@ export class Rebalancer {
     return bootstrapped.length > 0 || handedOff.length > 0;
   }
 
-  #canFinish(transfer: PartitionTransfer, { hasHeardFromAllPeers }: Knowledge): boolean {
+  #canFinish(transfer: PartitionTransfer, { hasHeardFromAllPeers }: PeerKnowledge): boolean {
     const { placement } = this.#context;
     if (!placement.isAssigned(transfer.partition)) {
       return canRelease(placement, transfer);

@@ -10,12 +10,13 @@
 // - enough members are reachable to restore the replication factor;
 // - each of its partitions has a reachable in-sync majority, which has every quorum write.
 //
-// A replacement can stay blocked for days, so the checks run on the members' reports first. Those
-// may be outdated, so the members are asked before anything is removed.
+// A replacement can stay blocked for days, so the checks run first on the members' reports, which
+// cost no RPC. Reports may be outdated, so once the checks pass, they are repeated on a *census*:
+// the in-sync partitions that each member states when it is asked now.
 //
-// A registration whose member gossip does not know is cleared under the same rules. It is left over
-// from a departure that is too long ago for the routing table to remember, and would count in
-// quorums.
+// A registration is *orphaned* if gossip does not know its member. It is left over from a departure
+// whose tombstone the routing table has evicted, and would count in quorums as a replica that never
+// responds. It is cleared under only the two majority rules above.
 import type { Issue } from "@dnd/api";
 import type { NodeContext } from "../context.ts";
 import { fetchStatus } from "../diagnostics.ts";
@@ -26,10 +27,7 @@ import { PartitionSet } from "../placement/partition_set.ts";
 /** How often a blocked replacement is checked again. */
 const RECHECK_INTERVAL_MS = 2_000;
 
-/**
- * Gossip reports a new member within seconds, so a registration that is unknown this long is
- * orphaned.
- */
+/** Gossip reports a new member within seconds, so one that is unknown this long has departed. */
 const ORPHANED_AFTER_MS = 60_000;
 
 /** Options of automatic re-replication. */
@@ -94,8 +92,9 @@ export class ReplacementMonitor {
   membersChanged(): void {
     const { peers, livePeers } = this.#context.placement;
 
-    // When a network partition heals, members reappear one by one. The last must not be replaced
-    // just because the first have restored the majority.
+    // When a network partition heals, members reappear one by one, and all their timers may have
+    // run out. Restart the timers once there is a majority again, or the members that reappear last
+    // would be replaced at once.
     const hasMajority = 1 + livePeers.length > countPossiblyRunning(peers) / 2;
     if (hasMajority && !this.#hadMajority) {
       this.#downSince.clear();
@@ -161,7 +160,7 @@ export class ReplacementMonitor {
     }
   }
 
-  /** Returns the first overdue member that may be removed, and records what blocks those before. */
+  /** Returns the first overdue member that may be removed, and records why earlier ones may not. */
   #findReplaceable(census: Census): Peer | undefined {
     // The list is computed again, because a member may have returned during the census.
     for (const member of this.#overdueMembers()) {
@@ -179,8 +178,9 @@ export class ReplacementMonitor {
     const hasMajority = census.size > countPossiblyRunning(placement.peers) / 2;
     const orphanedIds = this.#orphanedIds();
 
-    // As silent replicas, several orphans could block each other forever. They need not count if
-    // all members have responded, because then no network partition hides them.
+    // An orphaned registration counts as a silent replica, so two of them in one partition could
+    // each keep the other from being cleared. They are left out of the count if every known member
+    // has responded, because then there is no network partition that their members could be behind.
     const ignoredIds = new Set(census.size > placement.peers.length ? orphanedIds : []);
     const isSafe = (partition: number) => this.#hasInSyncMajority(partition, census, ignoredIds);
     const clearable = orphanedIds.filter((id) =>
@@ -272,8 +272,9 @@ export class ReplacementMonitor {
  * Counts the members that may be running, including this node. Most of them must be reachable.
  *
  * A member that has announced its shutdown is not hidden behind a network partition, so it does not
- * count. If it did, a few short-lived members could block their own replacement forever. Should it
- * restart unnoticed, the in-sync majority of each partition still protects the data.
+ * count. If it did, a few members that join and stop again could take away the majority that is
+ * needed to replace them. Should such a member restart unnoticed, the data is still protected by
+ * the rule that each partition needs an in-sync majority.
  */
 function countPossiblyRunning(peers: readonly Peer[]): number {
   return 1 + peers.filter(({ isStopped }) => isStopped !== true).length;

@@ -25,7 +25,9 @@ export interface PartitionTransfer {
   readonly draining: Set<string>;
   /** The partners that reported that they are not in sync. A silent partner may still be. */
   readonly notInSync: Set<string>;
-  /** The partners that are not in sync, and whose entries this node had after this round. */
+  /**
+   * The partners that are not in sync, and whose entries this node has all merged in this round.
+   */
   readonly merged: Set<string>;
 }
 
@@ -134,11 +136,11 @@ export function hasMergedSurvivors(placement: Placement, transfer: PartitionTran
 export function canRelease(placement: Placement, transfer: PartitionTransfer): boolean {
   const delivered = withoutFullPartners(transfer);
   const { preferenceList } = delivered;
-  const isHeir = (id: string) => keepsCopy(delivered, id);
+  const hasCopy = (id: string) => keepsCopy(delivered, id);
   const isLive = (id: string) => placement.findPeer(id)?.isAlive === true;
 
-  const reachedMostAssigned = preferenceList.filter(isHeir).length > preferenceList.length / 2;
-  const reachedAllLiveAssigned = preferenceList.every((id) => isHeir(id) || !isLive(id));
+  const reachedMostAssigned = preferenceList.filter(hasCopy).length > preferenceList.length / 2;
+  const reachedAllLiveAssigned = preferenceList.every((id) => hasCopy(id) || !isLive(id));
 
   return (
     reachedMostAssigned && reachedAllLiveAssigned && hasSyncedWithMajority(placement, delivered)
@@ -146,15 +148,19 @@ export function canRelease(placement: Placement, transfer: PartitionTransfer): b
 }
 
 /**
- * Whether a partner has this node's writes, and is not about to delete them. Replicas that leave
- * before gossip tells them of each other all see the others as assigned, and would give up their
- * copies in reliance on each other. Of any two, the one that drains later finds the other draining.
+ * Whether a partner has this node's writes, and is not about to delete them. If two replicas are
+ * decommissioned before gossip tells either about the other, each considers the other assigned, and
+ * would delete its copy in reliance on the other's. A draining partner therefore does not count:
+ * whichever of the two drains later finds the other draining, and keeps its copy.
  */
 export function keepsCopy({ synced, draining }: PartitionTransfer, id: string): boolean {
   return synced.has(id) && !draining.has(id);
 }
 
-/** A full partner can supply a bootstrap, but no copy may be given up in reliance on it. */
+/**
+ * Removes the partners with full disks from `synced`. This node can bootstrap from them, but they
+ * have refused some of its values, so it must not release its copy in reliance on theirs.
+ */
 export function withoutFullPartners(transfer: PartitionTransfer): PartitionTransfer {
   const synced = new Set([...transfer.synced].filter((id) => !transfer.full.has(id)));
   return { ...transfer, synced };

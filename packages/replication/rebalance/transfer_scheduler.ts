@@ -22,7 +22,7 @@ export type SessionPlan = ReadonlyMap<number, { readonly partners: ReadonlySet<s
 
 /** What this node last heard of a live peer. */
 interface PartnerState {
-  /** Its in-sync partitions by its report, and by the last session. Either can be the older. */
+  /** The peer's in-sync partitions, by its report and by the last session. Either may be newer. */
   reportedInSync: PartitionSet | undefined;
   sessionInSync: PartitionSet | undefined;
   hasSessionFailed: boolean;
@@ -54,7 +54,8 @@ export class TransferScheduler {
         }),
       );
 
-    // If the two disagree, an attempt shows which is right. Waiting might never end.
+    // If the report and the last session disagree, assume that the partner is in sync, so that an
+    // attempt shows which is right. Otherwise an outdated session could block the transfer forever.
     const isInSync = ({ reportedInSync, sessionInSync }: PartnerState) =>
       reportedInSync?.has(partition) === true || sessionInSync?.has(partition) === true;
     const notInSync = select((partner) => !isInSync(partner));
@@ -68,9 +69,14 @@ export class TransferScheduler {
   }
 
   /**
-   * Plans a round. A transfer that has to wait is synced with the partners whose state is unknown.
-   * If it is stuck, it is also synced with one other partner, in turn. That moves as much of its
-   * data as is possible, and notices a disk that has space again.
+   * Chooses the partners to sync each transfer with in this round.
+   *
+   * A transfer that is expected to finish is synced with all the partners that it needs. One that
+   * is blocked or postponed is synced only with the partners whose state is unknown.
+   *
+   * A blocked transfer is *stuck* unless it merely waits for a new replica's bootstrap. It is then
+   * also synced with one known partner, in rotation. That moves as much of its data as possible,
+   * and notices when a full disk has space again.
    */
   planSessions(
     transfers: Transfers,
@@ -81,24 +87,27 @@ export class TransferScheduler {
     const possible = forecasts.filter(canFinish);
     const blocked = forecasts.filter((forecast) => !canFinish(forecast));
     const stuck = blocked.filter((forecast) => !this.#awaitsBootstrap(forecast));
-    const held = this.#holdHandoffs(possible, { expectsMore: stuck.length < blocked.length });
+    const postponed = this.#handoffsToPostpone(possible, {
+      expectsMore: stuck.length < blocked.length,
+    });
 
     const plan = new Map<number, { partners: ReadonlySet<string> }>();
     const syncWith = (transfer: PartitionTransfer, isDue: (id: string) => boolean) =>
       plan.set(transfer.partition, { partners: new Set([...transfer.partners].filter(isDue)) });
     const isUnknown = (id: string) => this.#knownPartner(id) === undefined;
-    const turnId = this.#leastRecentPartner(stuck);
+    const rotatingPartnerId = this.#leastRecentPartner(stuck);
 
     for (const forecast of possible) {
-      // A partner that is not in sync has nothing to contribute but that fact.
-      const needsAll = !canFinish({ ...forecast, notInSync: new Set() });
-      syncWith(forecast, (id) => needsAll || !forecast.notInSync.has(id));
+      // A session with a partner that is not in sync only confirms that it does not count towards
+      // the majority. Skip such partners if the transfer can finish without that confirmation.
+      const needsAllPartners = !canFinish({ ...forecast, notInSync: new Set() });
+      syncWith(forecast, (id) => needsAllPartners || !forecast.notInSync.has(id));
     }
-    for (const forecast of [...blocked, ...held]) {
+    for (const forecast of [...blocked, ...postponed]) {
       syncWith(forecast, isUnknown);
     }
     for (const forecast of stuck) {
-      syncWith(forecast, (id) => isUnknown(id) || id === turnId);
+      syncWith(forecast, (id) => isUnknown(id) || id === rotatingPartnerId);
     }
     return plan;
   }
@@ -130,8 +139,9 @@ export class TransferScheduler {
   }
 
   /**
-   * Whether this is the handoff of a registered replica. Routine anti-entropy covers such a
-   * replica, so it can wait without sessions of its own. The sloppy writes on a fallback cannot.
+   * Whether this is the handoff of a registered replica, and not of a fallback's sloppy writes.
+   * Routine anti-entropy keeps spreading a replica's writes, so its handoff can wait without any
+   * sessions. A fallback has no registration, and only its handoff delivers its writes.
    */
   #isReplicaHandoff({ partition }: PartitionTransfer): boolean {
     const { placement } = this.#context;
@@ -145,9 +155,10 @@ export class TransferScheduler {
 
   /**
    * Returns the handoffs to postpone because more are about to become possible. New replicas finish
-   * one after another, and a handoff after each would sync with all partners as often as polling.
+   * their bootstraps a few partitions at a time. Starting the handoffs after each of those steps
+   * would take sessions with all partners in almost every round.
    */
-  #holdHandoffs(
+  #handoffsToPostpone(
     possible: PartitionTransfer[],
     { expectsMore }: { expectsMore: boolean },
   ): PartitionTransfer[] {

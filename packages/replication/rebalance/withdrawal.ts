@@ -28,7 +28,8 @@ const ANNOUNCE_TIMEOUT_MS = 1_000;
 
 /**
  * Hands off sloppy writes, and withdraws from the partitions that this node is bootstrapping. A
- * newcomer also withdraws from those that their previous replicas have not released yet.
+ * newcomer, which is a node that had no partitions when it started, also withdraws from those that
+ * it has bootstrapped, as long as their previous replicas have not released them.
  */
 export async function withdraw(
   context: NodeContext,
@@ -69,7 +70,8 @@ export async function withdraw(
 
   if (placement.transition("release", withdrawn)) {
     await placement.save();
-    // A silent peer would delay the shutdown again. It learns the routing table from the others.
+    // Announce the withdrawal only to the peers that have just responded. A silent peer would delay
+    // the shutdown by another timeout, and learns the routing table from the others.
     const responsivePeers = livePeers.filter(
       ({ id }, index) => sessions.has(id) || peersInSync[index]?.size !== 0,
     );
@@ -112,9 +114,10 @@ async function pushToPartners(
 }
 
 /**
- * Whether the other replicas can do without an in-sync one. There must be enough of them, and a
- * majority must have its writes. One of those must be assigned the partition, or stand in for an
- * assigned member that is down, because the rest may be releasing it at this moment.
+ * Whether this node may give up a replica that is already in sync. Enough other replicas must
+ * remain, and a majority of them must have its writes. In addition, one replica must be sure to
+ * stay, because the previous replicas may be releasing the partition at this moment: either an
+ * assigned member keeps a copy, or one is down, so that a previous replica stands in for it.
  */
 function canUndoBootstrap(placement: Placement, transfer: PartitionTransfer): boolean {
   const { partners, notInSync, preferenceList } = transfer;

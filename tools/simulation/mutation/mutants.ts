@@ -802,7 +802,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "heartbeats: writes in flight count as a backlog": {
     file: "replication/anti_entropy/scheduler.ts",
-    original: "result.deferred.filter(isWaiting)",
+    original: "result.deferred.filter(wantsRepair)",
     replacement: "result.deferred",
     caughtBy: "writes-in-flight",
   },
