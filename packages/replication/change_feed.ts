@@ -34,13 +34,19 @@ const SUBSCRIBE_TIMEOUT_MS = 500;
 /** Polling stops this long after the last call of `subscribe`. */
 const SUBSCRIPTION_LEASE_MS = 60_000;
 
-/** A peer that has been watching all along polls a node this soon after the node has started. */
+/**
+ * A node buffers its changes for this long after it starts, before any peer has polled it. A peer
+ * that was already watching sends its first poll within that time, and then misses nothing.
+ */
 const BUFFERING_AFTER_START_MS = 10_000;
 
-/** A peer that is cut off for longer than this is told of a gap, however little has changed. */
+/**
+ * A node keeps buffering for this long after the last poll. A peer that is cut off for longer is
+ * told of a gap, even if the buffer would have had room for the changes.
+ */
 const BUFFERING_AFTER_POLL_MS = 10 * 60_000;
 
-/** A member that was removed may return, so the cursors of this many are kept. */
+/** How many cursors of removed members are kept, so that polling can resume if they return. */
 const MAX_ABSENT_CURSORS = 64;
 
 /** Values up to this size travel with their change. Watchers fetch larger ones on demand. */
@@ -156,7 +162,9 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
     await resultWithin(Promise.all(firstPolls), SUBSCRIBE_TIMEOUT_MS);
   }
 
-  /** Starts polling new members. Those reported as down are included: they may be partitioned. */
+  /**
+   * Starts polling new members, even those reported as down, which may still be accepting writes.
+   */
   membersChanged(): void {
     if (!this.#isSubscribed) {
       return;
@@ -248,7 +256,9 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
         const response = await this.#rpc.to(peer).call("PollChanges", { ...cursor, subscribedMs });
         this.#cursors.set(id, { epoch: response.epoch, afterSequence: response.sequence });
 
-        // A peer that was partitioned and then restarted has lost the changes from that time.
+        // A new epoch means that the peer has restarted. If polls timed out before that, it may
+        // have been storing writes behind a network partition, and the restart has lost those
+        // changes.
         if (response.hasGap || (hasTimedOut && response.epoch !== cursor?.epoch)) {
           this.emit("gap");
         }

@@ -1,8 +1,9 @@
 // Supplies the store's clock with the times of the peers (see `model/clock.ts` in @dnd/store).
 //
-// Heartbeats keep a confirmed time up to date. They reach a few peers per second, and none while
-// this node is forgotten, which is when it needs the time to decide on a quarantine. A node
-// therefore asks with `GetTime` while its time is unconfirmed.
+// Heartbeats keep a confirmed time up to date, but cannot be relied on to confirm it. They reach
+// only a few peers per second, and none while the cluster has forgotten this node, which is when it
+// needs the time to decide on a quarantine. A node therefore calls `GetTime` on its peers while its
+// time is unconfirmed.
 import type { Issue } from "@dnd/api";
 import type { Clock } from "@dnd/store/replica";
 import pLimit from "p-limit";
@@ -31,10 +32,13 @@ export class ClockSync {
   readonly #clock: Clock;
   readonly #components: Components;
   readonly #timer = setInterval(() => this.#runRound(), SAMPLE_INTERVAL_MS).unref();
-  readonly #onStep = () => this.#runRound();
-  /** The peers that have been asked, and whether one of those requests has ended. */
+  readonly #onClockStep = () => this.#runRound();
+  /** For each live peer, whether the first request for its time has ended, even in failure. */
   readonly #contacts = new Map<string, "first-request" | "known">();
-  /** Each peer's wall clock minus the monotonic clock. The store's clock drops outvoted samples. */
+  /**
+   * Each peer's wall clock minus the local monotonic clock, for `offsetOf`. The store's clock
+   * cannot supply these, because it drops the samples of wrong clocks, which matter most here.
+   */
   readonly #offsetsMs = new Map<string, number>();
   readonly #limit = pLimit(MAX_CONCURRENT_REQUESTS);
   /** The peers with a request that is in flight or waits for its turn. */
@@ -44,7 +48,7 @@ export class ClockSync {
   constructor(clock: Clock, components: Components) {
     this.#clock = clock;
     this.#components = components;
-    clock.on("step", this.#onStep);
+    clock.on("step", this.#onClockStep);
     this.#updateVoters();
   }
 
@@ -110,7 +114,7 @@ export class ClockSync {
   close(): void {
     this.#isClosed = true;
     clearInterval(this.#timer);
-    this.#clock.off("step", this.#onStep);
+    this.#clock.off("step", this.#onClockStep);
   }
 
   #updateVoters(): void {
@@ -120,7 +124,7 @@ export class ClockSync {
   }
 
   #runRound(): void {
-    // Whether a seed is this node itself becomes known without a change of the members.
+    // `hasSeeds` turns false when the only seed proves to be this node, and no member changes then.
     this.#updateVoters();
 
     if (!this.#clock.isConfirmed) {

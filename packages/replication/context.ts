@@ -23,7 +23,8 @@ export interface NodeContext {
 }
 
 /**
- * Stores entries that other replicas may have. This node has missed those that its disk rejects.
+ * Stores entries from a coordinator or another replica. If the disk refuses some of them, their
+ * partitions become stale, because other replicas may have stored them.
  *
  * @param origin watchers are told of a client's `write`, but not of a `repair`
  * @returns the entries that were newer than the local ones, by whether the disk had space for them

@@ -122,8 +122,9 @@ export async function collectClusterStatus(
 }
 
 /**
- * Returns the partitions for which a peer can take the place of another copy. Those are its in-sync
- * partitions, unless it is silent, or its disk keeps it from storing what it has missed.
+ * Returns the partitions for which a peer's copy can be relied on when another copy is given up.
+ * Those are its in-sync partitions. There are none if the peer does not respond, or if its disk is
+ * full or stalled, because it then cannot store the writes that it has missed.
  */
 export async function fetchReliablePartitions(
   context: NodeContext,

@@ -96,9 +96,10 @@ export function assessHealth(
 
 /**
  * Returns how many in-sync replicas a partition can lose and keep its quorum, which is negative if
- * it has none. This solves the two conditions of `isQuorum`: the in-sync replicas must be a
- * majority of the assigned ones, and must outnumber the registered ones that have failed. Each
- * failure narrows that lead by two. The conditions differ only during rebalancing.
+ * it has none. The result is the smaller margin of the two conditions of `isQuorum`, which differ
+ * only during rebalancing. First, the in-sync replicas must be a majority of the assigned ones.
+ * Second, they must outnumber the registered ones that have failed. That margin is halved, because
+ * each failure both removes an in-sync replica and adds a failed one.
  */
 function spareReplicas(
   placement: Placement,

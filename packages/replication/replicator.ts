@@ -176,7 +176,9 @@ export class Replicator {
       }
     });
     if (this.#seal.problem !== undefined) {
-      // New commits would hide that the store is an older copy. A failed save is retried.
+      // Save the downgraded placement at once. If the store is an older copy, new writes would soon
+      // raise its commit number to that of the old snapshot, and the next start would trust that
+      // snapshot. Ignoring a failure is safe, because the maintenance loop retries the save.
       placement.save().catch(() => undefined);
     }
   }
@@ -446,9 +448,9 @@ export class Replicator {
   }
 
   /**
-   * Prepares a graceful shutdown: stops the background work,
-   * withdraws from the partitions that this node has not finished taking over, and delivers hints.
-   * Takes a few seconds at most, and needs the transport.
+   * Prepares a graceful shutdown: stops the background work, withdraws from the partitions that
+   * this node has not finished taking over, and delivers hints. Takes a few seconds at most, and
+   * needs the transport.
    *
    * @returns whether this node joined during this run and has no partitions left. It should then
    * leave the cluster, so that no partitions stay assigned to a member that may never return.
@@ -471,7 +473,8 @@ export class Replicator {
     this.changeFeed.close();
     this.#context.rpc.close();
     await Promise.all([this.#maintenance.close(), this.#hintDelivery.close()]);
-    // This only records the store's last commit, so the previous snapshot is good enough.
+    // This save only updates the store's commit number in the seal. Ignoring a failure is safe,
+    // because the previous snapshot remains valid.
     await this.#context.placement.save().catch(() => undefined);
   }
 
@@ -484,7 +487,7 @@ export class Replicator {
     const run = (signal: AbortSignal) =>
       this.#startupGate.run(() => request(signal), { signal, writesTo });
 
-    // This bounds everything that waits for the startup gate or for a quorum.
+    // The startup gate and the quorums have no limits of their own on the requests that wait there.
     if (this.#requestsInFlight >= MAX_QUEUED_ITEMS) {
       const message = `Overloaded: ${MAX_QUEUED_ITEMS} requests are in progress. Retry later`;
       throw new DndError("too-many-requests", message);
