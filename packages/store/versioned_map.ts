@@ -268,7 +268,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
 
   #write(content: Omit<Entry, "version">, { if: condition, ttlMs }: SetOptions): Promise<Entry> {
     const { key, value } = content;
-    // The commit looks up all its keys together, so an invalid one must not reach the queue.
+    // A commit reads all its keys in one call, so an invalid key could fail the whole group.
     checkKey(key);
 
     const decide = (stored: EntryHeader | undefined): Decision => {

@@ -61,7 +61,10 @@ export async function lockDirectory(path: string): Promise<DirectoryLock> {
   return lock;
 }
 
-/** Names the set of processes that see this process's locks. Equal names mean the same set. */
+/**
+ * Identifies where this process's locks are visible: a file lock throughout the file system, a
+ * socket lock only in its network namespace. Processes with equal scopes see each other's locks.
+ */
 export function lockScope(): string {
   return loadFileLocks() ? "file-system" : readlinkSync("/proc/self/ns/net");
 }

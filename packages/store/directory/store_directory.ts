@@ -23,7 +23,7 @@ export class StoreDirectory {
   /** The absolute path, with symbolic links resolved. */
   readonly path: string;
   readonly witnessFile: WitnessFile;
-  /** Lets a commit flush the directory even if the process has no free file descriptor. */
+  /** Kept open, so that a commit can flush the directory when no file descriptor is free. */
   readonly handle: FileHandle;
   readonly #lock: DirectoryLock;
 
@@ -40,7 +40,8 @@ export class StoreDirectory {
    * @throws {DndError} `unsupported-format`, `in-use`, `storage-full` or `storage-failed`
    */
   static async open(path: string): Promise<StoreDirectory> {
-    // Locking creates a file, so a directory that must stay untouched has to be refused first.
+    // Locking creates a file. Check the format first, so that a directory that belongs to another
+    // program or release is refused without being modified.
     await checkFormat(path);
 
     const lock = await lockDirectory(path);
@@ -49,8 +50,8 @@ export class StoreDirectory {
       // Another process may have initialized the directory before the lock was acquired.
       const { isNew } = await checkFormat(lock.directory);
       if (isNew) {
-        // The caller may have created the directory. If it belongs to another user, as the root of
-        // a volume does, its mode is that user's decision.
+        // A directory that the caller has created may be readable by other users. If another user
+        // owns it, as with the root of a volume, `chmod` fails, and the mode is left to that user.
         await chmod(lock.directory, PRIVATE_DIRECTORY_MODE).catch(() => undefined);
         await writeFormatFile(lock.directory);
       }

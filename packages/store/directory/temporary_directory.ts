@@ -11,7 +11,7 @@ import { openFailedError } from "../store_error.ts";
 import { type DirectoryLock, LOCK_FILE, lockDirectory, lockScope } from "./directory_lock.ts";
 
 const NAME_PREFIX = "dnd-ephemeral-";
-/** `mkdtemp` appends six characters. A copy that someone has given another name is kept. */
+/** `mkdtemp` appends six characters. A copy under another name does not match, and is kept. */
 const NAME_PATTERN = new RegExp(`^${NAME_PREFIX}[A-Za-z0-9]{6}$`);
 
 /** Contains the owner's `lockScope()`. Outside that scope, the directory always looks unlocked. */
@@ -49,7 +49,8 @@ export class TemporaryDirectory {
 
 /** Removes this user's temporary directories that no longer have an owner. Never rejects. */
 export async function removeAbandonedDirectories(parent: string): Promise<void> {
-  // A directory may be writable without being readable. If it is unusable, `create` reports that.
+  // The parent may be writable but not readable, which must not prevent a temporary map. If it is
+  // not writable either, `TemporaryDirectory.create` reports that.
   const names = await readdir(parent).catch(() => []);
 
   for (const name of names.filter((name) => NAME_PATTERN.test(name))) {
@@ -80,7 +81,8 @@ async function removeLocked(lock: DirectoryLock): Promise<void> {
   const remove = (path: string) => rm(path, { recursive: true, force: true, maxRetries: 5 });
 
   try {
-    // The data goes before the marker, so that another process can finish an interrupted removal.
+    // Delete the data before the marker. If this process dies halfway, the marker still lets
+    // another process recognize the directory and finish the removal.
     const names = await readdir(lock.directory).catch(() => []);
     for (const name of names.filter((name) => name !== MARKER_FILE && name !== LOCK_FILE)) {
       await remove(join(lock.directory, name));

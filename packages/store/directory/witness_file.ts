@@ -8,7 +8,7 @@ export const WITNESS_FILE = "witness";
 /** The witness lags behind the commits by at most this long after a power failure. */
 const FLUSH_DELAY_MS = 1_000;
 
-/** The record of `recovery/witness.ts`. It is overwritten in place, which needs no free space. */
+/** Stores the record of `recovery/witness.ts`. Overwriting it in place works on a full disk. */
 export class WitnessFile implements WitnessStorage {
   readonly #file: string;
   readonly #handle: FileHandle;
@@ -32,7 +32,7 @@ export class WitnessFile implements WitnessStorage {
   async write(record: Uint8Array, { sync }: { sync: boolean }): Promise<void> {
     await this.#handle.write(record, 0, record.length, 0);
     if (sync) {
-      // A damaged file may have been longer.
+      // A damaged file may be longer than the record, and extra bytes would fail the checksum.
       await this.#handle.truncate(record.length);
       await this.#handle.datasync();
     } else {
@@ -47,7 +47,8 @@ export class WitnessFile implements WitnessStorage {
 
   async #flush(): Promise<void> {
     this.#flushTimer = undefined;
-    // Ignoring a failure is safe, because the record on disk is still a lower bound.
+    // Ignoring a failure is safe. An older record on disk has a lower commit number, which cannot
+    // make a complete database look damaged.
     await this.#handle.datasync().catch(() => undefined);
   }
 }

@@ -8,7 +8,10 @@ import type { ClassicLevel } from "classic-level";
 import { RESERVE_BYTES } from "./disk_space.ts";
 import { AFTER_ALL_ROWS, BEFORE_ALL_ROWS } from "./level.ts";
 
-/** A step should fit into the space of the reserve, and may rewrite tables beyond its chunk. */
+/**
+ * On a full disk, compacting one chunk must fit into the space that the reserve file frees. A chunk
+ * is only half that size, because LevelDB may also rewrite tables that overlap it.
+ */
 const CHUNK_BYTES = RESERVE_BYTES / 2;
 
 /** A line of the `leveldb.sstables` property: ` 17:2048['first' @ 5 : 1 .. 'last' @ 9 : 1]`. */
@@ -21,11 +24,12 @@ const BINARY_NAMES = { keyEncoding: "buffer" } as const;
 
 export interface CompactionOptions {
   /**
-   * Whether to rewrite every table. Otherwise a table of the last level is rewritten only if newer
-   * rows overlap it. That is cheaper, but misses the garbage that a snapshot has carried into it.
+   * Whether to rewrite every table. Otherwise LevelDB rewrites a table of the last level only if
+   * newer rows overlap it. That is cheaper, but misses the obsolete rows that an earlier compaction
+   * copied into the last level because an open snapshot still needed them.
    */
   rewriteAll: boolean;
-  /** Asked before each step. */
+  /** Called before each chunk. The compaction stops if it resolves to false. */
   mayContinue: () => Promise<boolean>;
   /** Resolves when the scans that are open at the time of the call have ended. */
   waitForOpenScans: () => Promise<unknown>;
@@ -70,7 +74,8 @@ export async function compact(level: ClassicLevel, options: CompactionOptions): 
     }
   }
 
-  // LevelDB does not delete the tables that a scan has kept when that scan ends.
+  // A scan that began during the compaction keeps the replaced tables on disk, and LevelDB does not
+  // delete them when the scan ends. One more flush makes it do so.
   await waitForOpenScans();
   if (await mayContinue()) {
     await flushWriteBuffer(level);
@@ -92,7 +97,7 @@ function assertWritable(level: ClassicLevel): Promise<void> {
   return level.del(BEFORE_ALL_ROWS);
 }
 
-/** Deletes an unused name within each table, so that a newer row overlaps it. */
+/** Forces LevelDB to rewrite the tables, by deleting an unused row name in the range of each. */
 function markForRewrite(level: ClassicLevel, tables: Table[]): Promise<void> {
   const names = tables.map(({ firstName }) => Buffer.concat([firstName, UNUSED_NAME_SUFFIX]));
   return level.batch(

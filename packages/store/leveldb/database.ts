@@ -81,7 +81,8 @@ export class Database {
       this.#directory = location.directory;
       this.#diskSpace = new DiskSpace(location.directory.path);
       this.#logTracker = new LogTracker(location.directory, async () => {
-        // A cleanup job is most likely to run when the disk is full.
+        // The tracker flushes when a cleanup job has deleted the log. Such jobs tend to run when
+        // the disk is full, so make room for the new table first.
         await this.#diskSpace?.freeSpaceForCompaction();
         await flushWriteBuffer(level as ClassicLevel);
       });
@@ -155,8 +156,9 @@ export class Database {
     const rowOptions = this.#location.type === "caller-supplied" ? ROW_ENCODING : undefined;
 
     try {
-      // A stalled disk should block here and not inside LevelDB, which holds its mutex while it
-      // creates a file. Synchronous reads would wait for that mutex and freeze the event loop.
+      // LevelDB holds its mutex while it creates a new log. If the disk stalled at that moment,
+      // synchronous reads would wait for the mutex and freeze the event loop. Write the witness
+      // first, so that a stalled disk blocks this call instead.
       if (this.#logTracker?.mayStartNewLog === true) {
         await this.witness.touch();
       }
@@ -180,7 +182,8 @@ export class Database {
   async recoverIfNeeded(): Promise<boolean> {
     this.#assertOpen();
     if (!this.recovery.isNeeded) {
-      // Whatever has damaged the log may have damaged other files, which reopening checks.
+      // If another program has changed the log since the last commit, it may have damaged other
+      // files too. Reopen the database, which checks them.
       await this.#logTracker?.verify([]).catch((cause: unknown) => {
         this.recovery.recordWriteFailure();
         this.#report(cause);
@@ -211,7 +214,10 @@ export class Database {
     return recent ?? this.#diskSpace.measure().catch((error: unknown) => this.#fail(error));
   }
 
-  /** For periodic checks. If another program fills a spacious disk, it may take 5 s to notice. */
+  /**
+   * Whether only deletes are accepted, for periodic checks. If there was plenty of space and
+   * another program fills the disk, the result may be out of date for up to 5 s.
+   */
   async isFull(): Promise<boolean> {
     return this.#diskSpace?.wasAmpleLately !== true && (await this.availableBytes()) === 0;
   }
@@ -277,9 +283,9 @@ export class Database {
     }
   }
 
-  /** Closes the database and releases its directory. Only a healthy one saves the checkpoint. */
+  /** Closes the database and releases its directory. Saves `checkpoint` only if it is healthy. */
   async close(checkpoint?: Uint8Array): Promise<void> {
-    // After the first call, the directory may belong to another store.
+    // A second call must not touch the files, because another store may have opened them since.
     if (this.#isClosed) {
       return;
     }
@@ -296,7 +302,7 @@ export class Database {
     }
   }
 
-  /** Never rejects. */
+  /** Flushes the logs, then saves the witness and the checkpoint. Never rejects. */
   async #recordCleanShutdown(checkpoint: Uint8Array | undefined): Promise<void> {
     try {
       await this.#logTracker?.syncAll();
@@ -343,7 +349,8 @@ export class Database {
     } catch (error) {
       this.#fail(error);
     } finally {
-      // A page ends with the row that exceeds its byte limit, so only that row can be large.
+      // See `retainedRows`. A page ends as soon as it exceeds its byte limit, so only its last row
+      // can be large.
       const lastRow = page.at(-1);
       if (lastRow !== undefined) {
         retainedRows.register(lastRow, undefined);

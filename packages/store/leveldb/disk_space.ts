@@ -14,23 +14,27 @@ const MIB = 1024 * 1024;
 const RESERVE_FILE = "reserve";
 
 /**
- * Four times LevelDB's write buffer, because its log and up to three tables of level 0, each of
- * that size, are rewritten at once. A larger buffer would need a larger reserve in every store.
+ * Four times LevelDB's write buffer, because one compaction may rewrite the log and up to three
+ * tables of level 0, each as large as that buffer. A larger buffer would need a larger reserve.
  */
 export const RESERVE_BYTES: number = 16 * MIB;
 
 /** How much data LevelDB rewrites at once under a heavy write load. */
 const COMPACTION_HEADROOM_BYTES = 256 * MIB;
 
-/** A store cannot write this much in this time, so a commit may rely on such a measurement. */
+/**
+ * Measuring the free space for every commit is slow. A commit reuses a measurement that showed more
+ * than `AMPLE_BYTES` and is younger than `MAX_AGE_FOR_COMMIT_MS`, because the store cannot write
+ * that much in so short a time.
+ */
 const AMPLE_BYTES = 1024 * MIB;
-const RECENT_MS = 100;
+const MAX_AGE_FOR_COMMIT_MS = 100;
 
 /**
- * Background tasks rely on one for longer. A commit still measures, which corrects them at
- * once.
+ * Background tasks reuse such a measurement for longer. If the disk fills up in the meantime, the
+ * next commit measures again, and they see its result.
  */
-const BACKGROUND_RECENT_MS = 5_000;
+const MAX_AGE_FOR_BACKGROUND_MS = 5_000;
 
 /** Manages the free space on the file system of a store's directory. */
 export class DiskSpace {
@@ -48,13 +52,16 @@ export class DiskSpace {
   /** The last measurement, if it was made a moment ago and showed plenty of space. */
   get recentAmpleBytes(): number | undefined {
     const last = this.#lastAmple;
-    const isRecent = last !== undefined && performance.now() - last.measuredAt < RECENT_MS;
+    const isRecent =
+      last !== undefined && performance.now() - last.measuredAt < MAX_AGE_FOR_COMMIT_MS;
     return isRecent ? last.availableBytes : undefined;
   }
 
   /** Whether the last measurement showed plenty of space, and is only a few seconds old. */
   get wasAmpleLately(): boolean {
-    return performance.now() - (this.#lastAmple?.measuredAt ?? -Infinity) < BACKGROUND_RECENT_MS;
+    return (
+      performance.now() - (this.#lastAmple?.measuredAt ?? -Infinity) < MAX_AGE_FOR_BACKGROUND_MS
+    );
   }
 
   /**
@@ -66,7 +73,7 @@ export class DiskSpace {
 
     if (!this.#hasReserve && freeBytes > 2 * reserveBytes) {
       if ((await this.reserveFileBytes()) !== reserveBytes) {
-        // Some file systems allocate no space for zeros.
+        // The content is random, because some file systems allocate no space for zeros.
         await writeFile(this.#reserveFile, randomBytes(reserveBytes));
       }
       this.#hasReserve = true;
@@ -104,8 +111,9 @@ export class DiskSpace {
 
   /** Returns whether there is now enough space to write the log to a table. */
   async #releaseReserve(): Promise<boolean> {
-    // The name disappears before the space is free. A commit that raced with a compaction would
-    // find nothing to delete, and take the disk for full.
+    // Concurrent callers wait for the same removal, because the file's name disappears before its
+    // space is free. Otherwise, a commit that raced with a compaction would find no file to delete,
+    // measure too early, and report a full disk.
     this.#removal ??= rm(this.#reserveFile, { force: true }).finally(
       () => (this.#removal = undefined),
     );

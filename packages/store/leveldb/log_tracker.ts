@@ -5,9 +5,9 @@
 // - It keeps writing to a log that a cleanup job has deleted, renamed or truncated. The rows of
 //   that log are still in its write buffer, so moving them to a table saves all of them.
 //
-// In both cases, the known log does not grow with a commit. The exception is a truncation just
-// before a commit: LevelDB then writes at its old offset, which leaves zeros at the start of the
-// file.
+// The tracker detects both cases by checking that the log it knows has grown with each commit. A
+// log that was truncated just before a commit does grow, because LevelDB writes at its old offset.
+// That leaves zeros at the start of the file, so the tracker checks for those as well.
 import { statSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
@@ -22,7 +22,7 @@ const RECORD_TYPE_OFFSET = 6;
 /** LevelDB starts a new log once its write buffer takes 4 MiB, of which a quarter may be unused. */
 const NEARLY_FULL_BUFFER_BYTES = 3 * 1024 * 1024;
 
-/** A row takes less than this much more in the write buffer than in the log. */
+/** An upper bound on the extra bytes that a row takes in the write buffer, compared to the log. */
 const BUFFER_OVERHEAD_BYTES_PER_ROW = 48;
 
 interface Log {
@@ -38,7 +38,7 @@ export class LogTracker {
   readonly #directory: StoreDirectory;
   readonly #flush: () => Promise<void>;
   /** The newest log at the time when the directory was last flushed. */
-  #known: Log | undefined;
+  #knownLog: Log | undefined;
 
   /** @param flush moves the rows of the write buffer to a table */
   constructor(directory: StoreDirectory, flush: () => Promise<void>) {
@@ -48,7 +48,7 @@ export class LogTracker {
 
   /** Whether LevelDB's write buffer may be full, in which case the next write creates a file. */
   get mayStartNewLog(): boolean {
-    const log = this.#known;
+    const log = this.#knownLog;
     return (
       log === undefined ||
       log.bytes + log.rowCount * BUFFER_OVERHEAD_BYTES_PER_ROW > NEARLY_FULL_BUFFER_BYTES
@@ -62,12 +62,13 @@ export class LogTracker {
    * @throws {Error} after saving the commits, if another program has interfered with the log
    */
   async verify(rows: readonly RowWrite[]): Promise<void> {
-    if (this.#known !== undefined && (await hasGrown(this.#known, rows))) {
+    if (this.#knownLog !== undefined && (await hasGrown(this.#knownLog, rows))) {
       return;
     }
 
     await this.#followNewestLog(rows).catch((error: NodeJS.ErrnoException) => {
-      // Commits go on while no file descriptor is free, and each of them flushes the directory.
+      // Running out of file descriptors must not fail the commit. The new log then stays unknown,
+      // so every commit takes this path and flushes the directory until the log can be opened.
       if (error.code !== "EMFILE" && error.code !== "ENFILE") {
         throw error;
       }
@@ -77,8 +78,8 @@ export class LogTracker {
 
   /** Lets go of the known log. Call this when the database is closed or reopened. */
   async release(): Promise<void> {
-    const known = this.#known;
-    this.#known = undefined;
+    const known = this.#knownLog;
+    this.#knownLog = undefined;
     await known?.handle.close();
   }
 
@@ -93,7 +94,7 @@ export class LogTracker {
   /** Switches to the newest log, which should contain the rows. */
   async #followNewestLog(rows: readonly RowWrite[]): Promise<void> {
     const file = (await this.#listLogs()).at(-1);
-    if (file === undefined || file === this.#known?.file) {
+    if (file === undefined || file === this.#knownLog?.file) {
       await this.#flush();
       throw new Error(
         `Another program has deleted or changed the write-ahead log in ${this.#directory.path}. ` +
@@ -106,9 +107,10 @@ export class LogTracker {
       // A compaction may have replaced the log again since it was listed.
       return error.code === "ENOENT" ? undefined : Promise.reject(error);
     });
-    this.#known = handle && { file, handle, bytes: 0, rowCount: 0 };
-    if (this.#known === undefined || !(await hasGrown(this.#known, rows))) {
-      // Either a compaction has started this log after the commit, or the file is a replacement.
+    this.#knownLog = handle && { file, handle, bytes: 0, rowCount: 0 };
+    if (this.#knownLog === undefined || !(await hasGrown(this.#knownLog, rows))) {
+      // The newest log does not contain the commit. Either a compaction has started a new log
+      // since, or another program has replaced the file. Flushing saves the commit in both cases.
       await this.#flush();
     }
   }
@@ -122,7 +124,8 @@ export class LogTracker {
 
 /** Returns whether a log has kept its contents and gained the rows, and records its size. */
 async function hasGrown(log: Log, rows: readonly RowWrite[]): Promise<boolean> {
-  // A compaction may also have added a few bytes, just before it started a new log.
+  // Growth alone proves nothing: a compaction may have appended a few bytes to this log and then
+  // started a new one, which received the commit. Require room for the row names at least.
   const minBytes = rows.reduce((sum, { name }) => sum + name.length, 0);
 
   // LevelDB has the file open, so its size is in memory and this does not wait for the disk.

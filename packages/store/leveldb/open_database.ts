@@ -39,7 +39,8 @@ export async function openDatabase(
 
   const directory = await StoreDirectory.open(location);
   const level = new ClassicLevel(directory.path, ROW_ENCODING);
-  // A new ClassicLevel opens itself unless it is closed at once. Its files must be checked first.
+  // A new ClassicLevel opens itself unless it is closed at once. Opening damaged files can destroy
+  // data, so `recovery/file_check.ts` must check them first.
   await level.close();
   return openOrCleanUp(level, { location: { type: "directory", directory }, sync });
 }

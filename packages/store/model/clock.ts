@@ -16,7 +16,7 @@
 // therefore changes only one vote, and is outvoted from the very first reading.
 import { EventEmitter } from "node:events";
 
-/** A smaller difference is corrected, but counts neither as a step nor as a skew to report. */
+/** A smaller clock difference is corrected, but is not reported as a step or as skew. */
 export const RESOLUTION_MS = 1_000;
 
 /** Clocks agree if they are this close. It is generous, so that mere drift stops nothing. */
@@ -25,9 +25,7 @@ export const AGREEMENT_MS = 60_000;
 /** Without a majority, a node confirms its own time after this long, unless a peer disagrees. */
 const SELF_CONFIRMATION_MS = 3_600_000;
 
-/**
- * The wall clock counts whole milliseconds, so its offset varies by less than this without a step.
- */
+/** The wall clock is rounded to milliseconds, so its offset varies by up to this much at rest. */
 const JITTER_MS = 2;
 
 /** How fast two working clocks may drift apart, which makes a sample less certain as it ages. */
@@ -89,7 +87,10 @@ interface Verdict {
  * ```
  */
 export class Clock extends EventEmitter<ClockEvents> {
-  /** Reads the uncorrected local clock. Peers are told this, so that votes stay independent. */
+  /**
+   * Reads the uncorrected local clock. This is the time that peers receive: a corrected time would
+   * echo their own votes back to them.
+   */
   readonly wallClock: () => number;
   readonly #isTrusted: boolean;
   readonly #samples = new Map<string, Sample>();
@@ -137,7 +138,7 @@ export class Clock extends EventEmitter<ClockEvents> {
     return !this.isConfirmed && (this.#hasStepped || this.#verdict.isDisputed);
   }
 
-  /** Whether the time is unconfirmed, and rests on the local clock only. */
+  /** Whether the time is unconfirmed, and no peer's clock is known to compare it with. */
   get isAlone(): boolean {
     return !this.isConfirmed && this.#samples.size === 0;
   }
@@ -149,12 +150,12 @@ export class Clock extends EventEmitter<ClockEvents> {
     return Math.abs(correctionMs) > RESOLUTION_MS ? -correctionMs : 0;
   }
 
-  /** The time at which the clock came into doubt. Now if it is confirmed, and 0 if it never was. */
+  /** The last moment with a confirmed time: now if it still is confirmed, 0 if it never was. */
   get lastConfirmedAt(): number {
     return this.isConfirmed ? this.earliest() : this.#lastConfirmedAt;
   }
 
-  /** When the time was first confirmed or, if the confirmed time has jumped since, last jumped. */
+  /** When the confirmed time last jumped, or else when it was first confirmed. */
   get settledAt(): number | undefined {
     return this.#settledAt;
   }
@@ -165,15 +166,16 @@ export class Clock extends EventEmitter<ClockEvents> {
   }
 
   /**
-   * Like `now`, but the earlier time where the members are evenly divided, as two can be. With
-   * `latest`, it bounds the uncertainty, as in Spanner's TrueTime. Members that know the same
-   * clocks agree on it.
+   * Like `now`, but with an even number of clocks, returns the earlier of the two medians.
+   * Together, `earliest` and `latest` bound the uncertainty, as in Spanner's TrueTime. Unlike
+   * `now`, they do not favour the local clock, so members that know the same clocks get the same
+   * result.
    */
   earliest(): number {
     return this.#read() + this.#verdict.earliestCorrectionMs;
   }
 
-  /** Like `now`, but the later time where the members are evenly divided. */
+  /** Like `now`, but with an even number of clocks, returns the later of the two medians. */
   latest(): number {
     return this.#read() + this.#verdict.latestCorrectionMs;
   }
@@ -214,7 +216,9 @@ export class Clock extends EventEmitter<ClockEvents> {
     const receivedAt = performance.now();
     const measured = { minOffsetMs: timeMs - receivedAt, maxOffsetMs: timeMs - sentAt };
 
-    // One slow response must not undo what faster ones have shown, unless it contradicts them.
+    // A slow round trip gives a wide interval. Intersect it with the previous one, to keep the
+    // precision of faster round trips. If they do not overlap, a clock has changed, and only the
+    // new interval counts.
     const previous = this.#samples.get(peerId);
     const narrowed = previous && intersection(measured, intervalAt(previous, receivedAt));
     this.#samples.set(peerId, { ...(narrowed ?? measured), takenAt: sentAt });
@@ -254,8 +258,9 @@ export class Clock extends EventEmitter<ClockEvents> {
     const ownOffsetMs = this.#wallOffsetMs;
     const hasWaitedLongEnough = decidedAt - this.#steppedAt >= SELF_CONFIRMATION_MS;
 
-    // A suspended machine looks like a step, but its monotonic clock has stopped, which makes the
-    // earlier samples wrong. They never confirm a time, and outvote the local clock only so long.
+    // What looks like a step may be a suspended machine, whose wall clock is right but whose
+    // monotonic clock stood still. The samples from before the step would then be wrong. They still
+    // count for the median, but never confirm a time, and are dropped after an hour.
     const isFromBeforeStep = ({ takenAt }: Pick<Sample, "takenAt">) => takenAt < this.#steppedAt;
     for (const [peerId, sample] of this.#samples) {
       const isObsolete = hasWaitedLongEnough && isFromBeforeStep(sample);
@@ -286,8 +291,8 @@ export class Clock extends EventEmitter<ClockEvents> {
     const hasMajority = this.#isMajority(supporters.length);
     const isConfirmed = hasMajority || (hasWaitedLongEnough && !isDisputed);
 
-    // A clock that was outvoted may have been corrected or stopped since, and must not be counted
-    // in support of the next one that goes wrong.
+    // Drop the samples that the majority has outvoted. That peer may have been corrected or shut
+    // down since, and its old sample could later form a majority with another wrong clock.
     for (const { peerId, offsetMs } of samples) {
       if (hasMajority && !agrees(offsetMs)) {
         this.#samples.delete(peerId);
@@ -314,7 +319,10 @@ export class Clock extends EventEmitter<ClockEvents> {
     };
   }
 
-  /** A standalone node is a majority, except for a step of its clock that has not been undone. */
+  /**
+   * Whether this many clocks are a majority of the members. A standalone node is a majority by
+   * itself, unless its wall clock has stepped away from the last confirmed time.
+   */
   #isMajority(count: number): boolean {
     if (this.#peerIds === undefined) {
       return false;

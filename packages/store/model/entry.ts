@@ -62,7 +62,8 @@ export function mergeEntry(
   current: EntryHeader | undefined,
   clock: Clock,
 ): Entry | undefined {
-  // Storing this tombstone would keep the value, which has the same version, from being fetched.
+  // The sender has expired this value too early. Its tombstone has the same version as the value,
+  // so if it were stored here, the digests would match and anti-entropy would not fetch the value.
   if (hasExpiredEarly(incoming, clock)) {
     return undefined;
   }
@@ -73,8 +74,9 @@ export function mergeEntry(
     return undefined;
   }
 
-  // The writer may not have seen `current`. If it outlives the incoming entry, only a full grace
-  // period stops it from coming back from another replica.
+  // The writer chose a short tombstone, but may not have seen `current`. If `current` outlives the
+  // incoming entry, another replica could bring it back once the short tombstone is purged. Use the
+  // full grace period in that case.
   const needsFullGrace =
     incoming.shortTombstone === true && !allowsShortTombstone(incoming.expiresAt, current);
   const entry = needsFullGrace ? { ...incoming, shortTombstone: false } : incoming;

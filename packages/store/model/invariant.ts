@@ -6,7 +6,7 @@ import { channel } from "node:diagnostics_channel";
  */
 export const INVARIANT_CHANNEL = "dnd:invariant";
 
-/** Stops an operation that could lose data because of a defect. No input may trigger this. */
+/** Throws if a bug has broken an invariant, before data is lost. Not for validating input. */
 export function assertInvariant(condition: boolean, invariant: string): asserts condition {
   if (!condition) {
     const error = new Error(`Invariant violated: ${invariant}`);

@@ -26,11 +26,14 @@ export function applyExpiry<T extends Entry | EntryHeader>(record: T, now: numbe
 }
 
 /**
- * Like `applyExpiry`, for a write that depends on the record. Overwriting a value as expired cannot
- * be undone, so this goes by the confirmed time. A value that was written since the clock came into
- * doubt got its TTL from the unconfirmed time, and is judged by the same. So is every value until
- * the first confirmation, or nothing would expire for the updates of a node that has restarted
- * alone.
+ * Like `applyExpiry`, for a write that depends on the record. Overwriting a value as if it had
+ * expired cannot be undone, so a clock that has jumped ahead must not cause that. Expiry is
+ * therefore judged by the confirmed time.
+ *
+ * There are two exceptions, which use the unconfirmed time. A value that was written after the
+ * clock came into doubt got its expiry time from that clock. And before the first confirmation
+ * there is no confirmed time, so on a node that has restarted alone, updates would otherwise never
+ * see a value expire.
  */
 export function stateForUpdate<T extends Entry | EntryHeader>(
   record: T | undefined,
@@ -56,8 +59,9 @@ export function hasExpiredEarly(record: Entry | EntryHeader, clock: Clock): bool
 }
 
 /**
- * Restarts the grace period of a delete that arrives late, or that a slow clock has dated back. It
- * has found an older entry on this replica, so other replicas may still have one as well.
+ * Restarts the grace period of a delete that arrives late, or whose writer had a slow clock. The
+ * delete has just replaced an older entry on this replica, so other replicas may still have that
+ * entry too. If the tombstone were purged on its original schedule, they could bring it back.
  */
 export function restartGraceIfLate(entry: Entry, now: number): Entry {
   const isNeverPurged = entry.value !== undefined && entry.expiresAt === undefined;

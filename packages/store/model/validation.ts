@@ -8,7 +8,7 @@ import { isVersion } from "./version.ts";
 const MAX_CONTENT_TYPE_BYTES = 256;
 const MAX_VALUE_BYTES = 16 * 1024 * 1024;
 
-/** An internal value may enclose a whole entry. */
+/** The value of an internal key, such as consensus state, may contain a whole user entry. */
 const MAX_INTERNAL_VALUE_BYTES = MAX_VALUE_BYTES + 1024 * 1024;
 
 const MAX_TTL_MS = 1e13;

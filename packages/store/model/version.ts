@@ -23,7 +23,10 @@ const WRITER_ID_COUNT = 36 ** WRITER_DIGITS;
 const VERSION_PATTERN = /^(?:[0-9a-z]{19}){1,3}$/;
 const MAX_TIME = toSortableDigits(Date.UTC(2200, 0) * TICKS_PER_MS, TIME_DIGITS);
 
-/** Starts at random to keep processes apart, and increases to order stamps with the same time. */
+/**
+ * Starts at a random value, so that processes are unlikely to create the same stamp. It increases
+ * with every stamp, which orders the stamps that one process creates within the same tick.
+ */
 let writerId = Math.random() * WRITER_ID_COUNT;
 
 /**

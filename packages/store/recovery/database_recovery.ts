@@ -104,11 +104,12 @@ export class DatabaseRecovery {
     this.#pendingAction = "reset";
   }
 
-  /** Opens the database for the first time. One in a directory must not be opening already. */
+  /** Opens the database for the first time. In a directory, LevelDB must still be closed. */
   async open(): Promise<void> {
     const { witness, directory } = this.#options;
     if (directory !== undefined && (await isBlank(directory))) {
-      // LevelDB does not flush its first manifest, so a power failure can leave a torn one.
+      // LevelDB does not flush its first manifest, so a power failure during creation can leave a
+      // torn one. The store has no data yet, so start over instead of reporting corruption.
       await ClassicLevel.destroy(directory);
     }
 
@@ -162,7 +163,8 @@ export class DatabaseRecovery {
         if (isCorruptionError(error)) {
           throw error;
         }
-        // LevelDB has no separate code for a full disk, so any other error gets one more attempt.
+        // The disk may be full, for which LevelDB has no error code. After any error other than
+        // corruption, delete the reserve file and try once more.
         await this.#level.close();
         await diskSpace?.freeSpaceForOpen();
         await this.#openLevel(damage);

@@ -75,7 +75,8 @@ export async function* verifyTables(directory: string): AsyncGenerator<boolean> 
   for (const name of manifest?.tables.keys() ?? []) {
     const table = await readIfExists(join(directory, name));
     if (table === undefined) {
-      // A compaction removes a table from the manifest before deleting it.
+      // A compaction removes a table from the manifest before it deletes the file. A missing table
+      // is therefore damage only if the manifest still lists it.
       yield (await readManifest(directory))?.tables.has(name) !== true;
     } else {
       yield salvageTable(table) === "intact";

@@ -13,7 +13,7 @@ import { keepDamagedFile, listByNumber, readManifest } from "./file_check.ts";
 const HELD_SUFFIX = ".held";
 const IGNORED_ERROR_PATTERN = /(?:ignoring|dropping).*(IO error: .*)/i;
 
-/** Puts back the logs that an unfinished open has held, and holds all that LevelDB will replay. */
+/** Restores the logs held by an unfinished open, then holds every log that LevelDB will replay. */
 export async function holdLogs(directory: string): Promise<void> {
   const oldestNumber = parseInt((await readManifest(directory))?.log ?? "0");
   const listPendingLogs = async () =>
@@ -25,7 +25,7 @@ export async function holdLogs(directory: string): Promise<void> {
     if (pending.includes(name.replace(HELD_SUFFIX, ""))) {
       await rm(join(directory, name));
     } else {
-      // LevelDB would take the log for obsolete under its old number.
+      // LevelDB skips logs that are older than its manifest says, so this one needs a new number.
       const newName = `${String(++newestNumber).padStart(6, "0")}.log`;
       await rename(join(directory, name), join(directory, newName));
     }
@@ -33,7 +33,8 @@ export async function holdLogs(directory: string): Promise<void> {
 
   for (const name of await listPendingLogs()) {
     const file = join(directory, name);
-    // Unlike LevelDB, this reports a bad sector with its remedy.
+    // LevelDB would ignore a bad sector in the log. Reading the file first fails with an error that
+    // tells the operator what to do.
     await readIfExists(file);
     await linkOrCopy(file, file + HELD_SUFFIX);
   }
@@ -52,7 +53,10 @@ export async function assertNoIgnoredError(directory: string): Promise<void> {
   }
 }
 
-/** Durably removes the held logs, which must precede the first write. */
+/**
+ * Durably removes the held logs. Call this before the first write, because replaying them later
+ * would overwrite newer rows. With `keep`, they are moved to the directory `lost`.
+ */
 export async function releaseLogs(directory: string, { keep }: { keep: boolean }): Promise<void> {
   for (const name of await listByNumber(directory, HELD_SUFFIX)) {
     const file = join(directory, name);

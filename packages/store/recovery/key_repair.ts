@@ -40,9 +40,10 @@ export async function repairKey(key: string, context: KeyRepairContext): Promise
 
     writer.reportCorruption(key);
 
-    // A bad checksum affects only one row. A missing row may still exist under a corrupted name,
-    // where it breaks LevelDB's sort order and can hide any number of other rows. After a
-    // repair, missing rows are expected, and the tables have been verified.
+    // A bad checksum affects only one row, but a missing row may still exist under a corrupted
+    // name. That breaks LevelDB's sort order and can hide any number of other rows, so the database
+    // is unrecoverable. The exception is a database that has just been repaired: it is expected to
+    // lack rows, and its tables have been verified.
     const isIndexRowMissing = valueContent !== undefined && indexContent === undefined;
     const isValueRowMissing = valueContent === undefined && hasValue(current);
     if ((isIndexRowMissing || isValueRowMissing) && !database.recovery.mayHaveLostRows) {

@@ -52,7 +52,7 @@ export class Scrubber {
     this.#options = options;
   }
 
-  /** Checks every key without pauses, independently of the periodic one. */
+  /** Checks every key without pauses, independently of the periodic scrub. */
   async scrubAll(): Promise<void> {
     const pass = this.#checkRows();
     let step = await pass.next();
@@ -90,7 +90,7 @@ export class Scrubber {
 
   async *#createPass(): ScrubPass {
     yield* this.#database.scrubTables();
-    // This repairs a damaged table before its rows are read.
+    // If a table is damaged, the flush runs the pending repair before the rows are read.
     await this.#options.writer.flush();
     yield* this.#checkRows();
   }
@@ -105,7 +105,8 @@ export class Scrubber {
         yield;
       }
 
-      // A corrupted name may sort before the start of its page. Resuming there would never end.
+      // A corrupted row name may sort before the start of its page. Resuming from that name would
+      // read the same rows again forever.
       const lastName = rowNames.at(-1);
       if (lastName === undefined || sortsBefore(lastName, pageStart)) {
         break;

@@ -5,7 +5,7 @@ import { createDirectories, syncDirectory } from "../directory/durable_files.ts"
 import { FORMAT_FILE } from "../directory/format_version.ts";
 import { WITNESS_FILE } from "../directory/witness_file.ts";
 
-const STAYING_FILES = [LOCK_FILE, FORMAT_FILE, WITNESS_FILE];
+const FILES_KEPT_IN_PLACE = [LOCK_FILE, FORMAT_FILE, WITNESS_FILE];
 
 /**
  * Moves the files of a closed database to `<directory>-corrupted`, where an operator can inspect
@@ -20,7 +20,7 @@ export async function setAsideDatabase(directory: string): Promise<void> {
   await createDirectories(destination);
 
   const names = await readdir(directory);
-  const databaseFiles = names.filter((name) => !STAYING_FILES.includes(name));
+  const databaseFiles = names.filter((name) => !FILES_KEPT_IN_PLACE.includes(name));
 
   for (const name of databaseFiles) {
     await rename(join(directory, name), join(destination, name));

@@ -121,7 +121,8 @@ export class Witness {
     const commit = Math.max(0, ...numbers);
 
     const damage = this.#findDamage({ id, commit });
-    // The origin was flushed even if the commits were not.
+    // The id is flushed even with `sync: false`, so losing unflushed writes cannot change its
+    // origin. Another origin means corruption.
     const isSameOrigin = parseId(id).origin === parseId(this.#record.id).origin;
     const isUnflushed = this.#state === "stored" && !this.#record.isFlushed && isSameOrigin;
     this.#record = { ...this.#record, id, commit };
@@ -160,7 +161,10 @@ export class Witness {
     }
   }
 
-  /** Makes every `check()` fail until the next renewal. Precedes any change to damaged files. */
+  /**
+   * Makes every `check()` report a loss until `renew()` is called. Call this before repairing
+   * damaged files, so that a crash after the repair cannot hide the loss.
+   */
   async invalidate(): Promise<void> {
     this.#record = { ...this.#record, id: INVALID_ID, isFlushed: true };
     await this.#save({ sync: true });
@@ -192,7 +196,8 @@ export class Witness {
 
   /** Writes the record without flushing it. Never rejects. */
   async touch(): Promise<void> {
-    // Ignoring a failure is safe, because the previous record is still a lower bound.
+    // Ignoring a failure is safe. The previous record has a lower commit number, which cannot make
+    // a complete database look damaged.
     await this.#save({ sync: false }).catch(() => undefined);
   }
 

@@ -18,7 +18,7 @@ import {
   storedBytesOf,
 } from "./row_layout.ts";
 
-/** LevelDB's write-ahead log alone may be this large. */
+/** Less garbage is not worth a compaction: LevelDB's write-ahead log alone may be this large. */
 const MIN_GARBAGE_BYTES = 4 * 1024 * 1024;
 const MIN_GARBAGE_FRACTION = 0.1;
 
@@ -28,10 +28,10 @@ const HORIZON_MS = 3_600_000;
 /** The write rate is that of the current or the previous window, whichever is higher. */
 const RATE_WINDOW_MS = 10_000;
 
-/** The pause after a compaction, as a multiple of its duration. It protects a busy store. */
+/** The pause after a compaction, as a multiple of its duration, to leave the disk to requests. */
 const PAUSE_FACTOR = 4;
 
-/** A compaction may have been waiting for a scan, in which case its duration says little. */
+/** Limits that pause, because a compaction may have spent most of its time waiting for a scan. */
 const MAX_PAUSE_MS = 60_000;
 
 /** A failure makes the database reopen and rebuild its digests, so it must not repeat quickly. */
@@ -47,7 +47,10 @@ export class CompactionScheduler {
   #hasNewGarbage = true;
   /** The size of the database when it was last measured. Measuring visits every file. */
   #databaseBytes = 0;
-  /** The rate before the store was opened is unknown, so it is assumed to be high. */
+  /**
+   * The bytes written in the last two windows. The rate before the store was opened is unknown, so
+   * it starts as infinite, which postpones compaction until one window has been measured.
+   */
   #writtenBytes = { previous: Infinity, current: 0 };
   #windowStartedAt = performance.now();
   #pausedUntil = 0;
@@ -57,14 +60,15 @@ export class CompactionScheduler {
     this.#database = database;
   }
 
-  /** Whether the next commit should write, even if it changes no key. */
+  /** Whether the garbage count has changed, so that even a commit without keys should save it. */
   get hasUnsavedCount(): boolean {
     return this.#garbageBytes !== this.#savedGarbageBytes;
   }
 
   /** Reads the stored count. */
   async load(): Promise<void> {
-    // The database has recorded any corruption, and a lost count only delays a compaction.
+    // Ignoring a failure is safe: the database has scheduled a repair for any corruption, and a
+    // lost count only delays a compaction.
     const [content] = await this.#database.getMany([GARBAGE_ROW]).catch(() => []);
     this.#garbageBytes = decodeCounter(content) ?? 0;
     this.#savedGarbageBytes = this.#garbageBytes;
@@ -131,6 +135,8 @@ export class CompactionScheduler {
     const exceedsThreshold = () =>
       this.#garbageBytes >= Math.max(minBytes, MIN_GARBAGE_FRACTION * this.#databaseBytes);
 
+    // Measuring the database is expensive, so do it only if the previous size suggests a
+    // compaction.
     if (exceedsThreshold()) {
       this.#databaseBytes = await this.#database.dataBytes();
     }

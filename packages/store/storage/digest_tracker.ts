@@ -64,8 +64,8 @@ export class DigestTracker {
   }
 
   /**
-   * Starts a rebuild in the background, superseding any that is running. No batch may be in flight:
-   * it could end up in the snapshot and be recorded by its commit as well.
+   * Starts a rebuild in the background, superseding any that is running. No batch may be in flight.
+   * Both the scan and the commit could otherwise apply its changes, and XOR would cancel them.
    */
   rebuild(): void {
     this.#ready = this.#rebuild();
@@ -109,7 +109,8 @@ export class DigestTracker {
         await scrubAll();
       }
 
-      // A closing store no longer repairs the rows that the scan skipped.
+      // A closing store rejects the repairs of the corrupted rows that the scan has skipped. Leave
+      // the digests incomplete, so that they are not checkpointed and the next open scans again.
       if (scan === this.#activeScan && !isClosing()) {
         this.#isComplete = true;
         onRebuilt(this.digests.valueCount);

@@ -17,7 +17,10 @@ import type { Decision } from "./write_group.ts";
  */
 const PURGE_DELAY_MS = HOUR_MS;
 
-/** A store without writes looks this far ahead, and skips the runs for which nothing is due. */
+/**
+ * After a run without new commits, the collector checks whether any key is due within this time. If
+ * none is, it skips its runs until then, so that an idle store does not read the disk.
+ */
 const LOOKAHEAD_MS = 10_000;
 
 export interface GarbageCollectorOptions {
@@ -50,10 +53,11 @@ export class GarbageCollector {
   async run(): Promise<void> {
     const { reader, writer, clock, isDiskFull } = this.#options;
 
-    // Expired keys are hidden, so no client could delete them to make room on a full disk.
-    const cannotWait = !clock.isConfirmed && (await isDiskFull());
+    // Expired values are normally kept until the time is confirmed. On a full disk that would block
+    // writes, because the expired keys are hidden and no client could delete them to make room.
+    const mustFreeSpace = !clock.isConfirmed && (await isDiskFull());
     const confirmedTime = clock.confirmed();
-    const upTo = cannotWait ? clock.earliest() : confirmedTime;
+    const upTo = mustFreeSpace ? clock.earliest() : confirmedTime;
 
     const isIdle = !this.#hasCommitted;
     const scanStart = this.#scanStart(upTo);
@@ -89,8 +93,9 @@ export class GarbageCollector {
   }
 
   /**
-   * A run normally resumes where the previous one ended. The first run of each hour starts from the
-   * beginning, to pick up the tombstones that were skipped, and so does one after a step back.
+   * Returns the time from which to read the GC rows. A run normally resumes where the previous one
+   * ended. The first run of each hour starts from the beginning, to pick up the tombstones that
+   * were skipped, and so does the first run after the clock has stepped back.
    */
   #scanStart(upTo: number): number {
     const startOfHour = upTo - (upTo % HOUR_MS);

@@ -104,7 +104,7 @@ export class GroupCommit {
     if (this.#isClosed) {
       return Promise.reject(closedError());
     }
-    // Closing depends on the barrier, so a full queue must not refuse it.
+    // `close()` waits for a barrier, so even a full queue must accept one.
     return this.#enqueue(mutation, { ignoreCapacity: mutation === BARRIER });
   }
 

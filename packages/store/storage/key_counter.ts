@@ -43,7 +43,8 @@ export class KeyCounter {
   deltaOf(changes: KeyChange[], corruptedKeys: ReadonlySet<string>): number {
     let delta = 0;
     for (const { key, before, after } of changes) {
-      // A value is still included in the count after its index row has been lost.
+      // If the index row is lost, `before` is unknown, but the count still includes the old value.
+      // Read the value row instead, or overwriting the key would count it twice.
       const isIndexRowLost = before === undefined && corruptedKeys.has(key);
       const previous = isIndexRowLost
         ? decodeValueRow(this.#database.getSync(valueRow(key)), key)

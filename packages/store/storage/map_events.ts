@@ -28,7 +28,7 @@ export interface MapEvents {
    * digests, and should be fetched again from another replica of the partition.
    */
   earlyExpiry: [partition: number];
-  /** An I/O error occurred. The operation that it has failed rejects with the same error. */
+  /** An I/O error occurred. The operation that failed rejects with the same error. */
   storageError: [error: Error];
   /** A background task failed. It is retried, so a lasting fault recurs up to once a second. */
   backgroundError: [failure: { task: BackgroundTask; error: Error }];

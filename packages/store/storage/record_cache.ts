@@ -13,12 +13,13 @@ import type { KeyChange } from "./row_layout.ts";
 const INDEX_CACHE_BYTES = 12 * 1024 * 1024;
 const VALUE_CACHE_BYTES = 20 * 1024 * 1024;
 
-/** For a larger row, copying it costs more than reading it again. */
+/** Larger values are not cached, because copying them costs more than reading them again. */
 const MAX_ROW_BYTES = 16 * 1024;
 
 /**
- * A commit saves its trip to the thread pool only if all its keys are cached. That is unlikely for
- * a large one, whose keys would cost more to cache than to read again.
+ * A commit that changes more keys than this adds none of them to the cache. The cache saves a later
+ * commit its trip to the thread pool only if it has all of that commit's keys. That is unlikely
+ * when commits are large, so adding their keys would cost more than it saves.
  */
 const MAX_ADDED_KEYS_PER_WRITE = 4;
 
@@ -122,7 +123,8 @@ export class RecordCache {
       if (addsKeys || this.#headers.has(key)) {
         this.#setters.header(key, after && headerOf(after));
       }
-      // Values that are only written would displace those that are being read.
+      // Update a value only if it is already cached. Otherwise, values that are never read would
+      // evict those that are.
       if (this.#entries.delete(key)) {
         this.#setters.entry(key, after);
       }

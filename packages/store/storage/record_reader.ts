@@ -16,8 +16,9 @@ import {
   valueRow,
 } from "./row_layout.ts";
 
-// The size of a row is unknown until it is read. A burst therefore starts with a few rows per trip,
-// and the number doubles for as long as a trip stays within its target size.
+// The size of a row is unknown until it is read, so reading many at once could exhaust memory. A
+// burst of reads starts with a few rows per trip to the thread pool, and the number doubles for as
+// long as a trip stays within its target size.
 const INITIAL_ROWS_PER_TRIP = 64;
 const TARGET_BYTES_PER_TRIP = 32 * 1024 * 1024;
 
@@ -236,7 +237,8 @@ export class RecordReader {
     return this.#cache.fill(key, form, async () => {
       const content = await this.#readRow(ROWS[form].nameOf(key), { signal });
       const record = ROWS[form].decode(content, key);
-      // Only the index can confirm that a key is absent, and a corrupted row confirms nothing.
+      // Cache an absence only if the index row is missing. A missing value row may belong to a
+      // tombstone, and a corrupted row says nothing about its key.
       const isConclusive = record !== undefined || (form === "header" && content === undefined);
       return isConclusive ? { record } : undefined;
     });

@@ -165,7 +165,8 @@ export function decodeIndexRow(content: Buffer | undefined, key?: string): Entry
     return undefined;
   }
 
-  // Under a corrupted name, the content may be that of a value row.
+  // Corruption can give a value row the name of an index row. The field then holds a value of any
+  // length instead of a 4-byte size, and reading it as a size could throw.
   const { value, version, expiresAt, shortTombstone, receivedAt } = row;
   const size = value && (value.length === VALUE_SIZE_BYTES ? Buffer.from(value).readUInt32LE() : 0);
   return { key: row.key, version, size, expiresAt, shortTombstone, receivedAt };

@@ -41,7 +41,7 @@ export class StorageEngine {
   readonly #events: EventEmitter<MapEvents>;
   #maintenanceTimer: NodeJS.Timeout | undefined;
   #lastMaintenance = Promise.resolve();
-  #scrubsAfterLoss = 0;
+  #runningScrubsAfterLoss = 0;
   #closed: Promise<void> | undefined;
 
   constructor(database: Database, clock: Clock, events: EventEmitter<MapEvents>) {
@@ -78,8 +78,9 @@ export class StorageEngine {
       },
       onCorruption: (key) => {
         this.digestTracker.invalidate();
-        // The keys that the scrub finds after a loss are part of what has been reported already.
-        if (this.#scrubsAfterLoss === 0) {
+        // A loss that affects the whole store has been reported once already. Do not report each
+        // damaged key that the scrub finds afterwards.
+        if (this.#runningScrubsAfterLoss === 0) {
           events.emit("corruption", partitionOf(key));
         }
       },
@@ -140,7 +141,8 @@ export class StorageEngine {
     const previousRun = this.#lastMaintenance.catch(() => undefined);
 
     this.#lastMaintenance = previousRun.then(async () => {
-      // A node that is not ready receives no writes, whose commit would otherwise run the recovery.
+      // Recovery runs at the start of a commit. A node that is not ready receives no writes, so
+      // without this empty commit it would never recover.
       if (this.database.recovery.isNeeded) {
         await this.#runTask("recovery", () => this.writer.flush());
       }
@@ -157,8 +159,8 @@ export class StorageEngine {
   }
 
   #trackScrubAfterLoss(): void {
-    this.#scrubsAfterLoss++;
-    void this.digestTracker.ready.then(() => this.#scrubsAfterLoss--);
+    this.#runningScrubsAfterLoss++;
+    void this.digestTracker.ready.then(() => this.#runningScrubsAfterLoss--);
   }
 
   /** A loss must not go unnoticed, so it becomes a process warning if there is no listener. */

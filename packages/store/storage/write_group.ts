@@ -27,7 +27,10 @@ export interface Mutation {
 export interface WriteGroupOptions {
   /** The headers on disk for the keys of the group. */
   headers: ReadonlyMap<string, EntryHeader>;
-  /** Whether values must be rejected. Deletes free space, and may need internal keys. */
+  /**
+   * Whether users' values must be rejected. Tombstones are still accepted, so that users can free
+   * space. So are internal keys, because a conditional delete stores its consensus state in them.
+   */
   isDiskFull: boolean;
   /** The time up to which expired values and old tombstones may be discarded. */
   confirmedTime: number;
@@ -87,9 +90,9 @@ export class WriteGroup {
       throw diskFullError();
     }
 
-    // A tombstone whose grace period has ended is not stored: replicas that have purged it would
-    // otherwise receive it again and again. A local value that expires keeps its version, and its
-    // tombstone is left to the garbage collector.
+    // A tombstone that arrives after its grace period removes the key, but is not stored. Otherwise
+    // anti-entropy would keep sending it back to the replicas that have purged it. The tombstone of
+    // the stored value itself, which has the same version, is left to the garbage collector.
     const isObsoleteTombstone =
       entry.version !== current?.version && isDueForGc(entry, confirmedTime);
     if (isObsoleteTombstone && current === undefined) {

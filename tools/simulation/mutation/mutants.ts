@@ -94,7 +94,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "values are discarded by unconfirmed time": {
     file: "store/storage/garbage_collector.ts",
-    original: "cannotWait ? clock.earliest() : confirmedTime",
+    original: "mustFreeSpace ? clock.earliest() : confirmedTime",
     replacement: "clock.earliest()",
     caughtBy: "unconfirmed-expiry",
   },

@@ -34,7 +34,8 @@ export function salvageTable(table: Buffer): TableCondition {
   const dataBlocks = readIndex(table.subarray(index.start, index.end));
   const damaged = dataBlocks.filter((block) => !isIntact(table, block));
 
-  // An empty filter would hide every row. With an empty metaindex, the filter is not used.
+  // A damaged Bloom filter cannot just be emptied, because it would then report every row as
+  // absent. Empty the metaindex too, so that LevelDB does not find the filter.
   const filter = { start: dataBlocks.at(-1)?.end ?? 0, end: metaindex.start };
   if (!isIntact(table, filter) || !isIntact(table, metaindex)) {
     damaged.push(filter, metaindex);
