@@ -4,7 +4,10 @@ import { formatHostPort, type HostPort, parseHostPort } from "./host_port.ts";
 const IPV4_WILDCARD = "0.0.0.0";
 const IPV6_WILDCARD = "::";
 
-/** Such addresses are not routed. Some IPv6-only networks give every host an IPv4 one. */
+/**
+ * Link-local addresses are never advertised, because they are not routed. Some IPv6-only networks
+ * give every host a link-local IPv4 address, which would otherwise be preferred.
+ */
 const LINK_LOCAL_ADDRESS = /^(fe80:|169\.254\.)/;
 
 /**

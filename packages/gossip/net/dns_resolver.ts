@@ -6,7 +6,10 @@ import { isIPv6 } from "node:net";
 const CACHE_TTL_MS = 10_000;
 const MAX_CACHED_NAMES = 1_000;
 
-/** Names come from packets, and a slow name server would let the packets to them pile up. */
+/**
+ * Each packet to an unresolved name waits for the lookup. Remote senders can supply such names, so
+ * without a limit, a slow name server would let the waiting packets fill the memory.
+ */
 const MAX_WAITING_CALLS = 1_000;
 
 /** As in `dns.lookup`, 0 means both IPv4 and IPv6. */

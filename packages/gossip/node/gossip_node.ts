@@ -147,9 +147,10 @@ export class GossipNode extends EventEmitter<GossipEvents> {
   }
 
   /**
-   * Records that the application has stored data. Otherwise, a new node assumes that it may be a
-   * seed that has lost its state, and joins a cluster whose seed had its address. That cluster
-   * still has 15 seconds to find it.
+   * Records that the application has stored data. A new node without data assumes that it may be a
+   * seed that has lost its disk, and joins any cluster that used to have a seed at its address.
+   * After this call, it does so for only 15 more seconds, so that its data is not merged into an
+   * unrelated cluster.
    */
   async markEstablished(): Promise<void> {
     await this.#engine.call("markEstablished");

@@ -14,7 +14,7 @@ export class MemberCache {
   readonly #selfId: string;
   readonly #records = new Map<string, MemberRecord>();
 
-  /** The departed members, except those that can never return. */
+  /** The members that have left or were forgotten, except ephemeral ones, which never return. */
   readonly #tombstones = new Map<string, MemberRecord>();
   #identity: SavedIdentity = {};
   #isInCluster: boolean;
@@ -26,7 +26,7 @@ export class MemberCache {
     this.#isInCluster = clusterId !== undefined;
   }
 
-  /** Undefined until the node has met a peer. The id that it has until then binds it to nothing. */
+  /** Undefined until the node has met a peer, because it may join any cluster until then. */
   get clusterId(): string | undefined {
     return this.#isInCluster ? this.#identity.clusterId : undefined;
   }

@@ -63,7 +63,7 @@ export interface ForeignNode {
   /** Whether it is a seed of this node. */
   readonly isSeed: boolean;
 
-  /** Whether the seed's address used to belong to the cluster of the node that has the seed. */
+  /** Whether the node that has the seed has seen a member of its own cluster at that address. */
   readonly wasMember: boolean;
 }
 

@@ -41,7 +41,7 @@ export class PacketHandler {
       return;
     }
 
-    if (this.#isFromOwnCluster(packet)) {
+    if (this.#revealsLostClusterId(packet)) {
       identity.adopt(packet.clusterId);
     }
     this.#seeds.handleMoveRequest(packet);
@@ -74,14 +74,20 @@ export class PacketHandler {
     }
   }
 
-  /** Whether this node is a member of the sender's cluster, and has lost its snapshot. */
-  #isFromOwnCluster({ clusterId, recipient }: Packet): boolean {
+  /**
+   * Whether the packet shows that this node has lost its snapshot, and with it its cluster id: this
+   * node knows no peer, yet the sender addresses it by its member id.
+   */
+  #revealsLostClusterId({ clusterId, recipient }: Packet): boolean {
     const { identity, table } = this.#context;
     const hasOtherId = clusterId !== "" && clusterId !== identity.id;
     return hasOtherId && identity.isUnattached && recipient === table.self.update.id;
   }
 
-  /** A single update taken from another cluster, or sent to it in reply, would merge the two. */
+  /**
+   * Whether the packet comes from this node's cluster. Accepting a single update from another
+   * cluster, or sending one in reply, would merge the two.
+   */
   #isAdmitted({ clusterId, sender, recipient, join }: Packet): boolean {
     const { identity, table } = this.#context;
     if (clusterId !== "") {
@@ -135,8 +141,9 @@ export class PacketHandler {
     const isPingOrAck = ping !== undefined || packet.ack !== undefined;
     const requestState = isPingOrAck && knownIncarnation < packet.incarnation;
 
-    // The sender is behind its own record, for example after a restart with an earlier clock. It
-    // has to see that record in order to supersede it.
+    // The sender's incarnation is lower than the one recorded here, for example after a restart
+    // with an earlier clock, so its updates are ignored. Send it the record, so that it can
+    // supersede it.
     const isSenderBehind = knownIncarnation > packet.incarnation;
     if (isSenderBehind && ping !== undefined && sender?.update.state === MemberState.alive) {
       updates.push(sender.update);
@@ -150,7 +157,7 @@ export class PacketHandler {
   }
 
   #ackFor({ sequence }: Ping): Message["ack"] {
-    // The field is unsigned, and zero means that it is absent.
+    // `timeMs` is unsigned and zero means absent, so a clock before 1970 is reported as 1.
     return { sequence, timeMs: Math.max(1, this.#context.environment.wallClockMs()) };
   }
 

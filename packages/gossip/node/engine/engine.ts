@@ -48,7 +48,7 @@ type WarningCode = DatagramErrorCode | "wrong-cluster" | "misdirected" | "flood"
 /** Any host can trigger a warning by sending a packet, so each code is logged once per interval. */
 const WARNING_INTERVAL_MS = 60_000;
 
-/** A refusal is final only after this long, because the two clusters may still be forming. */
+/** How long `join` waits. A seed that refuses at first may accept once its cluster has formed. */
 const JOIN_TIMEOUT_MS = 3_000;
 const JOIN_POLL_INTERVAL_MS = 10;
 
@@ -101,7 +101,7 @@ export class Engine {
     return address;
   }
 
-  /** Contacts the seeds, and returns those that are in another cluster, which it does not keep. */
+  /** Adds and contacts the seeds. Those in another cluster are removed again, and returned. */
   async join(seeds: readonly string[]): Promise<string[]> {
     for (const address of seeds) {
       this.#pendingSeeds.add(address);
@@ -234,7 +234,7 @@ export class Engine {
     }
   }
 
-  /** Runs a packet or timer handler. An uncaught exception would end the thread, and gossip. */
+  /** Runs a packet or timer handler, and logs any exception, which would end the gossip thread. */
   #logErrors(handler: () => void): void {
     try {
       handler();

@@ -29,7 +29,8 @@ export class FloodGuard {
     let admitted = packet;
     this.#updates += packet.updates.length;
     if (packet.updates.length > 0 && this.#updates > MAX_UPDATES_PER_WINDOW) {
-      // A member must still be able to refute a suspicion.
+      // Keep one update about the sender or the recipient. It may be a suspicion or its refutation,
+      // and dropping those could get a healthy member declared dead.
       const own = packet.updates.find(({ id }) => id === packet.sender || id === packet.recipient);
       admitted = { ...admitted, updates: own === undefined ? [] : [own] };
     }

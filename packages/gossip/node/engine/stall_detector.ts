@@ -5,8 +5,8 @@
  * The worker thread therefore answers probes, and watches a timestamp in shared memory that the
  * main thread renews. While the timestamp is too old, the node gossips that it is stalled.
  *
- * Waking a thread is most of what an idle node pays for, so the worker sleeps until the timestamp
- * could be too old, instead of polling it.
+ * Thread wake-ups account for most of an idle node's CPU time, so the worker sleeps until the
+ * timestamp could be too old, instead of polling it.
  */
 import type { Profile } from "../../swim/timing.ts";
 import { monotonicMs } from "./monotonic_clock.ts";
@@ -18,15 +18,18 @@ const STALL_THRESHOLDS_MS: Readonly<Record<Profile, number>> = {
   wan: 3_000,
 };
 
-/** With fewer, a much shorter stall that begins just before a heartbeat would be reported. */
+/**
+ * A stall is measured from the last heartbeat, which may be a whole interval before it began. With
+ * fewer heartbeats, a stall much shorter than the threshold could be reported.
+ */
 const HEARTBEATS_PER_THRESHOLD = 3;
 
 /** How often the worker looks for the end of a stall. */
 const RECOVERY_POLL_MS = 100;
 
 /**
- * On an overloaded machine, a main thread stalls again and again. Every member would process each
- * start and end, which adds to the overload. Stalls that are this close count as one instead.
+ * On an overloaded machine, the main thread stalls again and again. Gossiping the start and the end
+ * of each stall would add to the load, so stalls within this time of each other count as one.
  */
 const FLAP_WINDOW_MS = 10_000;
 
@@ -63,7 +66,8 @@ export function watchHeartbeat(
     const isBlocked = remainingMs <= 0;
     const wasBlockedRecently = nowMs - lastBlockedAtMs < FLAP_WINDOW_MS;
 
-    // If this timer is late too, the whole process was paused, and the main thread needs a moment.
+    // If this thread's timer is late too, the whole process was paused. Skip this check, because
+    // the main thread has not had a chance to renew the timestamp yet.
     const wasPaused = nowMs - dueAtMs > thresholdMs / HEARTBEATS_PER_THRESHOLD;
     if (!wasPaused) {
       const isStalled = isBlocked || (wasStalled && isFlapping && wasBlockedRecently);

@@ -28,13 +28,20 @@ export const CLUSTER_ID_PATTERN: RegExp = /^[0-9a-f]{16}$/;
 /** Groups that have been apart for longer than this are separate clusters. */
 const FORMATION_PERIOD_MS = 3_600_000;
 
-/** A node that has adopted an id may already be listed by that cluster, so it waits for a reply. */
+/**
+ * After adopting an id, a node without peers adopts no other for this long. The first cluster may
+ * already list it as a member, and joining a second one would put it in both.
+ */
 const JOIN_TIMEOUT_MS = 10_000;
 
-/** Below the discovery period of replication, so that the group has not begun to serve quorums. */
+/**
+ * Members that arrive within this time of the founder's seeds may propose to move the group. It is
+ * shorter than replication's `DISCOVERY_PERIOD_MS`, so they arrived before the group began to serve
+ * quorum requests.
+ */
 const FOUNDING_PERIOD_MS = 5_000;
 
-/** Far above what a formation needs. They bound the memory that a faulty sender can fill. */
+/** Far above what a forming cluster needs. They bound the memory that a faulty sender can fill. */
 const MAX_FORMER_IDS = 64;
 const MAX_MEMBER_ADDRESSES = 4_096;
 
@@ -70,7 +77,7 @@ export class ClusterIdentity {
     return this.#id;
   }
 
-  /** Whether this node has never met a peer, and is not about to. It may then join any cluster. */
+  /** Whether this node may join any cluster: it has never met a peer, and is not joining one. */
   get isUnattached(): boolean {
     const { environment, table } = this.#deps;
     const isJoining = environment.uptimeMs() - this.#adoptedAtMs < JOIN_TIMEOUT_MS;
@@ -88,18 +95,18 @@ export class ClusterIdentity {
     return this.isUnattached || (this.isNew && this.#id === this.#drawnId);
   }
 
-  /** Whether this member formed the group together with this node, which is its founder. */
+  /** Whether this node is the founder, and the member joined before or shortly after its seeds. */
   isFoundingMember(memberId: string): boolean {
     const addedAtMs = this.#deps.table.get(memberId)?.addedAtMs ?? Infinity;
     return this.isFounder && addedAtMs < this.#seedArrivedAtMs + FOUNDING_PERIOD_MS;
   }
 
-  /** Whether this node has left that id behind, so that its users must be redirected. */
+  /** Whether this node used to have that id, and must redirect the nodes that still use it. */
   isFormer(clusterId: string): boolean {
     return clusterId !== this.#id && this.#formerIds.includes(clusterId);
   }
 
-  /** Whether this new node has had a member at the address. */
+  /** Whether a member has the address now, or has sent from it while this node was new. */
   hasHadMemberAt(address: string): boolean {
     return (
       this.#memberAddresses.has(address) ||
@@ -122,12 +129,15 @@ export class ClusterIdentity {
 
   /** Joins another cluster. The caller has checked `isFounder`. */
   adopt(clusterId: string): void {
-    // An id that this node has merely tried to join belongs to others, which must not follow.
+    // Redirect only the id that this node drew itself. Any other id belongs to a cluster that it
+    // merely tried to join, and a redirect would drag that cluster's members along.
     this.#moveTo(clusterId, { redirectsOldId: this.#id === this.#drawnId });
   }
 
   /** Follows the packet if it redirects this node's id. */
   followRedirect({ clusterId, formerClusterId }: Packet): void {
+    // Two groups that have adopted each other's ids would redirect each other forever. The node
+    // with the lower id stays where it is.
     const winsCycle = this.isFormer(clusterId) && this.#id < clusterId;
     if (formerClusterId === this.#id && !winsCycle) {
       this.#moveTo(clusterId, { redirectsOldId: true });

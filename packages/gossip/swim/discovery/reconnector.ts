@@ -6,7 +6,7 @@ const RECONNECT_INTERVAL_MS = 1_000;
 /** A node that has settled in a cluster contacts its seeds only in every tenth round. */
 const ROUNDS_PER_SEED_CONTACT = 10;
 
-/** About this many more members contact a missing seed in each round, at any cluster size. */
+/** While a seed is missing, about this many members contact it per round, at any cluster size. */
 const MISSING_SEED_CONTACTS = 5;
 
 /**
@@ -55,7 +55,8 @@ export class Reconnector {
 
     pinger.handshakeWith(member);
 
-    // A seed that has lost its disk returns with a new id, and rejects packets for its old one.
+    // A seed that has lost its disk returns with a new id, and refuses the handshake above, which
+    // names its old one. A seed handshake names no recipient, and invites it back into the cluster.
     this.#seeds.contactIfSeed(member.update.address);
   }
 }

@@ -1,11 +1,11 @@
 /**
  * Seeds: the addresses through which a node joins a cluster (SWIM section 3.2).
  *
- * A seed with another cluster id refuses the handshake, but states its id. A seed is a reason for a
- * new node to move to another cluster (see `ClusterIdentity`) in either direction:
+ * A seed with another cluster id refuses the handshake, but states its id. A new node then moves to
+ * the other side's cluster (see `ClusterIdentity`) in two cases:
  *
- * - The node follows a seed that it had from the start, unless a member has had that address, which
- *   has then merely passed to another cluster.
+ * - The node follows a seed that it had from the start. It does not if a member of its own cluster
+ *   has had that address, because another cluster has then merely reused the address.
  * - The node is itself the seed, and the sender *invites* it. That readmits a seed that has lost
  *   its state, even if other new nodes have found it first.
  */
@@ -16,10 +16,13 @@ import type { MemberRecord } from "../membership/member_record.ts";
 import type { MembershipSnapshot } from "../snapshot.ts";
 import type { ForeignNodes } from "./foreign_nodes.ts";
 
-/** More than one, because a node may restart several times before it reconnects. */
+/** How many of its previous addresses a node keeps. It may move several times before rejoining. */
 const MAX_PREVIOUS_ADDRESSES = 3;
 
-/** Long enough for a cluster to find a seed that has lost its state, even if clients are faster. */
+/**
+ * A node whose data is older than this accepts no invitation. Clients may write to a seed that has
+ * lost its disk before its cluster finds it, so very recent data must not prevent its return.
+ */
 const MAX_INVITED_DATA_AGE_MS = 15_000;
 
 /** A member does not know which node the founder is, so it tries a few in each round. */
@@ -62,7 +65,7 @@ export class Seeds {
     return this.#context.identity.isFounder || seeds.some(({ state }) => state === "foreign");
   }
 
-  /** Whether a seed is not known to be alive. It may appear at any moment, in another group. */
+  /** Whether any seed is not an alive member. It may start at any moment, in a group of its own. */
   get isAnyMissing(): boolean {
     return [...this.#seeds.values()].some(
       ({ address, state }) => state !== "self" && this.#aliveMemberAt(address) === undefined,
@@ -114,7 +117,11 @@ export class Seeds {
       if (proposedClusterId !== "" && identity.isFoundingMember(sender)) {
         this.#moveGroupTo(proposedClusterId);
       }
-    } else if (clusterId !== "" && invitation !== undefined && this.#accepts(invitation)) {
+    } else if (
+      clusterId !== "" &&
+      invitation !== undefined &&
+      this.#acceptsInvitation(invitation)
+    ) {
       this.#moveGroupTo(clusterId);
     }
   }
@@ -139,7 +146,8 @@ export class Seeds {
       return;
     }
 
-    // The failure detector already watches this seed. Pings from every node would overload it.
+    // Do not ping a seed that is an alive member. The failure detector already watches it, and
+    // pings from every node would overload it.
     const member = this.#aliveMemberAt(address);
     if (member !== undefined) {
       this.#handleAnswer(seed, member.update.id);
@@ -189,14 +197,16 @@ export class Seeds {
     const { identity } = this.#context;
     const { sender: id, clusterId } = packet;
 
-    // After a redirect, one of the two nodes follows the other.
+    // The seed is not foreign if this node has just followed its redirect, or if the seed still
+    // uses a former id of this node and is about to be redirected.
     const isRedirect = clusterId === identity.id || identity.isFormer(clusterId);
     if (seed.isInitial && !identity.hasHadMemberAt(from)) {
       this.#moveGroupTo(clusterId);
     }
 
     if (clusterId === identity.id) {
-      // The seed may be a DNS name, which would resolve to another node next time.
+      // This node now has the seed's cluster id, so repeat the handshake. Use the address that
+      // responded, because a DNS name might resolve to another node next time.
       this.#contact(seed, from);
     } else if (!isRedirect) {
       const { address, wasMember } = seed;
@@ -205,10 +215,12 @@ export class Seeds {
     }
   }
 
-  #accepts({ wasMember, runningForMs }: Invitation): boolean {
+  /** Whether this node should join the cluster of a sender that has it as a seed. */
+  #acceptsInvitation({ wasMember, runningForMs }: Invitation): boolean {
     const { environment, identity, table } = this.#context;
 
-    // A node that is still looking for its own seeds may have been given the address by chance.
+    // A node that has not reached its own seeds yet probably belongs in their cluster. It may have
+    // received the address of the sender's seed by chance.
     const otherSeeds = [...this.#seeds.values()].filter(({ state }) => state !== "self");
     const isSearching = table.isEmpty && otherSeeds.length + this.#previousAddresses.length > 0;
     if (isSearching) {
@@ -218,15 +230,17 @@ export class Seeds {
       return identity.isUnattached && this.#establishedAtMs === undefined;
     }
 
-    // Data that is older than the sender's process may belong to a cluster that was set up while
-    // the sender's was down. An ephemeral node, though, is expected to return without its state.
+    // The sender's cluster used to have a member at this address, which this node may be replacing.
+    // But if this node had data before the sender started, it may be a separate cluster that was
+    // set up while the sender's was down. That check is skipped for an ephemeral node, which is
+    // expected to return without its state.
     const nowMs = environment.uptimeMs();
     const dataAgeMs = nowMs - (this.#establishedAtMs ?? nowMs);
     const mayBeReplacement = dataAgeMs <= runningForMs || table.self.update.ephemeral;
     return mayBeReplacement && dataAgeMs < MAX_INVITED_DATA_AGE_MS;
   }
 
-  /** Moves the group if this node is its founder, or else proposes that, if this node is new. */
+  /** The founder moves its group to the cluster. Any other new node proposes the move instead. */
   #moveGroupTo(clusterId: string): void {
     const { environment, identity, table, disseminator } = this.#context;
     if (clusterId === identity.id || identity.isFormer(clusterId)) {

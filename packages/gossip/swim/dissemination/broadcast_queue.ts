@@ -16,7 +16,7 @@ interface TakeOptions {
 
 /**
  * The queue overflows only in a burst of changes, as when a network partition heals. Push-pull sync
- * delivers the dropped updates, and at that volume it is the cheaper way.
+ * then delivers the dropped updates, and needs fewer packets for so many than gossip would.
  */
 const MAX_BROADCASTS = 100;
 

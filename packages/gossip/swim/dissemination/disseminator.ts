@@ -103,7 +103,7 @@ export class Disseminator {
     environment.send(address, { ...header, ...message, updates: [...updates, ...piggybacked] });
   }
 
-  /** Sends a message without any updates, as a node outside this cluster must receive it. */
+  /** Sends a message without updates, which must not leak to a node with another cluster id. */
   sendBare(
     address: string,
     message: Pick<Message, "ack" | "formerClusterId" | "proposedClusterId">,

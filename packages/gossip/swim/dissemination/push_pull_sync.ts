@@ -25,7 +25,10 @@ const MEMBERS_PER_GROUP = 8;
 const MAX_GROUPS = 256;
 const MAX_RESPONSE_PACKETS = 16;
 
-/** The packet with `hasMore` can overtake the others, so progress may show only later. */
+/**
+ * The packet with `hasMore` can overtake the rest of its response, so that a useful request seems
+ * to have changed nothing. A node therefore gives up only after several such requests.
+ */
 const MAX_REQUESTS_WITHOUT_PROGRESS = 3;
 
 /** Detects that this node's member list differs from a peer's, and repairs the difference. */
@@ -56,7 +59,8 @@ export class PushPullSync {
     const nowMs = environment.uptimeMs();
     this.#mismatchSinceMs ??= nowMs;
 
-    // Gossip normally resolves a mismatch by itself, but it will not repeat what a new peer knows.
+    // A mismatch usually means that an update is still spreading, so give gossip time to deliver
+    // it. Sync with a new peer at once, because gossip does not repeat old updates.
     const disseminationMs = timing.gossipIntervalMs * (2 + Math.log2(table.clusterSize));
     const isDue = isNewPeer || nowMs - this.#mismatchSinceMs >= disseminationMs;
     const isRateLimited = nowMs - this.#lastRequestAtMs < timing.gossipIntervalMs;

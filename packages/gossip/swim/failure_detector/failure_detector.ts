@@ -124,7 +124,8 @@ export class FailureDetector {
     const timeoutMs = Math.ceil(this.#timeout.forMember(target));
     probe.stage = "retry";
 
-    // The advertised address may be a DNS name that does not resolve yet.
+    // Retry at the address that the member's packets come from, because its advertised address may
+    // be a DNS name that does not resolve yet.
     const address = target.sourceAddress ?? target.update.address;
     disseminator.send(address, { message: { ping: { sequence } }, recipient: target });
     pinger.keepWaiting(sequence, { handler: this.#ackHandler(probe), timeoutMs });
@@ -155,6 +156,7 @@ export class FailureDetector {
 
   #fail({ target, hasReceivedNack }: Probe): void {
     this.#activeTargets.delete(target);
+    // A nack shows that this node can reach the relays. Without one, the fault may be its own.
     if (!hasReceivedNack) {
       this.#context.localHealth.degrade();
     }
@@ -166,8 +168,9 @@ export class FailureDetector {
     const { environment } = this.#context;
     const elapsedMs = environment.uptimeMs() - startUptimeMs;
 
-    // After a retry it is unknown which ping was answered (Karn's algorithm). Such a sample is used
-    // only as a member's first, or a distant member would never be given a longer timeout.
+    // After a retry it is unknown which ping was answered, so the sample is discarded (Karn's
+    // algorithm). A member's first sample is the exception. Otherwise a distant member, whose acks
+    // always arrive after the first timeout, would never be given a longer one.
     const isAmbiguous = stage !== "direct";
     if (isAmbiguous && target.rttMs !== undefined) {
       return;

@@ -9,7 +9,7 @@ export const EXPECTED_VERIFIERS = 6;
 /** Lifeguard's beta: the ratio of the maximum timeout to the minimum. */
 const MAX_TIMEOUT_FACTOR = 6;
 
-/** Applies when no other member is alive to confirm the suspicion. */
+/** The timeout, as a multiple of the minimum, if no other member is alive to confirm it. */
 const UNCONFIRMABLE_TIMEOUT_FACTOR = 2;
 
 interface SuspicionEvidence {

@@ -15,10 +15,16 @@ import { MemberState, type MemberUpdate } from "@dnd/protocol";
 import type { Environment } from "../environment.ts";
 import { hasDeparted, MAX_SUSPECTERS } from "./member_update.ts";
 
-/** More than the increments that one process is likely to make unnoticed by its successor. */
+/**
+ * A restarted node raises its incarnation by this much. The previous process may have gossiped
+ * higher incarnations than its snapshot records, but is unlikely to have got this far ahead.
+ */
 export const PROCESS_GAP = 1_000_000;
 
-/** The year 2112 in microseconds. These limits leave room to count on, below 2^53. */
+/**
+ * The year 2112 in microseconds. A wrong clock or snapshot is capped, so that the incarnation can
+ * still be incremented without exceeding the safe integers (2^53).
+ */
 const MAX_CLOCK_US = 2 ** 52;
 const MAX_PREVIOUS_INCARNATION = 1.5 * MAX_CLOCK_US;
 

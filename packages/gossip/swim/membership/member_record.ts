@@ -17,7 +17,9 @@ export interface MemberRecord {
   /** The source of the member's last packet, which may differ from its advertised address. */
   sourceAddress?: string;
 
-  /** This node's uptime at the first report of the member's death that it has not yet accepted. */
+  /**
+   * This node's uptime when it first heard that the member is dead, while it defers that report.
+   */
   reportedDeadAtMs?: number | undefined;
 
   /** The smoothed round-trip time. Absent until the member has answered a probe directly. */

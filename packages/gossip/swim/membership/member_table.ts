@@ -22,7 +22,10 @@ export class MemberTable {
 
   readonly #members = new Map<string, MemberRecord>();
 
-  /** Every record is in one of these three. Routine work reads only the first. */
+  /**
+   * Each record is in `#current`, `#ephemeralTombstones` or `#tombstones`. They are separate so
+   * that probing and gossip need not skip thousands of tombstones.
+   */
   readonly #current = new Set<MemberRecord>();
   readonly #ephemeralTombstones = new Set<MemberRecord>();
 

@@ -57,7 +57,8 @@ export function checksumOf(update: MemberUpdate): number {
     return 0;
   }
 
-  // A suspicion resolves by itself, so it is no reason to synchronise.
+  // A suspect counts as alive. The suspicion soon ends in a refutation or a death, so it should not
+  // trigger a push-pull sync.
   const state = update.state === MemberState.suspect ? MemberState.alive : update.state;
   return crc32(`${update.id} ${update.generation} ${update.incarnation} ${state}`);
 }

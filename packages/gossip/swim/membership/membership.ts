@@ -65,7 +65,8 @@ export class Membership {
 
     const member = table.get(update.id);
     if (member === undefined) {
-      // An ephemeral member never returns, and an evicted tombstone would circulate forever.
+      // Do not store a tombstone for an unknown member if that member is ephemeral, since it never
+      // returns. Nor store one that would be evicted at once, or nodes would gossip it forever.
       const isObsolete = hasDeparted(update) && (update.ephemeral || table.wouldEvict(update));
       if (!isObsolete) {
         this.#store(update);
@@ -114,7 +115,8 @@ export class Membership {
       case "ignore":
         return;
       case "refute": {
-        // Other members may hold later updates of a previous process than this one.
+        // If the update is from a previous process of this node, other members may hold even later
+        // ones from that process. Skip far enough ahead to supersede them all with one refutation.
         const gap = update.startedAtUs === own.startedAtUs ? 0 : PROCESS_GAP;
         const incarnation = Math.max(own.incarnation, update.incarnation) + gap;
         localHealth.degrade();
@@ -149,7 +151,8 @@ export class Membership {
       return false;
     }
 
-    // This node heard of the suspicion after it began, so half of the minimum timeout suffices.
+    // A suspect has already had time to refute. The suspicion began before this node heard of it,
+    // so this node waits for only half of the minimum timeout.
     const nowMs = environment.uptimeMs();
     if (member.update.state === MemberState.suspect) {
       const suspectForMs = nowMs - member.stateChangedAtMs;

@@ -13,8 +13,8 @@ import { supersedes } from "./incarnation.ts";
 import { hasDeparted } from "./member_update.ts";
 
 /**
- * One refutation supersedes all the updates of a previous process. An older process whose updates
- * win this many times is refuting in turn, so it must still be running.
+ * After a restart, one refutation supersedes all the updates of the previous process. If an older
+ * process supersedes this one's updates this many times, it is still running with the same id.
  */
 const ID_CONFLICT_THRESHOLD = 4;
 
