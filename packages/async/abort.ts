@@ -22,7 +22,8 @@ export function onAbort(signal: AbortSignal | undefined, callback: () => void): 
 export function offAbort(signal: AbortSignal | undefined, callback: () => void): void {
   const callbacks = signal && callbacksBySignal.get(signal);
   if (callbacks?.delete(callback) === true && callbacks.size === 0) {
-    // A listener would keep a signal from `AbortSignal.any()` alive as long as its sources.
+    // Remove the listener with the last callback. A signal from `AbortSignal.any()` that has a
+    // listener cannot be garbage collected for as long as its source signals exist.
     signal?.removeEventListener("abort", notifyCallbacks);
   }
 }

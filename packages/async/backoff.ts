@@ -1,7 +1,10 @@
 const INITIAL_WINDOW_MS = 100;
 const MAX_WINDOW_MS = 3000;
 
-/** A retry starts only if this share of the timeout is left, since a timeout hides its outcome. */
+/**
+ * A retry starts only if this share of the timeout is left. A later one would probably time out,
+ * which would replace a definite error with an unknown outcome.
+ */
 const RESERVED_SHARE = 0.1;
 
 /**
@@ -17,24 +20,25 @@ const RESERVED_SHARE = 0.1;
  * ```
  */
 export class Backoff {
-  readonly #lastRetryAt: number;
+  readonly #retryCutoffAt: number;
   #retries = 0;
 
   /** @param timeoutMs the time from now within which the call must finish */
   constructor(timeoutMs: number) {
-    this.#lastRetryAt = performance.now() + timeoutMs * (1 - RESERVED_SHARE);
+    this.#retryCutoffAt = performance.now() + timeoutMs * (1 - RESERVED_SHARE);
   }
 
   /** Returns the delay before the next retry, or undefined if there is no time for one. */
   nextDelayMs(retryAfterMs = 0): number | undefined {
-    const slackMs = this.#lastRetryAt - performance.now() - retryAfterMs;
+    const slackMs = this.#retryCutoffAt - performance.now() - retryAfterMs;
     if (slackMs <= 0) {
       return undefined;
     }
 
     const firstWindowMs = Math.max(INITIAL_WINDOW_MS, retryAfterMs / 2);
     const windowMs = Math.min(firstWindowMs * 2 ** this.#retries++, MAX_WINDOW_MS);
-    // Without a wait from the node, half of the window is fixed, so that the delays really grow.
+    // If the node has not asked for a wait, use at least half of the window. A fully random delay
+    // could be close to zero however many retries have failed.
     const share = retryAfterMs > 0 ? Math.random() : (1 + Math.random()) / 2;
     return retryAfterMs + Math.min(share * windowMs, slackMs);
   }

@@ -31,7 +31,7 @@ export interface BatchedOptions<Item> {
 export interface EnqueueOptions {
   /** Drops the item if it is still waiting. An item in the running batch gets its result. */
   signal?: AbortSignal | undefined;
-  /** Checked when the turn of the item comes, which is cheaper than a signal of its own. */
+  /** Drops the item if this returns false when its batch starts. It is cheaper than a signal. */
   isNeeded?: (() => boolean) | undefined;
   /** Accepts the item even if the queue is full. Default: false. */
   ignoreCapacity?: boolean;
@@ -86,7 +86,7 @@ export function batched<Item, Result>(
   /** The number of items that are waiting or running. */
   let queuedCount = 0;
   let queuedBytes = 0;
-  /** At least the size of the removed waiters that linger. */
+  /** An upper bound on the size of the removed waiters that are still in `queue`. */
   let droppedBytes = 0;
   let isDraining = false;
 
@@ -146,7 +146,8 @@ export function batched<Item, Result>(
     remove(waiter);
     waiter.reject(signal.reason);
 
-    // Behind a stalled consumer, nothing else would take dropped items out of the queue.
+    // Dropped waiters normally leave `queue` when the next batch starts. If the running batch is
+    // stalled, they would pile up, so filter them out once they are many or large.
     droppedBytes += waiter.bytes;
     if (queue.length > 2 * queuedCount || droppedBytes > MAX_BATCH_BYTES) {
       queue = queue.filter(({ state }) => state === "waiting");

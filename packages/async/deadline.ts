@@ -8,10 +8,10 @@ import { InFlightMap } from "./in_flight.ts";
 /** The longest delay that a timer supports, about 24.8 days. */
 export const MAX_TIMEOUT_MS: number = 2 ** 31 - 1;
 
-/** Operations that end within this time share a deadline, so each may get this much extra. */
+/** Timeouts that end within one such window share a deadline, and may be this much late. */
 const SHARING_WINDOW_MS = 50;
 
-/** For a shorter timeout, that extra time would be noticeable. */
+/** Shorter timeouts do not share a deadline, because the delay would be noticeable. */
 const MIN_SHARED_TIMEOUT_MS = 2_000;
 
 /** Options of {@linkcode Deadline} and {@linkcode withTimeout}. */
@@ -37,7 +37,7 @@ export class Deadline {
   #controller: AbortController | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #hasExpired = false;
-  /** Set once waiting is over, which is after the grace period. */
+  /** Why all waits fail. Set by an abort, or once the timeout and its grace period have passed. */
   #end: { reason: unknown } | undefined;
 
   constructor({ timeoutMs, signal, graceMs = 0 }: TimeoutOptions) {
@@ -83,7 +83,7 @@ export class Deadline {
       );
 
       this.#waits.set(fail, undefined);
-      // In a browser, a timer is only a number.
+      // Keep the process alive during the wait. A browser's timer is a number, and has no `ref`.
       this.#timer?.ref?.();
       if (this.#end !== undefined) {
         fail(this.#end.reason);
@@ -204,7 +204,7 @@ export async function withTimeout<T>(
 export class SharedDeadlines {
   readonly #timeoutMs: number;
   readonly #graceMs: number;
-  /** By the time at which they end. The default timeout limits their number. */
+  /** Keyed by end time. Timeouts above the default are not shared, which bounds the size. */
   readonly #deadlines = new Map<number, Deadline>();
 
   constructor({ timeoutMs, graceMs }: { timeoutMs: number; graceMs: number }) {

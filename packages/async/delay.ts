@@ -20,7 +20,8 @@ export function sleep(delayMs: number, ...signals: (AbortSignal | undefined)[]):
 
 /** For callers with a fallback: resolves to undefined if the promise rejects or is too slow. */
 export function resultWithin<T>(promise: Promise<T>, timeoutMs: number): Promise<T | undefined> {
-  // Unlike `withTimeout`, this creates no error. In a burst, every request reaches its hedge delay.
+  // This avoids `withTimeout`, which creates an error at the timeout. In a burst, every request may
+  // exceed its hedge delay, and that many errors would be expensive.
   return new Promise((resolve) => {
     const timer = setTimeout(() => resolve(undefined), timeoutMs);
     const finish = (result?: T) => {
