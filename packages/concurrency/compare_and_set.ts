@@ -12,17 +12,22 @@ import {
 import { Deadline } from "@dnd/async";
 import { sleep } from "@dnd/async";
 
-// A conflict clears within a round trip, so these are far shorter than the delays after a failure.
+// The bounds of the backoff window. A conflicting write is over within a round trip, so the first
+// window is far shorter than that of `Backoff`, which waits for a failed node.
 const INITIAL_WINDOW_MS = 10;
 const MAX_WINDOW_MS = 2_000;
 
 /**
- * A growing window alone would favour newcomers and starve those that have lost. It therefore also
- * shrinks with the time that is left: to half after 8% of the timeout, and to a tenth after 25%.
+ * With plain exponential backoff, a caller that keeps losing waits ever longer, and newer callers
+ * starve it. The window therefore also shrinks as the deadline approaches: to half after 8% of the
+ * timeout, and to a tenth after 25%.
  */
 const URGENCY_EXPONENT = 8;
 
-/** A retry starts only if this share of the timeout is left, since a timeout hides its outcome. */
+/**
+ * A retry starts only if this share of the timeout is left. A later one would probably time out,
+ * and the caller would not know whether the update was applied.
+ */
 const RESERVED_SHARE = 0.1;
 
 /** The key that {@linkcode runUpdate} reads and writes. */
@@ -125,7 +130,7 @@ function withContentType(
   return { value, contentType: isSameKind ? current.contentType : undefined };
 }
 
-/** The error of a read has no outcome, but the caller of an update needs one. */
+/** Marks a failed read as `not-applied`, which tells the caller that the update wrote nothing. */
 function rethrowUnapplied(error: unknown): never {
   if (error instanceof DndError) {
     throw new DndError(error.code, error.message, {

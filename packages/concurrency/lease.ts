@@ -58,7 +58,8 @@ export class Lease implements Lock {
   }
 
   get signal(): AbortSignal {
-    // After a pause of the process, the holder's own callbacks may run before the timer does.
+    // After a pause of the process, the holder's code may run before the overdue expiry timer.
+    // Check the time here, or the holder would see an expired lease as valid.
     if (performance.now() >= leaseEnd(this.#sentAt, this.#record.ttlMs)) {
       this.#expire();
     }
@@ -106,7 +107,8 @@ export class Lease implements Lock {
       return;
     }
 
-    // If the key is still this holder's, a renewal that seemed to fail has changed its version.
+    // The version has changed. If the key still names this holder, an earlier renewal took effect
+    // although it seemed to fail. The read picks up its version for the next attempt.
     if ((await this.#record.read(options)) !== "owned") {
       this.#lose("its key has expired, or was deleted or overwritten");
     }
@@ -136,7 +138,10 @@ export class Lease implements Lock {
 
   readonly #onClose = (): void => this.#end(lockClosedError(this.#record.target.key));
 
-  /** Leaves the key in place, because the holder may need the margin to stop its work. */
+  /**
+   * Stops renewing and aborts the signal. It does not delete the key, because the holder may still
+   * be stopping its work, and another holder must not get the lock before that.
+   */
   #end(reason?: DndError): void {
     clearTimeout(this.#timer);
     offAbort(this.#record.target.closing, this.#onClose);

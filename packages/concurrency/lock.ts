@@ -30,8 +30,11 @@ const MIN_TTL_MS = 100;
 const INITIAL_POLL_WINDOW_MS = 20;
 const MAX_POLL_WINDOW_MS = 300;
 
-/** How many attempts may follow the end of the wait, to settle a write that is in doubt. */
-const MAX_OVERTIME_ATTEMPTS = 2;
+/**
+ * If a write has an unknown outcome when `waitMs` is over, the caller may already hold the lock.
+ * This many further attempts are made to find out.
+ */
+const MAX_ATTEMPTS_AFTER_WAIT = 2;
 
 /** Waits for a lock, and starts to renew it. See `KeyValue.lock()` for the options and errors. */
 export async function acquireLock(target: LockTarget, options: LockOptions = {}): Promise<Lock> {
@@ -44,7 +47,8 @@ export async function acquireLock(target: LockTarget, options: LockOptions = {})
     const sentAt = await withTimeout(acquisition, { signal });
     return new Lease(record, sentAt);
   } catch (error) {
-    // A write that is in flight is left to finish, because only then can it be undone.
+    // The caller gets no lock, but an acquiring write may have succeeded or still be in flight.
+    // Wait for it in the background and remove the key, or it would block other waiters for a TTL.
     const undo = () => record.remove();
     void acquisition.then(undo, undo);
     throw error;
@@ -59,7 +63,7 @@ async function waitForLock(
   const { key, closing } = record.target;
   const waitEndsAt = performance.now() + waitMs;
   let windowMs = INITIAL_POLL_WINDOW_MS;
-  let overtimeAttempts = 0;
+  let attemptsAfterWait = 0;
 
   for (let attempt = 1; ; attempt++) {
     signal?.throwIfAborted();
@@ -74,7 +78,8 @@ async function waitForLock(
         return sentAt;
       }
     } catch (error) {
-      // Waiting would hide a wrong URL forever.
+      // Network errors are normally retried. If the very first attempt reaches no dnd node, though,
+      // the URL is probably wrong, and retrying would hide that for as long as the caller waits.
       const isMisconfigured = attempt === 1 && suggestsWrongUrl(error) && !record.mayBeOwned;
       if (isMisconfigured || !isTransient(error)) {
         throw error;
@@ -87,18 +92,21 @@ async function waitForLock(
       const delayMs = (windowMs * (1 + Math.random())) / 2;
       await sleep(Math.min(delayMs, remainingMs), signal, closing);
       windowMs = Math.min(2 * windowMs, MAX_POLL_WINDOW_MS);
-    } else if (!record.mayBeOwned || ++overtimeAttempts > MAX_OVERTIME_ATTEMPTS) {
+    } else if (!record.mayBeOwned || ++attemptsAfterWait > MAX_ATTEMPTS_AFTER_WAIT) {
       const message = `Cannot lock ${JSON.stringify(key)}: another holder has it`;
       throw failure ?? new DndError("lock-held", message);
     }
   }
 }
 
-/** A 5xx response of unknown origin may come from a proxy whose node is restarting. */
+/**
+ * Whether the address is unreachable, or is served by something other than dnd. A 5xx response does
+ * not count, because it may come from a proxy whose node is restarting.
+ */
 function suggestsWrongUrl(error: unknown): boolean {
-  const isForeign =
+  const isFromOtherServer =
     error instanceof DndError && error.code === "invalid-response" && error.status < 500;
-  return isForeign || hasCode(error, "unreachable");
+  return isFromOtherServer || hasCode(error, "unreachable");
 }
 
 /**
@@ -121,7 +129,8 @@ async function tryLock(
 
   const sentAt = performance.now();
   if (!(await record.write())) {
-    // Another waiter was faster, unless it was an earlier write of this one that arrived late.
+    // The key has changed since the read. Usually another waiter was faster, but an earlier write
+    // of this waiter may also have arrived late. In that case the lock is its own, so try again.
     const isOwnWrite = record.mayBeOwned && (await record.read({ signal })) === "owned";
     return isOwnWrite ? tryLock(record, signal) : undefined;
   }

@@ -4,7 +4,7 @@ import { type CallOptions, DndError, hasCode, type KeyValue } from "@dnd/api";
 /** Shorter than the default timeout, so that a node that hangs is soon replaced by another. */
 const REQUEST_TIMEOUT_MS = 3_000;
 
-/** Enough to get past a node that hangs, and then past a renewal that was still in flight. */
+/** One attempt may go to a node that hangs, and another may lose to a renewal still in flight. */
 const MAX_REMOVE_ATTEMPTS = 3;
 
 /** The key that {@linkcode acquireLock} locks. */
@@ -31,7 +31,9 @@ export class LockRecord {
   readonly #timeoutMs: number;
   readonly #holderId = randomId();
   #version: string | undefined;
-  /** Once set, it stays set: such a write may take effect at any later time. */
+  /**
+   * Whether a write had an unknown outcome. Never reset, because it may take effect at any time.
+   */
   #hasUnknownWrite = false;
 
   constructor(target: LockTarget, ttlMs: number) {
