@@ -22,11 +22,17 @@ const MIB = 1024 * KIB;
 /** No command starts while the unsent and the expected replies exceed this. */
 const WINDOW_BYTES = 2 * MIB;
 
-/** The window has no more commands than could each return the largest value within this total. */
+/**
+ * Limits the number of commands in the window, so that their replies fit in this many bytes even if
+ * each returns a value of the maximum size.
+ */
 const WORST_CASE_WINDOW_BYTES = 64 * MIB;
 const MAX_WINDOW_COMMANDS = 256;
 
-/** Keys and patterns are arguments too, so a low limit for values does not apply to all. */
+/**
+ * The lowest limit on the size of an argument. Keys and patterns are arguments too, and a small
+ * `maxValueBytes` must not get them refused.
+ */
 const MIN_ARGUMENT_LIMIT_BYTES = 64 * KIB;
 const MAX_REQUEST_BYTES = 32 * MIB;
 
@@ -45,13 +51,19 @@ const MAX_IDLE_BYTES = 4 * KIB;
 /** Before AUTH, a connection takes nothing from the budget, and may buffer only this much. */
 const MAX_UNAUTHENTICATED_BYTES = 20 * KIB;
 
-/** A pipeline may be longer than that if AUTH is among this many commands at its start. */
+/**
+ * A client may send AUTH and a long pipeline together. While input is waiting to be parsed,
+ * `MAX_UNAUTHENTICATED_BYTES` is therefore not enforced until this many commands have started.
+ */
 const MAX_HANDSHAKE_COMMANDS = 16;
 
 /** A client that has not read for this long is assumed to be writing the rest of its pipeline. */
 const READ_AHEAD_DELAY_MS = 250;
 
-/** Closing a socket with unread data resets it, so the client first gets time for its replies. */
+/**
+ * How long a closing socket stays open for the client to read its replies. Closing a socket that
+ * has unread input resets the connection, which could discard them.
+ */
 const LINGER_MS = 1_000;
 
 const OUT_OF_MEMORY = "OOM the server has no memory to spare for this request";
@@ -169,7 +181,8 @@ export class Connection {
       return;
     }
 
-    // Giving up the request that is arriving keeps the connection, if that frees enough.
+    // The budget has no room for this chunk. If a large request is arriving, refuse it to free its
+    // memory. The connection is closed only if that does not free more than the chunk has added.
     const bytesBefore = this.#parser.heldBytes - chunk.length;
     if (this.#parser.skipLargeRequest(OUT_OF_MEMORY)) {
       this.#startCommands();
@@ -181,7 +194,10 @@ export class Connection {
     }
   }
 
-  /** Node.js reads megabytes from a socket in a row, and parsing them would hold others up. */
+  /**
+   * Pauses the socket after a large chunk. Node.js would otherwise read megabytes from it in a row,
+   * and parsing them would delay the other connections.
+   */
   #yieldAfter(chunk: Buffer): void {
     if (chunk.length >= TURN_BYTES && this.#readAheadTimer === undefined) {
       this.#socket.pause();
@@ -243,7 +259,8 @@ export class Connection {
       return false;
     }
 
-    // Without memory to spare, commands run one at a time.
+    // Test whether the budget has room for another command, by growing the lease and shrinking it
+    // again. A connection may always run one command, so that it makes progress without room.
     const { bytes } = this.#work;
     return (
       length === 0 ||
@@ -257,7 +274,8 @@ export class Connection {
         this.#execute(parsed.request, parsed.bytes);
         break;
       case "empty":
-        // It takes a place in the window, so that a flood of them cannot block the event loop.
+        // An empty request gets no reply, but takes a place in the window. Otherwise a flood of
+        // them would be parsed without a pause, and block the event loop.
         this.#reply([]);
         break;
       case "refused":
@@ -269,7 +287,8 @@ export class Connection {
         this.#stop();
         break;
       case "http":
-        // A web page can send a request to a loopback port, with commands in its body.
+        // A malicious web page can send an HTTP request to a loopback port, with Redis commands in
+        // its body. Close the connection before those commands are parsed.
         this.#onDrop("http");
         this.#stop();
         break;
@@ -293,7 +312,8 @@ export class Connection {
       }
     });
 
-    // EXEC takes over the commands of its transaction.
+    // EXEC empties the session's queue, but the queued commands stay in memory while they run.
+    // Their bytes move from the lease for buffers to the lease for work.
     const dequeuedBytes = Math.max(0, queuedBefore - this.#session.queuedBytes);
     const bytes = COMMAND_OVERHEAD_BYTES + requestBytes + dequeuedBytes;
     if (this.#session.isAuthenticated) {
@@ -338,7 +358,8 @@ export class Connection {
   }
 
   readonly #onWritten = (): void => {
-    // The client is reading. Most writes complete at once, and were never charged.
+    // A completed write shows that the client is reading, so reading ahead is unnecessary. Most
+    // writes complete at once and were never charged, which leaves the lease nothing to release.
     this.#cancelReadAhead();
     if (this.#buffers.bytes > 0 || !this.#session.isAuthenticated) {
       this.#schedule();

@@ -44,8 +44,8 @@ export interface Keyspace {
 /**
  * What a password permits, as prefixes of the store's keys. The prefix `""` covers every key.
  *
- * No prefix of a list may start with another. The cursor of SCAN is a position of the keyspace
- * times the number of prefixes, which must remain a safe integer.
+ * Within one list, no prefix may start with another. A list must also be short: the cursor of SCAN
+ * is the scan position multiplied by the number of prefixes, and must be a safe integer.
  */
 export interface Permissions {
   read: readonly string[];
@@ -72,7 +72,8 @@ export interface Host {
   readonly version: string;
   /**
    * Returns what a password permits, or undefined if it is not valid. It is called for every
-   * command, with undefined before `AUTH`. A server that permits that requires no password.
+   * command, and `password` is undefined before `AUTH`. A server that requires no password returns
+   * permissions in that case too.
    */
   authenticate(password: string | undefined): Permissions | undefined;
   /** Called once for each command, for metrics and logs. */

@@ -55,7 +55,10 @@ export function unescapeBytes(escaped: string): Buffer {
   return Buffer.from(bytes, "latin1");
 }
 
-/** Returns undefined for text that no Redis key is escaped to, which an HTTP client has written. */
+/**
+ * Reverses `escapeKey` strictly. Returns undefined if no Redis key escapes to this text, which can
+ * happen if an HTTP client has written the key.
+ */
 export function unescapeKey(escaped: string): Buffer | undefined {
   const key = unescapeBytes(escaped);
   return escapeKey(key) === escaped ? key : undefined;
@@ -63,6 +66,7 @@ export function unescapeKey(escaped: string): Buffer | undefined {
 
 /** Returns text that the escaped form of every key with the given prefix starts with. */
 export function escapePrefix(prefix: Buffer): string {
-  // A byte that is not UTF-8 here may be the start of a character in a longer key.
+  // The prefix may end in the middle of a character. Those bytes are escaped here, but not in a key
+  // that completes the character, so only the text before the first escape is reliable.
   return escapeKey(prefix).split(ESCAPE)[0] ?? "";
 }

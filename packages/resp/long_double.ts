@@ -7,7 +7,7 @@ const ONE = 1n << 16445n;
 const OVERFLOW = ONE << 16384n;
 const DECIMAL_PLACES = 17;
 
-/** Redis does not parse a number of this length. */
+/** Redis refuses a number whose text has this many bytes or more. */
 export const FLOAT_BUFFER_BYTES: number = 5 * 1024;
 
 const DECIMAL = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;

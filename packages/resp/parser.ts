@@ -120,7 +120,8 @@ export class RequestParser {
 
   /**
    * Refuses the incomplete request if it is large. The next call of `next` frees its memory. A
-   * small one could be MULTI or EXEC, without which later requests would change their meaning.
+   * small request is never skipped, because it could be MULTI or EXEC: without its MULTI, for
+   * example, the commands of a transaction would run one by one.
    *
    * @returns whether there is such a request
    */
@@ -321,7 +322,10 @@ export class RequestParser {
   }
 }
 
-/** The copy is not taken from Node's pool, of which it would retain a whole slab. */
+/**
+ * Copies bytes into a buffer of their own. A buffer from Node's shared pool would keep a whole slab
+ * of the pool in memory for as long as the argument is stored.
+ */
 function copyOf(source: Buffer, start: number, length: number): Buffer {
   const copy = Buffer.allocUnsafeSlow(length);
   if (length > MAX_LOOP_COPY_BYTES) {

@@ -38,7 +38,8 @@ function confineToPrefixes(plan: DatabasePlan, permitted: () => readonly string[
       plan.run({
         ...databases,
         async scan(prefix, position, count) {
-          // A command on a large database can outlast its permissions.
+          // Listing a large database takes long, and the token file may be reloaded meanwhile, so
+          // the permissions are checked again for each page.
           const current = permitted();
           if (!prefixes.every((planned) => isUnderAny(current, planned))) {
             throw new ReplyError("NOPERM the permissions changed while the command was running");

@@ -15,7 +15,10 @@ export type ProtocolVersion = 2 | 3;
 /** An error reply. Its message starts with an uppercase prefix, such as `ERR`. */
 export class ReplyError extends Error {}
 
-/** An error for a use of a command that Redis supports. The operator is told about it. */
+/**
+ * An error for a use of a command that Redis supports and dnd does not, such as EVAL with several
+ * keys. It is also reported to the operator.
+ */
 export class UnsupportedError extends ReplyError {
   /** A few lowercase words for the log. */
   readonly feature: string;
@@ -109,5 +112,8 @@ export function toText(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
 }
 
-/** A command was stopped, and nothing remains of what its transaction has done to its key. */
+/**
+ * A command has exceeded a limit on time or memory. All changes that its transaction has made to
+ * the command's key are discarded.
+ */
 export class LimitError extends ReplyError {}

@@ -16,13 +16,19 @@ import { type Step, tryChange } from "./commands/command.ts";
 import type { Changed, Keyspace, Reserve, StoredValue } from "./host.ts";
 import { LimitError, type Reply, sizeOf } from "./reply.ts";
 
-/** One connection leaves room for others, however many keys its commands name. */
+/**
+ * Limits the concurrent operations of one connection, so that a command with thousands of keys
+ * cannot crowd out the other connections.
+ */
 const MAX_CONCURRENT_KEYS = 64;
 
 /** An operation that has computed for this long takes on no further transaction. */
 const TIME_SLICE_MS = 50;
 
-/** The steps of a transaction on one key cannot pause, and each may rewrite a large hash. */
+/**
+ * Limits how long a transaction may block the event loop. Its steps on one key run without
+ * yielding, and each of them may rewrite a large hash.
+ */
 const TRANSACTION_TIMEOUT_MS = 500;
 
 const TRANSACTION_TIMEOUT = new LimitError(
@@ -43,9 +49,15 @@ interface Transaction {
 interface Submitted {
   step: Step;
   transaction: Transaction;
-  /** What the step has been granted so far. A change function may be evaluated several times. */
+  /**
+   * The memory reserved for the step so far. The store may evaluate a change function several
+   * times, and a later evaluation must not reserve the same bytes again.
+   */
   reservedBytes: number;
-  /** Set once its transaction has exceeded a limit, so that no later evaluation repeats it. */
+  /**
+   * Set once the step's transaction has exceeded a limit. If the store evaluates the change
+   * function again, the transaction fails with this error instead of running a second time.
+   */
   limitError?: LimitError;
   resolve: (reply: Reply) => void;
   reject: (error: unknown) => void;
@@ -104,7 +116,10 @@ export class Scheduler {
     return result;
   }
 
-  /** Deletes keys on behalf of an exclusive task. It has ended all of them when it rejects. */
+  /**
+   * Deletes keys on behalf of an exclusive task. If a delete fails, this still waits for the
+   * others, so that none of them can overlap with the connection's next command.
+   */
   async delete(keys: string[]): Promise<void> {
     const deletes = keys.map((key) => this.#limit(() => this.#keyspace.delete(key)));
     await Promise.allSettled(deletes);
@@ -128,7 +143,7 @@ export class Scheduler {
       this.#forget(key, batch);
     };
 
-    // Most connections have few keys in progress, and are spared the cost of the queue.
+    // Bypass the concurrency limiter while few keys are in progress, which saves its overhead.
     const start = () => (this.#batches.size > MAX_CONCURRENT_KEYS ? this.#limit(run) : run());
     const ended = (previous?.ended ?? this.#barrier).then(start);
     const batch: Batch = { steps: [], isOpen: true, ended };
@@ -180,7 +195,8 @@ async function runSteps(keyspace: Keyspace, key: string, steps: Submitted[]): Pr
   if (steps.every(({ step }) => step.kind === "read")) {
     replies = change(await keyspace.get(key), keyspace.now()).result;
   } else if (steps.every(({ step }) => step.kind === "write")) {
-    // At time 0, an expiry time is a time to live.
+    // `put` takes a time to live. These steps have only relative expiry times, so evaluating them
+    // at time 0 makes `expiresAt` equal to the time to live.
     const { next, result } = change(undefined, 0);
     if (next) {
       await keyspace.put(key, { value: next.value, contentType: next.contentType }, next.expiresAt);
@@ -196,7 +212,10 @@ async function runSteps(keyspace: Keyspace, key: string, steps: Submitted[]): Pr
   return replies;
 }
 
-/** Applies transactions in order. If their values do not fit in memory, nothing changes. */
+/**
+ * Applies transactions in order, until one has to wait at a gate or the time slice ends. Returns
+ * the replies of the steps that ran. If memory runs out, returns no replies and changes nothing.
+ */
 function compose(
   steps: readonly Submitted[],
   initial: StoredValue | undefined,

@@ -21,10 +21,13 @@ import { runTransaction, StoreFailure } from "./transaction.ts";
 /** The memory that a queued argument takes, besides its bytes. */
 const ARGUMENT_BYTES = 128;
 
-/** EXEC plans all of its commands at once, without yielding and before it reserves memory. */
+/**
+ * Limits the commands with `isCostly` in one transaction, because EXEC plans all its commands at
+ * once, without yielding and before it reserves memory.
+ */
 const MAX_COSTLY_COMMANDS = 8;
 
-/** The statuses of failures that pass, after which a client may retry by itself. */
+/** The HTTP statuses of transient failures, after which a client may retry automatically. */
 const TRANSIENT_STATUSES = [429, 503, 504];
 
 /** The commands since MULTI. */
@@ -103,7 +106,8 @@ export class Session {
   async execute(request: readonly Buffer[], reserve: Reserve): Promise<Uint8Array[]> {
     const startedAt = performance.now();
     const lookup = lookUp(request);
-    // Clients without a password do not get to write to the log.
+    // Unsupported commands are logged by name. Those of unauthenticated clients are not reported,
+    // or anybody could write to the log.
     let unsupported = lookup.spec === undefined && this.isAuthenticated ? lookup.name : undefined;
     const wasIdle = this.#runningCount++ === 0;
     const number = ++this.#startedCount;
@@ -148,7 +152,10 @@ export class Session {
     }
   }
 
-  /** Does everything about a request that later ones depend on, and returns what is left to run. */
+  /**
+   * Does the synchronous part of a request: checks it, and applies its changes to the session, such
+   * as SELECT or MULTI, before the next request is accepted. Returns the work that is left.
+   */
   #accept(request: readonly Buffer[], { name, spec, args }: CommandLookup): Work {
     const refusal = this.#refusalOf(request, spec);
     if (refusal !== undefined) {
@@ -166,7 +173,9 @@ export class Session {
       throw this.#refuse(name, new ReplyError(`ERR a transaction can have at most ${limit}`));
     }
 
-    // As in Redis, a forbidden key is reported when its command is queued.
+    // As in Redis, a forbidden key is reported when its command is queued. If the password is
+    // limited to prefixes, the command is therefore planned now, only to check its keys. SELECT is
+    // planned too, because it determines the database of the keys that follow.
     const { client } = this.#queue;
     if (
       name === "select" ||
@@ -198,14 +207,15 @@ export class Session {
       return new ReplyError(`NOPERM User default ${reason}`);
     }
 
-    // A transaction runs with one password and is answered in one version of the protocol.
+    // Refuse AUTH and HELLO after MULTI, so that a transaction runs with one password and is
+    // answered in one version of the protocol.
     if (this.#queue !== undefined && spec.access === "public" && "plan" in spec) {
       return new ReplyError("ERR Command not allowed inside a transaction");
     }
     return undefined;
   }
 
-  /** A refused command spoils the transaction that it is part of. */
+  /** Marks the open transaction as failed, or discards it on EXEC. Returns the error reply. */
   #refuse(name: string, refusal: ReplyError): ReplyError {
     if (name === "exec") {
       this.#queue = undefined;
@@ -305,8 +315,9 @@ function createClient({
 }
 
 /**
- * Some clients resend a command after TRYAGAIN, and some its whole pipeline. That prefix is
- * therefore used only if nothing was applied, and no other command was in progress.
+ * Converts a failure of the store to an error reply. After TRYAGAIN, some clients resend the
+ * command, and others their whole pipeline. That prefix is therefore used only if nothing was
+ * applied, and no other command was in progress.
  */
 function toErrorReply(
   { message, cause, mayHaveApplied }: StoreFailure,

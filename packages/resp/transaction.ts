@@ -69,7 +69,9 @@ export async function runTransaction(plans: readonly Plan[], context: Context): 
     return reply;
   };
 
-  // All steps are submitted before any barrier, so that those on one key are not separated.
+  // A command on whole databases is a barrier in the scheduler. All steps are submitted before any
+  // such barrier, which would otherwise split the steps on one key into two operations, and so
+  // break the transaction's atomicity on that key.
   const ownKeys = new Set(databasePlanCount > 0 ? keys : []);
   const submitted = plans.map((plan) => {
     if (plan.type === "task") {
@@ -110,8 +112,9 @@ export async function runTransaction(plans: readonly Plan[], context: Context): 
 }
 
 /**
- * A command on whole databases must see a transaction's own keys as they are at its place in the
- * transaction. It handles them with steps, whose reply is the key if it then exists.
+ * Returns the steps with which a command on whole databases handles the transaction's *own keys*,
+ * those that its other commands name. In `MULTI; SET a 1; KEYS *; DEL a; EXEC`, KEYS must list `a`,
+ * although the store never contains it. Each step replies with its key if the key is to be listed.
  */
 function stepsOnOwnKeys(
   { prefixes, deletesKeys, filter }: DatabasePlan,
@@ -128,7 +131,10 @@ function stepsOnOwnKeys(
     );
 }
 
-/** Runs a command on the other keys. The existing own keys are added to its first page. */
+/**
+ * Runs a command on whole databases over the keys that the transaction does not name. The own keys
+ * that `stepsOnOwnKeys` has found to exist are added to the first page.
+ */
 function runOnDatabases(
   plan: DatabasePlan,
   { keyspace, scheduler, reserve }: Context,

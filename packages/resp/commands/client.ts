@@ -5,15 +5,21 @@ import { OK, type ProtocolVersion, type Reply, ReplyError, toText } from "../rep
 import { arityError, quote, syntaxError, toInteger, toKeyword } from "./arguments.ts";
 import { type ClientState, type Command, replyWith } from "./command.ts";
 
-/** Clients choose their commands by this version, whose replies and error texts are followed. */
+/**
+ * The Redis version that the server reports, and whose replies and error texts it follows. Clients
+ * decide by this version which commands to use.
+ */
 const REDIS_VERSION = "7.2.0";
 
-/** A connection holds its name for as long as it lasts, outside of any memory budget. */
+/** Names are limited because a connection keeps its name without charging the memory budget. */
 const MAX_NAME_BYTES = 1024;
 const MAX_PARAMETER_BYTES = 64;
 const MAX_CONFIG_PATTERNS = 64;
 
-/** There are no users, so the name is ignored if the server requires a password. */
+/**
+ * Checks the credentials of AUTH or HELLO. dnd has no user accounts, so a server that requires a
+ * password ignores the user name. Any other server accepts only `default`, as Redis does.
+ */
 function authenticate(client: ClientState, user: string, argument: Buffer): void {
   const password = toText(argument);
   const isOpen = client.host.authenticate(undefined) !== undefined;

@@ -8,13 +8,19 @@ import type { ScriptClient } from "../scripting/script_client.ts";
 /** What a command does to one key. `change` may throw a `ReplyError`, and then has no effect. */
 export interface Step {
   key: string;
-  /** A `read` changes nothing, and a `write` ignores the old state. Neither needs consensus. */
+  /**
+   * A `read` changes nothing, and a `write` ignores the old state. Only a `modify`, whose new state
+   * depends on the old one, needs consensus.
+   */
   kind: "read" | "write" | "modify";
   change: ChangeFunction<Reply>;
   gate?: Gate;
 }
 
-/** Holds back a step that cannot run at just any time, along with the rest of its transaction. */
+/**
+ * Delays a step, and the rest of its transaction, until the step can run synchronously. A script
+ * uses it to wait for its source and for the Lua engine.
+ */
 export interface Gate {
   /** Called once, in the order of the connection's commands. */
   prepare(): void;
@@ -31,7 +37,10 @@ export interface KeyPlan {
   combine(replies: Reply[]): Reply;
 }
 
-/** What a command on whole databases can do. No other command of its connection runs meanwhile. */
+/**
+ * The operations available to a command on whole databases, such as SCAN or FLUSHDB. No other
+ * command of its connection runs meanwhile.
+ */
 export interface Databases {
   scan(prefix: string, position: number, count: number): Promise<ScanPage>;
   delete(keys: string[]): Promise<void>;
@@ -53,7 +62,10 @@ export interface TaskPlan {
   type: "task";
   /** The keys that it changes. No other command of its connection uses them meanwhile. */
   keys: string[];
-  /** Must call `onWrite` once it has changed a key. Without keys, it starts synchronously. */
+  /**
+   * Runs the command, and must call `onWrite` as soon as it has changed a key. If `keys` is empty,
+   * this is called at once, without waiting for earlier commands.
+   */
   run(onWrite: () => void): Promise<Reply>;
 }
 
@@ -131,7 +143,10 @@ export function modify(key: string, change: ChangeFunction<Reply>): Step {
   return { key, kind: "modify", change };
 }
 
-/** As in Redis, a step that fails does not undo the others. */
+/**
+ * Applies a step, and returns a `ReplyError` as its reply instead of throwing it. As in Redis, a
+ * step that fails does not undo the other steps of its transaction.
+ */
 export function tryChange(
   step: Step,
   current: StoredValue | undefined,

@@ -43,7 +43,8 @@ function listing(
     prefixes: [database],
     deletesKeys: false,
     run(databases) {
-      // A glob is far larger than its pattern, so it exists only while its command is listing keys.
+      // A compiled glob takes far more memory than its pattern. It is compiled only when the
+      // command runs, so that the commands that wait in a pipeline do not each hold one.
       let glob: Glob | undefined;
 
       return run(async (position, count) => {
@@ -84,7 +85,7 @@ async function* allPages(listPage: ListPage): AsyncGenerator<string[], void> {
 }
 
 function reserveKeys({ reserve }: Databases, keys: string[]): void {
-  // A key is held as text, and then encoded.
+  // Each key counts twice, because it is in memory both as text and in the encoded reply.
   if (!reserve(keys.reduce((bytes, key) => bytes + 2 * key.length + LISTED_KEY_BYTES, 0))) {
     throw new ReplyError("OOM not enough memory for this many keys: use SCAN with a small COUNT");
   }
@@ -124,7 +125,8 @@ function parseScanOptions(args: Buffer[]): ScanOptions {
 }
 
 function flush(args: readonly Buffer[], prefixes: string[]): Plan {
-  // ASYNC also waits. In Redis it postpones only freeing the memory, and the keys are gone at once.
+  // The command waits for the deletes even with ASYNC. In Redis, that option postpones only the
+  // freeing of memory, so clients expect the keys to be gone when they get the reply.
   if (args.length > 1 || !args.every((mode) => ["sync", "async"].includes(toKeyword(mode)))) {
     throw syntaxError();
   }

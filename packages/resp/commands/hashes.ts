@@ -154,7 +154,9 @@ export const HASH_COMMANDS: Command[] = [
     arity: -3,
     plan: ([key, ...names], client) =>
       readHash(key, client, (fields) => {
-        // A request can name one large field many times, and memory is only reserved afterwards.
+        // A request can name one large field many times, and the memory for a reply is reserved
+        // only after it is built. Each field is therefore decoded once, and its repeats share that
+        // buffer.
         const distinct = new Map(names.map((name) => [toText(name), name]));
         const values = new Map([...distinct].map(([text, name]) => [text, valueOf(fields, name)]));
         return names.map((name) => values.get(toText(name)) ?? null);

@@ -11,7 +11,8 @@ async function rename(
   keyspace: Keyspace,
   { source, destination, onWrite }: { source: string; destination: string; onWrite: () => void },
 ): Promise<Reply> {
-  // Only a change function gets the version in the form that the delete will compare.
+  // Read through `modify` instead of `get`, because `Keyspace` promises the `version` of a value
+  // only to a change function. The delete below compares that version.
   const copied = await keyspace.modify(source, (current) => ({ result: current }));
   if (copied === undefined) {
     throw new ReplyError("ERR no such key");
@@ -26,7 +27,8 @@ async function rename(
   }));
   onWrite();
 
-  // A write that has reached the source meanwhile stays there, as if it had come after the RENAME.
+  // If another client has written the source since the copy, keep its value, as if that write had
+  // come after the RENAME.
   return keyspace.modify(source, (current) => {
     const isRewritten = current !== undefined && current.version !== copied.version;
     return { next: isRewritten ? undefined : null, result: OK };

@@ -9,7 +9,7 @@ import { type Args, type ClientState, type Command, onKey, type Plan, task } fro
 
 const SHA_LENGTH = 40;
 
-/** Each one is a read of the store. */
+/** Limits the arguments of SCRIPT EXISTS, which reads the store once for each of them. */
 const MAX_QUERIED_SCRIPTS = 1000;
 
 const NO_WRITE_PERMISSION = "NOPERM No permissions to write the key of the script";
@@ -48,7 +48,8 @@ function toKeyCount(argument: Buffer, available: number): number {
   if (count < 0) {
     throw new ReplyError("ERR Number of keys can't be negative");
   }
-  // Some clients retry forever after "unknown command" or NOSCRIPT, so this must be neither.
+  // Some clients retry forever after "unknown command" or NOSCRIPT, so a script with several keys
+  // is refused with a different error, before the script is looked up.
   if (count > 1) {
     const message = `ERR a script can declare at most one key, but this one has ${count}`;
     throw new UnsupportedError("eval with several keys", message);
@@ -71,7 +72,8 @@ function planEval(
       ? NO_WRITE_PERMISSION
       : undefined;
 
-  // The script runs later, when a SELECT may have changed the database of the connection.
+  // The script gets a copy of the client's state. It runs later, and by then a pipelined SELECT may
+  // have changed the connection's database.
   const request = { findScript, lookUp, keys, key, args: rest, writeRefusal };
   const evaluation = new Evaluation({ ...request, client: { ...client } });
 

@@ -117,7 +117,8 @@ function rangeOf(value: Uint8Array, start: bigint, end: bigint): Uint8Array {
   const toIndex = (offset: bigint) =>
     Math.max(0, Number(offset) + (offset < 0n ? value.length : 0));
   const isReversed = start < 0n && end < 0n && start > end;
-  // A view would keep the whole value in memory, although only the range is reserved.
+  // Copy the range. A view would keep the whole value in memory, while the budget is charged only
+  // for the range.
   return Buffer.from(value.subarray(toIndex(start), isReversed ? 0 : toIndex(end) + 1));
 }
 
@@ -267,7 +268,8 @@ export const STRING_COMMANDS: Command[] = [
           if (current === undefined) {
             return { result: null };
           }
-          // Redis checks the time only if the key holds a string.
+          // Redis reports a missing key or WRONGTYPE before an invalid expiry time, so the time is
+          // parsed only here.
           const value = valueOf(current);
           const expiresAt = expiryOf(options, "getex", now)?.(now);
           return { next: withExpiry(current, expiresAt, now), result: value };

@@ -11,7 +11,7 @@ import { RENAME_COMMAND } from "./rename.ts";
 import { scriptCommands } from "./scripts.ts";
 import { STRING_COMMANDS } from "./strings.ts";
 
-/** A description is many times larger than the name that asks for it. */
+/** Limits the names in one request, because each short name produces a much larger reply. */
 const MAX_DESCRIBED_COMMANDS = 1000;
 
 /** The commands that the session carries out itself, and that a transaction does not queue. */

@@ -10,7 +10,10 @@ const JSON_STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/g;
 /** The fields of a hash in the order of their creation. Names and values are escaped like keys. */
 export type Fields = ReadonlyMap<string, string>;
 
-/** The commands of a transaction or a script would otherwise each parse the same hash. */
+/**
+ * The hash that was last decoded or encoded. Without this cache, each command of a transaction or a
+ * script would parse the same hash again.
+ */
 let latestHash: { value: Uint8Array; fields: Fields } | undefined;
 
 export function typeOf({ contentType }: StoredValue): "string" | "hash" {
@@ -54,7 +57,8 @@ function decodeHash(value: Uint8Array): Fields {
     throw new ReplyError("ERR the hash is not a JSON object of strings: correct it over HTTP");
   }
 
-  // An object would move the names that are numbers to the front, so the strings are read in turn.
+  // A JavaScript object would move numeric field names to the front. To keep the order of the
+  // fields, parse the strings as a flat list of alternating names and values.
   const texts = JSON.parse(`[${json.match(JSON_STRING)?.join(",") ?? ""}]`) as string[];
   const fields = new Map<string, string>();
   for (let index = 0; index + 1 < texts.length; index += 2) {

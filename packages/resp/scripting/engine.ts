@@ -11,7 +11,7 @@ import { type Invocation, SCRIPT_TIMEOUT_MS, stoppedScriptError } from "./invoca
 import { PRELUDE } from "./prelude.ts";
 import { type Script, sha1Hex } from "./script_store.ts";
 
-/** What a value that leaves Lua is assumed to take, besides its bytes. */
+/** The assumed memory use of a value that is copied out of Lua, apart from its bytes. */
 const VALUE_BYTES = 128;
 
 /** WebAssembly memory never shrinks, so an engine that a script has fragmented is replaced. */
@@ -48,7 +48,7 @@ export class LuaEngine {
   readonly #context = createContext({ enter: () => this.#enter() });
   #task: (() => void) | undefined;
   #invocation: Invocation | undefined;
-  /** How much more the reply or the command that is being read may take. */
+  /** How many more bytes may be copied out of Lua for the current reply or command. */
   #remainingBytes = 0;
 
   static async load(): Promise<LuaEngine> {
@@ -105,7 +105,10 @@ export class LuaEngine {
     return reply;
   }
 
-  /** No script can name these functions, but one that corrupted the memory could point to them. */
+  /**
+   * Removes the functions that reach the host from the WebAssembly function table. Scripts have no
+   * `os` or `io` library, but a script that corrupted Lua's memory could forge a pointer to them.
+   */
   #removeHostAccess(): void {
     const lua = this.#lua;
     const state = lua.luaL_newstate() as number;
@@ -141,7 +144,10 @@ export class LuaEngine {
     lua.lua_pushcfunction(state, this.#runTask);
   }
 
-  /** Calls the function that the snapshot has on its stack. Only a lack of memory can fail it. */
+  /**
+   * Runs `#task` inside `lua_pcall`, through the C function that the snapshot has on its stack. The
+   * prelude catches the errors of scripts, so a failure here means that memory has run out.
+   */
   #enter(): void {
     if (Number(this.#lua.lua_pcall(this.#state, 0, 0, 0)) !== 0) {
       this.#heap.isExhausted = true;
@@ -153,8 +159,8 @@ export class LuaEngine {
     this.#remainingBytes = MAX_HEAP_BYTES;
     lua.lua_getfield(state, LUA_REGISTRYINDEX, "run");
 
-    // Lua takes a source that starts with ESC for bytecode, which it does not verify. A shebang
-    // line becomes a comment.
+    // Lua loads a source that starts with ESC as bytecode, which it does not verify. Prepending a
+    // space prevents that. A shebang line is not valid Lua, so it is turned into a comment.
     const prefix = toText(source.subarray(0, 2)) === "#!" ? "--" : " ";
     if (!this.#compile(Buffer.concat([Buffer.from(prefix), source]), "@user_script")) {
       const reason = toText(this.#readBytes(-1));
@@ -233,7 +239,8 @@ export class LuaEngine {
       case LuaType.Boolean:
         return lua.lua_toboolean(state, -1) === 0 ? null : 1;
       case LuaType.Number: {
-        // This is what x86 makes of a number that does not fit, or of NaN.
+        // Redis casts the number to a 64-bit integer. On x86, that turns NaN and any number out of
+        // range into the smallest integer.
         const number = Math.trunc(lua.lua_tonumber(state, -1));
         return BigInt(Math.abs(number) < INT64_LIMIT ? number : -INT64_LIMIT);
       }
@@ -287,7 +294,10 @@ export class LuaEngine {
     return Buffer.from(this.#module.HEAPU8.subarray(pointer, pointer + length));
   }
 
-  /** A table can refer to one string or to itself many times, so a copy of it needs a limit. */
+  /**
+   * Counts the bytes that are copied out of Lua, and fails the script beyond the limit. A small
+   * table can refer to one string or to itself many times, so its copy can far exceed Lua's heap.
+   */
   #charge(bytes: number): void {
     this.#remainingBytes -= bytes;
     if (this.#remainingBytes < 0) {

@@ -27,7 +27,7 @@ export interface EvalRequest {
   lookUp(request: readonly Buffer[]): CommandLookup;
   /** At most one. */
   keys: Buffer[];
-  /** The store's key for it. */
+  /** The store's key for the declared key, if there is one. */
   key: string | undefined;
   args: Buffer[];
   /** Why the script may not write, if it may not. */
@@ -40,7 +40,10 @@ interface Effects {
   readonly now: number;
   current: StoredValue | undefined;
   next?: StoredValue | null;
-  /** Fails the script even if it catches the error. */
+  /**
+   * Set if the script has tried to use an undeclared key. The script then fails, even if it catches
+   * the error.
+   */
   violation?: ReplyError;
   /** The name of an unsupported command that the script has tried. */
   unsupported?: string;
@@ -84,7 +87,9 @@ export class Evaluation implements Gate {
     if (this.#failure instanceof ReplyError) {
       return true;
     }
-    // If the rest that a script has earned held back its own second run, it might never commit.
+    // The store may evaluate a change function again, for example after a lost Paxos round. That
+    // run skips the cooldown: a slow script would otherwise be blocked by the cooldown of its own
+    // first run, and might never commit.
     return this.#script !== undefined && (this.#hasRun ? runner.hasEngine : runner.isReady);
   }
 
@@ -103,7 +108,8 @@ export class Evaluation implements Gate {
     if (effects.violation !== undefined) {
       throw effects.violation;
     }
-    // Half of a library's script could take a lock that the library knows nothing of.
+    // Discard the writes of a script that has failed at an unsupported command. Its first half may
+    // have taken a lock, for example, which the caller would never release after seeing the error.
     if (effects.unsupported !== undefined && reply instanceof ReplyError) {
       throw new UnsupportedError(effects.unsupported, reply.message);
     }

@@ -13,14 +13,17 @@ const ALIGNMENT = 8;
 
 /** The allocator and the memory of an Emscripten module. */
 export interface WasmMemory {
-  /** It is replaced whenever the memory grows. */
+  /** Emscripten replaces this view whenever the memory grows, so it must not be cached. */
   readonly HEAPU8: Uint8Array;
   _malloc(bytes: number): number;
   _free(pointer: number): void;
 }
 
 export class LuaHeap {
-  /** Whether an allocation was refused since the last `restore`. A script can hide that error. */
+  /**
+   * Whether an allocation was refused since the last `restore`. It is recorded here because a
+   * script can catch Lua's out-of-memory error with `pcall`.
+   */
   isExhausted = false;
 
   readonly #memory: WasmMemory;

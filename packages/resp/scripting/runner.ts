@@ -1,10 +1,10 @@
 // Decides when scripts may run. They run on the event loop, inside change functions, which cannot
 // wait. A script that may not run now therefore makes its change function do nothing, and the
-// scheduler tries again later. That happens while the engine is loading, and while the event loop
-// is owed a rest.
+// scheduler tries again later. That happens while the engine is loading, and during a cooldown,
+// which leaves the event loop time for other work.
 //
-// Each script earns the event loop a rest of half its duration. Scripts go on until the rest that
-// is owed exceeds a limit, which is lower for a connection that has just run a slow script. After
+// Each script adds half its duration to a shared cooldown. Scripts may start until the remaining
+// cooldown exceeds a limit, which is lower for a connection that has just run a slow script. After
 // each slow script, the other connections therefore have the engine to themselves for a while.
 import { setTimeout } from "node:timers/promises";
 import type { Reply } from "../reply.ts";
@@ -14,19 +14,25 @@ import type { Script } from "./script_store.ts";
 
 const SLOW_SCRIPT_MS = 10;
 
-/** Without an end, fast scripts that keep the engine busy would starve such a connection. */
+/**
+ * How long the lower limit applies to a connection after a slow script. If the penalty never
+ * expired, other connections could keep the cooldown above that limit, and starve the connection.
+ */
 const SLOW_SCRIPT_PENALTY_MS = 2000;
 
-const REST_PER_MS = 0.5;
-const MAX_OWED_REST_MS = { normal: 50, penalized: 5 };
+const COOLDOWN_PER_MS = 0.5;
+const MAX_COOLDOWN_MS = { normal: 50, penalized: 5 };
 
-/** A script can break an engine faster than a new one loads, so the load earns a rest as well. */
-const REST_AFTER_LOAD_MS = 30;
+/**
+ * Loading an engine also starts a cooldown. Otherwise a series of scripts that each break the
+ * engine at once would keep the event loop busy with reloading it.
+ */
+const COOLDOWN_AFTER_LOAD_MS = 30;
 
-// A process has one event loop, so its nodes share the engine and the rest.
+// A process has one event loop, so all its nodes share the engine and the cooldown.
 let engine: LuaEngine | undefined;
 let loading: Promise<void> | undefined;
-let restedAt = 0;
+let cooldownEndsAt = 0;
 
 /** One connection's access to the engine. */
 export class ScriptRunner {
@@ -40,7 +46,10 @@ export class ScriptRunner {
     return this.hasEngine && this.#delayMs <= 0;
   }
 
-  /** Waits for the engine and the rest. Another script may then still run first. */
+  /**
+   * Waits until the engine is loaded and the cooldown allows a script. Another connection's script
+   * may still run first, so the caller must check `isReady` again.
+   */
   async whenReady(): Promise<void> {
     if (!this.hasEngine) {
       await (loading ??= loadEngine().finally(() => (loading = undefined)));
@@ -65,7 +74,7 @@ export class ScriptRunner {
       return engine.run(script, invocation);
     } finally {
       const durationMs = performance.now() - startedAt;
-      restedAt = Math.max(restedAt, startedAt) + durationMs * (1 + REST_PER_MS);
+      cooldownEndsAt = Math.max(cooldownEndsAt, startedAt) + durationMs * (1 + COOLDOWN_PER_MS);
       if (durationMs > SLOW_SCRIPT_MS || !this.hasEngine) {
         this.#penalizedUntil = performance.now() + SLOW_SCRIPT_PENALTY_MS;
       }
@@ -74,7 +83,9 @@ export class ScriptRunner {
 
   get #delayMs(): number {
     const now = performance.now();
-    return restedAt - now - MAX_OWED_REST_MS[now < this.#penalizedUntil ? "penalized" : "normal"];
+    return (
+      cooldownEndsAt - now - MAX_COOLDOWN_MS[now < this.#penalizedUntil ? "penalized" : "normal"]
+    );
   }
 }
 
@@ -82,5 +93,5 @@ async function loadEngine(): Promise<void> {
   engine = undefined;
   const { LuaEngine } = await import("./engine.ts");
   engine = await LuaEngine.load();
-  restedAt = Math.max(restedAt, performance.now() + REST_AFTER_LOAD_MS);
+  cooldownEndsAt = Math.max(cooldownEndsAt, performance.now() + COOLDOWN_AFTER_LOAD_MS);
 }

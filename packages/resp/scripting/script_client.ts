@@ -17,7 +17,7 @@ export class ScriptClient {
     this.#store = ScriptStore.of(keyspace);
   }
 
-  /** Returns a script if that needs no waiting. */
+  /** Returns a cached script, unless an earlier call, such as a flush, is still in progress. */
   peek(sha: string): Script | undefined {
     const isIdle = this.#inOrder.activeCount + this.#inOrder.pendingCount === 0;
     return isIdle ? this.#store.peek(sha) : undefined;
@@ -34,7 +34,10 @@ export class ScriptClient {
     });
   }
 
-  /** Asks the store even about cached scripts, because the caller may go on to use another node. */
+  /**
+   * Serves SCRIPT EXISTS. It bypasses this node's cache: the client may send its EVALSHA to another
+   * node, which finds the script only if the store has it.
+   */
   exist(shas: string[]): Promise<boolean[]> {
     return this.#inOrder(async () => {
       const results: boolean[] = [];
@@ -58,7 +61,8 @@ export class ScriptClient {
     return this.#inOrder(async () => {
       if (this.#store.peek(script.sha) === undefined) {
         await this.#compile(script);
-        // The EVAL itself needs no stored script, and a later EVALSHA will get NOSCRIPT.
+        // Ignoring a failure is safe. This EVAL already has the source, and a later EVALSHA gets
+        // NOSCRIPT, after which the client sends the source again.
         await this.#store.add(script, { isLoaded: false }).catch(() => undefined);
       }
       return script;

@@ -22,10 +22,16 @@ export interface Script {
   sha: string;
 }
 
-/** A script in a bucket. Its SHA is computed from it, so no write can replace it with another. */
+/**
+ * A script in a bucket. The SHA is computed from the source instead of being stored, so a client
+ * that overwrites the bucket cannot make a known SHA run different code.
+ */
 interface StoredScript {
   source: string;
-  /** Whether SCRIPT LOAD has stored it. Some programs generate a script for each EVAL. */
+  /**
+   * Whether SCRIPT LOAD has stored it, rather than EVAL. Scripts of EVAL are evicted first, because
+   * some programs generate a new one for each call.
+   */
   isLoaded: boolean;
 }
 
@@ -57,7 +63,7 @@ export class ScriptStore {
     this.#maxBucketBytes = Math.min(MAX_BUCKET_BYTES, keyspace.maxValueBytes);
   }
 
-  /** Returns a script that was in the store a moment ago. */
+  /** Returns a script from the cache, if its bucket was checked within `CACHE_TTL_MS`. */
   peek(sha: string): Script | undefined {
     const cached = this.#cache.get(bucketOf(sha));
     const isRecent = cached !== undefined && performance.now() - cached.checkedAt < CACHE_TTL_MS;
@@ -68,7 +74,8 @@ export class ScriptStore {
   async get(sha: string): Promise<Script | undefined> {
     const bucket = bucketOf(sha);
     const cached = this.#cache.get(bucket);
-    // While this caller waits, the others go on with the cached scripts.
+    // Mark the bucket as checked before the read, so that other connections keep using the cached
+    // scripts meanwhile instead of each starting a read of its own.
     if (cached !== undefined) {
       cached.checkedAt = performance.now();
     }
@@ -76,7 +83,8 @@ export class ScriptStore {
     try {
       return this.#remember(bucket, decode(await this.#keyspace.get(bucket))).get(sha);
     } catch (error) {
-      // A script must keep running on the keys that are available while its bucket is not.
+      // Fall back to the cached script. Otherwise a bucket whose replicas are down would make its
+      // scripts fail on every key, including those whose replicas are up.
       if (cached?.scripts.has(sha) !== true) {
         throw error;
       }
