@@ -8,7 +8,8 @@ const WEB_PORT_OFFSET = 80;
 const MAX_PORT = 65_535;
 
 /**
- * For a Service named `dnd` or `dnd-redis`, Kubernetes sets `DND_PORT` or `DND_REDIS_PORT` to this.
+ * Matches a Kubernetes service link, such as `tcp://10.0.0.1:6000`. For a Service named `dnd` or
+ * `dnd-redis`, Kubernetes sets `DND_PORT` or `DND_REDIS_PORT` to such a value.
  */
 const SERVICE_LINK = /^(tcp|udp|sctp):\/\//;
 const SERVICE_LINK_REMEDY =

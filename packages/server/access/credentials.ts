@@ -18,9 +18,9 @@ const ONE_FULL_HANDSHAKE = constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENE
 
 /** The credentials that a node presents to clients and peers, and those that it accepts. */
 export class Credentials {
-  /** Requires a token. Without tokens, every client is an admin. */
+  /** The accepted bearer tokens. Without a token file, every client is an admin. */
   tokens: Tokens | undefined;
-  /** Requires a client certificate. */
+  /** If set, clients must present a certificate from one of these CAs. */
   clientCa: ClientCa | undefined;
   /** Without it, the client ports are not encrypted. */
   tls: SecureContextOptions | undefined;
@@ -45,7 +45,8 @@ export class Credentials {
     const credentials = new Credentials(settings);
     await credentials.reload();
 
-    // On a running node, by contrast, an empty file revokes the last token.
+    // At startup, an empty token file is most likely a mistake that would lock every client out. A
+    // reload accepts one, so that the operator can revoke the last token.
     if (credentials.tokens?.isEmpty === true) {
       throw invalidArgument(
         `The token file ${settings.tokenFile} has no tokens: add "<role> <token>"`,
@@ -74,7 +75,8 @@ export class Credentials {
    * @throws {DndError} `invalid-argument` for an unusable file
    */
   async reload(): Promise<void> {
-    // One unusable file must not keep the credentials in another from being revoked.
+    // Reload the files independently. A malformed certificate, for example, must not prevent the
+    // revocation of a token.
     const reloads = [this.#reloadTokens(), this.#reloadTls(), this.#reloadKeys()];
     const results = await Promise.allSettled(reloads);
     this.#lastReloadFailed = results.some(({ status }) => status === "rejected");

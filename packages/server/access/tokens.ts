@@ -3,7 +3,10 @@ import { readFile } from "node:fs/promises";
 import { invalidArgument, isWellFormed, MAX_KEY_BYTES } from "@dnd/api";
 import { addGrant, ALL_KEYS, type Grants, NO_GRANTS, type Role, ROLES } from "./grants.ts";
 
-/** The cursor of a Redis SCAN has five bits to spare for the index of a prefix. */
+/**
+ * The most prefixes that a token can have for one role. The cursor of a Redis SCAN includes the
+ * index of a prefix, and has only five bits to spare for it.
+ */
 const MAX_PREFIXES = 32;
 
 const LINE_PATTERN = /^(\S+)[ \t]+([\w.~+/=-]{8,512})(?:[ \t]+(.+))?$/s;
@@ -103,7 +106,8 @@ function parsePrefix(field: string): string | undefined {
     try {
       prefix = JSON.parse(field) as string;
     } catch {
-      // The parser's message quotes the line, which may hold a second token.
+      // Drop the parser's error. It quotes the line, which may contain a token, and would be
+      // logged.
       return undefined;
     }
   } else if (!PLAIN_PREFIX_PATTERN.test(field)) {

@@ -25,7 +25,8 @@ export async function explainUnreachable(error: Error, flags: ClientFlags): Prom
     return new CommandError({ code: error.code, message }, error.exitCode);
   }
 
-  // With several URLs, an earlier part of an import may have reached another node.
+  // Nothing can have been written through a wrong port. With several URLs, however, an earlier part
+  // of an import may have reached another node, so the original outcome is kept.
   const original = error instanceof DndError ? error.outcome : undefined;
   const outcome = original && urls.length === 1 ? "not-applied" : original;
   return new DndError("unreachable", message, { status: 0, outcome });

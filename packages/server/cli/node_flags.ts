@@ -64,8 +64,8 @@ export function resolveNodeSettings(command: Command, seeds: readonly string[]):
     }
   }
 
-  // The client commands' option is easily mistaken for this one, and ignoring it would leave the
-  // API open to clients without a certificate.
+  // `--tls-ca` belongs to the client commands, and is easily mistaken for `--tls-client-ca`.
+  // Silently ignoring it would leave the API open to clients without a certificate.
   if (command.getOptionValue("tlsCa") !== undefined && options["tlsClientCa"] === undefined) {
     const isVariable = command.getOptionValueSource("tlsCa") === "env";
     const [given, expected] = isVariable

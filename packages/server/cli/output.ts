@@ -17,7 +17,10 @@ const HEALTH_COLORS = [
   { color: "red", pattern: /^(dead|FAIL|not ready|unavailable \(.*)$/ },
 ] as const;
 
-/** Counting the listeners would not tell: a worker thread or a preloaded module adds its own. */
+/**
+ * Whether `print` has added its error listener to standard output. The listener count cannot show
+ * that, because a worker thread or a preloaded module adds listeners too.
+ */
 let isHandlingErrors = false;
 
 /**

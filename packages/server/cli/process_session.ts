@@ -14,8 +14,9 @@ const HAS_GROUPS = process.platform !== "win32";
 const POLL_INTERVAL_MS = 20;
 
 /**
- * Kills the session $0 if the input ends without a line, which happens when this process is killed.
- * The later passes find the groups that were created during the first.
+ * A shell script that kills the session whose id is $0 if `dnd` dies. A normal exit sends the
+ * script a line, whereas a kill closes its input without one. The script scans /proc several times,
+ * to find the process groups that were created during an earlier pass.
  */
 const WATCHDOG_SCRIPT = `
   trap "" HUP INT QUIT TERM USR1 USR2
@@ -69,7 +70,8 @@ export class ProcessSession implements Disposable {
   async stop(graceMs: number): Promise<void> {
     this.kill("SIGTERM");
     await this.#killUntilGone(0, graceMs);
-    // A process can start another group between the lookup and the signal.
+    // SIGKILL is sent repeatedly, because a process can start another group between the lookup of
+    // the groups and the signal.
     await this.#killUntilGone("SIGKILL", graceMs);
     await this.exited;
   }
@@ -129,7 +131,7 @@ function startWatchdog(sessionId: number): ChildProcess {
     detached: true,
   });
 
-  // An image without a shell must still be able to run commands, if without this safeguard.
+  // A container image may have no shell. The command then runs without the watchdog.
   watchdog.on("error", () => {}).stdin.on("error", () => {});
   return watchdog;
 }

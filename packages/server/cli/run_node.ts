@@ -7,7 +7,7 @@ import type { Logger, NodeSettings } from "../options.ts";
 import { ExitCode } from "./exit_code.ts";
 import { LogOutput } from "./log_output.ts";
 
-/** By default, SIGQUIT would dump the memory of the process, with its secrets, to a file. */
+/** SIGQUIT is included because its default action dumps core, with the secrets in it. */
 const SHUTDOWN_SIGNALS = ["SIGTERM", "SIGINT", "SIGQUIT"] as const;
 
 /** LevelDB creates its files with whatever mode the umask leaves. */
@@ -31,7 +31,8 @@ const readyOutput = new LogOutput(process.stdout.fd);
 
 /** Runs a node until it is stopped by a signal or decommissioned, then exits the process. */
 export async function runNode(settings: NodeSettings): Promise<void> {
-  // Log rotation sends these. SIGHUP gets its meaning below, once there is something to reload.
+  // Log rotation tools send these signals, which would end the process by default. `reloadOnSignal`
+  // adds the real handler for SIGHUP below.
   process.on("SIGUSR2", () => {}).on("SIGHUP", () => {});
   process.umask(PRIVATE_UMASK);
 

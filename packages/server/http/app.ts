@@ -72,7 +72,8 @@ async function handleRequest(
   const { req, res } = ctx;
   ctx.state.arrivedAt = performance.now();
 
-  // Node.js gives a response its socket once the previous responses have been flushed.
+  // A response without a socket belongs to a pipelined request: Node.js assigns the socket only
+  // once the previous responses have been flushed. Wait for that, to run one request at a time.
   if (res.socket === null) {
     await limits.connections.awaitPipeline(ctx);
     if (ctx.socket.destroyed) {
@@ -91,7 +92,8 @@ async function handleRequest(
   try {
     checkRequestTarget(ctx);
     if (limits.refuseIfOverloaded(ctx, path)) {
-      // Without the CORS headers, a browser would hide from its page that it may retry.
+      // Add the CORS headers. Without them, a browser would hide the 429 from the page, which could
+      // then not know that it may retry.
       checkOrigin(core.settings, ctx);
       metrics.traffic.record({ requests: 1, errors: 1 });
       return;

@@ -113,7 +113,8 @@ export class HttpServer {
       });
 
       if (socket.writableEnded) {
-        // The client has been told that this request was not applied.
+        // The server has already sent its shutdown response on this connection, which says
+        // `not-applied`. The request must therefore be discarded instead of run.
         request.resume();
       } else {
         this.#closeIfShuttingDown(socket);
@@ -224,7 +225,10 @@ export class HttpServer {
     });
   }
 
-  /** Whether the client would not mistake an error for the response to an earlier request. */
+  /**
+   * Whether an error response can be written now. While an earlier pipelined request awaits its
+   * response, the client would take the error for the answer to that request.
+   */
   #canRespond(socket: Duplex): boolean {
     const pending = this.#pendingResponses.get(socket);
     if (pending === undefined || pending.writableEnded) {
@@ -255,12 +259,13 @@ function createServer(tls: SecureContextOptions | undefined): http.Server | http
 /** `rawPacket` is the last chunk that the parser has received. */
 type ParserError = NodeJS.ErrnoException & { rawPacket?: Buffer };
 
-/** A request line that is longer than any valid key makes it, even with every byte escaped. */
+/** Matches a request line that is too long for any valid key, even with every byte escaped. */
 const LONG_URL = /^[A-Z]+ \S{8192}/;
 
 /** Translates an error from Node's HTTP parser into an API error. */
 function translateClientError({ code, rawPacket }: ParserError): DndError {
-  // The parser counts the URL as part of the headers, but then the key is what needs to change.
+  // Node's parser counts the URL as part of the headers. If the URL has caused the overflow, tell
+  // the client that its key is too long, instead of blaming the headers.
   if (code === "HPE_HEADER_OVERFLOW" && LONG_URL.test(rawPacket?.toString("latin1") ?? "")) {
     const message = "The URL is too long: a key or a prefix can have at most 2,048 bytes";
     return new DndError("key-too-large", message);

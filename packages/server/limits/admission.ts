@@ -25,7 +25,10 @@ const MIN_SLOTS = {
   list: SLOTS_PER_QUEUE / 8,
   /** Imports and prefix deletes, which can take arbitrarily long. */
   bulk: SLOTS_PER_QUEUE / 4,
-  /** Apart from imports, which may be waiting for their output. */
+  /**
+   * Exports have their own queue. An import may be reading the output of an export, and the two
+   * would deadlock if imports could take every slot.
+   */
   export: SLOTS_PER_QUEUE / 4,
   /** Monitoring and administration, which ask every member and must work under overload. */
   cluster: 0,
@@ -33,7 +36,10 @@ const MIN_SLOTS = {
 
 export type QueueName = keyof typeof MIN_SLOTS;
 
-/** A larger value is copied for the log and for each replica, so few are handled at once. */
+/**
+ * A request above this size goes to a `large` queue, which runs few requests at once, because its
+ * value is copied for the log and for each replica.
+ */
 export const LARGE_REQUEST_BYTES = 256 * 1024;
 
 export const ADMISSION_LIMITS = {
@@ -228,7 +234,8 @@ export class Admission {
 
   /** Takes requests from the queues in turn, so that a busy one cannot use every time slice. */
   #startWaiters(): void {
-    // The loop reaches a queue again after it has been moved to the end of the set.
+    // A queue that still has waiters is moved to the end of the set. The iterator visits it again
+    // there, which makes this loop a round robin.
     for (const queue of this.#backlog) {
       if (this.#advance(queue)) {
         this.#backlog.delete(queue);

@@ -18,10 +18,16 @@ export const STALL_TIMEOUT_MS = 30_000;
 /** How long a closing port waits for a client to send its request or to read its response. */
 export const CLIENT_DRAIN_TIMEOUT_MS = 3_000;
 
-/** How long it waits for the node. A request ends by its own timeout, with a precise outcome. */
+/**
+ * How long a closing port waits for the requests that the node is working on. It exceeds the
+ * default timeout, so that such a request times out first and reports its precise outcome.
+ */
 export const DRAIN_TIMEOUT_MS = DEFAULT_TIMEOUT_MS + 500;
 
-/** Closing a socket with unread data resets it, so the client first gets time to read its error. */
+/**
+ * How long a rejected socket stays open for the client to read the error. Closing a socket that has
+ * unread input resets the connection, which could discard the error.
+ */
 const LINGER_MS = 1_000;
 
 /** How many connections the kernel queues. Node's default of 511 overflows in ordinary bursts. */

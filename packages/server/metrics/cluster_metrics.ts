@@ -51,7 +51,8 @@ function registerMemberMetrics(registry: Registry, { gossip, keyCheck, replicato
 }
 
 function registerHealthMetrics(registry: Registry, { replicator }: Core): void {
-  // Asking the members would cost a number of RPCs that grows with the square of the cluster.
+  // Use the health that the members have already reported. Every node is scraped, so asking all
+  // members on each scrape would take a number of RPCs that is quadratic in the cluster's size.
   const sampleStatus = createSampler(async () => replicator.reportedHealth());
 
   new Gauge({

@@ -62,7 +62,8 @@ export function createSampler<T>(measure: () => Promise<T>): () => Promise<T | u
     inProgress ??= measure().finally(() => {
       inProgress = undefined;
     });
-    // Metrics matter most during a fault, which `dnd_ready` and the failure counters then report.
+    // Ignore a failure, because the other metrics are needed most during a fault. `dnd_ready` and
+    // the failure counters report the fault itself.
     return withTimeout(inProgress, { timeoutMs: SAMPLE_TIMEOUT_MS }).catch(() => undefined);
   };
 }

@@ -117,7 +117,8 @@ function registerAntiEntropyMetrics(registry: Registry, { replicator, gossip }: 
     repairedEntries.inc({ direction }, count);
   });
   gossip.on("change", () => {
-    // All peers are checked, because a session may end after its peer has left.
+    // Drop the backlog of every peer that is down, not only of the member that has changed. A
+    // session can end after its peer has left, and so add that peer's entry again.
     const live = gossip.members().filter(({ state }) => state === "alive" || state === "suspect");
     const liveIds = new Set(live.map(({ id }) => id));
     for (const id of backlogByPeerId.keys()) {

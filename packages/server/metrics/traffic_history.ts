@@ -1,14 +1,15 @@
 // The request counts and latencies of the last minutes, so that the dashboard's charts are filled
 // when it opens. Prometheus remains the long-term record.
 //
-// No timer runs. Whoever records or reads first after an interval has ended completes it.
+// There is no timer. The first call of `record` or `samples` after an interval has ended completes
+// that interval.
 import { createHistogram } from "node:perf_hooks";
 import type { TrafficSample } from "@dnd/api";
 
 export const TRAFFIC_INTERVAL_MS = 5_000;
 const MAX_SAMPLES = 120;
 
-/** One response. That of a batch answers several requests. */
+/** The counts of one response. Each operation of a batch counts as a request. */
 interface Outcome {
   requests: number;
   errors: number;
@@ -52,7 +53,8 @@ export class TrafficHistory {
   samples(time: number): TrafficSample[] {
     this.#completeIntervals();
 
-    // Deriving the times here keeps them in order after a step of the clock.
+    // The times are derived from the current time instead of being stored, so that they stay in
+    // order if the system clock steps.
     const lastEnd = time - (this.#now() - this.#intervalStartedAt);
     return this.#completed.map((sample, index, { length }) => ({
       time: new Date(lastEnd - (length - 1 - index) * TRAFFIC_INTERVAL_MS).toISOString(),
@@ -66,7 +68,8 @@ export class TrafficHistory {
       return;
     }
 
-    // One interval more than the history holds displaces everything from before a long idle time.
+    // After a long idle time, the loop need not add every empty interval. The first iteration adds
+    // the last counts, and `MAX_SAMPLES` more push all older samples out.
     for (let index = 0; index < Math.min(endedCount, MAX_SAMPLES + 1); index++) {
       this.#completed.push({
         requests: this.#requests,

@@ -36,7 +36,8 @@ export function toListedItem<T>(
 }
 
 export function toOperation(operation: client.BatchOperation): Operation {
-  // A change function is not part of `KeyValue`, and its result would escape the size limit.
+  // `modify` is an internal operation, which an untyped caller could still pass. Its result would
+  // bypass the limit on the size of a batch's response.
   if ((operation as Operation).op === "modify") {
     throw invalidArgument('Unknown operation "modify": use update() instead');
   }

@@ -63,7 +63,8 @@ export class DataDirectory {
     const createdRoot = await createDirectories(path).catch(() => undefined);
     const lock = await lockDirectory(path);
 
-    // Another node may have used the directory before it was locked.
+    // Another node may have stored data here between the creation and the lock. The directory then
+    // does not count as new, so that a failed start does not delete that data.
     const isNew = await containsOnlyLockFile(path);
     return new DataDirectory(path, { lock, createdRoot: isNew ? createdRoot : undefined });
   }

@@ -69,7 +69,10 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   readonly #credentials: Credentials;
   readonly #http: HttpApi;
   readonly #redis: RedisServer;
-  /** A slow reload must not restore the credentials that a later one has revoked. */
+  /**
+   * Runs reloads one at a time. Otherwise a slow reload could finish last, and restore the
+   * credentials that a later one has revoked.
+   */
   readonly #reloadQueue = pLimit(1);
   /** Aborts when the node starts to close, which ends its locks. */
   readonly #shutdown = new AbortController();

@@ -10,7 +10,10 @@ import type { Lifecycle } from "./startup/lifecycle.ts";
 const MAX_EVENTS = 100;
 const POLL_INTERVAL_MS = 1_000;
 
-/** These accompany every start or failure of a member, which is an event already. */
+/**
+ * These issues are not recorded. They appear whenever a member starts or fails, which is already an
+ * event of its own.
+ */
 const ROUTINE_ISSUES: readonly IssueCode[] = [
   "awaiting-replication-factor",
   "peer-unknown",

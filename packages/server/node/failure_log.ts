@@ -24,7 +24,10 @@ const MIN_FAILING_MS = 5_000;
 
 const LOG_INTERVAL_MS = 60_000;
 
-/** A message may contain an address or a size, so the number of causes needs a limit too. */
+/**
+ * Causes are told apart by their messages, which may contain an address or a size. Without this
+ * limit, one fault could appear as any number of causes, and flood the log.
+ */
 const MAX_CAUSES_PER_INTERVAL = 3;
 
 /** Guards against a cycle of causes. */

@@ -50,7 +50,8 @@ export function parseNodeState(text: string, path: string): NodeState {
     throw corruptedFileError(path);
   }
 
-  // Damage can change the version too. Only the first version had no checksum.
+  // Verify the checksum before the format version, or a damaged version would be reported as an
+  // unsupported format. A missing checksum is reported only afterwards, because format 1 had none.
   const { checksum, ...content } = json as NodeState & Record<string, unknown>;
   if (checksum !== undefined && checksum !== checksumOf(content)) {
     throw corruptedFileError(path);

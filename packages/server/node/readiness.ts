@@ -61,7 +61,8 @@ export async function waitUntilReady(core: Core, signal: AbortSignal): Promise<v
 
   while (!core.isClosed()) {
     const { ready, issues = [] } = await core.readiness();
-    // A node that joins late has already been ready on its own, and must still catch up.
+    // A node whose seeds respond late has already become ready as a standalone node. After it has
+    // joined, `ready` stays true, so wait for the partitions that it has yet to catch up on.
     const pendingPartitions = hadToJoin ? replicator.partitionsBehind : 0;
     if (ready && replicator.hasJoined && pendingPartitions === 0) {
       return;

@@ -7,10 +7,16 @@ import { isServerFailure } from "../metrics/traffic_history.ts";
 import { VERSION } from "../version.ts";
 import type { RedisContext } from "./context.ts";
 
-/** Any other name is not shown. It could be a mistyped secret, or forge a line of the log. */
+/**
+ * The names of unsupported commands that may appear in logs and metrics. Other input could be a
+ * mistyped secret, or could forge a line of the log.
+ */
 const COMMAND_NAME = /^[a-z][a-z._| -]{0,31}$/;
 
-/** Current clients try this whenever they connect, and work without it. */
+/**
+ * An unsupported command that is not reported, because current clients send it on every connection
+ * and work without it.
+ */
 const FEATURE_PROBE = "client|maint_notifications";
 
 /** The last valid password that a connection has looked up. */
@@ -78,7 +84,8 @@ export class ConnectionHost implements Host {
       return;
     }
 
-    // The log limits each operation separately, so one command cannot crowd out another.
+    // The failure log limits its rate per operation. With the command's name in the operation, a
+    // frequent unsupported command cannot suppress the report of a rare one.
     const { metrics, core } = this.#context;
     const label = metrics.countUnsupported(COMMAND_NAME.test(input) ? input : "other");
     const operation =

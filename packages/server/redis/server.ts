@@ -69,7 +69,8 @@ export class RedisServer {
     });
     this.#server.on("drop", () => {
       this.#reportAcceptError(TOO_MANY_CONNECTIONS);
-      // Connections without a password must not lock the clients out that have one.
+      // At the connection limit, close the unauthenticated connections, so that they cannot lock
+      // out the clients that have a password.
       this.#disconnect((_, { session }) => !session.isAuthenticated);
     });
 
@@ -140,8 +141,9 @@ export class RedisServer {
       return;
     }
     if (this.#running === undefined) {
-      // A command that waited instead could be applied long after its client has given up.
-      // Resets by the client are routine, and the socket closes after any error.
+      // Refuse the connection while the node starts. If its commands were queued instead, they
+      // could be applied long after the client has given up. Socket errors are ignored, because
+      // resets by the client are routine, and the socket closes after any error.
       rejectConnection(socket.on("error", () => undefined).resume(), LOADING);
       return;
     }
@@ -154,7 +156,8 @@ export class RedisServer {
       return;
     }
 
-    // A socket that is half-open during its TLS handshake would outlive a client that has left.
+    // Allow half-open connections only after the TLS handshake. As an option of the server, it
+    // would keep the socket of a client open that has disconnected during the handshake.
     socket.allowHalfOpen = true;
     const session = new Session(new ConnectionHost(context, keyspace, this.#credentials));
     const connection = new Connection(socket, {

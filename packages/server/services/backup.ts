@@ -97,7 +97,8 @@ export async function importLines(
     batchFailures = [];
     batchCharacters = 0;
     batchLines = 0;
-    // A batch of invalid or blank lines waits for nothing, and must not occupy the event loop.
+    // A batch of invalid or blank lines performs no I/O. Yield, or a long series of such batches
+    // would block the event loop.
     await setImmediate();
   };
 

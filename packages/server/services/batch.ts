@@ -1,7 +1,8 @@
 // A batch runs its keys concurrently, and the operations on one key in order, in *runs*: adjacent
-// operations of one kind, which share their round trips. They were all requested before the first
-// one starts, so no caller can tell. If a run fails in a way that invites a retry, the later
-// operations on its key do not start, so that the retry keeps their order.
+// operations of one kind, which share their round trips. The caller cannot observe this grouping,
+// because it has requested all of them before the first one starts. If a run fails in a way that
+// invites a retry, the later operations on its key do not start, so that the retry keeps their
+// order.
 import { setImmediate } from "node:timers/promises";
 import { type BatchOptions, checkLevel, DndError, invalidArgument } from "@dnd/api";
 import { Deadline } from "@dnd/async";
@@ -20,13 +21,19 @@ const MIB = 1024 * 1024;
 /** The limit on the total size of the values that one batch returns. */
 const MAX_RESPONSE_BYTES = 16 * MIB;
 
-/** A value's size is unknown until it is loaded, so each counts against this as the largest. */
+/**
+ * Limits the values that a batch loads at once. A value's size is unknown until it is loaded, so
+ * each counts as `maxValueBytes`.
+ */
 const MAX_LOADING_BYTES = SLOTS_PER_QUEUE * MIB;
 
-/** What an operation takes that loads no value of its own. */
+/** The admission slots of an operation that loads no value of its own, such as a plain write. */
 const SLOTS_PER_OPERATION = 1 / 8;
 
-/** A run that needed most slots would hold its queue up until every slow request had ended. */
+/**
+ * Caps the slots of one run. A run that needed most of its queue's slots would have to wait for
+ * nearly all running requests to end, and would block the requests behind it meanwhile.
+ */
 const MAX_SLOTS_PER_RUN = 16;
 
 const KEYS_PER_TICK = 50;
@@ -99,8 +106,9 @@ export async function runBatch<Input extends { op: string }>(
     }
   }
 
-  // Before routing, only the levels in the query were known. A batch that joined an overloaded
-  // queue would hold its memory until it timed out, at the expense of requests for other queues.
+  // The overload check before routing had to guess the queue from the query, so repeat it for the
+  // actual operations. A batch that joined an overloaded queue would hold its memory until it timed
+  // out, at the expense of requests for other queues.
   const isOverloaded = ({ operation }: Step) =>
     options.limits?.admission.isOverloaded(
       queueFor(kindOf(operation), options, valueBytesOf(operation)),

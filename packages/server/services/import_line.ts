@@ -43,7 +43,8 @@ export function parseImportLine(
     throw new DndError("invalid-argument", message);
   }
 
-  // An item of the client, which has a `version`, holds a JSON value as itself.
+  // Without `encoding`, the value in an export line is text. An item from the client library, which
+  // is recognized by its `version` field, embeds a JSON value directly instead.
   const { encoding = version !== undefined && isJsonType(contentType) ? "json" : "utf8" } = line;
   const bytes =
     encoding === "json"

@@ -4,7 +4,7 @@ import { unreachableMembers } from "@dnd/replication";
 import type { Core } from "../node/core.ts";
 import { describeRing } from "./ring.ts";
 
-/** The fewest replicas of which one can fail and leave a majority. */
+/** The smallest number of replicas that still has a majority after one of them fails. */
 const MIN_TOLERANT_REPLICAS = 3;
 
 /** Runs a removal. Any warning goes to the log, to the events and to the caller. */
@@ -26,11 +26,13 @@ export async function removeMember(
 
 /**
  * Returns a warning if the cluster will tolerate no failure once it has rebalanced without a
- * member. The current figure cannot tell: it is 0 during many transfers that restore it.
+ * member. `ring.failureTolerance` cannot predict that, because it is often 0 while partitions are
+ * being transferred, even if the transfers will restore it.
  */
 export function warnOfRemoval(ring: Ring, memberId: string): string | undefined {
   const remaining = ring.members.filter(({ id }) => id !== memberId);
-  // The member that reaches the fewest others is the first to lose a quorum.
+  // Each member may fail to reach different peers. Take the longest such list, because that member
+  // is the first to lose a quorum.
   const [unreachable = []] = remaining
     .map(({ issues }) => unreachableMembers(issues))
     .map((ids) => remaining.filter(({ id, inSync }) => inSync === null || ids.includes(id)))

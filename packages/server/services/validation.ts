@@ -5,7 +5,10 @@ import type { z } from "zod";
 const MAX_QUOTED_LENGTH = 80;
 const MAX_LISTED_FIELDS = 5;
 
-/** Far above the limit for values, so that a deep value fails only its own operation. */
+/**
+ * The nesting limit of a whole request. It is far above the limit for a value, so that a value that
+ * is too deep fails only its own operation instead of the whole batch.
+ */
 const MAX_DOCUMENT_DEPTH = 200_000;
 
 /**

@@ -120,7 +120,10 @@ function addConditionalCommand(program: Command, usage: string): Command {
     );
 }
 
-/** Also accepts an entity tag. An unset shell variable must not make a write unconditional. */
+/**
+ * Parses `--if-match`, which may also be an entity tag. An empty value is refused, so that an unset
+ * shell variable cannot make a write unconditional.
+ */
 function parseVersion(text: string): string {
   const version = /^(?:W\/)?"(.*)"$/.exec(text)?.[1] ?? text;
   if (!/^[!#-+\--~]+$/.test(version)) {

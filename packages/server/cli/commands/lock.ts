@@ -12,7 +12,10 @@ import {
 import { CommandError, ExitCode } from "../exit_code.ts";
 import { exitCodeOfSignal, ProcessSession } from "../process_session.ts";
 
-/** A lost lock is reported a third of its TTL early. The command gets half of that to exit. */
+/**
+ * The share of the TTL that the command gets to exit after SIGTERM. A lock that cannot be renewed
+ * is reported as lost a third of its TTL before it expires, and this is half of that margin.
+ */
 const GRACE_SHARE = 1 / 6;
 
 /** These end the wait for the lock. Afterwards, they are forwarded to the command. */
@@ -21,7 +24,10 @@ const TERMINATION_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const;
 /** These mean something only to the command, so they are ignored until it runs. */
 const COMMAND_SIGNALS = ["SIGUSR1", "SIGUSR2", "SIGWINCH"] as const;
 
-/** These would suspend the renewals, but not the command. */
+/**
+ * These are ignored while the command runs. They would suspend this process, and with it the
+ * renewal of the lock, while the command kept running in its own session.
+ */
 const JOB_CONTROL_SIGNALS = ["SIGTSTP", "SIGTTIN", "SIGTTOU"] as const;
 
 /** A greater exit code means that a signal has ended the command. */
@@ -73,12 +79,14 @@ async function runLocked(key: string, argv: string[], flags: LockFlags): Promise
   // The wait fails only if the lock is lost, which is reported once the command has stopped.
   await withTimeout(command.exited, { signal: lock.signal }).catch(() => {});
 
-  // An interrupted shell exits without its background jobs, which must not run on unprotected.
+  // Stop the whole session if the lock was lost or a signal was involved. An interrupted shell
+  // leaves its background jobs behind, and they must not keep running without the lock.
   if (lock.signal.aborted || signal.aborted || (await command.exited) > MAX_ORDINARY_EXIT_CODE) {
     await command.stop(ttlMs * GRACE_SHARE);
   }
 
-  // With `stty tostop`, a background job that catches SIGTTOU would retry its output forever.
+  // Restore the default for SIGTTOU before printing an error. With `stty tostop`, a background job
+  // gets that signal when it writes, and would retry the write forever if it caught the signal.
   process.removeAllListeners("SIGTTOU");
   lock.signal.throwIfAborted();
   process.exitCode = await command.exited;
@@ -100,7 +108,8 @@ function failToAcquire(error: unknown, interruption: AbortSignal): never {
     throw new CommandError({ code: "interrupted", message }, exitCodeOfSignal(signal));
   }
 
-  // Scripts must be able to rely on one code for "the command has not run".
+  // Every failure to acquire the lock gets the same exit code, even a timeout or an unreachable
+  // node, so that a script can tell that the command has not run.
   const isFailure = error instanceof DndError && error.code !== "invalid-argument";
   throw isFailure ? new CommandError(error, ExitCode.failure) : error;
 }

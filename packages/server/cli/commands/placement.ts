@@ -65,7 +65,8 @@ function describePlacement({ health, replicas, partitions, pendingPartitions }: 
   if (pendingPartitions > 0) {
     return `${settings}, rebalancing (${pendingPartitions} pending)`;
   }
-  // A member that is down reports no pending partitions, although it may lack all of them.
+  // Only a healthy cluster is called balanced. A member that is down reports no pending partitions,
+  // although it may lack all of them.
   return health === "healthy" ? `${settings}, balanced` : settings;
 }
 

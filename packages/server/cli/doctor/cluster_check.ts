@@ -13,7 +13,8 @@ export async function checkClusterId(
     client.send({ id, address, isAlive: true }, { name: "GetStatus", body: Buffer.of(), signal });
 
   try {
-    // The refusal of the first request states the node's id.
+    // An RPC must name its recipient, whose id is not known yet. The node refuses a request for a
+    // made-up id, and states its real id in that error.
     const response = await getStatus("no-such-node").catch((error: unknown) =>
       getStatus(isRpcError(error) ? (error.peer?.nodeId ?? "") : ""),
     );

@@ -23,7 +23,10 @@ const DISCARDED_BYTES_PER_SECOND = 16 * 1024 * 1024;
 /** How long a client may take to send the rest of a body that is being discarded. */
 const DISCARD_TIMEOUT_MS = 10_000;
 
-/** Closing a socket with unread data resets it, so the client first gets time for the response. */
+/**
+ * How long a closing socket stays open for the client to read the response. Closing a socket that
+ * has unread input resets the connection, which could discard the response.
+ */
 const LINGER_MS = 2_000;
 
 /** For each waiting request of a connection, a function that ends its wait. */
@@ -54,7 +57,10 @@ export class Connections {
     }
   }
 
-  /** Node.js would run all pipelined requests at once, and buffer all of their responses. */
+  /**
+   * Holds a pipelined request back until the earlier responses on its connection have been flushed.
+   * Node.js would otherwise run all such requests at once, and buffer all their responses.
+   */
   async awaitPipeline({ socket, request, res }: RequestContext): Promise<void> {
     const bytes = WAITING_REQUEST_BYTES + Math.min(request.length ?? 0, SOCKET_READ_BYTES);
     if ((this.#pipelines.get(socket)?.size ?? 0) >= MAX_PIPELINE_DEPTH) {
@@ -106,7 +112,8 @@ export class Connections {
       res.prependListener("finish", () => socket.setTimeout(0));
     }
 
-    // An idle socket is normal while the node is working. This listener overrides the default.
+    // By default, Node.js destroys a socket that times out. But a socket is also idle while the
+    // node works on the request, so close it only if the node is waiting for the client.
     res.on("timeout", () => {
       const isWaitingToReceive = !req.complete && req.readableLength === 0;
       if (isWaitingToReceive || socket.writableLength > 0) {
@@ -130,13 +137,14 @@ export class Connections {
     }
 
     const { socket, body } = ctx;
-    // A chunked body may be of any size.
+    // The size of a chunked body is unknown, so it counts as a whole second's allowance.
     const bytes = ctx.request.length ?? DISCARDED_BYTES_PER_SECOND;
     if (ctx.status === 429 && Buffer.isBuffer(body) && !this.#mayDiscard(bytes)) {
       ctx.respond = false;
       ctx.set("Connection", "close");
       req.pause();
-      // If the response were ended, Node.js would close the connection at once.
+      // Write the response without ending it. Ending it would make Node.js close the connection at
+      // once, and the reset could discard the response before the client has read it.
       res.write(body);
       setTimeout(() => socket.destroy(), LINGER_MS).unref();
       return;

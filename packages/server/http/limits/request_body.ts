@@ -27,7 +27,10 @@ const JSON_TOKEN_BYTES = 32;
 const MAX_LINE_BYTES = 24 * 1024 * 1024;
 const PARTS_PER_MERGE = 1_024;
 
-/** The slots of an import cover this much of a line. The rest is charged. */
+/**
+ * This much of a line is not charged to the byte budget, because the admission slots of the import
+ * already account for it.
+ */
 const PREPAID_LINE_BYTES = 2 * 1024 * 1024;
 
 /** A line is in memory both as bytes and as text. */
@@ -206,7 +209,8 @@ class LineBuffer {
     }
 
     this.#parts.push(part);
-    // Tiny parts would cost far more than their contents.
+    // A client can send a line one byte at a time. Merge the parts regularly, because each buffer
+    // takes far more memory than such a part contains.
     if (this.#parts.length - this.#mergedCount === PARTS_PER_MERGE) {
       this.#parts.push(Buffer.concat(this.#parts.splice(this.#mergedCount)));
       this.#mergedCount++;

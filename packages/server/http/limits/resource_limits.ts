@@ -31,7 +31,10 @@ import { parseHead, type Route } from "../route.ts";
 import { Connections } from "./connections.ts";
 import { readBody, readLines } from "./request_body.ts";
 
-/** The client's automatic batches stand in for small requests, and may use their headroom. */
+/**
+ * Up to this size, the lease of a small batch may use the budget's headroom. The client library
+ * combines small requests into batches, and large requests must not lock those out either.
+ */
 const SMALL_BATCH_LEASE_BYTES = 2 * 1024 * 1024;
 
 const [REFUSED_READ, REFUSED_WRITE] = [false, true].map((isWrite) =>
@@ -85,7 +88,8 @@ export class ResourceLimits {
       const lines = () => readLines(ctx, lease);
       const tryReserve = (extraBytes: number) => lease.tryResize(lease.bytes + extraBytes);
       const handle = async (timeoutMs: number) => {
-        // Queued patches would otherwise go on producing documents that their clients never read.
+        // A small patch can return a large document, and the response to a write is never dropped.
+        // Once such responses have overdrawn the budget, refuse further patches before they apply.
         if (route.method === "patch" && this.budget.isOverdrawn) {
           throw REJECTIONS.memory;
         }
@@ -100,8 +104,9 @@ export class ResourceLimits {
         }
       };
 
-      // A client's own timeout has been running during its upload. The default leaves a slow upload
-      // to the body's timeout, which is longer.
+      // A timeout that the client has set counts from the arrival of the request, as it does on the
+      // client. The default starts only now, or it would fail a slow upload that the longer timeout
+      // for bodies allows.
       const elapsedMs = performance.now() - ctx.state.arrivedAt;
       const timeoutMs =
         query.timeout === undefined ? DEFAULT_TIMEOUT_MS : query.timeout - elapsedMs;
@@ -154,7 +159,8 @@ function dataQueueOf(
 
   switch (path) {
     case "/batch":
-      // Each of its runs is queued by itself. Most of them will be small, and at this level.
+      // The operations of a batch are admitted later, in runs (services/batch.ts). Before the body
+      // is parsed, the best guess is that they are small and use the level in the query.
       return queueFor("write", { w: levels.w ?? levels.r }, 0);
     case "/kv":
       return isRead ? "list" : "bulk";

@@ -51,7 +51,8 @@ export class AccessControl {
     this.#admit(ctx, scope, required);
     ctx.state.revocation = new AbortController();
 
-    // A reload can replace credentials, but cannot make an open node require them.
+    // Requests are tracked so that a reload can revoke them. A node without authentication skips
+    // that, because a reload cannot turn authentication on.
     const { tokens, clientCa } = this.#credentials;
     if (tokens !== undefined || clientCa !== undefined) {
       this.#requests.set(ctx, scope);
@@ -146,7 +147,10 @@ export class AccessControl {
     }
   }
 
-  /** The operations of a request are checked against the grants with which it was admitted. */
+  /**
+   * Decides whether a request in progress may continue. A batch or an import checks its operations
+   * against the grants that it had at the start, so it must end if the token has lost any of them.
+   */
   #decideAgain(ctx: RequestContext, scope: RequestScope): Grants | DndError {
     const { grants, requiredRole } = ctx.state;
     const decision = this.#decide(ctx, scope);
@@ -167,7 +171,8 @@ export class AccessControl {
     for (const [ctx, scope] of this.#requests) {
       const decision = this.#decideAgain(ctx, scope);
       if (decision instanceof DndError) {
-        // The response may have begun. Closing also keeps it from being mistaken for a whole one.
+        // It may be too late for an error response, so close the connection. That also keeps the
+        // client from mistaking a truncated response for a complete one.
         ctx.socket.destroy();
         ctx.state.revocation.abort(decision);
       }

@@ -112,7 +112,8 @@ const operationSchema = z.discriminatedUnion("op", [
 type WireOperation = z.output<typeof operationSchema>;
 
 const batchSchema = z.strictObject({
-  // zod checks the length of an array only after it has validated every element.
+  // Truncate the array first. zod checks its length only after it has validated every element,
+  // which would be expensive for a huge array.
   ops: z.preprocess(
     (ops) => (Array.isArray(ops) ? ops.slice(0, MAX_OPERATIONS + 1) : ops),
     z
@@ -253,7 +254,8 @@ function encodePutValue(
       );
     }
     const bytes = decodeBytes({ encoding, value });
-    // Encoding parses a JSON value, which must not happen to one that is far too large.
+    // Check the size first, because `encodeValue` parses JSON to validate it, which would be
+    // expensive for an oversized value.
     checkValueSize(bytes, core.settings.maxValueBytes);
     return encodeValue(bytes, contentType);
   }

@@ -82,7 +82,8 @@ const keyDiagnosticsSchema = z.toZod<KeyDiagnostics>()(
 );
 
 const explainQuerySchema = z.strictObject({
-  // The replicator enforces the limit, in bytes and with the same error as for a key in a path.
+  // `maxLength` only documents the limit. The replicator enforces it, in bytes and with the same
+  // error as for a key in a path.
   key: z.string().min(1).meta({ description: "The key to inspect", maxLength: MAX_KEY_BYTES }),
 });
 

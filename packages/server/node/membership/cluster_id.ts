@@ -71,7 +71,8 @@ export async function moveToCluster(
     return state;
   }
 
-  // This precedes the change to node.json, so that no crash can carry the routing table over.
+  // Remove the placement before node.json names the new cluster. In the other order, a crash in
+  // between would leave the node in the new cluster with the routing table of the old one.
   await directory?.removePlacement();
   logger.warn(
     { from: membership.clusterId, to: moveTo },
@@ -82,7 +83,10 @@ export async function moveToCluster(
   return { ...state, membership: { ...membership, ...identity } };
 }
 
-/** A mistyped id would otherwise make this node a cluster of its own. */
+/**
+ * Checks that a seed is in the cluster with this id. Without the check, a mistyped id would take
+ * this node out of its cluster and into a new one of its own.
+ */
 async function assertSeedIsIn(
   clusterId: string,
   { seeds, ...options }: PingOptions & { seeds: readonly string[] },

@@ -33,7 +33,8 @@ export async function decommission(node: LeavingNode, storeBytes: number): Promi
     throw error;
   }
 
-  // The mark comes first, so that a crash between these steps cannot make the node rejoin.
+  // Record the decommission in node.json before leaving. In the other order, a node that crashed
+  // between the two steps would rejoin the cluster when it restarts.
   await node.markDecommissioned();
   await node.gossip.leave();
 }

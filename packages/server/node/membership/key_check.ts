@@ -1,12 +1,18 @@
-// Tells a peer with another key or encryption setting from one that is down, which gossip cannot.
+// Detects peers that run with another cluster key or encryption setting. To gossip, such a peer
+// looks the same as one that is down.
 //
 // Counting the packets that fail to decrypt would be simpler, but anybody can send those. So the
 // only evidence is the outcome of connections that this node opens to its own members and seeds.
 //
-// A mismatch looks the same from both sides, yet only one side should become unready. This node
-// takes the fault if no more nodes have accepted its keys, since it loaded them, than now differ,
-// because then it is on the side that has changed. It also does if more than half of the members
-// differ, because then it was left behind.
+// A mismatch looks the same from both sides, yet only the misconfigured side should become unready.
+// This node considers itself misconfigured in two cases.
+//
+// First, its side is no larger than the other. Its side is the node itself and the members that
+// have accepted its keys since it loaded them. A node that restarts with a wrong key has no such
+// members, whereas its peers have all accepted each other's keys.
+//
+// Second, more than half of the members differ from it. The rest of the cluster has then moved to a
+// new key, and this node has missed the rotation.
 import { lookup } from "node:dns/promises";
 import { EventEmitter } from "node:events";
 import { hasCode, type Issue } from "@dnd/api";
@@ -81,7 +87,8 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
   }
 
   start(gossip: GossipNode, replicator: Replicator): void {
-    // A peer may restart with the wrong key before the next round has seen it match.
+    // Check a new member at once. If it restarted with a wrong key before the next round, this node
+    // might never have seen its own keys accepted, and would blame itself for the mismatch.
     gossip.on("change", (member) => {
       const isNew = !this.#confirmedIds.has(member.id) && !member.self && member.state === "alive";
       if (isNew && this.#limit.pendingCount === 0) {
@@ -121,7 +128,8 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
     const members = gossip.members();
     const peers = members.filter(({ self }) => !self);
 
-    // Former members stop counting, except for one as proof that the keys have worked.
+    // Forget the confirmations of former members, but always keep one. It shows that this node's
+    // keys have worked, so that a seed with another key cannot make the node blame itself.
     for (const id of this.#confirmedIds) {
       if (this.#confirmedIds.size > 1 && !peers.some((peer) => peer.id === id)) {
         this.#confirmedIds.delete(id);
@@ -130,17 +138,18 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
 
     const needsCheck = ({ id, state }: GossipMember) =>
       !this.#confirmedIds.has(id) ||
-      // A peer that this node can call may be unable to call back, or to send it gossip.
+      // Mismatches can be one-sided during a key rotation: the peer accepts this node's key, but
+      // uses one that this node lacks. The peer's RPCs and gossip to this node then fail.
       replicator.isUnreachableFrom(id) ||
       state !== "alive" ||
       issues.some(({ member }) => member === id);
 
-    const [ofMembers, ofSeeds] = await Promise.all([
+    const [memberFindings, seedFindings] = await Promise.all([
       this.#limit.map(peers.filter(needsCheck), (member) => this.#checkMember(member)),
       this.#checkSeeds(gossip),
     ]);
     if (keyring === this.#keyring && !this.#shutdown.signal.aborted) {
-      this.#conclude([...ofMembers, ...ofSeeds], members.length);
+      this.#conclude([...memberFindings, ...seedFindings], members.length);
     }
   }
 
@@ -161,7 +170,8 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
       }
       return { address, member, verdict: canDecrypt ? "match" : "other-key" };
     } catch (error) {
-      // A node with another key refuses a connection at once. The probe finds out if that is why.
+      // A node with another key refuses the connection at once, so a timeout is no sign of a
+      // mismatch. After any other error, a probe finds out whether the key was the reason.
       const verdict = hasCode(error, "timeout") ? "unknown" : await this.#probe(address, id);
       return { address, member, verdict };
     }
@@ -215,9 +225,10 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
     const issues = findings.flatMap((finding) => peerIssue(finding) ?? []);
     const differingMembers = issues.filter(({ member }) => member !== undefined).length;
     const confirmedPeers = this.#confirmedIds.size;
-    // This node is on its own side. A seed counts only while no member has matched.
-    const hasChanged = confirmedPeers === 0 || confirmedPeers + 1 <= differingMembers;
-    if (issues.length > 0 && (hasChanged || differingMembers > clusterSize / 2)) {
+    // This node's side is its confirmed peers plus itself. Seeds are not counted on the other side,
+    // so a seed that differs puts this node at fault only if no member has accepted its keys.
+    const isOnSmallerSide = confirmedPeers === 0 || confirmedPeers + 1 <= differingMembers;
+    if (issues.length > 0 && (isOnSmallerSide || differingMembers > clusterSize / 2)) {
       issues.unshift(ownIssue(this.#keyring));
     }
 

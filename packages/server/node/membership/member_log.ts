@@ -74,7 +74,8 @@ export class MemberLog {
       return;
     }
 
-    // A new node receives the tombstones of all earlier members, which are not news.
+    // A departure is reported only for a member that this node has known. A new node receives the
+    // tombstones of all former members, and should not log each of them as having just left.
     if (state !== "left" && state !== "forgotten") {
       const hasChanged = last !== undefined && last.state !== state;
       const since = hasChanged ? new Date(this.#clock.now()) : last?.since;
@@ -85,7 +86,7 @@ export class MemberLog {
 
     const fields = { id, name, address };
     if (state === "suspect" || state === "dead") {
-      // The key check has reported why such a member only seems to be down.
+      // A member with another key only seems to be down, and the key check has already logged that.
       if (!hasOtherKey) {
         this.#report("warn", fields, `${name} is ${state}`);
       }

@@ -106,8 +106,8 @@ export class NodeMembership {
 
 /**
  * Returns gossip's `mayForget` callback. Gossip forgets a dead member after six days, or when this
- * node has taken its name. Both cases need the same last-replica check as `dnd forget`, and
- * wait until the time is confirmed.
+ * node has taken its name. Both cases need the same last-replica check as `dnd forget`. No member
+ * is forgotten while the clock is unconfirmed, since a wrong clock could cut the six days short.
  */
 export function createLastReplicaGuard(
   {

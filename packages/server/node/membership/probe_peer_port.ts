@@ -38,7 +38,8 @@ export async function probePeerPort(address: string, options: ProbeOptions): Pro
     return result;
   }
 
-  // The node may have the opposite setting.
+  // An encrypted port drops an unencrypted probe, and the reverse. Probe again with the opposite
+  // setting, to tell that case from a port without a node.
   if (options.keyring === undefined) {
     const keyring = new Keyring([randomBytes(32)]);
     const { type } = await sendProbe(address, { ...options, keyring });

@@ -70,7 +70,10 @@ export async function startCore(
   }
 }
 
-/** A process without a free file descriptor drops new connections, and Node.js emits no error. */
+/**
+ * Reports when the process has run out of file descriptors, by trying to open a file. Node.js drops
+ * new connections in that state without emitting an error.
+ */
 async function checkFileDescriptors(failures: FailureLog): Promise<void> {
   try {
     await (await open(devNull)).close();
@@ -98,7 +101,8 @@ function createCore(
 
   gossip.on("conflict", (message) => {
     logger.error({}, message);
-    // Withdrawing would change the registration of the other node that has this id.
+    // Another running node has the same id. Close without withdrawing from any partition, because
+    // that would change the registration of the other node.
     closing ??= closeComponents();
   });
 

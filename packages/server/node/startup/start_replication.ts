@@ -186,7 +186,10 @@ function replacementOptions(
   return { afterMs, removeMember: (member) => membership.replace(member) };
 }
 
-/** The replicator tells this clock who the peers are. Until then, its time is unconfirmed. */
+/**
+ * Creates the store's clock, and logs its steps. The time is unconfirmed until the replicator has
+ * told the clock which peers to compare it with.
+ */
 function createClock(logger: Logger): Clock {
   return new Clock().on("step", (stepMs) => {
     const step = `${Math.round(Math.abs(stepMs) / 1000)} s ${stepMs > 0 ? "forwards" : "backwards"}`;

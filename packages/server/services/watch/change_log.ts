@@ -103,8 +103,9 @@ export class ChangeLog {
       throw new DndError("too-many-requests", message);
     }
 
-    // Subscribing after a lapse reports a gap synchronously. The start position is taken after
-    // that gap, but before the wait, so that no event that arrives during the wait is skipped.
+    // If the subscription to the change feed has lapsed, `subscribe()` synchronously reports a gap,
+    // which resets the log. Take the start position after that reset, but before awaiting the
+    // subscription, so that the watcher also gets the events that arrive during the wait.
     const subscribed = this.#feed.subscribe();
     const position = after === undefined ? this.#end : this.#parseId(after);
     const watcher = this.#watchers.add(selector, { position, end: this.#end });
@@ -140,8 +141,9 @@ export class ChangeLog {
     const { caughtUp } = watcher.group;
     let steps = 0;
     let isHeartbeatDue = false;
-    // An event is yielded only once the watcher has moved on to its next one. A consumer that
-    // pauses is therefore not reset when the log drops the unrelated events in between.
+    // The watcher looks ahead: it yields an event only after it has skipped to its next matching
+    // event, or has caught up. Otherwise a consumer that pauses would keep a position among
+    // unrelated events, and would be reset needlessly when the log overwrites them.
     let found: KeyEvent | undefined;
 
     while (!this.#isClosed && this.#watchers.all.has(watcher)) {

@@ -102,7 +102,7 @@ export class EventCache {
     if (entry === undefined) {
       const reason = `the value of ${JSON.stringify(item.key)} is unavailable`;
       shared.delivery = { type: "reset", id, reason };
-      // The next watcher tries again.
+      // Do not cache the failure, so that the next watcher of this event fetches the value again.
       this.#remove(shared);
       return;
     }

@@ -5,8 +5,9 @@ import type { WatchEvent } from "./watch_event.ts";
 import type { EventHolder, SharedEvent } from "./event_cache.ts";
 
 /**
- * A watcher is reset once too many keys were delivered ahead of their own events: more than its
- * own limit, or more than its share of the limit for all watchers.
+ * Limits on `versionsAhead`, in which a watcher remembers the keys that it has delivered at a newer
+ * version than their event named. A watcher is reset if it exceeds the first limit, or its share of
+ * the second, which covers all watchers.
  */
 const MAX_KEYS_AHEAD = 10_000;
 const MAX_TOTAL_KEYS_AHEAD = 1_000_000;
@@ -63,7 +64,8 @@ export async function* watchEvents(
     try {
       if (options.values === true && type === "put" && event.value === undefined) {
         await shared.fetching;
-        // A large value takes a turn of its own, since many watchers may have waited for it.
+        // Many watchers may have waited for this fetch. Each waits for a new turn, so that they do
+        // not all send the large value in one iteration of the event loop.
         await changes.runQueue.nextTurn();
         if (changes.isClosed || options.signal?.aborted === true) {
           return;
