@@ -2,7 +2,10 @@ import { callbackify } from "node:util";
 import { type Callback, ExpressStore, type SessionData } from "./express_store.ts";
 import { type SessionOptions, SessionStorage } from "./session_storage.ts";
 
-/** Only requests in progress need an expiry time. One that has lost it renews its session. */
+/**
+ * Limits the expiry times that are kept between `get` and `touch`. Dropping one is harmless:
+ * `touch` then renews the session without checking whether that is necessary.
+ */
 const MAX_REMEMBERED_EXPIRIES = 10_000;
 
 /**

@@ -11,7 +11,10 @@ import { hashedKey, isHashedKey, storageKey } from "./storage_key.ts";
 /** A longer TTL, such as `Infinity`, is not passed on to dnd. */
 const MAX_TTL_MS = 10 * 365 * 86_400_000;
 
-/** The start of a key, as much of it as is certain to be valid and to leave room for a hash. */
+/**
+ * Matches the start of a key that can precede a hash: at most 256 characters, and none from the
+ * first lone surrogate on.
+ */
 const KEY_START_PATTERN = /^\P{Surrogate}{0,256}/u;
 
 /** Options for {@linkcode KeyvDnd}. */
@@ -86,7 +89,8 @@ export default class KeyvDnd extends EventEmitter {
 
   /** Maps a key into the namespace. One that lacks Keyv's prefix, or is too long, is hashed. */
   #storageKey(key: string): string {
-    // Keyv 6 only prepends the namespace, so a hashed key keeps its start in order to be listed.
+    // Keyv 6 prepends the namespace to each key without setting `namespace`. A hashed key therefore
+    // keeps the start of the original, so that a listing by namespace still finds it.
     const keyPrefix = keyPrefixOf(this.namespace) || (KEY_START_PATTERN.exec(key)?.[0] ?? "");
     const prefix = this.#prefix + keyPrefix;
 

@@ -38,8 +38,9 @@ interface LoadedSession {
  */
 export function koaStore(options: SessionOptions): KoaStore {
   const storage = new SessionStorage(options);
-  // koa-session renews a session by saving it. Its `changed` flag is also false for a forced save,
-  // so only a comparison with what the request has loaded shows that nothing else has changed.
+  // koa-session calls `set` both to save changes and to renew an unchanged session. Its `changed`
+  // flag cannot tell them apart, because it is also false for a forced save. The store therefore
+  // remembers what each request has loaded, and compares the session with that.
   const loadedByRequest = new WeakMap<object, LoadedSession>();
 
   return {

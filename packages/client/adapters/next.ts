@@ -128,8 +128,9 @@ export function nextCache(options: NextCacheOptions): NextCache {
       return;
     }
 
-    // A write continues in the background. A busy process, such as a build, can exceed the timeout
-    // although the cluster is healthy, and should still fill the cache.
+    // The page stops waiting after the timeout, but the write is not cancelled. A busy process,
+    // such as a build, can exceed the timeout although the cluster is healthy, and should still
+    // fill the cache.
     const write = writeEntry(key, stored);
     if (!breaker.isOpen) {
       await Promise.race([write, setTimeout(timeoutMs, undefined, { ref: false })]);

@@ -73,7 +73,8 @@ export class DndRateLimitStore {
   /** Counts a hit, and starts a window if the client has none. */
   async increment(key: string): Promise<RateLimitInfo> {
     const { value, expiresAt } = await this.#add(key, 1);
-    // The middleware requires a positive count, even while a decrement is being undone.
+    // The middleware requires a positive count. The counter can be briefly negative, while
+    // `decrement` undoes a subtraction that has reached a new window.
     return toInfo({ value: Math.max(1, value), expiresAt });
   }
 
@@ -84,7 +85,8 @@ export class DndRateLimitStore {
       return;
     }
 
-    // The window may have ended since the read, and the next one must not start with a credit.
+    // If the window has ended since the read, this creates a new counter at -1. Undo that, or the
+    // client would get an extra request in its next window.
     const { value } = await this.#add(key, -1);
     if (value < 0) {
       await this.#add(key, 1);

@@ -7,7 +7,10 @@ const DEFAULT_TTL_MS = 86_400_000;
 /** Short, because the response waits for the renewal, and the next request renews again. */
 const RENEWAL_TIMEOUT_MS = 2_000;
 
-/** A renewal costs a consensus round, so it must move the expiry by this share of the lifetime. */
+/**
+ * A renewal costs a consensus round, so it is skipped unless it would move the expiry time by more
+ * than this share of the session's lifetime.
+ */
 const RENEWAL_THRESHOLD_SHARE = 0.05;
 const MAX_RENEWAL_THRESHOLD_MS = 300_000;
 

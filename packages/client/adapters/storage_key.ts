@@ -18,7 +18,8 @@ export function storageKey(prefix: string, name: string): string {
 
 /** Returns the prefix followed by the hash of the name. */
 export function hashedKey(prefix: string, name: string): string {
-  // UTF-8 would map all lone surrogates to one replacement character.
+  // Hash the name as UTF-16. UTF-8 would map all lone surrogates to one replacement character, so
+  // different names could collide.
   return `${prefix}#${createHash("sha256").update(String(name), "utf16le").digest("hex")}`;
 }
 

@@ -6,8 +6,9 @@
 // its place until it settles, so a call waits for the earlier writes of its key, and a write also
 // for the earlier reads.
 //
-// What is in flight is bounded. A call that times out here is known not to have been applied,
-// whereas one that times out in the queues of a node has an unknown outcome.
+// The requests in flight are limited by a window, and excess calls wait in the client. A call that
+// times out while it waits here is known not to have been applied, whereas one that times out in
+// the queues of a node has an unknown outcome.
 import { type ConsistencyLevel, DndError, type WireOperation, type WireResult } from "@dnd/api";
 import { Deadline, InFlightMap } from "@dnd/async";
 import { batchRequest } from "./batch.ts";
@@ -29,10 +30,16 @@ const BYTES_PER_UNIT = 8 * 1024;
 const REQUEST_WEIGHT = 3;
 const MAX_WINDOW_WEIGHT = 1_000;
 
-/** A write that was held back needs this share of its time, or it would likely end as `unknown`. */
+/**
+ * A write that has waited for its turn is sent only if this share of its timeout is left. With
+ * less, it would probably time out in flight, with the outcome `unknown` instead of `not-applied`.
+ */
 const MIN_REMAINING_SHARE = 0.2;
 
-/** A batch ends with its most urgent call, so the times that they have left differ by less. */
+/**
+ * Calls share a batch only if their remaining times differ by less than this factor, because the
+ * whole batch gets the timeout of its most urgent call.
+ */
 const MAX_TIMEOUT_RATIO = 1.2;
 
 /** A node takes up to this long after a timeout to give up on a stalled operation, and respond. */
@@ -56,11 +63,12 @@ interface BatcherOptions {
 type KeyQueue = Set<QueuedCall>;
 
 /**
- * The reads or the writes that wait for the same replicas. A hung replica fills only its own
- * windows, and reads can still find out that a node hangs while writes are stuck on it.
+ * Limits the requests in flight. Reads and writes have separate windows for each consistency level.
+ * A hung replica therefore blocks only the calls that wait for it, and reads can still detect a
+ * hung node and fail over while writes are stuck on it.
  */
 interface Window {
-  /** Names the replicas. The calls of one group may share a batch. */
+  /** Identifies the consistency level. The calls of one group may share a batch. */
   group: string;
   /** The consistency level of its batches. Undefined for the node's default. */
   level: ConsistencyLevel | undefined;
@@ -113,7 +121,8 @@ export class AutoBatcher {
     this.#transport = transport;
     this.#autoBatch = autoBatch;
     this.#maxWindowWeight = isBounded ? MAX_WINDOW_WEIGHT : Infinity;
-    // The windows of the next node may have room, although no queue has changed.
+    // After a failover, blocked calls may fit into the windows for the new node. No queue has
+    // changed, so an empty one is scheduled to trigger a flush.
     transport.onFailover(() => this.#schedule(new Set()));
   }
 
@@ -155,7 +164,8 @@ export class AutoBatcher {
   }
 
   #windowOf({ level, request, isUpdate = false }: KeyCall<unknown>): Window {
-    // Only for an update does `one` differ from the default, which is then a majority.
+    // An explicit `one` is the default for a read or a plain write, so it is dropped to let those
+    // calls share batches. An update keeps it, because the default for an update is a majority.
     const sentLevel = level === "one" && !isUpdate ? undefined : level;
     const group = sentLevel === undefined ? `default ${isUpdate}` : `level ${sentLevel}`;
     const name = `${request.isWrite === true ? "write" : "read"} ${group}`;
@@ -244,8 +254,9 @@ export class AutoBatcher {
   }
 
   /**
-   * Moves the attempts that may be sent now from the queue of a key into batches. Whatever follows
-   * a write must share its batch. No write follows a read, which may have to be sent again.
+   * Moves the attempts that may be sent now from the queue of a key into batches. To keep the key's
+   * order, a call after a write is sent only in that write's batch. A write waits until the reads
+   * before it have settled, because a read that is retried must not see the later write.
    */
   #take(queue: KeyQueue, batches: Batch[]): void {
     const now = performance.now();
@@ -311,7 +322,8 @@ export class AutoBatcher {
     }
 
     try {
-      // The node has to respond first, or one hung key would make every outcome unknown.
+      // Give the node a shorter timeout than the calls have, so that it reports a result for each
+      // operation in time. Otherwise one hung key would leave the outcome of every write unknown.
       const remainingMs = Math.min(...members.map(({ endsAt }) => endsAt)) - performance.now();
       const timeoutMs = Math.max(remainingMs - NODE_GRACE_MS, remainingMs * 0.75, 1);
       const operations = members.map(({ queued }) => queued.call.toOperation?.() as WireOperation);
@@ -319,7 +331,8 @@ export class AutoBatcher {
 
       const response = await deadline.wait(transport.open(request, { deadline, timeoutMs }));
       const body = await deadline.wait(response.bytes());
-      // Aborting a request that has ended would only cost its connection.
+      // The response is complete, so keep `leaveBatch` from aborting the request, which would close
+      // a connection that can be reused.
       awaitedCount = Infinity;
       const results = decodeResults({ headers: response.headers, body });
       if (results.length !== members.length) {
@@ -357,7 +370,10 @@ export class AutoBatcher {
     }
   }
 
-  /** One invalid or forbidden call gets its whole batch refused, so each is then tried alone. */
+  /**
+   * Handles the failure of a whole batch for one of its calls. A single invalid or forbidden call
+   * can get the batch refused, so after a refusal each call is sent again as a request of its own.
+   */
   #fail(member: PendingAttempt, cause: unknown): void {
     if (!(cause instanceof DndError)) {
       member.reject(cause);

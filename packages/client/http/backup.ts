@@ -107,7 +107,8 @@ async function importChunk(
   const backoff = new Backoff(overloadTimeoutMs ?? timeoutMs);
   const total: ImportResult = { imported: 0, failed: [] };
 
-  // A node numbers the lines that it receives, and a caller's string may hold several.
+  // One of the caller's strings may contain several lines. Split them as the node does, so that the
+  // line numbers in its result are positions in this array.
   let lines = chunk.flatMap((text) => text.split("\n"));
 
   while (true) {
@@ -157,7 +158,8 @@ function classifyFailures(
   lines: readonly string[],
   { failed, omittedFailures }: ImportResult,
 ): { retries: Failure[]; supersededCount: number; final: Failure[] } {
-  // An incomplete list does not tell which lines were stored.
+  // If the node has omitted some failures, an unlisted line may not have been stored. It is then
+  // unknown which lines are superseded, so none is retried.
   if (omittedFailures !== undefined || !failed.some(isRejected)) {
     return { retries: [], supersededCount: 0, final: [...failed] };
   }

@@ -124,7 +124,8 @@ export function throwIfFailed(result: WireResult): void {
 /** Converts an operation to its wire format. */
 export function encodeOperation(operation: BatchOperation): WireOperation {
   const { op, key } = operation;
-  // The node fails only the operation for any other invalid key, but cannot parse this one.
+  // A key that is not a string would make the node refuse the whole batch, so it is rejected here.
+  // Any other invalid key is left to the node, which fails only that operation.
   if (typeof key !== "string") {
     checkKeyText(key);
   }
@@ -138,7 +139,7 @@ export function encodeOperation(operation: BatchOperation): WireOperation {
   const { ifMatch, ifNoneMatch } = operation;
   const write = { op, key, ifMatch, ifNoneMatch, ttl };
   if (operation.op === "increment") {
-    // JSON would turn NaN into null.
+    // Check the amount here, because JSON would turn NaN into null before the node sees it.
     checkAmount(operation.by);
     return { ...write, by: operation.by };
   }

@@ -40,14 +40,23 @@ import type { ApiRequest, ApiResponse } from "./request.ts";
 import { resultError } from "./request_errors.ts";
 import type { RequestAttempt, Transport } from "./transport.ts";
 
-/** Only headers can reject or normalize any other precondition. */
-const PLAIN_PRECONDITION = /^(\*|\w{1,64})$/;
+/**
+ * A precondition that means the same in a batch as in a header: `*` or a single version. A call
+ * with any other is sent alone, because the node validates and normalizes only the headers.
+ */
+const BATCHABLE_PRECONDITION = /^(\*|\w{1,64})$/;
 
-/** Roughly what an operation costs a node beyond its text. Four full batches then fill a window. */
+/**
+ * Added to the size of an explicit batch for each operation, as an estimate of the work that it
+ * causes on the node. Four batches of 1,000 operations then fill a window.
+ */
 const BATCHED_OPERATION_BYTES = 2 * 1024;
 
-/** With this share of its time left, a call still outlasts the timeout that it gives the node. */
-const MIN_PROMPT_SHARE = 0.95;
+/**
+ * A request tells the node to give up at 90% of the call's timeout. If less than this share is left
+ * when the call is sent, that parameter is recomputed, or the client could time out first.
+ */
+const HELD_BACK_THRESHOLD_SHARE = 0.95;
 
 /** One call on one key. */
 export interface KeyCall<T> {
@@ -83,7 +92,7 @@ export async function sendAlone<T>(
 ): Promise<T> {
   // The node must still give up before the client does, or it could not report the outcome.
   const { request } = call;
-  const wasHeldBack = remainingMs < attempt.timeoutMs * MIN_PROMPT_SHARE;
+  const wasHeldBack = remainingMs < attempt.timeoutMs * HELD_BACK_THRESHOLD_SHARE;
   const path = wasHeldBack ? withNodeTimeout(request.path, remainingMs) : request.path;
 
   const response = await transport.open({ ...request, path }, attempt);
@@ -136,7 +145,7 @@ export function putCall(key: string, value: unknown, options: Options): KeyCall<
     request,
     decodeResponse: parseWriteHeaders,
     isUpdate: isConditional(options),
-    toOperation: isPlainWrite(options) ? toOperation : undefined,
+    toOperation: hasBatchableOptions(options) ? toOperation : undefined,
     decodeResult: (result) => result,
   };
 }
@@ -160,7 +169,7 @@ export function deleteCall(key: string, options: Options): KeyCall<WireWriteResu
     request,
     decodeResponse: parseWriteHeaders,
     isUpdate: isConditional(options),
-    toOperation: isPlainWrite(options) && ttlMs === undefined ? toOperation : undefined,
+    toOperation: hasBatchableOptions(options) && ttlMs === undefined ? toOperation : undefined,
     decodeResult: (result) => result,
   };
 }
@@ -182,7 +191,7 @@ export function incrementCall(
     request: keyRequest("POST", key, options),
     decodeResponse: (response) => decodeUpdateResponse(response),
     isUpdate: true,
-    toOperation: isPlainWrite(options) ? () => operation : undefined,
+    toOperation: hasBatchableOptions(options) ? () => operation : undefined,
     decodeResult,
   };
 }
@@ -211,7 +220,8 @@ export function patchCall<T>(
     request,
     decodeResponse: (response) => decodeUpdateResponse<T>(response, { raw }),
     isUpdate: true,
-    // A batch leaves the document out of its result if the response is full.
+    // A patch never shares a batch, because a batch omits the patched document from the result if
+    // its response is full.
     toOperation: undefined,
     decodeResult,
   };
@@ -316,6 +326,6 @@ function isConditional({ ifMatch, ifNoneMatch }: WriteOptions): boolean {
 }
 
 /** Whether a batch interprets the options of a write as `/kv/{key}` does. */
-function isPlainWrite({ r, ifMatch = "*", ifNoneMatch = "*" }: Options): boolean {
-  return r === undefined && [ifMatch, ifNoneMatch].every((tag) => PLAIN_PRECONDITION.test(tag));
+function hasBatchableOptions({ r, ifMatch = "*", ifNoneMatch = "*" }: Options): boolean {
+  return r === undefined && [ifMatch, ifNoneMatch].every((tag) => BATCHABLE_PRECONDITION.test(tag));
 }

@@ -38,7 +38,8 @@ export function createKeyValueApi(
 ): KeyValueApi {
   // Explicit batches have windows of their own, so that a bulk load does not hold up single calls.
   const forBatches = new AutoBatcher(transport, { autoBatch: false, isBounded: true });
-  // A lock must be renewed in time, however many other calls are waiting to be sent.
+  // Locks use a batcher without a window, so that a renewal never waits behind other calls until
+  // the lock has expired.
   const forLocks = createMethods(
     transport,
     new AutoBatcher(transport, { autoBatch, isBounded: false }),

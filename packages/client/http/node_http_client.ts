@@ -76,7 +76,10 @@ export function createNodeHttpClient(
   };
 }
 
-/** An agent would ignore half a pair, and fail each request with OpenSSL's error for a bad one. */
+/**
+ * Validates the client certificate early. An agent would silently ignore a certificate without a
+ * key or the reverse, and would fail every request with an OpenSSL error if the two do not match.
+ */
 function checkClientCertificate({ cert, key }: TlsOptions): void {
   if (cert === undefined && key === undefined) {
     return;
@@ -98,7 +101,8 @@ function checkClientCertificate({ cert, key }: TlsOptions): void {
 
 function limitConnectTime(request: ClientRequest, timeoutMs: number): void {
   const timer = setTimeout(() => {
-    // Like the system's own error, this one shows that nothing has been sent.
+    // Imitate the system's connect timeout. From `syscall`, the transport knows that nothing was
+    // sent, so it may retry a write.
     const details = { code: "ETIMEDOUT", syscall: "connect" };
     request.destroy(Object.assign(new Error(`no connection after ${timeoutMs} ms`), details));
   }, timeoutMs);
