@@ -27,7 +27,8 @@ export class BulkWrite {
       return error;
     }
 
-    // The outcome cannot be `partial`, which promises that the rest completes without a retry.
+    // Earlier steps have written, so the call is no longer `not-applied`. Nor is it `partial`,
+    // which would promise that the remaining writes complete without a retry.
     const { code, message, status, requestId, retryAfterMs } = error;
     return new DndError(code, message, {
       status,

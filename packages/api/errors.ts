@@ -90,7 +90,10 @@ export type DndErrorCode =
  */
 export type WriteOutcome = "not-applied" | "partial" | "unknown";
 
-/** These failures can interrupt a write that is in the log, or on its way to other replicas. */
+/**
+ * These failures can interrupt a write that is already in the log, or on its way to other replicas,
+ * so their default outcome is `unknown`.
+ */
 const INTERRUPTING_CODES: readonly DndErrorCode[] = [
   "internal",
   "storage-failed",
@@ -194,7 +197,10 @@ function impliedBy(code: DndErrorCode): DndErrorOptions {
   };
 }
 
-/** Cuts out the middle, because the reason and the remedy follow the quoted input. */
+/**
+ * Shortens a long message by cutting out its middle. The end is kept, because the reason and the
+ * remedy come after the quoted input.
+ */
 function shorten(message: string): string {
   if (message.length <= MAX_MESSAGE_LENGTH) {
     return message;

@@ -127,7 +127,8 @@ export function stringifyJson(value: unknown): string {
   let isRoot = true;
 
   function rejectLoss(this: Record<string, unknown>, key: string, item: unknown): unknown {
-    // An omitted property still reads as undefined, whereas an array element would become null.
+    // An undefined property may be omitted, because it reads back as undefined. In an array, JSON
+    // would turn undefined into null, which loses data.
     const isOmitted = item === undefined && !isRoot && !Array.isArray(this);
     const loss = isOmitted ? undefined : describeLoss(item, this[key]);
     if (loss !== undefined) {
@@ -185,7 +186,7 @@ function describeObjectLoss(object: object): string | undefined {
   }
 
   // Class instances, such as sessions, are stored by their public fields. An instance without any
-  // keeps its state where JSON cannot see it.
+  // probably keeps its state in private fields, and would silently be stored as `{}`.
   const prototype: unknown = Object.getPrototypeOf(object);
   const isPlain = prototype === null || Object.getPrototypeOf(prototype) === null;
   return isPlain || Object.keys(object).length > 0

@@ -74,7 +74,8 @@ function charsetOf(contentType: string): string {
     return "utf-8";
   }
 
-  // The search is quadratic in a run of spaces, and a valid media type is never longer than this.
+  // The pattern takes quadratic time on a long run of spaces, so the input is truncated. No valid
+  // media type is longer than `MAX_LENGTH`.
   const parameters = contentType.slice(0, MAX_LENGTH).matchAll(PARAMETERS);
   for (const [, name = "", token, quoted = ""] of parameters) {
     if (name.toLowerCase() === "charset") {

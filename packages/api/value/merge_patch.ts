@@ -45,7 +45,7 @@ function merge(target: Node | undefined, patch: Node): Node {
 }
 
 function parse(text: string): Node {
-  // The scanner relies on valid input.
+  // `scanJson` does not validate its input, so parse the text once to reject malformed JSON.
   checkJsonDepth(text);
   JSON.parse(text);
 
