@@ -139,7 +139,10 @@ export class Connection {
     });
     // A reset by the client is routine, and the socket closes after any error.
     socket.on("error", () => undefined);
-    socket.on("close", () => this.#stop());
+    socket.on("close", () => {
+      this.#stop();
+      session.close();
+    });
   }
 
   /** Whether a command has started, and has not been answered yet. */

@@ -99,6 +99,11 @@ export class Session {
     return this.#queue?.bytes ?? 0;
   }
 
+  /** Call this once the client has gone, so that its slow scripts stop running. */
+  close(): void {
+    this.#client.scripts.runner.close();
+  }
+
   /**
    * Runs a request, and resolves to its encoded reply. It never rejects. Call it for the requests
    * of a pipeline in their order, without waiting: those on one key take effect in that order.

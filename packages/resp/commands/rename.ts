@@ -27,8 +27,8 @@ async function rename(
   }));
   onWrite();
 
-  // If another client has written the source since the copy, keep its value, as if that write had
-  // come after the RENAME.
+  // If another client has written the source since the copy, deleting it would lose that write.
+  // The value then stays under both keys.
   return keyspace.modify(source, (current) => {
     const isRewritten = current !== undefined && current.version !== copied.version;
     return { next: isRewritten ? undefined : null, result: OK };

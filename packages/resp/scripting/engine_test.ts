@@ -68,7 +68,7 @@ describe("The Lua engine", function () {
       "ARGV KEYS _G _VERSION assert error getmetatable ipairs math next pairs pcall rawequal " +
         "rawget rawset redis select setmetatable string table tonumber tostring type unpack xpcall",
     );
-    expect(await evaluate("return math.random or math.randomseed or string.dump")).to.equal("$-1");
+    expect(await evaluate("return string.dump or pcall(math.random)")).to.equal("$-1");
     expect(await evaluate("return tostring({})")).to.equal(await evaluate("return tostring({})"));
   });
 

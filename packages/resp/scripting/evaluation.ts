@@ -143,6 +143,7 @@ export class Evaluation implements Gate {
       throw new ReplyError("ERR Wrong number of args calling Redis command from script");
     }
     if (!("plan" in spec) || (spec.keys === undefined && !KEYLESS_COMMANDS.includes(name))) {
+      effects.unsupported = toKeyword(request[0]);
       throw new ReplyError("ERR This Redis command is not allowed from script");
     }
     if (spec.access === "write") {

@@ -1,6 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
 import { connect, MemoryHost, type Send } from "../_test_host.ts";
+import { Session } from "../session.ts";
 
 const INCREMENT = ["eval", "return redis.call('incr', KEYS[1])", "1", "key"];
 const LOOP = "while true do end";
@@ -56,6 +57,33 @@ describe("A script", function () {
     expect(replies[0]).to.match(/^-ERR Unknown Redis command called from script/);
     expect(replies[1]).to.equal(":0");
     expect(host.reports[0]).to.include({ name: "publish", status: "unsupported" });
+  });
+
+  for (const [feature, call] of Object.entries({
+    cjson: "cjson.encode({})",
+    bit: "bit.band(1, 1)",
+    "math.random": "math.random()",
+    dbsize: "redis.call('dbsize')",
+  })) {
+    it(`changes nothing if it fails on ${feature}, and is reported`, async () => {
+      const replies = await send(["eval", `redis.call('set', KEYS[1], 1) ${call}`, "1", "key"]);
+
+      expect(replies[0]).to.match(/^-ERR /);
+      expect(host.reports.at(-1)).to.include({ name: feature, status: "unsupported" });
+      expect(await send("exists key")).to.deep.equal([":0"]);
+    });
+  }
+
+  it("does not run after its client has gone, once that client's scripts are slow", async () => {
+    const session = new Session(host);
+    const loop = ["eval", LOOP, "0"].map((word) => Buffer.from(word));
+    const loops = Array.from({ length: 4 }, () => session.execute(loop, () => true));
+    await Promise.race(loops);
+
+    session.close();
+
+    const replies = (await Promise.all(loops)).map((chunks) => Buffer.concat(chunks).toString());
+    expect(replies.filter((reply) => reply.includes("250 ms"))).to.have.length(1);
   });
 
   it("with several keys gets an error that no client retries, before it is looked up", async () => {

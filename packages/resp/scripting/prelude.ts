@@ -19,7 +19,18 @@ for name in string.gmatch([[
 ]], "%a+") do
   _G[name] = nil
 end
-string.dump, math.random, math.randomseed = nil, nil, nil
+string.dump = nil
+
+-- Calling a feature's name as a command tells the host that the script needs something that dnd
+-- lacks. If the script then fails, the host discards its writes and logs the feature.
+local reportUnsupported = protectedCall
+local MISSING_LIBRARIES = { bit = true, cjson = true, cmsgpack = true, struct = true }
+
+function math.random()
+  reportUnsupported("math.random")
+  error("math.random is not supported, because a script may run twice", 2)
+end
+math.randomseed = math.random
 
 -- The original computes the number of results in 32 bits, and overruns its stack if that wraps.
 function _G.unpack(list, first, last)
@@ -143,6 +154,9 @@ redis = {
 
 setmetatable(_G, {
   __index = function(_, name)
+    if MISSING_LIBRARIES[name] then
+      reportUnsupported(name)
+    end
     error("Script attempted to access nonexistent global variable '" .. tostring(name) .. "'", 2)
   end,
   __newindex = function()

@@ -7,7 +7,7 @@
 // cooldown exceeds a limit, which is lower for a connection that has just run a slow script. After
 // each slow script, the other connections therefore have the engine to themselves for a while.
 import { setTimeout } from "node:timers/promises";
-import type { Reply } from "../reply.ts";
+import { LimitError, type Reply } from "../reply.ts";
 import type { LuaEngine } from "./engine.ts";
 import { type Invocation, stoppedScriptError } from "./invocation.ts";
 import type { Script } from "./script_store.ts";
@@ -37,6 +37,7 @@ let cooldownEndsAt = 0;
 /** One connection's access to the engine. */
 export class ScriptRunner {
   #penalizedUntil = 0;
+  #isClosed = false;
 
   get hasEngine(): boolean {
     return engine?.isUsable === true;
@@ -65,6 +66,11 @@ export class ScriptRunner {
    * @throws {LimitError} also if an earlier script of the transaction has used up the engine
    */
   run(script: Script, invocation?: Invocation): Reply {
+    // A transaction can queue thousands of slow scripts. Disconnecting its client, for example by
+    // revoking the token, must end that load.
+    if (this.#isClosed && this.#penalizedUntil > 0) {
+      throw new LimitError("ERR the client has disconnected, and the script has changed nothing");
+    }
     if (engine?.isUsable !== true) {
       throw stoppedScriptError("memory");
     }
@@ -79,6 +85,10 @@ export class ScriptRunner {
         this.#penalizedUntil = performance.now() + SLOW_SCRIPT_PENALTY_MS;
       }
     }
+  }
+
+  close(): void {
+    this.#isClosed = true;
   }
 
   get #delayMs(): number {
