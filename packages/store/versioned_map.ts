@@ -279,7 +279,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
         throw new DndError("precondition-failed", message);
       }
 
-      const options = { ttlMs, replaces: current, isReadModifyWrite: condition !== undefined };
+      const options = { ttlMs, replaces: current };
       return { action: "put", entry: createEntry(content, this.clock.now(), options) };
     };
 

@@ -95,8 +95,7 @@ export class DigestTracker {
     try {
       for await (const headers of scan) {
         if (scan !== this.#activeScan) {
-          // Callers that are waiting for this rebuild must wait for its successor.
-          return await this.#ready;
+          break;
         }
         for (const header of headers) {
           this.digests.add(header);
@@ -105,7 +104,7 @@ export class DigestTracker {
 
       // The index may list values that are lost. Digests that include them would hide the loss
       // from anti-entropy.
-      if (needsScrub) {
+      if (needsScrub && scan === this.#activeScan) {
         await scrubAll();
       }
 
@@ -118,10 +117,13 @@ export class DigestTracker {
     } catch {
       // The store was closed or a read failed. The digests stay marked as incomplete, so they are
       // not checkpointed, and reopening the database starts another rebuild.
-    } finally {
-      if (scan === this.#activeScan) {
-        this.#activeScan = undefined;
-      }
+    }
+
+    if (scan === this.#activeScan) {
+      this.#activeScan = undefined;
+    } else {
+      // The successor has cleared the digests, so the callers of this rebuild must wait for it.
+      await this.#ready;
     }
   }
 }

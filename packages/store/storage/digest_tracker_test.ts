@@ -1,8 +1,10 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { expect } from "chai";
 import { createDirectory, numberedKeys } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
+import { DigestTracker } from "./digest_tracker.ts";
 
 const KEY_COUNT = 2000;
 
@@ -70,5 +72,31 @@ describe("The digests and size of a reopened map", () => {
 
     expect(reopened.size).to.be.below(KEY_COUNT);
     expect(reopened.digests.partitions).not.to.deep.equal(map.digests.partitions);
+  });
+});
+
+describe("DigestTracker", () => {
+  it("makes the callers of a rebuild wait for one that supersedes it after its last page", async () => {
+    const endScans: (() => void)[] = [];
+    const tracker = new DigestTracker({
+      async *scanIndex() {
+        await new Promise<void>((resolve) => endScans.push(resolve));
+        yield* [];
+      },
+      mayHaveLostRows: () => false,
+      scrubAll: async () => {},
+      isClosing: () => false,
+      onRebuilt: () => {},
+    });
+    tracker.rebuild();
+    const checkpoint = tracker.ready.then(() => tracker.createCheckpoint());
+    tracker.rebuild();
+
+    for (const endScan of endScans) {
+      endScan();
+      await setImmediate();
+    }
+
+    expect(await checkpoint).not.to.equal(undefined);
   });
 });
