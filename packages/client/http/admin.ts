@@ -92,7 +92,8 @@ export async function waitUntilReady(
       return;
     }
 
-    if (remainingMs < READINESS_POLL_INTERVAL_MS) {
+    // Another poll needs time for its own request, or it would fail with `timeout` instead.
+    if (deadline - performance.now() < 2 * READINESS_POLL_INTERVAL_MS) {
       const details =
         issues?.map(({ message }) => message).join("; ") ?? "it is starting or stopping";
       throw new DndError("not-ready", `The node is not ready: ${details}`, { status: 503 });
