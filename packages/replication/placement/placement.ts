@@ -169,17 +169,17 @@ export class Placement {
 
   /**
    * Whether this node should have a replica of a partition. That is so if the partition is assigned
-   * to it, but also while it stands in for an assigned member that is down: giving up an in-sync
-   * replica then would trade a live copy for an unavailable one.
+   * to it, but also while it postpones its handoff because an assigned member is down: giving up an
+   * in-sync replica then would trade a live copy for an unavailable one.
    */
   shouldReplicate(partition: number): boolean {
     if (this.isAssigned(partition)) {
       return true;
     }
 
-    const canStandIn = !this.#isLeaving && this.#states.isInSync(partition);
+    const canPostpone = !this.#isLeaving && this.#states.isInSync(partition);
     const isDown = (id: string) => this.findPeer(id)?.isAlive === false;
-    return canStandIn && this.preferenceList(partition).some(isDown);
+    return canPostpone && this.preferenceList(partition).some(isDown);
   }
 
   /** Ranks this node and all live peers for a partition. Failover follows this order. */

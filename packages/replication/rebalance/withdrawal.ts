@@ -117,7 +117,7 @@ async function pushToPartners(
  * Whether this node may give up a replica that is already in sync. Enough other replicas must
  * remain, and a majority of them must have its writes. In addition, one replica must be sure to
  * stay, because the previous replicas may be releasing the partition at this moment: either an
- * assigned member keeps a copy, or one is down, so that a previous replica stands in for it.
+ * assigned member keeps a copy, or one is down, so that a previous replica postpones its handoff.
  */
 function canUndoBootstrap(placement: Placement, transfer: PartitionTransfer): boolean {
   const { partners, notInSync, preferenceList } = transfer;

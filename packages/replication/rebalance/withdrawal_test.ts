@@ -47,7 +47,7 @@ describe("withdraw", () => {
     expect(registeredCount()).to.equal(0);
   });
 
-  it("undoes a bootstrap in favour of replicas that stand in for members that are down", async () => {
+  it("undoes a bootstrap in favour of replicas that have postponed their handoff", async () => {
     cluster.stop(await cluster.add(), await cluster.add());
     newcomer.placement.transition("finishBootstrap", assigned);
     const stillAssigned = assigned.filter((partition) => newcomer.placement.isAssigned(partition));

@@ -543,24 +543,24 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "refusal-while-draining",
   },
 
-  // Stand-in replicas
-  "no replica stands in for an assigned member that is down": {
+  // Postponed handoffs
+  "no replica postpones its handoff while an assigned member is down": {
     file: "replication/placement/placement.ts",
-    original: "canStandIn && this",
+    original: "canPostpone && this",
     replacement: "false && this",
-    caughtBy: "stand-in-replicas",
+    caughtBy: "postponed-handoff",
   },
-  "a leaving node stands in for a member that is down": {
+  "a leaving node postpones its handoff": {
     file: "replication/placement/placement.ts",
     original: "!this.#isLeaving && ",
     replacement: "",
-    caughtBy: "stand-in-replicas",
+    caughtBy: "postponed-handoff",
   },
-  "a node that is not in sync stands in for a member that is down": {
+  "a node that is not in sync postpones its handoff": {
     file: "replication/placement/placement.ts",
     original: " && this.#states.isInSync(partition)",
     replacement: "",
-    caughtBy: "stand-in-replicas",
+    caughtBy: "postponed-handoff",
   },
 
   // Automatic re-replication

@@ -71,7 +71,7 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    // The old replicas stand in for the assigned member while it is down.
+    // The old replicas postpone their handoff while the assigned member is down.
     id: "handoff-to-unreachable-node",
     title: "keeps a write whose partition is reassigned to an unreachable node",
     size: 4,
@@ -91,7 +91,7 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
   },
   {
     // A replica releases a partition only once a majority of the assigned members have it. Leaving
-    // nodes do not stand in, so nothing else protects the write.
+    // nodes do not postpone their handoff, so nothing else protects the write.
     id: "decommission-to-unreachable-node",
     title: "keeps a write whose replicas all try to leave while their successor is unreachable",
     size: 4,

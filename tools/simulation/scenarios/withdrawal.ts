@@ -1,5 +1,5 @@
 // Nodes that join and soon stop again. These scenarios test the rules in rebalance/withdrawal.ts of
-// @dnd/replication, and the stand-in replicas that cover for a newcomer that has crashed.
+// @dnd/replication, and the postponed handoffs that cover for a newcomer that has crashed.
 import { createEntry } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
@@ -156,8 +156,8 @@ export const WITHDRAWAL_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    // An in-sync replica stands in for an assigned member that is down, unless it is leaving.
-    id: "stand-in-replicas",
+    // An in-sync replica postpones its handoff while an assigned member is down, unless it leaves.
+    id: "postponed-handoff",
     title: "keeps all its replicas while a newcomer that has crashed is assigned partitions",
     size: 4,
     replicationFactor: 3,
