@@ -9,8 +9,7 @@ import {
   type Updater,
   type UpdateResult,
 } from "@dnd/api";
-import { Deadline } from "@dnd/async";
-import { sleep } from "@dnd/async";
+import { Deadline, sleep } from "@dnd/async";
 
 // The bounds of the backoff window. A conflicting write is over within a round trip, so the first
 // window is far shorter than that of `Backoff`, which waits for a failed node.

@@ -16,8 +16,7 @@
 //
 // This file acquires a lock, and lease.ts keeps it.
 import { DndError, hasCode, invalidArgument, type Lock, type LockOptions } from "@dnd/api";
-import { MAX_TIMEOUT_MS, withTimeout } from "@dnd/async";
-import { sleep } from "@dnd/async";
+import { MAX_TIMEOUT_MS, withTimeout, sleep } from "@dnd/async";
 import { Lease, leaseEnd } from "./lease.ts";
 import { lockClosedError, isTransient, LockRecord, type LockTarget } from "./lock_record.ts";
 

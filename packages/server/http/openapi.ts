@@ -4,7 +4,7 @@
 // Client generators support only part of the specification, so the document keeps to two rules. A
 // request body has one media type. The first media type of a response is JSON, text or bytes, and
 // fits every body that the response can have.
-import { isJsonType, MAX_KEY_BYTES } from "@dnd/api";
+import { BINARY_TYPE, isJsonType, MAX_KEY_BYTES } from "@dnd/api";
 import { z } from "zod";
 import { VERSION } from "../version.ts";
 import { PROBLEM_CONTENT_TYPE, problemSchema } from "./problem.ts";
@@ -15,7 +15,6 @@ type JsonObject = Record<string, unknown>;
 /** The named schemas that the document refers to, collected while it is built. */
 type Components = Record<string, JsonObject>;
 
-const BINARY_TYPE = "application/octet-stream";
 const BINARY_SCHEMA = { type: "string", format: "binary" };
 
 const API_DESCRIPTION =

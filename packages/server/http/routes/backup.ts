@@ -1,5 +1,5 @@
 // `/export` and `/import`: streaming backup and restore, as newline-delimited JSON.
-import { type ImportResult, serializeExport } from "@dnd/api";
+import { BINARY_TYPE, type ImportResult, serializeExport } from "@dnd/api";
 import { z } from "zod";
 import type { Core } from "../../node/core.ts";
 import { exportLines, exportLineSchema, importLines } from "../../services/backup.ts";
@@ -8,7 +8,6 @@ import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import { errorCodeSchema, nameSchemas, outcomeSchema, prefixParam } from "../schemas.ts";
 
 const NDJSON = "application/x-ndjson";
-const BINARY_TYPE = "application/octet-stream";
 
 const importResultSchema = z.toZod<ImportResult>()(
   z.strictObject({
