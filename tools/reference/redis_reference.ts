@@ -1,9 +1,6 @@
-// Renders the list of commands on the page for Redis clients, from the table that the server uses.
-import { readFile } from "node:fs/promises";
+// Renders the list of Redis commands, from the table that the server uses.
 import { type CommandSpec, SUPPORTED_COMMANDS } from "@dnd/resp";
-import { inlineCode, joinBlocks, replaceGenerated, table } from "./markdown.ts";
-
-export const REDIS_PAGE_URL: URL = new URL("../redis.md", import.meta.resolve("@dnd/docs"));
+import { inlineCode, joinBlocks, table } from "./markdown.ts";
 
 const GROUP_TITLES: Record<CommandSpec["group"], string> = {
   string: "Strings and counters",
@@ -15,8 +12,7 @@ const GROUP_TITLES: Record<CommandSpec["group"], string> = {
   server: "Server",
 };
 
-/** Returns the page with a current list of commands. */
-export async function renderRedisPage(): Promise<string> {
+export function renderRedisCommands(): string {
   const sections = Object.entries(GROUP_TITLES).flatMap(([group, title]) => {
     const rows = SUPPORTED_COMMANDS.filter((command) => command.group === group).map(
       ({ name, summary }) => [inlineCode(name.replace("|", " ").toUpperCase()), summary],
@@ -24,6 +20,10 @@ export async function renderRedisPage(): Promise<string> {
     return [`### ${title}`, table(["Command", "Description"], rows)];
   });
 
-  const page = await readFile(REDIS_PAGE_URL, "utf8");
-  return replaceGenerated(page, { subject: "commands", markdown: joinBlocks(sections) });
+  return joinBlocks([
+    "## Redis commands",
+    "These have the arguments, replies and error texts of Redis 7, apart from the " +
+      "[differences](redis.md#differences-from-redis).",
+    ...sections,
+  ]);
 }

@@ -6,6 +6,7 @@ import { createNode } from "@dnd/server";
 import { renderCommands, renderOptions } from "./cli_reference.ts";
 import { type OpenApiDocument, renderHttpApi } from "./http_reference.ts";
 import { inlineCode, joinBlocks, table } from "./markdown.ts";
+import { renderRedisCommands } from "./redis_reference.ts";
 
 /** The location of the generated page. */
 export const REFERENCE_PAGE_URL: URL = new URL("../reference.md", import.meta.resolve("@dnd/docs"));
@@ -28,6 +29,7 @@ export async function renderReference(): Promise<string> {
     renderHttpApi(openApi),
     renderErrorCodes(),
     renderMetrics(metricsText),
+    renderRedisCommands(),
   ]);
   return `${page}\n`;
 }

@@ -1,5 +1,5 @@
 // Records quorum operations on real processes under faults, and checks that they are linearizable.
-// CONTRIBUTING.md describes the options.
+// It takes --rounds <count>, --faults <names> and --mutant <part of a name>.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
