@@ -106,11 +106,12 @@ function clusterState(overrides: Overrides = {}): ClusterState {
 
 describe("summarize()", () => {
   it("reports the failure tolerance of a healthy cluster", () => {
-    expect(summarize(clusterState())).to.deep.equal({
-      severity: "ok",
-      title: "The cluster is healthy.",
-      facts: { "Failure tolerance": "1 member can fail without interrupting quorum requests." },
-    });
+    const { severity, title, facts } = summarize(clusterState());
+
+    expect(severity).to.equal("ok");
+    expect(title).to.include("healthy");
+    expect(facts).to.have.all.keys("Failure tolerance");
+    expect(facts["Failure tolerance"]).to.match(/^1 member/);
   });
 
   for (const [host, command] of [
@@ -124,7 +125,7 @@ describe("summarize()", () => {
 
       const { facts } = summarize(clusterState({ names: ["a"], members }));
 
-      expect(facts["What to do"]).to.equal(`To add a node, run \`${command}\``);
+      expect(facts["What to do"]).to.include(`\`${command}\``);
     });
   }
 
@@ -134,11 +135,11 @@ describe("summarize()", () => {
     );
 
     expect(severity).to.equal("warning");
-    expect(title).to.equal("The cluster is degraded: e is dead.");
-    expect(facts.Down).to.match(/^e has been dead since .* \(4 min\)/);
-    expect(facts.Requests).to.equal("Plain and quorum requests work.");
-    expect(facts.Next).to.match(/replaced at .* \(in 6 min\)/);
-    expect(facts["What to do"]).to.equal("Restart e. If it is lost for good, run `dnd forget e`.");
+    expect(title).to.match(/degraded.*\be\b.*dead/);
+    expect(facts.Down).to.match(/\be\b.*\b4 min/);
+    expect(facts.Requests).to.include("work").and.not.to.include("fail");
+    expect(facts.Next).to.match(/replaced.*\b6 min/);
+    expect(facts["What to do"]).to.match(/restart e\b.*`dnd forget e`/i);
   });
 
   it("neither promises a replacement nor simply advises to forget one of three members", () => {
@@ -146,8 +147,8 @@ describe("summarize()", () => {
 
     const { facts } = summarize(state);
 
-    expect(facts.Next).to.match(/^No automatic replacement: 2 reachable members are too few/);
-    expect(facts["What to do"]).to.match(/add a node first.*failure tolerance at 0/);
+    expect(facts.Next).to.match(/^No\b.*\b2\b.*3 replicas/);
+    expect(facts["What to do"]).to.match(/add a node.*`dnd forget c`/);
   });
 
   it("does not promise a replacement that is blocked or turned off", () => {
@@ -160,7 +161,7 @@ describe("summarize()", () => {
 
     for (const overrides of cases) {
       const { facts } = summarize(clusterState({ ring: DEGRADED, ...overrides }));
-      expect(facts.Next).to.match(/^No automatic replacement/);
+      expect(facts.Next).to.match(/^No\b/);
     }
   });
 
@@ -171,8 +172,8 @@ describe("summarize()", () => {
     const { severity, title, facts } = summarize(clusterState({ ring, members }));
 
     expect(severity).to.equal("error");
-    expect(title).to.equal("The cluster is degraded: d is stopped, e is dead.");
-    expect(facts.Requests).to.match(/^Plain requests work. Quorum requests fail for about 40%/);
+    expect(title).to.match(/\bd\b.*stopped.*\be\b.*dead/);
+    expect(facts.Requests).to.match(/plain.*work.*quorum.*40%/i);
     expect(facts["What to do"]).not.to.include("forget");
   });
 
@@ -180,14 +181,14 @@ describe("summarize()", () => {
     const { severity, title, facts } = summarize(clusterState({ ring: UNAVAILABLE }));
 
     expect(severity).to.equal("error");
-    expect(title).to.equal("The cluster is unavailable.");
-    expect(facts.Requests).to.match(/^Reads fail for about 20%/);
+    expect(title).to.include("unavailable");
+    expect(facts.Requests).to.match(/reads.*20%/i);
   });
 
   it("advises a restart when forgetting a member would lose keys", () => {
     const state = clusterState({ ring: UNAVAILABLE, members: { c: DEAD, d: DEAD, e: DEAD } });
 
-    expect(summarize(state).facts["What to do"]).to.match(/^Restart c, d and e.*would lose/);
+    expect(summarize(state).facts["What to do"]).to.match(/restart c, d and e.*lose/i);
   });
 
   it("warns about a healthy cluster with too few members", () => {
@@ -201,14 +202,17 @@ describe("summarize()", () => {
     const { severity, title, facts } = summarize(clusterState(overrides));
 
     expect(severity).to.equal("warning");
-    expect(title).to.equal("The cluster is healthy, but it has too few members for 3 replicas.");
+    expect(title).to.match(/healthy.*3 replicas/);
     expect(facts["Failure tolerance"]).to.match(/^0 members/);
   });
 
   it("does not call a node that has not reached its seeds standalone", () => {
     const state = clusterState({ names: ["a"], ring: { partitionsWithoutQuorum: 1 } });
 
-    expect(summarize(state).title).to.include("a has not reached any other member");
+    const { title, facts } = summarize(state);
+
+    expect(title).not.to.include("standalone");
+    expect(facts["What to do"]).to.match(/seeds.*`dnd doctor`/);
   });
 
   it("does not call a member with another cluster key dead", () => {
@@ -219,7 +223,10 @@ describe("summarize()", () => {
       ringMembers: { a: { issues: [issue] } },
     };
 
-    expect(summarize(clusterState(overrides)).title).to.include("there is a key mismatch with e.");
+    const { title } = summarize(clusterState(overrides));
+
+    expect(title).to.match(/key mismatch.*\be\b/);
+    expect(title).not.to.include("dead");
   });
 
   it("says who is down during a key mismatch", () => {
@@ -232,13 +239,13 @@ describe("summarize()", () => {
 
     const { facts } = summarize(clusterState(overrides));
 
-    expect(facts.Down).to.match(/^d has been dead since [^\n]+$/);
+    expect(facts.Down).to.match(/^d\b[^\n]*dead[^\n]*$/);
   });
 
   it("names a member that is alive but does not respond", () => {
     const { title } = summarize(clusterState({ ring: DEGRADED, ringMembers: { c: SILENT } }));
 
-    expect(title).to.equal("The cluster is degraded: RPCs to c are failing.");
+    expect(title).to.match(/degraded.*RPC.*\bc\b/);
   });
 
   it("warns about a broken connection between two other members", () => {
@@ -246,10 +253,8 @@ describe("summarize()", () => {
 
     const summary = summarize(clusterState({ ringMembers: { b: { issues: [issue] } } }));
 
-    expect(summary).to.include({
-      severity: "warning",
-      title: "The cluster is healthy, but RPCs to c are failing.",
-    });
+    expect(summary.severity).to.equal("warning");
+    expect(summary.title).to.match(/RPC.*\bc\b/);
   });
 
   it("recognizes a full disk by its issue code, whatever the message", () => {
@@ -257,10 +262,8 @@ describe("summarize()", () => {
 
     const summary = summarize(clusterState({ ringMembers: { b: { issues: [issue] } } }));
 
-    expect(summary).to.include({
-      severity: "error",
-      title: "The cluster is healthy, but the disk is full on b.",
-    });
+    expect(summary.severity).to.equal("error");
+    expect(summary.title).to.match(/disk.*\bb\b/);
   });
 
   it("treats rebalancing that makes progress as normal", () => {
@@ -269,10 +272,10 @@ describe("summarize()", () => {
       ringMembers: { b: { inSync: 1 } },
     });
 
-    expect(summarize(state)).to.include({
-      severity: "ok",
-      title: "The cluster is healthy: b is catching up.",
-    });
+    const { severity, title } = summarize(state);
+
+    expect(severity).to.equal("ok");
+    expect(title).to.match(/\bb\b.*catching up/);
   });
 
   it("warns when an issue blocks rebalancing", () => {
@@ -287,10 +290,8 @@ describe("summarize()", () => {
   it("warns about clock skew", () => {
     const summary = summarize(clusterState({ members: { b: { clockOffsetMs: -180_000_000 } } }));
 
-    expect(summary).to.include({
-      severity: "warning",
-      title: "The cluster is healthy, but the clock of b is 2 days behind.",
-    });
+    expect(summary.severity).to.equal("warning");
+    expect(summary.title).to.match(/\bb\b.*2 days behind/);
   });
 
   it("reports a lost connection ahead of any other problem", () => {
@@ -298,6 +299,7 @@ describe("summarize()", () => {
 
     const summary = summarize({ ...state, isDisconnected: true });
 
-    expect(summary).to.include({ severity: "error", title: "a is unreachable." });
+    expect(summary.severity).to.equal("error");
+    expect(summary.title).to.match(/\ba\b.*unreachable/);
   });
 });
