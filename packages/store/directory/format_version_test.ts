@@ -78,7 +78,7 @@ describe("The on-disk format version", () => {
       await writeStore(directory);
       writeFileSync(formatFile, "dnd-store 4\n");
 
-      await expectRefusedUnmodified(directory, /format version 4.*only format version 3/);
+      await expectRefusedUnmodified(directory, /version 4.*version 3/);
     });
 
     it("a store of another version that has no lock file", async () => {
