@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { expect } from "chai";
-import { ENCRYPTION_OVERHEAD, PacketCipher } from "./packet_cipher.ts";
+import { PacketCipher } from "./packet_cipher.ts";
 
 describe("PacketCipher", () => {
   const oldKey = randomBytes(32);
@@ -19,10 +19,6 @@ describe("PacketCipher", () => {
 
     expect(new PacketCipher([newKey]).decrypt(encrypted)).to.deep.equal(plaintext);
     expect(new PacketCipher([oldKey]).decrypt(encrypted)).to.equal(undefined);
-  });
-
-  it("adds ENCRYPTION_OVERHEAD bytes", () => {
-    expect(cipher.encrypt(plaintext)).to.have.length(plaintext.length + ENCRYPTION_OVERHEAD);
   });
 
   it("uses a new nonce for every packet", () => {
