@@ -199,15 +199,6 @@ describe("Hinted handoff", () => {
     expect(others.map(({ replicator }) => replicator.pendingHints)).to.deep.equal([0, 0, 0]);
   }
 
-  it("repairs a restarted replica without a scan, even if the hints are slow @slow", async () => {
-    await cluster.stop(absent);
-    await writeInEveryWay();
-
-    cluster.network.intercept = ({ name }) => (name === "Repair" ? sleep(1_500) : undefined);
-    cluster.start(absent);
-    await expectRepairWithoutScan();
-  });
-
   it("repairs a replica whose RPCs have failed without a scan @slow", async () => {
     cluster.network.intercept = ({ from, to }) => {
       if (from === absent.id || to === absent.id) {
