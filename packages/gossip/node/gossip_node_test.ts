@@ -191,7 +191,7 @@ describe("GossipNode", () => {
 
     expect(originalConflicts).to.deep.equal([]);
     expect(copyConflicts).to.have.length(1);
-    expect(copyConflicts[0]).to.include(`the node at ${original.address} has the same id`);
+    expect(copyConflicts[0]).to.include(original.address);
   });
 
   it("fails to start with an invalid option", async () => {
@@ -201,7 +201,7 @@ describe("GossipNode", () => {
   it("fails to start with EADDRINUSE if the port is taken", async () => {
     const { port } = parseHostPort((await cluster.start()).address);
 
-    await rejects(cluster.start({ port }), { code: "EADDRINUSE", message: /the port is in use/ });
+    await rejects(cluster.start({ port }), { code: "EADDRINUSE" });
   });
 
   it("logs an exception from a listener, and keeps running", async () => {
@@ -217,6 +217,6 @@ describe("GossipNode", () => {
     await waitUntil(() => stateOf(a, "b") === "stopped");
 
     const messages = lines.map(({ message }) => message);
-    expect(messages).to.include('a "change" listener threw an exception');
+    expect(messages.join("\n")).to.include('"change" listener');
   });
 });

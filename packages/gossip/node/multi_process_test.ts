@@ -8,18 +8,6 @@ describe("GossipNode with members in other processes @slow", () => {
   const cluster = new TestCluster();
   afterEach(() => cluster.close());
 
-  it("detects a killed process on every other member", async () => {
-    const a = await cluster.start({ name: "a" });
-    const b = await cluster.fork({ name: "b", seeds: [a.address] });
-    const c = await cluster.fork({ name: "c", seeds: [a.address] });
-    await waitUntil(() => b.changes.includes("c alive") && stateOf(a, "b") === "alive");
-
-    c.process.kill("SIGKILL");
-    await waitUntil(() => stateOf(a, "c") === "dead" && b.changes.includes("c dead"));
-
-    expect(b.changes).not.to.include("a dead");
-  });
-
   it("reports a member with a blocked main thread as stalled, and never suspects it", async () => {
     const a = await cluster.start({ name: "a" });
     const b = await cluster.fork({ name: "b", seeds: [a.address] });

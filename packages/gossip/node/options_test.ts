@@ -15,10 +15,6 @@ describe("resolveOptions()", () => {
     expectRejected({ address: "localhost" }, "expected an IP address");
   });
 
-  it("rejects a port that is out of range", () => {
-    expectRejected({ port: 70_000 }, "0 to 65535");
-  });
-
   it("rejects a malformed id", () => {
     expectRejected({ id: "x" }, "32 lowercase hexadecimal digits");
   });

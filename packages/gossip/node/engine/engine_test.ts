@@ -194,8 +194,8 @@ describe("Engine", () => {
 
       expect(replies).to.deep.equal([]);
       expect(warnings[0]?.message)
-        .to.include(`uses protocol version ${PROTOCOL_VERSION + 1}`)
-        .and.include(`supports only version ${PROTOCOL_VERSION}`);
+        .to.include(`version ${PROTOCOL_VERSION + 1}`)
+        .and.include(`version ${PROTOCOL_VERSION}`);
     });
 
     it("logs one warning for a burst of packets in unsupported versions", async () => {

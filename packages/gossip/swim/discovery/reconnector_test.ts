@@ -24,15 +24,7 @@ describe("Reconnector", () => {
     return { simulation, nodes };
   }
 
-  it("reunites the cluster after a network partition, including ephemeral members", () => {
-    const { simulation, nodes } = startPartitionedCluster();
-
-    simulation.heal();
-
-    simulation.runUntil(() => haveConverged(nodes), 10_000);
-  });
-
-  it("marks no healthy member suspect or dead while a network partition heals", () => {
+  it("reunites all members after a network partition, and suspects none meanwhile", () => {
     const { simulation, nodes } = startPartitionedCluster();
     const changes = recordChanges(nodes);
 
