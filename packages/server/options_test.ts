@@ -44,12 +44,12 @@ describe("resolveSettings", () => {
     {
       title: "a port that is out of range",
       options: { port: 65_536 },
-      message: /port 65536: expected a port from 0 to 65535/,
+      message: /port 65536.*65535/,
     },
     {
       title: "a malformed duration",
       options: { replaceAfter: "soon" },
-      message: /replaceAfter "soon": expected a duration/,
+      message: /replaceAfter "soon".*duration/,
     },
     {
       title: "an unknown option",

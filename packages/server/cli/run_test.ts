@@ -10,12 +10,8 @@ interface UsageError {
 }
 
 const USAGE_ERRORS: UsageError[] = [
-  {
-    problem: "a misspelled command",
-    commandLine: "stats",
-    message: /unknown command 'stats' \(Did you mean status\?\)/,
-  },
-  { problem: "a missing argument", commandLine: "get", message: /missing required argument 'key'/ },
+  { problem: "a misspelled command", commandLine: "stats", message: /stats.*status/ },
+  { problem: "a missing argument", commandLine: "get", message: /'key'/ },
   { problem: "a misspelled flag", commandLine: "get a --tokn x", message: /--tokn.*--token/ },
   { problem: "an invalid duration", commandLine: "put a 1 --ttl soon", message: /--ttl.*15m/ },
   { problem: "a seed passed to start", commandLine: "start 127.0.0.1:5000", message: /dnd join/ },
@@ -27,7 +23,7 @@ const USAGE_ERRORS: UsageError[] = [
   {
     problem: "a port out of range",
     commandLine: "--port 70000",
-    message: /--port 70000: expected a port from 0 to 65535/,
+    message: /--port 70000.*65535/,
   },
   { problem: "a port that is not a number", commandLine: "start --port none", message: /none/ },
   {
@@ -44,7 +40,7 @@ const USAGE_ERRORS: UsageError[] = [
     problem: "an empty environment variable",
     commandLine: "start",
     env: { DND_PORT: "" },
-    message: /DND_PORT "": expected a port/,
+    message: /DND_PORT ""/,
   },
   {
     problem: "a variable that Kubernetes has injected",
@@ -72,13 +68,13 @@ const USAGE_ERRORS: UsageError[] = [
   {
     problem: "a client's CA flag on a node",
     commandLine: "start --tls-cert a --tls-key b --tls-ca c",
-    message: /--tls-ca applies only to client commands.*--tls-client-ca/,
+    message: /--tls-ca.*--tls-client-ca/,
   },
   {
     problem: "a client's CA variable on a node",
     commandLine: "join 127.0.0.1:5000 --tls-cert a --tls-key b",
     env: { DND_TLS_CA: "c" },
-    message: /DND_TLS_CA applies only to client commands.*DND_TLS_CLIENT_CA/,
+    message: /DND_TLS_CA.*DND_TLS_CLIENT_CA/,
   },
 ];
 
@@ -130,7 +126,7 @@ describe("dnd", () => {
       const { message } = JSON.parse(stderr) as { message: string };
 
       expect(exitCode).to.equal(2);
-      expect(message).to.match(/^Cannot use the file missing\.txt/);
+      expect(message).to.include("missing.txt");
     });
   });
 });

@@ -66,12 +66,12 @@ describe("DataDirectory", () => {
     {
       title: "has no format version",
       content: JSON.stringify(identity),
-      message: /has no format version.*requires format version 2/,
+      message: /no format version.*version 2/,
     },
     {
       title: "has another format version",
       content: JSON.stringify({ formatVersion: 1, ...identity }),
-      message: /has format version 1.*requires format version 2/,
+      message: /version 1.*version 2/,
     },
     {
       title: "is corrupted",

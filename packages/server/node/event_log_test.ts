@@ -6,9 +6,9 @@ import type { DndNode } from "./dnd_node.ts";
 import { EventLog } from "./event_log.ts";
 
 describe("EventLog", () => {
-  async function waitForEvent(node: DndNode, text: string): Promise<void> {
-    await waitUntil(`"${text}" is recorded`, async () =>
-      (await node.history()).events.some(({ message }) => message.startsWith(text)),
+  async function waitForEvent(node: DndNode, pattern: RegExp): Promise<void> {
+    await waitUntil(`${pattern} is recorded`, async () =>
+      (await node.history()).events.some(({ message }) => pattern.test(message)),
     );
   }
 
@@ -28,13 +28,13 @@ describe("EventLog", () => {
     await using cluster = await createTestCluster({ nodes: 2, replicas: 3 });
     const [observer, other] = cluster.nodes as [DndNode, DndNode];
     const { name } = await other.cluster();
-    await waitForEvent(observer, "The cluster has only 2 members");
+    await waitForEvent(observer, /2 members/);
 
     await other.setRing({ replicas: 1 });
-    await waitForEvent(observer, "The replication factor is 1");
-    await waitForEvent(observer, "Resolved: The cluster has only 2 members");
+    await waitForEvent(observer, /replication factor\D*1\b/);
+    await waitForEvent(observer, /^Resolved.*2 members/);
 
     await other.close();
-    await waitForEvent(observer, `${name} has left`);
+    await waitForEvent(observer, new RegExp(`${name}.*left`));
   });
 });

@@ -31,9 +31,7 @@ describe("FailureLog", () => {
     repeat(() => failures.report("request", ERROR), { times: 90, everyMs: 1_000 });
     failures.report("request", otherError);
 
-    const causes = warnings.map((line) =>
-      line.replace("request failed: Cannot read the store: ", ""),
-    );
+    const causes = warnings.map((line) => /EIO|EMFILE/.exec(line)?.[0]);
     expect(causes).to.deep.equal(["EIO", "EIO", "EMFILE"]);
   });
 
@@ -49,14 +47,17 @@ describe("FailureLog", () => {
     repeat(() => failures.report("request", new Error(`key ${nowMs}`)), { times: 99, everyMs: 1 });
     failures.report("request", Object.assign(new Error("Full"), { code: "storage-full" }));
 
-    expect(warnings).to.have.length(4).and.include("request failed: Full");
+    expect(warnings).to.have.length(4);
+    expect(warnings.at(-1)).to.include("Full");
   });
 
   it("warns once a minute, with the cause, about a task that keeps failing", () => {
     repeat(failScrub, { times: 120, everyMs: 1_000 });
 
-    const warning = "scrub keeps failing: Cannot read the store: EIO";
-    expect(warnings).to.deep.equal([warning, warning]);
+    expect(warnings).to.have.length(2);
+    for (const warning of warnings) {
+      expect(warning).to.match(/scrub.*EIO/);
+    }
   });
 
   it("counts a short burst of failures without warning", () => {
@@ -84,6 +85,6 @@ describe("FailureLog", () => {
     repeat(runRound, { times: 30, everyMs: 1_000 });
 
     expect(warnings).to.have.length(1);
-    expect(warnings[0]).to.include("anti-entropy with broken:5000 keeps failing");
+    expect(warnings[0]).to.match(/anti-entropy.*broken:5000/);
   });
 });

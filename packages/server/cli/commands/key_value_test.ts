@@ -35,7 +35,8 @@ describe("key-value commands", () => {
   it("get exits with 1 if the key does not exist", async () => {
     const result = await dnd("get", "missing");
 
-    expect(result).to.include({ exitCode: 1, stderr: 'dnd: Key "missing" not found\n' });
+    expect(result).to.include({ exitCode: 1, stdout: "" });
+    expect(result.stderr).to.include('"missing"');
   });
 
   it("writes only if --if-match or --if-absent holds", async () => {

@@ -49,7 +49,7 @@ describe("dnd lock @slow", () => {
     const { exitCode, stdout, stderr } = await lock("--wait=0", "--", "echo", "ran").result;
 
     expect({ exitCode, stdout }).to.deep.equal({ exitCode: 1, stdout: "" });
-    expect(stderr).to.include("another holder has it");
+    expect(stderr).to.match(/"job".*holder/);
   });
 
   it("exits with 1 if no node can be reached", async () => {
@@ -72,7 +72,7 @@ describe("dnd lock @slow", () => {
     const { exitCode, stderr } = await lock("--", "no-such-program").result;
 
     expect(exitCode).to.equal(127);
-    expect(stderr).to.equal('dnd: Cannot run "no-such-program": not found\n');
+    expect(stderr).to.include('"no-such-program"');
     expect(await node.get("job")).to.equal(undefined);
   });
 

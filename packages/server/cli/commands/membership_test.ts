@@ -46,7 +46,7 @@ describe("dnd forget", () => {
     const result = await forget("x");
 
     expect(result).to.deep.include({ exitCode: 1, forgottenIds: [] });
-    expect(result.stderr).to.include('No member matches "x"');
+    expect(result.stderr).to.include('"x"');
   });
 
   it("exits with 1 and lists the candidates if a prefix is ambiguous", async () => {

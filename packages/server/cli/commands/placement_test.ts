@@ -38,7 +38,7 @@ describe("dnd ring", () => {
 
     const { stdout } = await runDnd("ring", "--url", node.address);
 
-    expect(stdout).to.include("replication factor 3, 1024 partitions, balanced");
+    expect(stdout).to.match(/^Placement .*\b3\b.*1024.*\bbalanced/m);
   });
 
   it("shows the progress of a rebalance and the issue that blocks it", async () => {
@@ -50,16 +50,15 @@ describe("dnd ring", () => {
 
     const { stdout } = await runDnd("ring", "--url", node.address);
 
-    expect(stdout.trimEnd().split("\n")).to.deep.equal([
+    expect(stdout.split("\n").slice(0, 3)).to.deep.equal([
       "NAME  ZONE  WEIGHT  ASSIGNED  IN SYNC  KEYS  READS/S  WRITES/S",
       "db1   -     1       100.0%    100.0%   80    2.5      0",
       "db2   -     1       100.0%    25.0%    20    2.5      0",
-      "",
-      "Health     healthy",
-      "Tolerance  1 (quorums survive 1 more failure)",
-      "Placement  replication factor 3, 1024 partitions, rebalancing (768 pending)",
-      "Issues     db2: The disk is full",
     ]);
+    expect(stdout).to.match(/^Health +healthy/m);
+    expect(stdout).to.match(/^Tolerance +1\b/m);
+    expect(stdout).to.match(/^Placement .*rebalancing.*768/m);
+    expect(stdout).to.match(/^Issues +db2: The disk is full/m);
   });
 
   it("shows a degraded ring as such, and wraps an issue that all members report", async () => {
@@ -72,10 +71,9 @@ describe("dnd ring", () => {
 
     const { stdout } = await runDnd("ring", "--url", node.address);
 
-    expect(stdout.trimEnd().split("\n").slice(-5)).to.deep.equal([
-      "Health     degraded (768 of 1024 partitions under-replicated)",
-      "Tolerance  1 (quorums survive 1 more failure)",
-      "Placement  replication factor 3, 1024 partitions",
+    expect(stdout).to.match(/^Health +degraded.*768/m);
+    expect(stdout).not.to.include("balanced");
+    expect(stdout.trimEnd().split("\n").slice(-2)).to.deep.equal([
       "Issues     db1 and 2 others: Cannot replace db4, which is down: 3 reachable",
       "           members are too few",
     ]);

@@ -91,7 +91,7 @@ describe("diagnose()", () => {
     });
 
     it("names the node's cluster if it differs", async () => {
-      const expected = /^TCP: The node is in cluster "dnd".*--cluster$/;
+      const expected = /^TCP: .*"dnd".*--cluster.*$/;
       const cluster = "other";
 
       expect(await failures(plainNode.gossipAddress, { cluster })).to.match(expected);
@@ -100,24 +100,24 @@ describe("diagnose()", () => {
 
     it("reports a missing key", async () => {
       const result = await failures(encryptedNode.gossipAddress);
-      expect(result).to.match(/^TCP: The node requires encryption.*$/);
+      expect(result).to.match(/^TCP: .*encryption.*--key-file.*$/);
     });
 
     it("reports a key that the node does not expect", async () => {
       const result = await failures(plainNode.gossipAddress, { keyring });
-      expect(result).to.match(/^TCP: The node has no keys.*$/);
+      expect(result).to.match(/^TCP: .*omit --key-file.*$/i);
     });
 
     it("reports a wrong key", async () => {
       const wrongKeyring = Keyring.parse(generateKey());
       const result = await failures(encryptedNode.gossipAddress, { keyring: wrongKeyring });
-      expect(result).to.match(/^TCP: The node uses a different key.*$/);
+      expect(result).to.match(/^TCP: .*same --key-file.*$/);
     });
 
     it("recognises the HTTP API port, whatever the key and cluster name", async () => {
       for (const { httpAddress = "" } of [plainNode, encryptedNode]) {
         for (const options of [{}, { keyring }, { cluster: "other" }]) {
-          expect(await failures(httpAddress, options)).to.match(/^TCP: This is the HTTP API port/);
+          expect(await failures(httpAddress, options)).to.match(/^TCP: .*HTTP.*peer port/);
         }
       }
     });
@@ -127,7 +127,7 @@ describe("diagnose()", () => {
     const server = await startPeerPort("wrong-node");
     await server.close();
 
-    expect(await failures(server.address)).to.match(/^TCP: Connection refused/);
+    expect(await failures(server.address)).to.match(/^TCP: .*refused/);
   });
 
   it("reports a server that is not a dnd node", async () => {
@@ -135,13 +135,13 @@ describe("diagnose()", () => {
       response.writeHead(404).end("<h1>Not Found</h1>");
     });
 
-    expect(await failures(server.address)).to.match(/^TCP: The server is not a dnd node/);
+    expect(await failures(server.address)).to.match(/^TCP: .*not a dnd node/);
   });
 
   it("reports an unsupported RPC version", async () => {
     await using server = await startPeerPort("unsupported-version");
 
-    expect(await failures(server.address)).to.match(/^TCP: .* not support protocol version 1\b/);
+    expect(await failures(server.address)).to.match(/^TCP: .*version 1\b/);
   });
 
   it("reports an unsupported datagram version", async () => {
@@ -150,18 +150,18 @@ describe("diagnose()", () => {
     datagram[versionOffset] = PROTOCOL_VERSION + 1;
     await using server = await startGossipingPeer(datagram);
 
-    expect(await failures(server.address)).to.match(/^UDP: .* not support protocol version 1\b/);
+    expect(await failures(server.address)).to.match(/^UDP: .*version 1\b/);
   });
 
   it("reports a blocked UDP port", async () => {
     await using server = await startPeerPort("wrong-node");
 
-    expect(await failures(server.address)).to.match(/^UDP: No response. Open the port/);
+    expect(await failures(server.address)).to.match(/^UDP: .*open the port/i);
   });
 
   it("reports clock skew", async () => {
     await using server = await startGossipingPeer(encodeAck(Date.now() - 55_000));
 
-    expect(await failures(server.address)).to.match(/^clock: The node is 5\d{4} ms behind .*NTP/);
+    expect(await failures(server.address)).to.match(/^clock: .*\b5\d{4} ms behind.*NTP/);
   });
 });

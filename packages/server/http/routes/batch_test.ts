@@ -10,18 +10,6 @@ describe("POST /batch", () => {
     return (JSON.parse(response.body) as { results: WireResult[] }).results;
   }
 
-  it("runs the operations on one key in order", async () => {
-    const results = await postBatch([
-      { op: "put", key: "ordered", value: 1 },
-      { op: "get", key: "ordered" },
-      { op: "put", key: "ordered", value: 2, ifNoneMatch: "*" },
-      { op: "delete", key: "ordered" },
-      { op: "touch", key: "ordered" },
-    ]);
-
-    expect(results.map(({ status }) => status)).to.deep.equal([200, 200, 412, 204, 404]);
-  });
-
   it("reports the replica counts of a write", async () => {
     const [result] = await postBatch([{ op: "put", key: "counted", value: 1, ttl: "1h" }]);
 

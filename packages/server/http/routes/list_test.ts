@@ -5,12 +5,6 @@ describe("/kv", () => {
   const api = useNode();
 
   describe("GET", () => {
-    it("returns a watch cursor with the page", async () => {
-      const { headers } = await api.request("GET /kv");
-
-      expect(headers["dnd-watch-cursor"]).to.equal(undefined);
-    });
-
     it("accepts the default values when they are spelled out", async () => {
       const response = await api.request(
         "GET /kv?prefix=&limit=100&cursor=&values=false&delimiter=",

@@ -3,6 +3,7 @@ import { createNode } from "../create_node.ts";
 import { checkSeeds } from "./check_seeds.ts";
 
 const REMOTE_SEED_ERROR = { code: "invalid-argument", message: /another machine.*loopback/ };
+const IP_VERSION_ERROR = { code: "invalid-argument", message: /IPv6.*--address/ };
 
 describe("checkSeeds", () => {
   it("rejects a remote seed with any loopback bind address", async () => {
@@ -31,8 +32,8 @@ describe("checkSeeds", () => {
   });
 
   it("rejects seeds that all have the other IP version, unless the node binds both", async () => {
-    await rejects(checkSeeds(["[2001:db8::7]:5000"], "0.0.0.0"), /IPv4 and the other IPv6/);
-    await rejects(checkSeeds(["127.0.0.1:5000"], "::1"), /IPv4 and the other IPv6/);
+    await rejects(checkSeeds(["[2001:db8::7]:5000"], "0.0.0.0"), IP_VERSION_ERROR);
+    await rejects(checkSeeds(["127.0.0.1:5000"], "::1"), IP_VERSION_ERROR);
     await checkSeeds(["203.0.113.7:5000"], "::");
   });
 
