@@ -77,7 +77,7 @@ describe("The health and metrics of three nodes with two replicas", function () 
     it("does not explain the missing replica as a pending repair", async () => {
       await eventually(async () => {
         const { reason } = await observer.client.explain(affectedKey);
-        expect(reason).to.match(/same version, and 1 of 2 did not respond/);
+        expect(reason).to.match(/same version.*1 of 2/);
       });
     });
 

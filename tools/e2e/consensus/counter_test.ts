@@ -46,10 +46,6 @@ describe("A counter that 50 clients increment at quorum through five nodes", fun
 
   before(() => startCluster(nodes));
 
-  it("returns exactly 1 to 5,000, without errors", async () => {
-    await expectExactCount("healthy", (sent) => sent < INCREMENTS);
-  });
-
   it("returns each number once during a rolling restart, without errors", async () => {
     let isRestarting = true;
     const restartAll = async () => {

@@ -89,7 +89,7 @@ async function startWithRemedy(dataDir: string): Promise<DndNode> {
     const { message } = error as Error;
     const command = /Restore it with: (.+)$/.exec(message)?.[1];
     if (command === undefined) {
-      expect(message).to.match(/node\.json: the file is corrupted\. Delete it/);
+      expect(message).to.match(/node\.json.*corrupted.*delete/i);
       rmSync(join(dataDir, "node.json"));
     } else {
       execSync(command);

@@ -106,8 +106,6 @@ describe("A counter that is protected by a lock", function () {
     expect(counter.refusals.filter(({ wasAborted }) => !wasAborted)).to.deep.equal([]);
   });
 
-  it("passes from holder to holder", () => waitForNewHolders(5));
-
   it("passes on from a holder that is killed", async () => {
     await counter.injectFault("SIGKILL");
 

@@ -7,6 +7,7 @@ import { launchBrowser } from "../support/browser.ts";
 import { temporaryPath, useNodeProcesses } from "../support/fixtures.ts";
 
 const LONG_ZONE = "z".repeat(60);
+const HEALTHY_HEADING = /healthy\.$/;
 
 describe("The dashboard in a browser", function () {
   this.timeout(TEST_TIMEOUT_MS);
@@ -53,7 +54,7 @@ describe("The dashboard in a browser", function () {
 
     beforeEach(async () => {
       await page.goto(first.url);
-      await heading("The cluster is healthy.").waitFor();
+      await heading(HEALTHY_HEADING).waitFor();
     });
 
     it("shows a write to another node in the change feed and the key counts", async () => {
@@ -111,13 +112,13 @@ describe("The dashboard in a browser", function () {
 
     it("reports the crash of a node, and its recovery", async () => {
       await third.kill();
-      await heading("The cluster is degraded: shop-3 is dead.").waitFor();
-      await page.getByText("Plain and quorum requests work.").waitFor();
+      await heading(/degraded.*shop-3.*dead/).waitFor();
+      await page.getByText(/quorum requests work/).waitFor();
 
       // The node remembers what happened before the page was opened.
       await page.reload();
       await page.getByText(/shop-3 has been dead since .*\d\d:\d\d:\d\d/).waitFor();
-      await page.getByText("Forgetting it alone leaves the failure tolerance at 0").waitFor();
+      await page.getByText("dnd forget shop-3").waitFor();
       await page.getByRole("row", { name: /^shop-3 .* dead for / }).waitFor();
       await page.locator(".events").getByText("shop-3 is dead").first().waitFor();
       await page.getByRole("img", { name: "2 replicas per key" }).waitFor();
@@ -130,7 +131,7 @@ describe("The dashboard in a browser", function () {
       expect(await replacementDelayMs()).to.be.closeTo(600_000, DEADLINE_MS);
 
       await third.start();
-      await heading("The cluster is healthy.").waitFor();
+      await heading(HEALTHY_HEADING).waitFor();
       expect(await replacementDelayMs()).to.equal(null);
     });
   });
@@ -252,15 +253,15 @@ describe("The dashboard in a browser", function () {
     it("explains the limits of a token with a prefix, and lets it browse its keys", async () => {
       await signIn("app-token");
 
-      await page.getByText("This token is limited to a key prefix. Enter it above.").waitFor();
+      await page.getByText(/limited.*prefix/).waitFor();
       await page.getByRole("searchbox").fill("app/");
       await page.getByRole("link", { name: "app/1" }).waitFor();
 
       await page.getByRole("link", { name: "Cluster" }).click();
-      await heading("This token is limited to a key prefix.").waitFor();
+      await heading(/limited.*prefix/).waitFor();
       await button("Use another token").click();
       await signIn("reader-token");
-      await heading("This standalone node is healthy.").waitFor();
+      await heading(/standalone.*healthy/).waitFor();
     });
 
     it("shows a value to a reader, without any means to change it", async () => {

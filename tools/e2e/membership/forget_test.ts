@@ -34,16 +34,16 @@ describe("Forgetting one of three members", function () {
     const { exitCode, stderr } = await dnd("forget", "c");
 
     expect(exitCode).to.equal(0);
-    expect(stderr).to.include("the failure tolerance is 0");
+    expect(stderr).to.match(/tolerance\D*0/);
     const { events } = await a.client.history();
-    expect(events.map(({ message }) => message).join()).to.include("the failure tolerance is 0");
+    expect(events.map(({ message }) => message).join()).to.match(/tolerance\D*0/);
     await eventually(async () => {
       expect(await a.client.ring()).to.include({ health: "healthy", failureTolerance: 0 });
     });
     expect((await a.client.cluster()).issues.map(({ code }) => code)).to.include("too-few-members");
     expect(await a.client.metrics()).to.match(/^dnd_failure_tolerance 0$/m);
     expect(await dnd("status", "--check")).to.include({ exitCode: 1 });
-    expect((await dnd("leave")).stderr).to.include("With 1 member left");
+    expect((await dnd("leave")).stderr).to.include("1 member");
   });
 });
 

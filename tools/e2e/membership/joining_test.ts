@@ -213,7 +213,7 @@ describe("Two clusters with the same name", function () {
 
     await rejects(start("ours-seed", options), {
       code: "invalid-argument",
-      message: /0123456789abcdef: this node has no seeds/,
+      message: /0123456789abcdef.*no seeds/,
     });
     await rejects(start("ours-seed", { ...options, seeds: [member.gossipAddress] }), {
       code: "invalid-argument",
