@@ -2358,7 +2358,10 @@ export declare namespace dnd {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** The highest ballot in either register. The vote is in favour if this is the message's ballot. */
+            /**
+             * The highest ballot that the acceptor has promised, or that of `accepted` or of the message if it
+             * is higher. The vote is in favour if this is the message's ballot.
+             */
             highestBallot: string;
 
             /** For a Prepare: the ballot of `accepted`, or empty. */
@@ -2385,7 +2388,10 @@ export declare namespace dnd {
             /** Properties of a Vote. */
             interface $Properties {
 
-                /** The highest ballot in either register. The vote is in favour if this is the message's ballot. */
+                /**
+                 * The highest ballot that the acceptor has promised, or that of `accepted` or of the message if it
+                 * is higher. The vote is in favour if this is the message's ballot.
+                 */
                 highestBallot?: string;
 
                 /** For a Prepare: the ballot of `accepted`, or empty. */

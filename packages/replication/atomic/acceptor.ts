@@ -1,7 +1,7 @@
 // The acceptor of single-key Paxos. proposer.ts has the protocol, and the argument for it.
 //
 // An acceptor handles a Prepare and an Accept alike: it stores the message in its register, and
-// *then* reads both registers. Of a Prepare and an Accept that race, at least one therefore sees
+// *then* reads the other one. Of a Prepare and an Accept that race, at least one therefore sees
 // the other, without any lock (Gafni and Lamport, "Disk Paxos", 2003). A proposal that arrives
 // after a higher promise is stored all the same. That is harmless, because a stored proposal is not
 // a vote: the response shows the higher ballot, and the proposer counts it as a refusal.
@@ -51,25 +51,27 @@ async function vote(
   }
 
   await map.merge([toRegister(message)]);
-  const [promise, proposal] = await Promise.all([
-    reader.read(promiseKey(key), "header"),
-    reader.read(proposalKey(key), "header"),
-  ]);
+  const promise = await reader.read(promiseKey(key), "header");
 
   // Refuse an old ballot, because the higher promise that should block it may have expired and been
-  // removed. The check follows the reads, in case the process paused before them. It uses the
+  // removed. The check follows the read, in case the process paused before it. It uses the
   // earlier of two disputed clocks, as the removal does, so that a fast clock refuses no valid
   // ballot.
   if (versionTime(ballot) < clock.earliest() - BALLOT_LIFETIME_MS) {
     return { ...EMPTY_VOTE, abstention: "the ballot has expired; check the members' clocks" };
   }
 
-  const highestBallot = later(promise?.version, proposal?.version);
+  // Only a promise can refuse an Accept. A higher proposal need not, because a quorum has promised
+  // its ballot, and that quorum intersects the one that this Accept needs.
+  const highestBallot = later(ballot, promise?.version);
   if (message.proposal !== undefined || highestBallot !== ballot) {
     return { ...EMPTY_VOTE, highestBallot };
   }
 
-  const header = await reader.read(key, "header");
+  const [proposal, header] = await Promise.all([
+    reader.read(proposalKey(key), "header"),
+    reader.read(key, "header"),
+  ]);
   if (response.bytes > MAX_MESSAGE_BYTES) {
     return { ...EMPTY_VOTE, isDeferred: true };
   }
