@@ -63,6 +63,7 @@ describe("A script", function () {
     cjson: "cjson.encode({})",
     bit: "bit.band(1, 1)",
     "math.random": "math.random()",
+    coroutine: "coroutine.create(type)",
     dbsize: "redis.call('dbsize')",
   })) {
     it(`changes nothing if it fails on ${feature}, and is reported`, async () => {
@@ -74,16 +75,16 @@ describe("A script", function () {
     });
   }
 
-  it("does not run after its client has gone, once that client's scripts are slow", async () => {
+  it("does not run once the scripts of a client that has gone have taken 250 ms", async () => {
     const session = new Session(host);
     const loop = ["eval", LOOP, "0"].map((word) => Buffer.from(word));
-    const loops = Array.from({ length: 4 }, () => session.execute(loop, () => true));
+    const loops = Array.from({ length: 6 }, () => session.execute(loop, () => true));
     await Promise.race(loops);
 
     session.close();
 
     const replies = (await Promise.all(loops)).map((chunks) => Buffer.concat(chunks).toString());
-    expect(replies.filter((reply) => reply.includes("250 ms"))).to.have.length(1);
+    expect(replies.filter((reply) => reply.includes("250 ms"))).to.have.length.below(4);
   });
 
   it("with several keys gets an error that no client retries, before it is looked up", async () => {

@@ -24,7 +24,9 @@ string.dump = nil
 -- Calling a feature's name as a command tells the host that the script needs something that dnd
 -- lacks. If the script then fails, the host discards its writes and logs the feature.
 local reportUnsupported = protectedCall
-local MISSING_LIBRARIES = { bit = true, cjson = true, cmsgpack = true, struct = true }
+local MISSING_GLOBALS = {
+  bit = true, cjson = true, cmsgpack = true, coroutine = true, loadstring = true, struct = true,
+}
 
 function math.random()
   reportUnsupported("math.random")
@@ -140,6 +142,7 @@ redis = {
   end,
   setresp = function(version)
     if version ~= 2 then
+      reportUnsupported("redis.setresp")
       error({ err = "ERR a script can only use RESP2" })
     end
   end,
@@ -154,7 +157,7 @@ redis = {
 
 setmetatable(_G, {
   __index = function(_, name)
-    if MISSING_LIBRARIES[name] then
+    if MISSING_GLOBALS[name] then
       reportUnsupported(name)
     end
     error("Script attempted to access nonexistent global variable '" .. tostring(name) .. "'", 2)

@@ -9,7 +9,7 @@
 import { setTimeout } from "node:timers/promises";
 import { LimitError, type Reply } from "../reply.ts";
 import type { LuaEngine } from "./engine.ts";
-import { type Invocation, stoppedScriptError } from "./invocation.ts";
+import { type Invocation, SCRIPT_TIMEOUT_MS, stoppedScriptError } from "./invocation.ts";
 import type { Script } from "./script_store.ts";
 
 const SLOW_SCRIPT_MS = 10;
@@ -37,7 +37,8 @@ let cooldownEndsAt = 0;
 /** One connection's access to the engine. */
 export class ScriptRunner {
   #penalizedUntil = 0;
-  #isClosed = false;
+  /** How much longer the scripts of this connection may run, in total. */
+  #budgetMs = Infinity;
 
   get hasEngine(): boolean {
     return engine?.isUsable === true;
@@ -66,9 +67,7 @@ export class ScriptRunner {
    * @throws {LimitError} also if an earlier script of the transaction has used up the engine
    */
   run(script: Script, invocation?: Invocation): Reply {
-    // A transaction can queue thousands of slow scripts. Disconnecting its client, for example by
-    // revoking the token, must end that load.
-    if (this.#isClosed && this.#penalizedUntil > 0) {
+    if (this.#budgetMs <= 0) {
       throw new LimitError("ERR the client has disconnected, and the script has changed nothing");
     }
     if (engine?.isUsable !== true) {
@@ -80,6 +79,7 @@ export class ScriptRunner {
       return engine.run(script, invocation);
     } finally {
       const durationMs = performance.now() - startedAt;
+      this.#budgetMs -= durationMs;
       cooldownEndsAt = Math.max(cooldownEndsAt, startedAt) + durationMs * (1 + COOLDOWN_PER_MS);
       if (durationMs > SLOW_SCRIPT_MS || !this.hasEngine) {
         this.#penalizedUntil = performance.now() + SLOW_SCRIPT_PENALTY_MS;
@@ -87,8 +87,12 @@ export class ScriptRunner {
     }
   }
 
+  /**
+   * A transaction can queue thousands of slow scripts, and disconnecting its client must end that
+   * load. An ordinary transaction fits in the time that remains, and is not cut short.
+   */
   close(): void {
-    this.#isClosed = true;
+    this.#budgetMs = Math.min(this.#budgetMs, SCRIPT_TIMEOUT_MS);
   }
 
   get #delayMs(): number {
