@@ -58,6 +58,7 @@ export function summarize(state: ClusterState): Summary {
     checkStalledMembers(state) ??
     checkUnreachablePeers(state) ??
     checkClockSkew(state) ??
+    checkReloads(state) ??
     checkMemberCount(state) ??
     checkRebalancing(state);
   const isImpaired = ring.health !== "healthy" || ring.partitionsWithoutQuorum > 0;
@@ -128,12 +129,17 @@ function checkClusterKeys({ cluster, ring, now }: ClusterState): Condition | und
   );
   const differing = cluster.members.filter(({ keyMismatch }) => keyMismatch);
   const parties = differing.length === 0 ? "between nodes" : `with ${formatNames(differing)}`;
+  // A node that reports `key-mismatch` has found that its own key is the odd one.
+  const atFault = ring.members.filter(({ issues }) =>
+    issues.some(({ code }) => code === "key-mismatch"),
+  );
+  const toCorrect = formatNames(atFault.length > 0 ? atFault : differing);
   return {
     severity: codes.includes("key-mismatch") ? "error" : "warning",
     headline: `there is a key mismatch ${parties}`,
     down: down.length === 0 ? undefined : describeSince({ down, ring, now }),
     effect: "Nodes whose cluster keys or encryption settings differ cannot communicate.",
-    remedy: "Give the nodes that the issues below name the cluster's key file.",
+    remedy: `Give ${toCorrect || "the nodes that the issues below name"} the cluster's key file.`,
   };
 }
 
@@ -228,6 +234,20 @@ function checkClockSkew({ cluster }: ClusterState): Condition | undefined {
     headline: `the clock of ${skewedMember.name} is ${skew}`,
     effect: "Last-write-wins may choose the earlier of two concurrent writes.",
     remedy: "Synchronize the machine's clock with NTP.",
+  };
+}
+
+function checkReloads({ ring }: ClusterState): Condition | undefined {
+  const failed = ring.members.filter(({ credentials }) => credentials?.lastReloadFailed);
+  if (failed.length === 0) {
+    return undefined;
+  }
+
+  return {
+    severity: "warning",
+    headline: `reloading the credentials has failed on ${formatNames(failed)}`,
+    effect: "The previous keys and tokens are still valid, and a restart would fail.",
+    remedy: "Correct the file that the node's log names, and send SIGHUP again.",
   };
 }
 

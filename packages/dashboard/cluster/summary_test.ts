@@ -229,6 +229,27 @@ describe("summarize()", () => {
     expect(title).not.to.include("dead");
   });
 
+  it("tells the node with the odd key to correct its own key file", () => {
+    const issue = { code: "key-mismatch", message: "Any wording" } as const;
+    const other = { ...DEAD, keyMismatch: true };
+    const state = clusterState({
+      names: ["db1", "db2", "db3"],
+      members: { db1: other, db2: other },
+      ringMembers: { db3: { issues: [issue] } },
+    });
+
+    expect(summarize(state).facts["What to do"]).to.include("db3").and.not.to.include("db1");
+  });
+
+  it("warns about a failed reload in a healthy cluster", () => {
+    const credentials = { clusterKeys: [], certificateExpires: null, lastReloadFailed: true };
+
+    const { severity, facts } = summarize(clusterState({ ringMembers: { b: { credentials } } }));
+
+    expect(severity).to.equal("warning");
+    expect(facts["What to do"]).to.include("SIGHUP");
+  });
+
   it("says who is down during a key mismatch", () => {
     const issue = { code: "peer-key-mismatch", message: "Any wording", member: "e" } as const;
     const overrides = {
