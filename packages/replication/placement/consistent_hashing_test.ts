@@ -19,6 +19,25 @@ function shareOf(assignment: PlacementMember[][], memberId: string): number {
 }
 
 describe("preferenceList", () => {
+  // Nodes of different releases must agree on these during a rolling upgrade.
+  it("matches the test vectors of the protocol's SPEC.md", () => {
+    const members = [
+      { id: "a", zone: "x" },
+      { id: "b", zone: "x", weight: 2 },
+      { id: "c", zone: "y" },
+      { id: "d", zone: "y" },
+      { id: "e" },
+    ];
+
+    const lists = [0, 1, 2, 561, 1023].map((partition) =>
+      preferenceList(partition, { members, replicationFactor: 4 })
+        .map(({ id }) => id)
+        .join(""),
+    );
+
+    expect(lists).to.deep.equal(["cbed", "aedb", "bced", "dbea", "adeb"]);
+  });
+
   it("gives each member about the same share", () => {
     const members = createMembers(10);
     const assignment = assign(members);

@@ -3,11 +3,13 @@
 //
 // They are the data directories of a cluster of two nodes, and an export of it. Both stores have a
 // table and a log. Node a was stopped gracefully. Then b alone stored a tombstone for `deleted` and
-// accepted a proposal that changes `proposed` from 1 to 2, and was killed.
+// accepted a proposal that changes `proposed` from 1 to 2, and was killed. redis.ndjson is the
+// export of another node, with a hash and a script from Redis clients.
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { runDnd, startCluster } from "@dnd/harness";
 import { expect } from "chai";
+import { Redis } from "ioredis";
 import { useNodeProcesses } from "../support/fixtures.ts";
 
 const FROZEN = join(import.meta.dirname, "../../compatibility/testdata/0.1.0");
@@ -25,6 +27,20 @@ const VALUES = {
 };
 
 describe("The data directories of version 0.1.0", () => {
+  describe("on one node alone", function () {
+    const a = useNodeProcesses(this).define("a");
+
+    it("remember that its partitions are in sync", async () => {
+      cpSync(join(FROZEN, "a"), a.dataDir, { recursive: true });
+      a.clockOffsetMs = WRITTEN_AT - Date.now();
+      await a.start();
+
+      const { members, partitions } = await a.client.ring();
+
+      expect(members.find(({ id }) => id === a.id)).to.include({ inSync: partitions });
+    });
+  });
+
   for (const [when, ageMs] of Object.entries({
     "a minute later": MINUTE_MS,
     "a day later": 24 * 60 * MINUTE_MS,
@@ -83,13 +99,27 @@ describe("The data directories of version 0.1.0", () => {
   }
 });
 
-describe("The export of version 0.1.0", function () {
-  const node = useNodeProcesses(this).define("a");
+describe("The exports of version 0.1.0", function () {
+  const node = useNodeProcesses(this).define("a", { redis: true });
 
-  it("restores the values and their expiry times", async () => {
+  before(async () => {
     node.clockOffsetMs = WRITTEN_AT - Date.now();
     await startCluster([node]);
+  });
 
+  it("restore the hashes and scripts of Redis clients", async () => {
+    await runDnd("import", join(FROZEN, "redis.ndjson"), `--url=${node.url}`);
+    const redis = new Redis(node.redisUrl);
+
+    try {
+      expect(await redis.hgetBuffer("hash", "bytes")).to.deep.equal(Buffer.of(0, 255));
+      expect(await redis.evalsha("b4fd437650857f4385027911665aa648849b37e1", 0)).to.equal("frozen");
+    } finally {
+      redis.disconnect();
+    }
+  });
+
+  it("restore the values and their expiry times", async () => {
     const result = await runDnd("import", join(FROZEN, "export.ndjson"), `--url=${node.url}`);
 
     expect(result).to.include({ exitCode: 0 });
