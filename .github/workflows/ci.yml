@@ -12,16 +12,12 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: ${{ matrix.node }}
-      # The runner already has Chrome, which the dashboard tests use.
+      # The runner already has Chrome, Go and jq.
       - name: Install the optional test tools
         run: |
           sudo apt-get update -qq
           sudo apt-get install -y -qq --no-install-recommends \
-            prometheus protobuf-compiler python3-protobuf \
-            nginx haproxy \
             redis-server redis-tools python3-redis python3-django
-          sudo systemctl stop prometheus redis-server nginx haproxy
+          sudo systemctl stop redis-server
       - run: npm ci
       - run: npm run ok
-      - run: npx nx run simulation:run -- 2 20
-      - run: npx nx run chaos:linearizability -- --rounds 1

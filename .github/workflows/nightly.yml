@@ -5,6 +5,16 @@ on:
     - cron: "17 3 * * *"
   workflow_dispatch:
 jobs:
+  all-tests:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: "20.20.2"
+      # As root, the script installs the optional tools, and can inject disk and network faults.
+      - run: sudo env "PATH=$PATH" .ci/run --all
   check:
     name: ${{ matrix.target }}
     runs-on: ubuntu-latest
@@ -48,3 +58,16 @@ jobs:
         with:
           node-version: "20.20.2"
       - run: npm ci && npm run compat-check
+  chart-check:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: "20.20.2"
+      - run: >-
+          conda create -y -q -p "$RUNNER_TEMP/kubernetes" --override-channels -c conda-forge
+          etcd kubernetes-client kubernetes-helm kubernetes-server
+      - run: npm ci
+      - run: sudo env "PATH=$RUNNER_TEMP/kubernetes/bin:$PATH" npx nx run e2e:chart-check

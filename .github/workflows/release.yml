@@ -24,6 +24,7 @@ jobs:
           registry-url: https://registry.npmjs.org
       - run: npm ci
       - run: npm run ok
+      - run: npm run test:all
       - run: npm run compat-check
       - name: Commit and tag the versions and changelogs
         run: |
