@@ -132,7 +132,6 @@ export class Connection {
 
     socket.on("data", (chunk: Buffer) => this.#receive(chunk));
     socket.on("end", () => {
-      session.close();
       if (this.#input === "open") {
         this.#input = "ended";
         this.#schedule();

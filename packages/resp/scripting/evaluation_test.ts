@@ -87,6 +87,21 @@ describe("A script", function () {
     expect(replies.filter((reply) => reply.includes("250 ms"))).to.have.length.below(4);
   });
 
+  it("of an ordinary transaction runs after its client has gone, despite an earlier slow one", async () => {
+    const session = new Session(host);
+    const execute = (words: string[]) =>
+      session.execute(
+        words.map((word) => Buffer.from(word)),
+        () => true,
+      );
+    await execute(["eval", LOOP, "0"]);
+
+    const reply = execute(INCREMENT);
+    session.close();
+
+    expect(Buffer.concat(await reply).toString()).to.equal(":1\r\n");
+  });
+
   it("with several keys gets an error that no client retries, before it is looked up", async () => {
     const [reply] = await send(`evalsha ${"0".repeat(40)} 2 a b`);
 
