@@ -4,8 +4,6 @@ import type { CredentialStatus, RingMember } from "@dnd/api";
 import { formatCount } from "./output.ts";
 
 const DAY_MS = 86_400_000;
-const RELOAD_FAILURE =
-  "the last reload failed; correct the file that its log names, and send SIGHUP";
 
 /**
  * Returns a label and its lines for the cluster keys, the certificates and the last reloads.
@@ -24,7 +22,7 @@ export function describeCredentials(
   return [
     ["Encryption", ...groupMembers(hasKeys ? responding : [], describeKeys)],
     ["TLS", ...groupMembers(hasCertificates ? responding : [], describeCertificate)],
-    ["Reload", ...groupMembers(failed, () => RELOAD_FAILURE)],
+    ["Reload", ...groupMembers(failed, () => "the last reload failed")],
   ];
 }
 

@@ -15,7 +15,7 @@ const VALUES: [value: string | Uint8Array, contentType: string][] = [
   [Uint8Array.of(0, 255, 10), "image/png"],
 ];
 
-describe("dnd import of a list with values @slow", () => {
+describe("dnd import of a list with values", () => {
   let source: DndNode;
   let target: DndNode;
 
