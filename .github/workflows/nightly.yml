@@ -70,4 +70,4 @@ jobs:
           conda create -y -q -p "$RUNNER_TEMP/kubernetes" --override-channels -c conda-forge
           etcd kubernetes-client kubernetes-helm kubernetes-server
       - run: npm ci
-      - run: sudo env "PATH=$RUNNER_TEMP/kubernetes/bin:$PATH" npx nx run e2e:chart-check
+      - run: sudo env "PATH=$RUNNER_TEMP/kubernetes/bin:$PATH" npx nx run e2e:chart-check -- --forbid-pending

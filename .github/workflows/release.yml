@@ -22,9 +22,7 @@ jobs:
         with:
           node-version: "20.20.2"
           registry-url: https://registry.npmjs.org
-      - run: npm ci
-      - run: npm run ok
-      - run: npm run test:all
+      - run: sudo env "PATH=$PATH" .ci/run --all && sudo chown -R "$USER" .
       - run: npm run compat-check
       - name: Commit and tag the versions and changelogs
         run: |

@@ -1,4 +1,4 @@
-// The one test of real processes that `npm test` runs. The others are part of `npm run test:all`.
+// The one test of real processes that `npm test` runs. `npm run test:all` runs the others.
 import { startCluster, waitUntilSettled } from "@dnd/harness";
 import { expect } from "chai";
 import { useNodeProcesses } from "./support/fixtures.ts";

@@ -108,7 +108,8 @@ describe("The exports of version 0.1.0", function () {
   });
 
   it("restore the hashes and scripts of Redis clients", async () => {
-    await runDnd("import", join(FROZEN, "redis.ndjson"), `--url=${node.url}`);
+    const result = await runDnd("import", join(FROZEN, "redis.ndjson"), `--url=${node.url}`);
+    expect(result).to.include({ exitCode: 0 });
     const redis = new Redis(node.redisUrl);
 
     try {

@@ -534,7 +534,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/rpc/handlers.ts",
     original: "!placement.states.isDraining(partitionOf(key))",
     replacement: "true",
-    caughtBy: "refusal-while-draining",
+    caughtBy: "decommission-under-load",
   },
   "a refused entry is acknowledged if its partition stops draining": {
     file: "replication/rpc/handlers.ts",
