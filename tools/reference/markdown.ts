@@ -5,27 +5,6 @@ export function joinBlocks(blocks: readonly string[]): string {
   return blocks.filter((block) => block !== "").join("\n\n");
 }
 
-/**
- * Replaces the generated part of a page that is otherwise written by hand.
- *
- * @throws if the page lacks the comments that mark the part
- */
-export function replaceGenerated(
-  page: string,
-  { subject, markdown }: { subject: string; markdown: string },
-): string {
-  const startMarker = `<!-- Start of the generated ${subject}. Do not edit them. -->`;
-  const endMarker = `<!-- End of the generated ${subject}. -->`;
-  const start = page.indexOf(startMarker);
-  const end = page.indexOf(endMarker);
-  if (start === -1 || end < start) {
-    const [title] = page.split("\n");
-    throw new Error(`The page "${title}" must contain ${startMarker}, followed by ${endMarker}`);
-  }
-
-  return joinBlocks([page.slice(0, start) + startMarker, markdown, page.slice(end)]);
-}
-
 export function inlineCode(text: string): string {
   return `\`${text}\``;
 }

@@ -2,10 +2,13 @@
 // benchmarks page and the README.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { replaceGenerated } from "@dnd/reference/markdown";
+import { joinBlocks } from "@dnd/reference/markdown";
 import { format, resolveConfig } from "prettier";
 import { renderChart } from "./chart.ts";
 import { renderReport, renderSummary, type Report } from "./tables.ts";
+
+const START_MARKER = "<!-- Start of the generated results. Do not edit them. -->";
+const END_MARKER = "<!-- End of the generated results. -->";
 
 /** @throws if a page lacks its markers. The raw results are saved even then. */
 export async function publish(report: Report, root: string): Promise<void> {
@@ -19,7 +22,14 @@ export async function publish(report: Report, root: string): Promise<void> {
 
 async function replaceResults(path: string, markdown: string): Promise<void> {
   const page = readFileSync(path, "utf8");
-  await writeFormatted(path, replaceGenerated(page, { subject: "results", markdown }));
+  const start = page.indexOf(START_MARKER);
+  const end = page.indexOf(END_MARKER);
+  if (start === -1 || end < start) {
+    throw new Error(`${path} must contain ${START_MARKER}, followed by ${END_MARKER}`);
+  }
+
+  const blocks = [page.slice(0, start) + START_MARKER, markdown, page.slice(end)];
+  await writeFormatted(path, joinBlocks(blocks));
 }
 
 async function writeFormatted(filepath: string, text: string): Promise<void> {
