@@ -1,3 +1,5 @@
+import assert from "node:assert/strict";
+import FakeTimers from "@sinonjs/fake-timers";
 import { expect } from "chai";
 import { createClient } from "../create_client.ts";
 
@@ -8,5 +10,18 @@ describe("readiness", () => {
     const client = createClient({ urls: ["http://node"], fetch });
 
     expect(await client.readiness()).to.deep.equal({ ready: false });
+  });
+
+  it("rejects with not-ready if the last response leaves no time for another poll", async () => {
+    const clock = FakeTimers.install({ toFake: ["performance"] });
+    const fetch = async () => {
+      clock.tick(59_950);
+      return Response.json({ ready: false }, { status: 503 });
+    };
+    const client = createClient({ urls: ["http://node"], fetch });
+    const ready = client.ready({ timeoutMs: 60_000 }).finally(() => clock.uninstall());
+
+    await assert.rejects(ready, { code: "not-ready" });
+    expect(clock.now).to.equal(59_950);
   });
 });
