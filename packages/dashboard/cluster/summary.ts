@@ -246,7 +246,7 @@ function checkReloads({ ring }: ClusterState): Condition | undefined {
   return {
     severity: "warning",
     headline: `reloading the credentials has failed on ${formatNames(failed)}`,
-    effect: "The previous contents of one file stay in use, and a restart would fail.",
+    effect: "The previous contents of an unusable file stay in use, and a restart would fail.",
     remedy: "Correct the file that the node's log names, and send SIGHUP again.",
   };
 }

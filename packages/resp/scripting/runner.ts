@@ -88,8 +88,9 @@ export class ScriptRunner {
   }
 
   /**
-   * A transaction can queue thousands of slow scripts, and disconnecting its client must end that
-   * load. An ordinary transaction fits in the time that remains, and is not cut short.
+   * A transaction can queue thousands of slow scripts, and destroying its socket must end that
+   * load. An ordinary transaction fits in the time that remains, and is not cut short. A client
+   * that has only sent a FIN may still be reading, so that does not close the runner.
    */
   close(): void {
     this.#budgetMs = Math.min(this.#budgetMs, SCRIPT_TIMEOUT_MS);
