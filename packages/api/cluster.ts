@@ -10,7 +10,7 @@ export interface ClusterInfo {
   name: string;
   /** The dnd release that the node runs. */
   version: string;
-  /** A hash of the node's data. Nodes that store the same entries have the same digest. */
+  /** Equal on nodes that store the same entries. Empty while it is being rebuilt. */
   digest: string;
   /** The number of keys that the node stores, excluding tombstones. */
   keys: number;

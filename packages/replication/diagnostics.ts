@@ -16,6 +16,7 @@ import {
 import { displayName, type Peer } from "./peer.ts";
 import { PartitionSet } from "./placement/partition_set.ts";
 import { inSyncPartitionsOf } from "./rpc/peer_channel.ts";
+import { publicReason } from "./rpc/transport.ts";
 
 /** One slow member must not hold up the status of the whole cluster. */
 const STATUS_TIMEOUT_MS = 1_000;
@@ -90,6 +91,12 @@ export async function localIssues({ map, placement }: NodeContext): Promise<Issu
       `The cluster has only ${memberCount} members for a replication factor of ` +
       `${replicationFactor}. Add ${replicationFactor - memberCount} more`;
     issues.push({ code: "too-few-members", message });
+  }
+
+  if (map.digestsError !== undefined) {
+    const reason = publicReason(map.digestsError);
+    const message = `Cannot rebuild the digests, so repairs and transfers wait: ${reason}`;
+    issues.push({ code: "sync-failed", message });
   }
 
   if (map.writer.isStalled) {

@@ -7,6 +7,7 @@
 // starts the delivery of hints, which then runs on its own.
 import { setMaxListeners } from "node:events";
 import type { Issue } from "@dnd/api";
+import { waitForDigests } from "./anti_entropy/digests.ts";
 import { detectPauses } from "./anti_entropy/pause_detector.ts";
 import { rebuildFromReplicas } from "./anti_entropy/rebuild.ts";
 import { AntiEntropyScheduler } from "./anti_entropy/scheduler.ts";
@@ -202,6 +203,7 @@ export class MaintenanceLoop {
     this.#sweeper.runIfDue(signal);
 
     const canPull = !(await map.disk.isFull());
+    await waitForDigests(map);
     const plan = this.#rebalancer.planTransfers({
       canPull,
       hasHeardFromAllPeers: this.#hasHeardFromAllPeers,

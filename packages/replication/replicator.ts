@@ -456,13 +456,14 @@ export class Replicator {
    * leave the cluster, so that no partitions stay assigned to a member that may never return.
    */
   async withdraw(): Promise<boolean> {
-    const { placement } = this.#context;
+    const { map, placement } = this.#context;
     await this.#maintenance.close();
     await withdraw(this.#context, { isNewcomer: this.#isNewcomer });
     await this.#hintDelivery.flush();
-    return (
-      this.#isNewcomer && placement.livePeers.length > 0 && placement.states.registered.size === 0
-    );
+
+    // Without digests, this node has not been able to push the writes that it may have accepted.
+    const hasHandedOff = placement.states.registered.size === 0 && map.digests !== undefined;
+    return this.#isNewcomer && placement.livePeers.length > 0 && hasHandedOff;
   }
 
   /** Stops the background work. Later requests fail with `closed`. */

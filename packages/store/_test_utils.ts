@@ -66,6 +66,12 @@ export class InstrumentedLevel implements Level {
   scannedRowCount = 0;
   readonly #level: Level = new ClassicLevel(createDirectory());
   #interceptor: WriteInterceptor | undefined;
+  readonly #scanHooks: (() => Promise<void>)[] = [];
+
+  /** Makes the next read of any iterator wait for `hook`, and fail if it does. */
+  beforeNextScanStep(hook: () => Promise<void>): void {
+    this.#scanHooks.push(hook);
+  }
 
   /** Calls `interceptor` in place of the next batch write, which it can then perform itself. */
   interceptNextWrite(interceptor: WriteInterceptor): void {
@@ -98,6 +104,7 @@ export class InstrumentedLevel implements Level {
     return {
       close: () => iterator.close(),
       nextv: async (size) => {
+        await this.#scanHooks.shift()?.();
         const rows = await iterator.nextv(size);
         this.scannedRowCount += rows.length;
         return rows;

@@ -1,5 +1,6 @@
 // Runs random writes, merges and restarts on three replicas, and compares each replica with a
 // trivial in-memory model after every step.
+import { isDeepStrictEqual } from "node:util";
 import type { Entry } from "@dnd/protocol";
 import { expect } from "chai";
 import { createDirectory, type Random, withRandom } from "./_test_utils.ts";
@@ -65,10 +66,7 @@ class ModelledReplica {
   }
 
   hasSameDigestsAs(other: ModelledReplica): boolean {
-    const otherDigests = other.map.digests.partitions;
-    return this.map.digests.partitions.every(
-      (digest, partition) => digest === otherDigests[partition],
-    );
+    return isDeepStrictEqual(this.map.digests?.partitions, other.map.digests?.partitions);
   }
 
   #liveModelEntries(): Entry[] {
@@ -142,9 +140,9 @@ describe("Replicas of a VersionedMap", () => {
         await replica.expectToMatchModel();
       }
 
-      const expectedDigests = replicas[0]?.map.digests.partitions;
+      const expectedDigests = replicas[0]?.map.digests?.partitions;
       for (const { map } of replicas) {
-        expect(map.digests.partitions).to.deep.equal(expectedDigests);
+        expect(map.digests?.partitions).to.deep.equal(expectedDigests);
         await map.close();
       }
     }));

@@ -53,6 +53,11 @@ export interface MapEntriesOptions {
   after?: string;
   /** The maximum number of entries. Default: unlimited. */
   limit?: number;
+  /**
+   * Whether all entries are from one moment. Like `get`, that may block the event loop on a read of
+   * the disk. With false it never does, and concurrent writes may be seen. Default: true.
+   */
+  snapshot?: boolean;
 }
 
 /** Options for `VersionedMap.merge`. */

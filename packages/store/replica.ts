@@ -45,5 +45,6 @@ export {
   withoutBallot,
 } from "./model/version.ts";
 export { isSameOrLaterId, type StorePosition } from "./recovery/witness.ts";
+export type { CompleteDigests } from "./storage/digests.ts";
 export { diskFullError } from "./store_error.ts";
 export { assertInvariant, INVARIANT_CHANNEL } from "./model/invariant.ts";

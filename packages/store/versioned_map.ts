@@ -17,7 +17,7 @@ import { hasValue } from "./model/header.ts";
 import { isLive, stateForUpdate } from "./model/tombstone.ts";
 import { checkEntry, checkKey, encodeContent } from "./model/validation.ts";
 import type { DataLoss, Witness } from "./recovery/witness.ts";
-import type { Digests } from "./storage/digests.ts";
+import type { CompleteDigests } from "./storage/digests.ts";
 import type { GroupCommit } from "./storage/group_commit.ts";
 import type { MapEvents } from "./storage/map_events.ts";
 import type { RecordReader } from "./storage/record_reader.ts";
@@ -57,8 +57,6 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   >;
   /** The state of the write queue. */
   readonly writer: Pick<GroupCommit, "isStalled" | "hasRoomFor" | "flush">;
-  /** What anti-entropy compares. They are incomplete until `digestsReady` resolves. */
-  readonly digests: Pick<Digests, "partitions" | "bucketsOf">;
   readonly disk: Pick<Database, "availableBytes" | "isFull" | "diskUsage">;
   /** Lets the caller tie a snapshot of its own state to the contents of this map. */
   readonly witness: Pick<Witness, "position" | "recordSnapshot">;
@@ -70,7 +68,6 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     this.clock = clock;
     this.reader = this.#engine.reader;
     this.writer = this.#engine.writer;
-    this.digests = this.#engine.digestTracker.digests;
     this.disk = database;
     this.witness = database.witness;
   }
@@ -116,9 +113,27 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   }
 
   /**
-   * Resolves when the digests cover every key: at once after a clean shutdown, otherwise after a
-   * scan. Corruption or a failed write starts a new scan, so do not cache it. Never rejects.
+   * What anti-entropy compares. Undefined while they are being rebuilt, after a crash, a failed
+   * write or corruption. That says nothing about which keys the map has.
    */
+  get digests(): CompleteDigests | undefined {
+    return this.#engine.digestTracker.digests;
+  }
+
+  /**
+   * Advances whenever the map loses a row or discards its digests. The result of a comparison with
+   * another replica holds only while this is unchanged.
+   */
+  get epoch(): number {
+    return this.#engine.digestTracker.epoch;
+  }
+
+  /** Why the digests could not be rebuilt, until a retry succeeds. There is one every second. */
+  get digestsError(): Error | undefined {
+    return this.#engine.digestTracker.error;
+  }
+
+  /** Resolves when the digests are available, and rejects if their latest rebuild fails. */
   get digestsReady(): Promise<void> {
     return this.#engine.digestTracker.ready;
   }
@@ -142,11 +157,11 @@ export class VersionedMap extends EventEmitter<MapEvents> {
 
   /** Yields the live entries from a snapshot, ordered by the UTF-8 bytes of their keys. */
   async *entries(options: MapEntriesOptions = {}): AsyncGenerator<LiveEntry> {
-    const { prefix, after, limit = Infinity } = options;
+    const { prefix, after, limit = Infinity, snapshot = true } = options;
     const range = valueRange({ prefix, after });
     let count = 0;
 
-    for await (const page of this.#engine.reader.scanRecords(range, "entry")) {
+    for await (const page of this.#engine.reader.scanEntries(range, { snapshot })) {
       for (const entry of page) {
         if (!this.#isLive(entry)) {
           continue;

@@ -3075,7 +3075,10 @@ export declare namespace dnd {
             /** See GetTimeResponse.time_ms. */
             timeMs: number;
 
-            /** The XOR of the digests of the requested partitions, as 8 bytes in little-endian order. */
+            /**
+             * The XOR of the digests of the requested partitions, as 8 bytes in little-endian order. Empty
+             * while the receiver is rebuilding its digests.
+             */
             digest: Uint8Array;
 
             /** All the receiver's reports if their digest differs from the caller's, and otherwise none. */
@@ -3093,7 +3096,10 @@ export declare namespace dnd {
                 /** See GetTimeResponse.time_ms. */
                 timeMs?: number;
 
-                /** The XOR of the digests of the requested partitions, as 8 bytes in little-endian order. */
+                /**
+                 * The XOR of the digests of the requested partitions, as 8 bytes in little-endian order. Empty
+                 * while the receiver is rebuilding its digests.
+                 */
                 digest?: Uint8Array;
 
                 /** All the receiver's reports if their digest differs from the caller's, and otherwise none. */

@@ -3,11 +3,38 @@
 // They have two fixed levels: 1,024 partitions, each with 64 buckets, each with the versions of its
 // keys. A digest is the XOR of the hashes of all (key, version) pairs below it. The store therefore
 // updates it in constant time on each write, and never has to rebuild a tree when members change.
+import { DndError } from "@dnd/api";
+import { resultWithin } from "@dnd/async";
 import { PARTITION_COUNT } from "@dnd/protocol";
+import type { VersionedMap } from "@dnd/store";
+import type { CompleteDigests } from "@dnd/store/replica";
 import type { PartitionSet } from "../placement/partition_set.ts";
 
 /** The digest of a partition or bucket that has neither entries nor tombstones. */
 export const EMPTY_DIGEST = 0n;
+
+/** Enough for a small store. Rebuilding the digests of a large one takes longer than any RPC may. */
+const REBUILD_WAIT_MS = 1_000;
+
+/** Whether a partition may have entries or tombstones. Without digests, every partition may. */
+export function mayHaveData({ digests }: VersionedMap, partition: number): boolean {
+  return digests === undefined || digests.partitions[partition] !== EMPTY_DIGEST;
+}
+
+/** Gives a rebuild of the digests a moment to finish. They may still be unavailable afterwards. */
+export async function waitForDigests(map: VersionedMap): Promise<void> {
+  if (map.digests === undefined) {
+    await resultWithin(map.digestsReady, REBUILD_WAIT_MS);
+  }
+}
+
+/** @throws {DndError} `unavailable` while the digests are being rebuilt */
+export function requireDigests({ digests }: VersionedMap): CompleteDigests {
+  if (digests === undefined) {
+    throw new DndError("unavailable", "This node is still rebuilding its digests");
+  }
+  return digests;
+}
 
 /** Concatenates digests as 8 bytes each. Every platform that LevelDB builds on is little-endian. */
 export function encodeDigests(digests: readonly BigUint64Array[]): Uint8Array {

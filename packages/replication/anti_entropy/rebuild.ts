@@ -1,17 +1,20 @@
+// What a node does with a store that is corrupted beyond repair: it pushes what it can still read,
+// and starts again with an empty one. The push cannot be an anti-entropy session, because such a
+// store may have no digests, and a session ends at the first row that it cannot read.
+import { BUCKETS_PER_PARTITION, type KeyVersion, partitionOf } from "@dnd/protocol";
+import type { VersionedMap } from "@dnd/store";
 import { isDiskError, type NodeContext } from "../context.ts";
 import { fetchReliablePartitions } from "../diagnostics.ts";
+import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
-import { syncWithPeer, type SyncOptions } from "./sync.ts";
-
-const PUSH_EVERYTHING: SyncOptions = {
-  shouldCompare: () => true,
-  shouldRepair: () => true,
-  shouldPull: () => false,
-};
+import { readBatch } from "../rpc/read_batch.ts";
+import { MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
 
 /**
  * Empties a store that is corrupted beyond repair, so that the node bootstraps all its partitions
  * again. Does nothing unless the peers have every partition: corrupted data is better than none.
+ *
+ * @throws {DndError} if a peer does not take an entry that it lacks. The store is then kept.
  */
 export async function rebuildFromReplicas(
   context: NodeContext,
@@ -23,20 +26,16 @@ export async function rebuildFromReplicas(
   }
 
   // This node may have the only copy of writes that it accepted during a network partition.
-  for (const peer of placement.livePeers) {
-    try {
-      const { refused } = await syncWithPeer(context, peer, { ...PUSH_EVERYTHING, signal });
-      if (refused.size > 0) {
-        return;
-      }
-    } catch (error) {
-      // The local store is corrupted, so a session may fail to read it. Those entries are lost
-      // already, and must not prevent the rebuild.
-      if (!isDiskError(error)) {
-        throw error;
-      }
+  const push = (versions: KeyVersion[]) =>
+    Promise.all(placement.livePeers.map((peer) => pushNewer(context, peer, versions, signal)));
+  const batch: KeyVersion[] = [];
+  for await (const { key, version } of readableVersions(map)) {
+    batch.push({ key, version });
+    if (batch.length === MAX_MESSAGE_ENTRIES) {
+      await push(batch.splice(0));
     }
   }
+  await push(batch);
 
   placement.transition("markOutOfSync", ALL_PARTITIONS);
   await placement.save();
@@ -52,4 +51,69 @@ async function peersHaveAllPartitions(context: NodeContext): Promise<boolean> {
     context.placement.livePeers.map((peer) => fetchReliablePartitions(context, peer)),
   );
   return ALL_PARTITIONS.every((partition) => inSyncSets.some((inSync) => inSync.has(partition)));
+}
+
+/** Yields the readable part of the index and then, if that was not all of it, the values. */
+async function* readableVersions(map: VersionedMap): AsyncGenerator<KeyVersion> {
+  let isIndexComplete = true;
+  for (const partition of ALL_PARTITIONS) {
+    const from = partition * BUCKETS_PER_PARTITION;
+    const headers = map.reader.scanHeaders(from, from + BUCKETS_PER_PARTITION);
+    isIndexComplete = (yield* untilUnreadable(headers)) && isIndexComplete;
+  }
+
+  if (!isIndexComplete) {
+    yield* untilUnreadable(map.entries({ snapshot: false }));
+  }
+}
+
+/** Returns whether the scan has reached its end. */
+async function* untilUnreadable<T>(scan: AsyncGenerator<T>): AsyncGenerator<T, boolean> {
+  try {
+    yield* scan;
+    return true;
+  } catch (error) {
+    ignoreUnreadable(error);
+    return false;
+  }
+}
+
+/** Sends a peer those of the entries that it replicates and lacks. */
+async function pushNewer(
+  { map, placement, rpc }: NodeContext,
+  peer: Peer,
+  versions: KeyVersion[],
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const registered = placement.routingTable.partitionsOf(peer.id);
+  const shared = versions.filter(({ key }) => registered.has(partitionOf(key)));
+  if (shared.length === 0) {
+    return;
+  }
+
+  const headerKeys = shared.map(({ key }) => key);
+  const { headers } = await rpc.to(peer).call("Read", { headerKeys }, signal);
+  const peerVersions = new Map(headers.map(({ key, version }) => [key, version]));
+
+  // One unreadable value would fail the read of a whole batch.
+  let keys: string[] = [];
+  for (const { key, version } of shared) {
+    const isNewer = version > (peerVersions.get(key) ?? "");
+    if (isNewer && (await map.reader.read(key, "entry").catch(ignoreUnreadable)) !== undefined) {
+      keys.push(key);
+    }
+  }
+
+  while (keys.length > 0) {
+    const { entries, remainingKeys } = await readBatch(map, keys);
+    await rpc.to(peer).call("Repair", { update: { entries } }, signal);
+    keys = remainingKeys;
+  }
+}
+
+/** What the local store cannot read is lost already, and must not prevent the rebuild. */
+function ignoreUnreadable(error: unknown): undefined {
+  if (!isDiskError(error)) {
+    throw error;
+  }
 }

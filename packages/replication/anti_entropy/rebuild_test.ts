@@ -1,3 +1,4 @@
+import { DndError } from "@dnd/api";
 import { expect } from "chai";
 import { StaticCluster, type TestNode } from "../_test_utils.ts";
 import { rebuildFromReplicas } from "./rebuild.ts";
@@ -27,6 +28,25 @@ describe("rebuildFromReplicas", () => {
     expect(b.map.get("a")).to.equal("only copy");
     expect(a.map.size).to.equal(0);
     expect(a.placement.states.inSync.size).to.equal(0);
+  });
+
+  it("pushes the values without digests, and although the index is unreadable", async () => {
+    Object.defineProperty(a.map, "digests", { value: undefined });
+    a.map.reader.scanHeaders = async function* () {
+      yield await Promise.reject(new DndError("storage-failed", "I/O error"));
+    };
+
+    await rebuildFromReplicas(a);
+
+    expect(b.map.get("a")).to.equal("only copy");
+  });
+
+  it("keeps the store if a peer cannot take an entry", async () => {
+    b.map.merge = () => Promise.reject(new DndError("storage-failed", "I/O error"));
+
+    await Promise.allSettled([rebuildFromReplicas(a)]);
+
+    expect(a.map.get("a")).to.equal("only copy");
   });
 
   it("does nothing while some partition has no other in-sync replica", async () => {

@@ -129,7 +129,11 @@ export class AntiEntropyScheduler {
   }
 
   async runRound(plan: RoundPlan): Promise<RoundResult> {
-    const { placement } = this.#context;
+    const { map, placement } = this.#context;
+    if (map.digests === undefined) {
+      return { sessions: new Map(), hasBacklog: map.digestsError === undefined };
+    }
+
     const routinePeerId = this.#chooseRoutinePeer()?.id;
     const round: Round = {
       ...plan,
@@ -175,7 +179,7 @@ export class AntiEntropyScheduler {
     round: Round,
     shouldCompare: (partition: number) => boolean,
   ): Promise<void> {
-    const { placement, events } = this.#context;
+    const { map, placement, events } = this.#context;
     const { signal } = round;
     const startedAt = performance.now();
     const generation = this.#generation;
@@ -232,7 +236,7 @@ export class AntiEntropyScheduler {
     if (performance.now() - startedAt < RPC_TIMEOUT_MS) {
       state.timeoutMs = RPC_TIMEOUT_MS;
     }
-    if (generation !== this.#generation) {
+    if (generation !== this.#generation || result.epoch !== map.epoch) {
       return;
     }
 

@@ -7,7 +7,7 @@
 // Each page is repaired before the next is requested, so a session that fails keeps its progress.
 // The same session serves bootstrap and handoff, which are only larger differences.
 import { hasCode } from "@dnd/api";
-import { sleep, withTimeout } from "@dnd/async";
+import { sleep } from "@dnd/async";
 import {
   bucketOf,
   BUCKETS_PER_PARTITION,
@@ -16,14 +16,14 @@ import {
   type RpcRequest,
   type RpcResponse,
 } from "@dnd/protocol";
-import { isCounted } from "@dnd/store/replica";
+import { type CompleteDigests, isCounted } from "@dnd/store/replica";
 import { mergeReplicated, type NodeContext } from "../context.ts";
 import { displayName, type Peer } from "../peer.ts";
 import { ALL_PARTITIONS, type PartitionSet } from "../placement/partition_set.ts";
 import { inSyncPartitionsOf } from "../rpc/peer_channel.ts";
 import { readBatch } from "../rpc/read_batch.ts";
 import { MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
-import { decodeDigests, EMPTY_DIGEST } from "./digests.ts";
+import { decodeDigests, EMPTY_DIGEST, requireDigests, waitForDigests } from "./digests.ts";
 import { isAfter, MAX_BUCKETS_PER_PAGE, scanBuckets } from "./version_pages.ts";
 
 const CONCURRENCY = 2;
@@ -61,6 +61,11 @@ export interface SyncOptions {
 }
 
 export interface SyncResult {
+  /**
+   * The epoch of the local store when the session began. The result is void once that has changed,
+   * which a caller must check in the same synchronous step in which it acts on the result.
+   */
+  epoch: number;
   /** Partitions whose digests were equal. */
   identical: number[];
   /** Partitions that differed and are now reconciled, apart from concurrent writes. */
@@ -87,6 +92,7 @@ interface Page {
 
 interface Session extends NodeContext, SyncOptions {
   peer: Peer;
+  digests: CompleteDigests;
   peerDigests: BigUint64Array;
   /** The partitions for which the peer has been in sync in every response. */
   stillInSync: PartitionSet;
@@ -106,7 +112,9 @@ export async function syncWithPeer(
 ): Promise<SyncResult> {
   const { map, placement, rpc } = context;
   const { runExclusively = (repair) => repair(), timeoutMs, signal } = options;
-  await withTimeout(map.digestsReady, { signal });
+  await waitForDigests(map);
+  const digests = requireDigests(map);
+  const { epoch } = map;
 
   // The routing table goes along, because during rebalancing it differs in almost every session.
   const request = { table: placement.routingTable.toMessage() };
@@ -114,6 +122,7 @@ export async function syncWithPeer(
   const peerDigests = decodeDigests(response.digests);
   const peerInSync = inSyncPartitionsOf(response);
   const result: SyncResult = {
+    epoch,
     identical: [],
     reconciled: [],
     merged: [],
@@ -124,12 +133,20 @@ export async function syncWithPeer(
     peerDraining: response.drainingPartitions,
   };
 
-  const session = { ...context, ...options, peer, peerDigests, stillInSync: peerInSync, result };
+  const session = {
+    ...context,
+    ...options,
+    peer,
+    digests,
+    peerDigests,
+    stillInSync: peerInSync,
+    result,
+  };
   return runExclusively(() => compareAndRepair(session));
 }
 
 async function compareAndRepair(session: Session): Promise<SyncResult> {
-  const { map, placement, peer, peerDigests, result } = session;
+  const { digests, placement, peer, peerDigests, result } = session;
   const { shouldCompare, shouldRepair, shouldMerge } = session;
 
   // The peer is probably repairing the same backlog. Starting from opposite ends divides the work.
@@ -141,7 +158,7 @@ async function compareAndRepair(session: Session): Promise<SyncResult> {
   const toRepair: number[] = [];
   for (const partition of compared) {
     const isInSync = result.peerInSync.has(partition);
-    if (map.digests.partitions[partition] === peerDigests[partition]) {
+    if (digests.partitions[partition] === peerDigests[partition]) {
       (isInSync ? result.identical : result.merged).push(partition);
     } else if (!isInSync && shouldMerge?.(partition) !== true) {
       continue;
@@ -167,8 +184,8 @@ async function compareAndRepair(session: Session): Promise<SyncResult> {
 }
 
 async function repairPartitions(session: Session, partitions: number[]): Promise<void> {
-  const { map, peerDigests, shouldPull, awaitHints, result } = session;
-  const partitionDigests = map.digests.partitions;
+  const { digests, peerDigests, shouldPull, awaitHints, result } = session;
+  const partitionDigests = digests.partitions;
 
   // An empty partition has no versions to compare, so it is fetched whole.
   const empty = partitions.filter(
@@ -264,7 +281,7 @@ async function stillDiffering(
 }
 
 async function findDifferingBuckets(session: Session, partitions: number[]): Promise<number[]> {
-  const { map, shouldPull } = session;
+  const { digests, shouldPull } = session;
   if (partitions.length === 0) {
     return [];
   }
@@ -275,7 +292,7 @@ async function findDifferingBuckets(session: Session, partitions: number[]): Pro
 
   for (const [index, partition] of partitions.entries()) {
     const isPulling = shouldPull(partition);
-    for (const [offset, digest] of map.digests.bucketsOf(partition).entries()) {
+    for (const [offset, digest] of digests.bucketsOf(partition).entries()) {
       const differs = digest !== peerDigests[index * BUCKETS_PER_PARTITION + offset];
       // An empty bucket has nothing to push.
       if (differs && (isPulling || digest !== EMPTY_DIGEST)) {

@@ -121,7 +121,7 @@ describe("syncWithPeer", () => {
       await sync();
 
       expect(requestedBuckets().length).to.be.above(1);
-      expect(local.map.digests.partitions).to.deep.equal(remote.map.digests.partitions);
+      expect(local.map.digests?.partitions).to.deep.equal(remote.map.digests?.partitions);
       expect(keys.filter((key) => local.map.get(key) !== "new")).to.deep.equal([]);
     });
 

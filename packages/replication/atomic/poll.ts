@@ -3,7 +3,7 @@ import { DndError } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
 import { diskFullError } from "@dnd/store/replica";
-import { EMPTY_DIGEST } from "../anti_entropy/digests.ts";
+import { mayHaveData } from "../anti_entropy/digests.ts";
 import type { NodeContext } from "../context.ts";
 import { awaitQuorum, type QuorumHooks } from "../coordinator/quorum.ts";
 import { SILENCE_THRESHOLD_MS } from "../rpc/circuit_breaker.ts";
@@ -66,8 +66,7 @@ export async function pollQuorum(
 async function readAsFallback({ map, placement }: NodeContext, key: string): Promise<Vote[]> {
   const partition = partitionOf(key);
   const isFallback =
-    placement.states.stateOf(partition) === "absent" &&
-    map.digests.partitions[partition] !== EMPTY_DIGEST;
+    placement.states.stateOf(partition) === "absent" && mayHaveData(map, partition);
   if (!isFallback) {
     return [];
   }

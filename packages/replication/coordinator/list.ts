@@ -177,7 +177,7 @@ export async function listLocal(
   let bytes = 0;
   let nextCursor: string | undefined;
 
-  for await (const entry of map.entries({ prefix, after })) {
+  for await (const entry of map.entries({ prefix, after, snapshot: false })) {
     if (upTo !== undefined && compareKeys(entry.key, upTo) > 0) {
       break;
     }

@@ -4,6 +4,7 @@ import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
 import { resultWithin, withTimeout } from "@dnd/async";
 import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
 import { hasValue, isLive, type RecordForm, type Records, supersedes } from "@dnd/store/replica";
+import { mayHaveData } from "../anti_entropy/digests.ts";
 import type { NodeContext } from "../context.ts";
 import { gatherResponses } from "../gather_responses.ts";
 import type { Peer } from "../peer.ts";
@@ -215,7 +216,7 @@ export async function queryOne<F extends RecordForm>(
 
   // A slow local read is still needed if no peer could answer, or if this node may have accepted a
   // sloppy write that it has not handed off yet.
-  const mayHaveSloppyWrite = !wasCaughtUp && map.digests.partitions[partition] !== 0n;
+  const mayHaveSloppyWrite = !wasCaughtUp && mayHaveData(map, partition);
   const needsLocalRead =
     countInSync(responses) === 0 || (mayHaveSloppyWrite && !map.writer.isStalled);
   let local = await promptLocalRead;

@@ -162,7 +162,7 @@ async function readPrefix(map: VersionedMap, request: ScanRequest): Promise<KeyR
   let entries = 0;
   let bytes = 0;
 
-  for await (const { key, value } of map.entries({ prefix: request.prefix })) {
+  for await (const { key, value } of map.entries({ prefix: request.prefix, snapshot: false })) {
     entries++;
     bytes += value.length;
     if (entries > MAX_SCANNED_ENTRIES || bytes > MAX_SCANNED_BYTES) {

@@ -113,11 +113,12 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
   /** Serves a peer's heartbeat from memory, so that a stalled disk cannot delay the response. */
   respond(request: Messages["HeartbeatRequest"]): Omit<RpcResponse<"Heartbeat">, "status"> {
     const { map } = this.#context;
+    const shared = PartitionSet.fromBytes(request.partitions);
     this.#updateOwnReport();
 
     return {
       timeMs: Math.max(0, Math.floor(map.clock.wallClock())),
-      digest: combineDigests(map.digests.partitions, PartitionSet.fromBytes(request.partitions)),
+      digest: map.digests ? combineDigests(map.digests.partitions, shared) : new Uint8Array(),
       reports: request.reportsDigest === this.#reports.digest ? [] : this.#reports.all(),
     };
   }
@@ -175,12 +176,13 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
     }
 
     this.#reports.merge(response.reports, sentAt);
-    const digest = combineDigests(map.digests.partitions, shared);
+    const digest = map.digests && combineDigests(map.digests.partitions, shared);
+    const isSameDigest = digest !== undefined && Buffer.compare(digest, response.digest) === 0;
     this.emit("response", {
       peer,
       sentAt,
       timeMs: response.timeMs,
-      isIdentical: Buffer.compare(digest, response.digest) === 0,
+      isIdentical: isSameDigest || shared.isEmpty,
       sharesPartitions: !shared.isEmpty,
     });
   }

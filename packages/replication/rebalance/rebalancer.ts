@@ -129,9 +129,15 @@ export class Rebalancer {
     outcome: RoundOutcome,
   ): Promise<boolean> {
     const { map, placement } = this.#context;
+
+    // On a slow disk, a write that was accepted before the drain may not be in the digests yet.
+    if (placement.states.draining.length > 0) {
+      await map.writer.flush();
+    }
+
     const bootstrapped: number[] = [];
     const handedOff: number[] = [];
-    recordSessions(transfers, outcome.sessions);
+    recordSessions(transfers, outcome.sessions, map.epoch);
     this.#scheduler.recordRound(sessionPlan, outcome.sessions);
 
     for (const [partition, transfer] of transfers) {
@@ -152,7 +158,7 @@ export class Rebalancer {
         bootstrapped.push(partition);
       } else if (!wasDraining) {
         placement.states.startDraining([partition]);
-      } else if (map.digests.partitions[partition] === transfer.digest) {
+      } else if (map.digests?.partitions[partition] === transfer.digest) {
         // A write accepted from here on would be deleted with the rest.
         placement.states.startDraining([partition]);
         handedOff.push(partition);
@@ -182,7 +188,7 @@ export class Rebalancer {
         .some((id) => synced.has(id) && !full.has(id));
       assertInvariant(hasAssignedCopy, "an assigned member has the data of a released replica");
       assertInvariant(
-        digest === map.digests.partitions[partition],
+        digest !== undefined && digest === map.digests?.partitions[partition],
         "a released replica has no write that came after its last sync",
       );
       assertInvariant(

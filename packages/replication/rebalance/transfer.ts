@@ -3,7 +3,7 @@
 // Quorums depend on these rules. Any two majorities of a partition's replicas have a member in
 // common. A new replica that has synced with a majority therefore has every write that a quorum has
 // acknowledged, and an old replica that has synced with a majority takes no such write away.
-import { EMPTY_DIGEST } from "../anti_entropy/digests.ts";
+import { mayHaveData } from "../anti_entropy/digests.ts";
 import type { SyncResult } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
 import type { Placement } from "../placement/placement.ts";
@@ -11,8 +11,8 @@ import type { Placement } from "../placement/placement.ts";
 /** The bootstrap or handoff of one partition, during one round of anti-entropy. */
 export interface PartitionTransfer {
   readonly partition: number;
-  /** The local digest when the round began. */
-  readonly digest: bigint;
+  /** The local digest when the round began, unless the digests were unavailable. */
+  readonly digest: bigint | undefined;
   /** The preference list when the round began. */
   readonly preferenceList: readonly string[];
   /** The peers that this node had to sync with when the round began. */
@@ -46,8 +46,7 @@ export function needsTransfer({ map, placement }: NodeContext, partition: number
     return !placement.states.isInSync(partition);
   }
 
-  const hasData = map.digests.partitions[partition] !== EMPTY_DIGEST;
-  return hasData || placement.states.stateOf(partition) !== "absent";
+  return mayHaveData(map, partition) || placement.states.stateOf(partition) !== "absent";
 }
 
 export function beginTransfer(
@@ -56,7 +55,7 @@ export function beginTransfer(
 ): PartitionTransfer {
   return {
     partition,
-    digest: map.digests.partitions[partition] ?? EMPTY_DIGEST,
+    digest: map.digests?.partitions[partition],
     preferenceList: placement.preferenceList(partition),
     partners: partnersOf(placement, partition),
     synced: new Set(),
@@ -67,12 +66,22 @@ export function beginTransfer(
   };
 }
 
-/** Records in the transfers what the anti-entropy sessions of a round have established. */
+/**
+ * Records in the transfers what the anti-entropy sessions of a round have established. Nothing may
+ * be awaited between this and the transitions that rely on it.
+ *
+ * @param epoch the current epoch of the local store
+ */
 export function recordSessions(
   transfers: Transfers,
   sessions: ReadonlyMap<string, SyncResult>,
+  epoch: number,
 ): void {
   for (const [peerId, session] of sessions) {
+    if (session.epoch !== epoch) {
+      continue;
+    }
+
     const { identical, reconciled, refused, merged, peerInSync, peerDraining } = session;
     for (const partition of [...identical, ...reconciled]) {
       transfers.get(partition)?.synced.add(peerId);

@@ -6,7 +6,7 @@
 // node pushes what it has accepted to the other replicas, and removes itself from the routing
 // table. Its data stays on its disk, and is merged if it returns.
 import { withTimeout } from "@dnd/async";
-import { EMPTY_DIGEST } from "../anti_entropy/digests.ts";
+import { mayHaveData } from "../anti_entropy/digests.ts";
 import { type SyncResult, syncWithPeer } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
 import { fetchReliablePartitions } from "../diagnostics.ts";
@@ -43,8 +43,7 @@ export async function withdraw(
       const replicaCount = placement.routingTable.replicasOf(partition).length;
       return isNewcomer && replicaCount > placement.preferenceList(partition).length;
     }
-    const hasData = map.digests.partitions[partition] !== EMPTY_DIGEST;
-    return hasData || states.stateOf(partition) === "bootstrapping";
+    return mayHaveData(map, partition) || states.stateOf(partition) === "bootstrapping";
   };
   const partitions = ALL_PARTITIONS.filter(isUnfinished);
   if (partitions.length === 0 || livePeers.length === 0) {
@@ -59,7 +58,7 @@ export async function withdraw(
     Promise.all(livePeers.map((peer) => fetchReliablePartitions(context, peer))),
     pushToPartners(context, transfers),
   ]);
-  recordSessions(transfers, sessions);
+  recordSessions(transfers, sessions, map.epoch);
 
   // No quorum has counted on a bootstrapping replica, so one in-sync peer is enough to give it up.
   const isDispensable = (transfer: PartitionTransfer) =>

@@ -1,6 +1,5 @@
 // The server side of the peer RPCs. `peer.proto` in @dnd/protocol specifies each of them.
 import { DndError } from "@dnd/api";
-import { withTimeout } from "@dnd/async";
 import {
   encode,
   type MessageInput,
@@ -10,7 +9,7 @@ import {
   type RpcName,
   type RpcResponse,
 } from "@dnd/protocol";
-import { encodeDigests } from "../anti_entropy/digests.ts";
+import { encodeDigests, requireDigests, waitForDigests } from "../anti_entropy/digests.ts";
 import { listVersions } from "../anti_entropy/version_pages.ts";
 import { voteOnAll } from "../atomic/acceptor.ts";
 import { mergeReplicated, mergeWhatFits, type NodeContext } from "../context.ts";
@@ -24,9 +23,6 @@ import type { Placement } from "../placement/placement.ts";
 import { readBatch, readHeaders } from "./read_batch.ts";
 import { decodeRequest } from "./request_limits.ts";
 import { isOverload, MAX_MESSAGE_ENTRIES, type RpcHandler } from "./transport.ts";
-
-/** After a crash, rebuilding the digests of a large store takes longer than any RPC may. */
-const DIGESTS_TIMEOUT_MS = 1_000;
 
 export interface HandlerContext extends NodeContext {
   readonly hintDelivery: HintDelivery;
@@ -128,16 +124,12 @@ const handlers: Handlers = {
     // digest, which makes its coordinator learn of the caller and send it the write as well.
     await placement.mergeRoutingTable(table);
 
-    try {
-      await withTimeout(map.digestsReady, { timeoutMs: DIGESTS_TIMEOUT_MS });
-    } catch (cause) {
-      throw new DndError("unavailable", "This node is still rebuilding its digests", { cause });
-    }
-
+    await waitForDigests(map);
+    const local = requireDigests(map);
     const digests =
       partitions.length === 0
-        ? [map.digests.partitions]
-        : partitions.map((partition) => map.digests.bucketsOf(partition));
+        ? [local.partitions]
+        : partitions.map((partition) => local.bucketsOf(partition));
     return {
       digests: encodeDigests(digests),
       status: replicaStatus(placement),

@@ -4,11 +4,10 @@ import {
   type ClusterInfo,
   DndError,
   type ForgetOptions,
-  hasCode,
   type Member,
   type RemovalResult,
 } from "@dnd/api";
-import { withTimeout } from "@dnd/async";
+import { resultWithin } from "@dnd/async";
 import type { GossipMember } from "@dnd/gossip";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
@@ -30,7 +29,9 @@ export async function describeCluster(
   role: ClusterInfo["role"] = "admin",
 ): Promise<ClusterInfo> {
   const { id, name, map, gossip, settings } = core;
-  await waitBrieflyForDigests(map);
+  // After a crash, a large store takes a while to rebuild its digests. An operator is better served
+  // by a status without a digest than by none.
+  await resultWithin(map.digestsReady, DIGESTS_TIMEOUT_MS);
   const { ready, issues = [] } = await core.readiness();
 
   return {
@@ -39,7 +40,7 @@ export async function describeCluster(
     node: id,
     name,
     version: VERSION,
-    digest: createHash("sha256").update(map.digests.partitions).digest("hex").slice(0, 32),
+    digest: digestOf(map),
     keys: map.size,
     ready,
     issues,
@@ -48,16 +49,8 @@ export async function describeCluster(
   };
 }
 
-async function waitBrieflyForDigests(map: VersionedMap): Promise<void> {
-  try {
-    await withTimeout(map.digestsReady, { timeoutMs: DIGESTS_TIMEOUT_MS });
-  } catch (error) {
-    // After a restart, a large store takes a while to compute its digests and its key count. An
-    // operator is better served by provisional figures than by no status at all.
-    if (!hasCode(error, "timeout")) {
-      throw error;
-    }
-  }
+function digestOf({ digests }: VersionedMap): string {
+  return digests ? createHash("sha256").update(digests.partitions).digest("hex").slice(0, 32) : "";
 }
 
 function describeMember(core: Core, member: GossipMember): Member {

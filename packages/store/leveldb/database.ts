@@ -22,26 +22,10 @@ import {
   writeBatch,
 } from "./level.ts";
 import { LogTracker } from "./log_tracker.ts";
-import { openIterator } from "./open_iterator.ts";
+import { scanPages, scanSnapshot, type SnapshotOptions } from "./scan.ts";
 
 /** classic-level 3.0.0 truncates a non-ASCII string key in `getSync`, so names go in as bytes. */
 const GET_SYNC_ENCODING = { keyEncoding: "buffer", valueEncoding: "buffer" } as const;
-
-/**
- * An iterator allocates memory for a whole page, and holds it until a full garbage collection, so
- * the first page is small. Later ones are larger, because each costs a trip to the thread pool.
- */
-const FIRST_PAGE_ROWS = 100;
-const LATER_PAGE_ROWS = 500;
-const SCAN_PAGE_BYTES = 64 * 1024;
-
-/**
- * Works around memory growth when scans over large values end early. classic-level keeps a native
- * copy of an iterator's last page until the next full garbage collection, but V8 cannot see that
- * memory and has no reason to collect. A row that is registered here lives just as long and is
- * visible to V8, so large rows trigger the collection.
- */
-const retainedRows = new FinalizationRegistry(() => {});
 
 /** Where the data lives. Free space is managed only for a `directory`. */
 export type DatabaseLocation =
@@ -138,14 +122,34 @@ export class Database {
     }
   }
 
+  /** Yields the rows of a range in pages. A write during the scan may or may not be seen. */
+  async *scan(range: RowRange & { values?: false }): AsyncGenerator<Row[]> {
+    try {
+      yield* scanPages(this.#level, range);
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
   /** Yields the rows of a range in pages, from a snapshot taken by the first `next()` call. */
-  scan(range: RowRange): AsyncGenerator<Row[]> {
-    return this.#iterate(range);
+  async *scanSnapshot(range: RowRange, options: SnapshotOptions): AsyncGenerator<Row[]> {
+    let onClosed = () => {};
+    const closed = new Promise<void>((resolve) => (onClosed = resolve));
+    this.#openScans.add(closed);
+
+    try {
+      yield* scanSnapshot(this.#level, range, options);
+    } catch (error) {
+      this.#fail(error);
+    } finally {
+      this.#openScans.delete(closed);
+      onClosed();
+    }
   }
 
   /** Like {@linkcode Database.scan}, but does not read the contents of the rows. */
   async *scanNames(range: RowRange): AsyncGenerator<string[]> {
-    for await (const rows of this.#iterate({ ...range, values: false })) {
+    for await (const rows of this.scan({ ...range, values: false })) {
       yield rows.map(([rowName]) => rowName);
     }
   }
@@ -322,46 +326,6 @@ export class Database {
     const hasSpace = this.#isClosed ? false : await this.#diskSpace?.freeSpaceForCompaction();
     const isHealthy = !this.recovery.isNeeded && !this.recovery.isUnrecoverable;
     return !this.#isClosed && isHealthy && hasSpace !== false;
-  }
-
-  async *#iterate(options: RowRange & { values?: false }): AsyncGenerator<Row[]> {
-    let iterator: ReturnType<Level["iterator"]> | undefined;
-    let page: Row[] = [];
-
-    let onClosed = () => {};
-    const closed = new Promise<void>((resolve) => (onClosed = resolve));
-    this.#openScans.add(closed);
-
-    try {
-      iterator = openIterator(this.#level, {
-        ...options,
-        ...ROW_ENCODING,
-        highWaterMarkBytes: SCAN_PAGE_BYTES,
-      });
-      while (true) {
-        const pageRows = page.length === 0 ? FIRST_PAGE_ROWS : LATER_PAGE_ROWS;
-        page = (await iterator.nextv(pageRows)) as Row[];
-        if (page.length === 0) {
-          return;
-        }
-        yield page;
-      }
-    } catch (error) {
-      this.#fail(error);
-    } finally {
-      // See `retainedRows`. A page ends as soon as it exceeds its byte limit, so only its last row
-      // can be large.
-      const lastRow = page.at(-1);
-      if (lastRow !== undefined) {
-        retainedRows.register(lastRow, undefined);
-      }
-      try {
-        await iterator?.close();
-      } finally {
-        this.#openScans.delete(closed);
-        onClosed();
-      }
-    }
   }
 
   #assertOpen(): void {

@@ -17,6 +17,8 @@ export interface Level {
   };
   iterator(options: object): {
     nextv(size: number): Promise<unknown[]>;
+    /** Needed only if the iterator can skip unreadable rows without failing at once. */
+    seek?(target: string): void;
     close(): Promise<void>;
   };
 }

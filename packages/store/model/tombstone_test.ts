@@ -174,7 +174,7 @@ describe("Tombstones", () => {
       }
       for (const { map } of cluster.replicas) {
         expect(await indexedKeys(map)).to.have.length(map.size);
-        expect(map.digests.partitions).to.deep.equal(first.map.digests.partitions);
+        expect(map.digests?.partitions).to.deep.equal(first.map.digests?.partitions);
         await map.close();
       }
     }));

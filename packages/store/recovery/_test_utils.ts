@@ -83,7 +83,7 @@ export async function expectRestoredByMerge(map: VersionedMap, entries: Entry[])
   await healthy.merge(entries);
 
   expect(map.size).to.equal(entries.length);
-  expect(map.digests.partitions).to.deep.equal(healthy.digests.partitions);
+  expect(map.digests?.partitions).to.deep.equal(healthy.digests?.partitions);
   for (const { key, value } of entries) {
     expect(map.get(key)).to.deep.equal(value);
   }

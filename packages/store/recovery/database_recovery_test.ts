@@ -138,7 +138,7 @@ describe("Database recovery", () => {
       for (let attempt = 0; attempt < 3; attempt++) {
         await map.reader.read("key50", "entry").catch(() => undefined);
         await map.collectGarbage().catch(() => undefined);
-        await map.digestsReady;
+        await Promise.allSettled([map.digestsReady]);
       }
     });
 

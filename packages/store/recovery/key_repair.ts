@@ -10,9 +10,9 @@ import { hasValue, tombstoneOf } from "../model/header.ts";
 import type { GroupCommit } from "../storage/group_commit.ts";
 import {
   decodeIndexRow,
+  decodeRows,
   decodeValueRow,
   indexRow,
-  rowsAgree,
   valueRow,
 } from "../storage/row_layout.ts";
 import type { Decision } from "../storage/write_group.ts";
@@ -22,7 +22,7 @@ export interface KeyRepairContext {
   writer: GroupCommit;
 }
 
-/** Checks the rows of a key, and makes them consistent if they are not. Never rejects. */
+/** Checks the rows of a key, and makes them consistent if they are not. */
 export async function repairKey(key: string, context: KeyRepairContext): Promise<void> {
   const { database, writer } = context;
 
@@ -34,11 +34,14 @@ export async function repairKey(key: string, context: KeyRepairContext): Promise
 
     // An earlier mutation in this group has changed the key, and is about to replace both rows.
     const isBeingOverwritten = current?.version !== indexed?.version;
-    if (isBeingOverwritten || rowsAgree(current, stored)) {
+    const isIntact = decodeRows(key, valueContent, indexContent)?.header !== undefined;
+    if (isBeingOverwritten || isIntact) {
       return { action: "skip" };
     }
 
-    writer.reportCorruption(key);
+    // An index row that is older than the value has reappeared from beneath a lost one.
+    const isIndexRowLost = indexed === undefined || (stored?.version ?? "") > indexed.version;
+    writer.reportCorruption(key, { isIndexRowLost });
 
     // A bad checksum affects only one row, but a missing row may still exist under a corrupted
     // name. That breaks LevelDB's sort order and can hide any number of other rows, so the database
@@ -53,11 +56,7 @@ export async function repairKey(key: string, context: KeyRepairContext): Promise
     return chooseSurvivor(current, stored);
   }
 
-  try {
-    await writer.apply({ key, bypassesCache: true, decide });
-  } catch {
-    // The store is closed or cannot write. The next read or scrub of the key tries again.
-  }
+  await writer.apply({ key, bypassesCache: true, decide });
 }
 
 /**
@@ -66,10 +65,10 @@ export async function repairKey(key: string, context: KeyRepairContext): Promise
  */
 function chooseSurvivor(indexed: EntryHeader | undefined, stored: Entry | undefined): Decision {
   if (stored !== undefined && (indexed === undefined || stored.version > indexed.version)) {
-    return { action: "put", entry: stored };
+    return { action: "restore", entry: stored };
   }
   if (indexed !== undefined && !hasValue(indexed)) {
-    return { action: "put", entry: tombstoneOf(indexed) };
+    return { action: "restore", entry: tombstoneOf(indexed) };
   }
   return { action: "purge" };
 }

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { partitionOf } from "@dnd/protocol";
+import { type Entry, partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import { collectKeys, createDirectory, indexedKeys } from "../_test_utils.ts";
 import { indexRow, valueRange, valueRow } from "../storage/row_layout.ts";
@@ -80,6 +80,58 @@ describe("Key repair", () => {
     expect(map.get("deleted")).to.equal(undefined);
   });
 
+  describe("of an index row that is not cached", () => {
+    /** Writes a key, and reopens the map, so that the cache cannot hide the corruption. */
+    async function openWithCorruptedIndexRow(write: (map: VersionedMap) => Promise<Entry>) {
+      const level = openRawLevel(createDirectory());
+      const original = await VersionedMap.open(level);
+      const older = await original.set("victim", "older");
+      const newer = await write(original);
+      await original.close();
+
+      const map = await VersionedMap.open(level);
+      await map.digestsReady;
+      await level.put(indexRow("victim"), GARBAGE);
+      return { map, older, newer, [Symbol.asyncDispose]: () => map.close() };
+    }
+
+    for (const form of ["entry", "header"] as const) {
+      it(`reports a lost tombstone before a read of its ${form} returns`, async () => {
+        await using fixture = await openWithCorruptedIndexRow((map) => map.delete("victim"));
+        const corruptedPartitions = watchCorruption(fixture.map);
+
+        await fixture.map.reader.read("victim", form);
+
+        expect([...corruptedPartitions]).to.deep.equal([partitionOf("victim")]);
+      });
+    }
+
+    it("returns the header of the intact value, even on a full disk", async () => {
+      await using fixture = await openWithCorruptedIndexRow((map) => map.set("victim", "newer"));
+      const { map, newer } = fixture;
+      map.disk.availableBytes = async () => 0;
+
+      expect(await map.reader.read("victim", "header")).to.include({ version: newer.version });
+    });
+
+    it("fails the read if the repair fails", async () => {
+      await using fixture = await openWithCorruptedIndexRow((map) => map.delete("victim"));
+      fixture.map.disk.availableBytes = () => Promise.reject(new Error("EIO"));
+
+      const [read] = await Promise.allSettled([fixture.map.reader.read("victim", "entry")]);
+
+      expect(read.status).to.equal("rejected");
+    });
+
+    it("does not let an older entry replace the intact value", async () => {
+      await using fixture = await openWithCorruptedIndexRow((map) => map.set("victim", "newer"));
+
+      await fixture.map.merge([fixture.older]);
+
+      expect(fixture.map.get("victim")).to.equal("newer");
+    });
+  });
+
   describe("of a row that is corrupted while the map is open", () => {
     async function openMapWithTwoKeys() {
       const level = openRawLevel(createDirectory());
@@ -108,7 +160,7 @@ describe("Key repair", () => {
       const { level, map, intact, victim } = fixture;
       await level.put(indexRow("victim"), GARBAGE);
 
-      expect(await indexedKeys(map)).to.deep.equal(["intact"]);
+      expect(await indexedKeys(map)).to.have.members(["intact", "victim"]);
 
       await expectRestoredByMerge(map, [intact, victim]);
     });

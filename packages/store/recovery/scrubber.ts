@@ -7,17 +7,14 @@
 // its tombstone has the same version. A scrub therefore also starts when the time has jumped.
 import type { EntryHeader } from "@dnd/protocol";
 import type { Database } from "../leveldb/database.ts";
-import { sortsBefore, successorOf } from "../leveldb/level.ts";
 import type { Clock } from "../model/clock.ts";
 import { hasValue } from "../model/header.ts";
 import { hasExpiredEarly, HOUR_MS } from "../model/tombstone.ts";
 import type { GroupCommit } from "../storage/group_commit.ts";
 import {
-  decodeIndexRow,
-  decodeValueRow,
+  decodeRows,
   indexRow,
   keyOfRow,
-  rowsAgree,
   VALUE_AND_INDEX_RANGE,
   valueRow,
 } from "../storage/row_layout.ts";
@@ -27,7 +24,6 @@ import { repairKey } from "./key_repair.ts";
 const SCRUB_INTERVAL_MS = 24 * HOUR_MS;
 /** How long one maintenance run spends on the scrub. */
 const SLICE_MS = 50;
-const PAGE_ROWS = 500;
 
 /** A scrub in progress. A step checks one table or row, and leaves no iterator open. */
 type ScrubPass = AsyncGenerator<void>;
@@ -96,52 +92,30 @@ export class Scrubber {
   }
 
   async *#checkRows(): ScrubPass {
-    let pageStart = VALUE_AND_INDEX_RANGE.gte;
-
-    while (true) {
-      const rowNames = await this.#readPage(pageStart);
-      for (const rowName of rowNames) {
-        await this.#checkKey(keyOfRow(rowName));
+    // Only the names are read, because a page of values may not fit in memory.
+    for await (const rowNames of this.#database.scanNames(VALUE_AND_INDEX_RANGE)) {
+      const repairs: (() => Promise<void>)[] = [];
+      for (const key of new Set(rowNames.map(keyOfRow))) {
+        repairs.push(...(await this.#checkKey(key)));
         yield;
       }
-
-      // A corrupted row name may sort before the start of its page. Resuming from that name would
-      // read the same rows again forever.
-      const lastName = rowNames.at(-1);
-      if (lastName === undefined || sortsBefore(lastName, pageStart)) {
-        break;
-      }
-      pageStart = successorOf(lastName);
+      await Promise.all(repairs.map((repair) => repair()));
     }
-
-    // The pass is complete only when the repairs that it queued are on disk.
-    await this.#options.writer.flush();
   }
 
-  /** Reads only row names, because a page of values may not fit in memory. */
-  async #readPage(pageStart: string): Promise<string[]> {
-    const range = { gte: pageStart, lt: VALUE_AND_INDEX_RANGE.lt, limit: PAGE_ROWS };
-
-    const page: string[] = [];
-    for await (const rowNames of this.#database.scanNames(range)) {
-      page.push(...rowNames);
-    }
-    return page;
-  }
-
-  async #checkKey(key: string): Promise<void> {
+  /** Returns the repair that a key needs, if any, so that many of them can share a commit. */
+  async #checkKey(key: string): Promise<(() => Promise<void>)[]> {
     const database = this.#database;
-    const contents = await database.getMany([indexRow(key), valueRow(key)], { fillCache: false });
-    const indexed = decodeIndexRow(contents[0], key);
-    const stored = decodeValueRow(contents[1], key);
-
-    const wasPurgedMeanwhile = contents.every((content) => content === undefined);
-    if (!wasPurgedMeanwhile && !rowsAgree(indexed, stored)) {
-      // Not awaited, so that many repairs can share a commit.
-      void repairKey(key, { database, writer: this.#options.writer });
-    } else if (indexed !== undefined && hasExpiredEarly(indexed, this.#options.clock)) {
-      void this.#purgeEarlyTombstone(indexed);
+    const { writer, clock } = this.#options;
+    const contents = await database.getMany([valueRow(key), indexRow(key)], { fillCache: false });
+    const records = decodeRows(key, contents[0], contents[1]);
+    if (records === undefined) {
+      return [() => repairKey(key, { database, writer })];
     }
+
+    const { header } = records;
+    const isEarly = header !== undefined && hasExpiredEarly(header, clock);
+    return isEarly ? [() => this.#purgeEarlyTombstone(header)] : [];
   }
 
   async #purgeEarlyTombstone({ key, version }: EntryHeader): Promise<void> {
@@ -155,10 +129,6 @@ export class Scrubber {
       return { action: "purge" };
     }
 
-    try {
-      await writer.apply({ key, decide });
-    } catch {
-      // The store is closed or cannot write. The next scrub tries again.
-    }
+    await writer.apply({ key, decide });
   }
 }

@@ -1,129 +1,178 @@
 // Keeps the digests equal to what is on disk. They are too large to write with every commit, so
 // they live in memory. They are restored from a checkpoint after a clean shutdown, and rebuilt by a
-// background scan of the index after a crash, a failed write or corruption.
+// background scan of the index after a crash, a failed write or the loss of an index row.
 //
-// Writes continue during a rebuild. The scan reads a snapshot taken at the moment the digests were
-// cleared, and each later commit applies its own difference. Because XOR is commutative, it does
-// not matter whether a commit removes an entry before or after the scan adds it.
+// Digests are either complete or unavailable. Partial ones would make a partition look empty, or
+// identical to that of a peer, and its only copy could then be deleted. For the same reason, what a
+// caller has concluded from them expires with the *epoch*, which advances at every loss.
+//
+// Writes continue during a rebuild. The scan reads a snapshot that is taken between two commits,
+// and each later commit applies its own difference. Because XOR is commutative, it does not matter
+// whether a commit removes an entry before or after the scan adds it.
 import type { EntryHeader } from "@dnd/protocol";
 import { Digests } from "./digests.ts";
 import type { KeyChange } from "./row_layout.ts";
 
-type IndexScan = AsyncGenerator<EntryHeader[]>;
-
 export interface DigestTrackerOptions {
-  /** Scans a snapshot of the whole index. Corrupted rows are skipped and repaired. */
-  scanIndex: () => IndexScan;
-  /** Whether corruption was found when the database was last opened. */
-  mayHaveLostRows: () => boolean;
+  /** Scans a snapshot of the index. Calls `onSkip` before it has a corrupted row repaired. */
+  scanIndex: (onSkip: (key: string) => void) => AsyncGenerator<EntryHeader[]>;
+  /** Calls a function at the next moment when no commit is running. */
+  betweenCommits: (run: () => Promise<void>) => Promise<void>;
   /** Checks every key, and resolves when the inconsistent ones have been repaired. */
   scrubAll: () => Promise<void>;
-  isClosing: () => boolean;
-  /** Receives the exact number of keys with a value when a rebuild completes. */
+  /** Receives the exact number of keys with a value when the digests become available. */
   onRebuilt: (valueCount: number) => void;
+  onError: (error: Error) => void;
 }
 
 /** Maintains the digests of a database across writes, restarts and corruption. */
 export class DigestTracker {
-  readonly digests: Digests = new Digests();
   readonly #options: DigestTrackerOptions;
-  #ready = Promise.resolve();
-  /** The scan of the running rebuild. A newer rebuild supersedes an older one by replacing it. */
-  #activeScan: IndexScan | undefined;
-  #isComplete = false;
+  #state: "complete" | "rebuilding" | "waiting" = "waiting";
+  /** The digests that commits update. Undefined if they need a scan that has not begun. */
+  #tracked: Digests | undefined;
+  /** The keys that the running scan has left out. Their repair does not spoil it. */
+  readonly #skippedKeys = new Set<string>();
+  /** How often the database has lost unknown rows since it was last scrubbed. */
+  #unscrubbedLosses = 0;
+  #epoch = 0;
+  #rebuilt = Promise.resolve();
+  #error: Error | undefined;
 
   constructor(options: DigestTrackerOptions) {
     this.#options = options;
   }
 
-  /** Resolves when the latest rebuild has ended. Never rejects. */
+  /** Undefined unless they cover every key. */
+  get digests(): Digests | undefined {
+    return this.#state === "complete" ? this.#tracked : undefined;
+  }
+
+  get epoch(): number {
+    return this.#epoch;
+  }
+
+  /** Settles when the latest rebuild has succeeded or failed. */
   get ready(): Promise<void> {
-    return this.#ready;
+    return this.#rebuilt;
+  }
+
+  /** Why the last rebuild has failed, until one succeeds. */
+  get error(): Error | undefined {
+    return this.#error;
+  }
+
+  /** Whether the keys that a damaged file has affected are still being searched for. */
+  get needsScrub(): boolean {
+    return this.#unscrubbedLosses > 0;
   }
 
   /** Applies the changes of a commit that has become durable. */
   recordChanges(changes: KeyChange[]): void {
     for (const { before, after } of changes) {
       if (before !== undefined) {
-        this.digests.remove(before);
+        this.#tracked?.remove(before);
       }
       if (after !== undefined) {
-        this.digests.add(after);
+        this.#tracked?.add(after);
       }
     }
   }
 
   restoreCheckpoint(checkpoint: Uint8Array): void {
-    this.digests.restore(checkpoint);
-    this.#isComplete = true;
+    this.#tracked = new Digests();
+    this.#tracked.restore(checkpoint);
+    this.#complete(this.#tracked);
   }
 
-  /** Returns the state to save at shutdown, or undefined if the digests do not cover every key. */
-  createCheckpoint(): Uint8Array | undefined {
-    return this.#isComplete ? this.digests.serialize() : undefined;
-  }
-
-  /**
-   * Starts a rebuild in the background, superseding any that is running. No batch may be in flight.
-   * Both the scan and the commit could otherwise apply its changes, and XOR would cancel them.
-   */
-  rebuild(): void {
-    this.#ready = this.#rebuild();
+  /** Discards the digests, and rebuilds them in the background. */
+  clear({ mayHaveLostRows = false }: { mayHaveLostRows?: boolean } = {}): void {
+    this.#unscrubbedLosses += Number(mayHaveLostRows);
+    this.#tracked = undefined;
+    this.#advanceEpoch();
   }
 
   /**
-   * Handles a lost row, whose hash is unknown and so cannot be removed from the digests. A running
-   * rebuild is left to finish, because its scan skips corrupted rows.
+   * Records that the running commit repairs or drops a key. The digests are unavailable until that
+   * commit has ended. They also need a scan if the index row is lost, because its hash is then
+   * unknown, and cannot be removed from them.
    */
-  invalidate(): void {
-    if (this.#activeScan === undefined) {
-      this.rebuild();
+  recordLoss(key: string, { isIndexRowLost }: { isIndexRowLost: boolean }): void {
+    if (isIndexRowLost && !this.#skippedKeys.delete(key)) {
+      this.#tracked = undefined;
+    }
+    this.#advanceEpoch();
+  }
+
+  /** Starts another rebuild if the last one has failed. */
+  retry(): void {
+    if (this.#state === "waiting") {
+      this.#advanceEpoch();
+    }
+  }
+
+  #advanceEpoch(): void {
+    this.#epoch++;
+    if (this.#state !== "rebuilding") {
+      this.#state = "rebuilding";
+      this.#rebuilt = this.#rebuild();
+      this.#rebuilt.catch(this.#options.onError);
     }
   }
 
   async #rebuild(): Promise<void> {
-    const { scanIndex, mayHaveLostRows, scrubAll, isClosing, onRebuilt } = this.#options;
-
-    // Nothing may be awaited between here and the loop, whose first step takes the snapshot.
-    const scan = scanIndex();
-    this.#activeScan = scan;
-    this.#isComplete = false;
-    this.digests.clear();
-
-    const needsScrub = mayHaveLostRows();
+    const { betweenCommits, scrubAll } = this.#options;
 
     try {
-      for await (const headers of scan) {
-        if (scan !== this.#activeScan) {
-          break;
-        }
-        for (const header of headers) {
-          this.digests.add(header);
-        }
-      }
+      while (this.#state === "rebuilding") {
+        const epoch = this.#epoch;
 
-      // The index may list values that are lost. Digests that include them would hide the loss
-      // from anti-entropy.
-      if (needsScrub && scan === this.#activeScan) {
-        await scrubAll();
-      }
+        // The index may list values that are lost. Digests that include them would hide the loss
+        // from anti-entropy.
+        const losses = this.#unscrubbedLosses;
+        if (losses > 0) {
+          await betweenCommits(scrubAll);
+          this.#unscrubbedLosses -= losses;
+        }
 
-      // A closing store rejects the repairs of the corrupted rows that the scan has skipped. Leave
-      // the digests incomplete, so that they are not checkpointed and the next open scans again.
-      if (scan === this.#activeScan && !isClosing()) {
-        this.#isComplete = true;
-        onRebuilt(this.digests.valueCount);
+        // If a batch were in flight, both the scan and its commit could apply it, and XOR would
+        // cancel them.
+        await betweenCommits(() => this.#scanIfNeeded());
+        if (epoch === this.#epoch && this.#tracked !== undefined) {
+          this.#complete(this.#tracked);
+        }
       }
-    } catch {
-      // The store was closed or a read failed. The digests stay marked as incomplete, so they are
-      // not checkpointed, and reopening the database starts another rebuild.
+    } catch (error) {
+      this.#state = "waiting";
+      this.#tracked = undefined;
+      this.#error = error as Error;
+      throw error;
+    }
+  }
+
+  async #scanIfNeeded(): Promise<void> {
+    if (this.#tracked !== undefined) {
+      return;
     }
 
-    if (scan === this.#activeScan) {
-      this.#activeScan = undefined;
-    } else {
-      // The successor has cleared the digests, so the callers of this rebuild must wait for it.
-      await this.#ready;
+    // Nothing may be awaited between here and the loop, whose first step takes the snapshot.
+    const digests = new Digests();
+    this.#tracked = digests;
+    try {
+      for await (const headers of this.#options.scanIndex((key) => this.#skippedKeys.add(key))) {
+        if (digests !== this.#tracked) {
+          return;
+        }
+        headers.forEach((header) => digests.add(header));
+      }
+    } finally {
+      this.#skippedKeys.clear();
     }
+  }
+
+  #complete(digests: Digests): void {
+    this.#state = "complete";
+    this.#error = undefined;
+    this.#options.onRebuilt(digests.valueCount);
   }
 }

@@ -1,16 +1,15 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setImmediate } from "node:timers/promises";
 import { expect } from "chai";
-import { createDirectory, numberedKeys } from "../_test_utils.ts";
+import { createDirectory, indexedKeys, InstrumentedLevel, numberedKeys } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
-import { DigestTracker } from "./digest_tracker.ts";
+import { indexRow, valueRow } from "./row_layout.ts";
 
 const KEY_COUNT = 2000;
 
 /** Opens a map and writes `KEY_COUNT` values and one tombstone. */
-async function openPopulatedMap(directory: string): Promise<VersionedMap> {
-  const map = await VersionedMap.open(directory);
+async function openPopulatedMap(location: string | InstrumentedLevel): Promise<VersionedMap> {
+  const map = await VersionedMap.open(location);
   await Promise.all(numberedKeys(KEY_COUNT).map((key, index) => map.set(key, index)));
   await map.delete("absent");
   await map.digestsReady;
@@ -34,8 +33,8 @@ describe("The digests and size of a reopened map", () => {
     await using reopened = await VersionedMap.open(directory);
 
     expect(reopened.size).to.equal(KEY_COUNT + 1);
-    expect(reopened.digests.partitions).to.deep.equal(map.digests.partitions);
-    expect(reopened.digests.bucketsOf(7)).to.deep.equal(map.digests.bucketsOf(7));
+    expect(reopened.digests?.partitions).to.deep.equal(map.digests?.partitions);
+    expect(reopened.digests?.bucketsOf(7)).to.deep.equal(map.digests?.bucketsOf(7));
   });
 
   it("are correct after a crash, even if the first rebuild is interrupted", async () => {
@@ -53,12 +52,11 @@ describe("The digests and size of a reopened map", () => {
     const interrupted = await VersionedMap.open(crashedDirectory);
     expect(interrupted.size).to.equal(KEY_COUNT - 1);
     await interrupted.close();
-    await interrupted.digestsReady;
 
     await using reopened = await VersionedMap.open(crashedDirectory);
     await reopened.digestsReady;
     expect(reopened.size).to.equal(KEY_COUNT - 1);
-    expect(reopened.digests.partitions).to.deep.equal(map.digests.partitions);
+    expect(reopened.digests?.partitions).to.deep.equal(map.digests?.partitions);
   });
 
   it("do not include keys that were lost from the write-ahead log", async () => {
@@ -71,32 +69,73 @@ describe("The digests and size of a reopened map", () => {
     await reopened.digestsReady;
 
     expect(reopened.size).to.be.below(KEY_COUNT);
-    expect(reopened.digests.partitions).not.to.deep.equal(map.digests.partitions);
+    expect(reopened.digests?.partitions).not.to.deep.equal(map.digests?.partitions);
   });
 });
 
-describe("DigestTracker", () => {
-  it("makes the callers of a rebuild wait for one that supersedes it after its last page", async () => {
-    const endScans: (() => void)[] = [];
-    const tracker = new DigestTracker({
-      async *scanIndex() {
-        await new Promise<void>((resolve) => endScans.push(resolve));
-        yield* [];
-      },
-      mayHaveLostRows: () => false,
-      scrubAll: async () => {},
-      isClosing: () => false,
-      onRebuilt: () => {},
+describe("The digests of a map", () => {
+  let level: InstrumentedLevel;
+  let original: VersionedMap;
+  let firstKey: string;
+
+  async function corrupt(rowName: string): Promise<void> {
+    const batch = level.batch();
+    batch.put(rowName, "corrupted");
+    await batch.write({ sync: false });
+  }
+
+  beforeEach(async () => {
+    level = new InstrumentedLevel();
+    original = await openPopulatedMap(level);
+    [firstKey = ""] = await indexedKeys(original);
+    await original.close();
+  });
+
+  it("are unavailable after a failed rebuild, which is reported and retried", async () => {
+    await using map = await VersionedMap.open(level);
+    const failures: unknown[] = [];
+    map.on("backgroundError", (failure) => failures.push(failure));
+    level.beforeNextScanStep(() => Promise.reject(new Error("EMFILE")));
+
+    const [rebuild] = await Promise.allSettled([map.digestsReady]);
+    expect(rebuild.status).to.equal("rejected");
+    expect(map.digests).to.equal(undefined);
+    expect(failures).to.have.length(1);
+
+    await map.collectGarbage();
+    await map.digestsReady;
+    expect(map.digests?.partitions).to.deep.equal(original.digests?.partitions);
+  });
+
+  it("are correct if an index row rots after the rebuild has read it", async () => {
+    await using map = await VersionedMap.open(level);
+    level.beforeNextScanStep(async () => {
+      await corrupt(indexRow(firstKey));
+      await map.reader.read(firstKey, "header");
     });
-    tracker.rebuild();
-    const checkpoint = tracker.ready.then(() => tracker.createCheckpoint());
-    tracker.rebuild();
 
-    for (const endScan of endScans) {
-      endScan();
-      await setImmediate();
-    }
+    await map.digestsReady;
 
-    expect(await checkpoint).not.to.equal(undefined);
+    expect(map.digests?.partitions).to.deep.equal(original.digests?.partitions);
+  });
+
+  it("are unavailable until a lost value is out of them, but need no scan", async () => {
+    await using map = await VersionedMap.open(level);
+    await map.digestsReady;
+    await corrupt(valueRow(firstKey));
+    const { epoch } = map;
+    const digestsDuringWrite: unknown[] = [];
+    level.interceptNextWrite((write) =>
+      write().then(() => void digestsDuringWrite.push(map.digests)),
+    );
+    level.scannedRowCount = 0;
+
+    await map.reader.read(firstKey, "entry");
+    await map.digestsReady;
+
+    expect(digestsDuringWrite).to.deep.equal([undefined]);
+    expect(map.epoch).to.be.above(epoch);
+    expect(map.size).to.equal(KEY_COUNT - 1);
+    expect(level.scannedRowCount).to.be.below(KEY_COUNT);
   });
 });

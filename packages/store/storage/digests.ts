@@ -17,6 +17,9 @@ import { BUCKET_COUNT } from "./row_layout.ts";
 
 const HASH_HEX_DIGITS = 16;
 
+/** Digests that cover every key of a map. Commits update them for as long as its epoch lasts. */
+export type CompleteDigests = Pick<Digests, "partitions" | "bucketsOf">;
+
 /** The partition and bucket digests of a set of entries. */
 export class Digests {
   /** One digest per partition, of its keys and versions. Updated in place: do not modify it. */
@@ -47,12 +50,6 @@ export class Digests {
     if (isCounted(entry)) {
       this.#valueCount--;
     }
-  }
-
-  clear(): void {
-    this.partitions.fill(0n);
-    this.#buckets.fill(0n);
-    this.#valueCount = 0;
   }
 
   /** Encodes the value count, the partition digests and the bucket digests as 64-bit words. */

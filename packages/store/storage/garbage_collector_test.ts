@@ -41,7 +41,7 @@ describe("Garbage collection", () => {
 
     await advanceClock(HOUR_MS / 2, [map]);
     expect(await map.reader.read("user1", "entry")).to.equal(undefined);
-    expect(map.digests.partitions).to.deep.equal(new BigUint64Array(PARTITION_COUNT));
+    expect(map.digests?.partitions).to.deep.equal(new BigUint64Array(PARTITION_COUNT));
   });
 
   it("leaves an idle database alone, but still expires each value on time", async () => {

@@ -25,12 +25,14 @@ import type { RecordCache } from "./record_cache.ts";
 import {
   counterRowWrite,
   decodeIndexRow,
+  decodeValueRow,
   indexRow,
   type KeyChange,
   rowWritesFor,
   SIZE_ROW,
+  valueRow,
 } from "./row_layout.ts";
-import { type Mutation, WriteGroup } from "./write_group.ts";
+import { type Decision, type Mutation, WriteGroup } from "./write_group.ts";
 
 /** A commit that takes longer than this indicates a stalled disk. */
 const STALL_THRESHOLD_MS = 3_000;
@@ -62,7 +64,7 @@ export class GroupCommit {
   readonly #database: Database;
   readonly #options: GroupCommitOptions;
   readonly #enqueue = batched<Mutation, Entry | undefined>(
-    (mutations) => this.#commit(mutations).finally(() => (this.#commitStartedAt = undefined)),
+    (mutations) => this.#commit(mutations).finally(() => this.#endCommit()),
     {
       name: "the write queue",
       sizeOf: (mutation) => mutation.valueBytes ?? 0,
@@ -71,6 +73,7 @@ export class GroupCommit {
   );
   /** The keys of the running commit that have a corrupted or missing row. */
   readonly #corruptedKeys = new Set<string>();
+  readonly #afterCommit: (() => void)[] = [];
   #commitStartedAt: number | undefined;
   #isClosed = false;
 
@@ -121,6 +124,14 @@ export class GroupCommit {
     await this.apply(BARRIER);
   }
 
+  /** Calls `run` at the next moment when no commit is running. Commits do not wait for its end. */
+  betweenCommits<T>(run: () => Promise<T>): Promise<T> {
+    if (this.#commitStartedAt === undefined) {
+      return run();
+    }
+    return new Promise((resolve) => this.#afterCommit.push(() => resolve(run())));
+  }
+
   /** Rejects new mutations, and waits for the queued ones. */
   async close(): Promise<void> {
     const flushed = this.flush();
@@ -131,9 +142,17 @@ export class GroupCommit {
   }
 
   /** Records that a key has lost a row. Only valid during a commit, such as from `decide`. */
-  reportCorruption(key: string): void {
-    this.#corruptedKeys.add(key);
-    this.#options.onCorruption(key);
+  reportCorruption(key: string, loss: { isIndexRowLost: boolean }): void {
+    if (!this.#corruptedKeys.has(key)) {
+      this.#corruptedKeys.add(key);
+      this.#options.digestTracker.recordLoss(key, loss);
+      this.#options.onCorruption(key);
+    }
+  }
+
+  #endCommit(): void {
+    this.#commitStartedAt = undefined;
+    this.#afterCommit.splice(0).forEach((run) => run());
   }
 
   /** Commits one group, and returns the result of each mutation. */
@@ -156,6 +175,7 @@ export class GroupCommit {
       isDiskFull: availableBytes === 0,
       confirmedTime: clock.confirmed(),
     });
+    await this.#restoreIndexRows(group);
     const results = mutations.map((mutation) => {
       try {
         return group.apply(mutation);
@@ -179,7 +199,7 @@ export class GroupCommit {
     return results;
   }
 
-  /** Reads the headers of the group's keys. A corrupted row is treated as absent. */
+  /** Reads the headers of the group's keys. A corrupted row is reported, and left out. */
   async #readHeaders(mutations: Mutation[]): Promise<Map<string, EntryHeader>> {
     const { cache } = this.#options;
     for (const { key } of mutations.filter(({ bypassesCache }) => bypassesCache)) {
@@ -205,10 +225,23 @@ export class GroupCommit {
       if (header !== undefined) {
         headers.set(key, header);
       } else if (content !== undefined) {
-        this.reportCorruption(key);
+        this.reportCorruption(key, { isIndexRowLost: true });
       }
     }
     return headers;
+  }
+
+  /**
+   * Rewrites the corrupted index rows of a group from their values. The mutations would otherwise
+   * take those keys for absent, and an older entry could replace an intact value.
+   */
+  async #restoreIndexRows(group: WriteGroup): Promise<void> {
+    for (const key of this.#corruptedKeys) {
+      const [content] = await this.#database.getMany([valueRow(key)]);
+      const entry = decodeValueRow(content, key);
+      const decision: Decision = entry ? { action: "restore", entry } : { action: "purge" };
+      group.apply({ key, decide: () => decision });
+    }
   }
 
   async #write(changes: KeyChange[]): Promise<void> {
@@ -227,8 +260,7 @@ export class GroupCommit {
       // The failed batch may or may not be on disk. Writing it again is idempotent and removes the
       // doubt. If that fails too, the callers get the error and the next commit recovers again.
       await this.#database.recoverIfNeeded().catch(rethrowAsUncertain);
-      await this.#database.write(rowWrites);
-      await this.#reloadState();
+      await this.#database.write(rowWrites).finally(() => this.#reloadState());
       return;
     }
 
@@ -239,8 +271,8 @@ export class GroupCommit {
   /** Reloads the cache, the key count and the digests, which may not match a reopened database. */
   async #reloadState(): Promise<void> {
     this.#options.cache.clear();
+    this.#options.digestTracker.clear();
     await this.#options.keyCounter.load();
-    this.#options.digestTracker.rebuild();
   }
 }
 

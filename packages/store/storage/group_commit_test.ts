@@ -46,7 +46,7 @@ describe("Group commit", () => {
       await using reference = await VersionedMap.open();
       await reference.merge([firstEntry, retriedEntry]);
       expect(map.size).to.equal(2);
-      expect(map.digests.partitions).to.deep.equal(reference.digests.partitions);
+      expect(map.digests?.partitions).to.deep.equal(reference.digests?.partitions);
     });
   }
 });

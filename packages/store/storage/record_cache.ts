@@ -81,7 +81,7 @@ export class RecordCache {
     key: string,
     form: F,
     read: () => Promise<CacheHit<Records[F]> | undefined>,
-  ): Promise<Records[F] | undefined> {
+  ): Promise<CacheHit<Records[F]> | undefined> {
     const token = this.#readTokens.get(key) ?? {};
     if (!this.#keysBeingWritten.has(key)) {
       this.#readTokens.set(key, token);
@@ -98,7 +98,7 @@ export class RecordCache {
         }
       }
     }
-    return result?.record;
+    return result;
   }
 
   /** Runs the write of a group commit, and updates the cache if it succeeds. */

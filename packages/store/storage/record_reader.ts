@@ -1,13 +1,17 @@
 // The read path. Reads bypass the write queue and never return corrupted data. When the rows of a
 // key look inconsistent, the reader requests a repair, which checks them again inside that queue.
+// The read waits for the repair and fails with it, so a key is absent only once its loss is reported.
+import { DndError } from "@dnd/api";
 import { batched, DEFERRED, type ItemResult } from "@dnd/async";
 import { BUCKETS_PER_PARTITION, type Entry, type EntryHeader } from "@dnd/protocol";
 import type { Database } from "../leveldb/database.ts";
-import type { RowRange } from "../leveldb/level.ts";
+import type { Row, RowRange } from "../leveldb/level.ts";
 import { hasValue, type RecordForm, type Records, tombstoneOf } from "../model/header.ts";
 import type { CacheHit, RecordCache } from "./record_cache.ts";
 import {
+  BUCKET_COUNT,
   decodeIndexRow,
+  decodeRows,
   decodeValueRow,
   indexRange,
   indexRow,
@@ -35,7 +39,7 @@ interface RowCodec<T> {
 
 interface RecordReaderOptions {
   cache: RecordCache;
-  /** Checks and repairs a key. Never rejects. */
+  /** Checks a key, and reports and repairs it if it is corrupted. */
   repairKey: (key: string) => Promise<void>;
 }
 
@@ -62,14 +66,15 @@ export class RecordReader {
 
   /** Reads an entry synchronously. Returns undefined if the key has no intact value. */
   readValueSync(key: string): Entry | undefined {
-    const stored = decodeValueRow(this.#database.getSync(valueRow(key)), key);
+    const valueContent = this.#database.getSync(valueRow(key));
+    const stored = decodeValueRow(valueContent, key);
     if (stored !== undefined) {
       return stored;
     }
 
-    const indexed = decodeIndexRow(this.#database.getSync(indexRow(key)), key);
-    if (hasValue(indexed)) {
-      void this.#repairKey(key);
+    if (decodeRows(key, valueContent, this.#database.getSync(indexRow(key))) === undefined) {
+      // If the store cannot write, the next read or scrub of the key tries again.
+      this.#repairKey(key).catch(() => undefined);
     }
     return undefined;
   }
@@ -95,21 +100,13 @@ export class RecordReader {
       return hit.record;
     }
 
-    const record = await this.#readCached(key, form, signal);
-    if (record !== undefined || form === "header") {
-      return record;
+    const found = await this.#cache.fill(key, form, () => this.#readRecord(key, form, signal));
+    if (found !== undefined) {
+      return found.record;
     }
 
-    // A tombstone has no value row.
-    const indexed = await this.#readCached(key, "header", signal);
-    if (!hasValue(indexed)) {
-      return indexed && tombstoneOf(indexed);
-    }
-
-    // The index lists a value that was not found. Either it was written between the two reads, or
-    // its row is corrupted.
-    await this.#repairKey(key);
-    return this.#readFromSnapshot(key);
+    const intact = (await this.#readBothRows(key)) ?? (await this.#repairAndRead(key));
+    return intact[form];
   }
 
   /** Like `read`, for several keys at once. Only those that are not cached cost a promise. */
@@ -159,7 +156,7 @@ export class RecordReader {
     after?: string,
   ): AsyncGenerator<EntryHeader> {
     const range = indexRange(fromBucket, toBucket, after);
-    for await (const headers of this.scanRecords(range, "header")) {
+    for await (const headers of this.#decodePages(this.#database.scan(range), "header")) {
       yield* headers;
     }
   }
@@ -199,21 +196,36 @@ export class RecordReader {
     return this.scanKeys(INTERNAL_VALUE_RANGE);
   }
 
-  /** Yields the entries in a range of value rows, or the headers in one of index rows, in pages. */
-  async *scanRecords<F extends RecordForm>(range: RowRange, form: F): AsyncGenerator<Records[F][]> {
-    const { nameOf, decode } = ROWS[form];
+  /** Yields the entries in a range of value rows, in pages. */
+  scanEntries(range: RowRange, { snapshot }: { snapshot: boolean }): AsyncGenerator<Entry[]> {
+    const pages = snapshot
+      ? this.#database.scanSnapshot(range, { isReadToEnd: false })
+      : this.#database.scan(range);
+    return this.#decodePages(pages, "entry");
+  }
 
-    for await (const rows of this.#database.scan(range)) {
-      const records: Records[F][] = [];
+  /**
+   * Yields the intact headers of one snapshot. They are valid only if the scan runs to its end.
+   *
+   * @param onSkip receives each key that has a corrupted row, before it is repaired
+   */
+  async *scanIndex(onSkip: (key: string) => void): AsyncGenerator<EntryHeader[]> {
+    const range = indexRange(0, BUCKET_COUNT);
+    for await (const rows of this.#database.scanSnapshot(range, { isReadToEnd: true })) {
+      const headers: EntryHeader[] = [];
+      const corruptedKeys: string[] = [];
       for (const [rowName, content] of rows) {
-        const record = decode(content);
-        if (record !== undefined && nameOf(record.key) === rowName) {
-          records.push(record);
+        const header = decodeIndexRow(content);
+        if (header !== undefined && indexRow(header.key) === rowName) {
+          headers.push(header);
         } else {
-          await this.#repairRow(rowName, record?.key);
+          corruptedKeys.push(...keysAffectedBy(rowName, header));
         }
       }
-      yield records;
+
+      corruptedKeys.forEach(onSkip);
+      await Promise.all(corruptedKeys.map(this.#repairKey));
+      yield headers;
     }
   }
 
@@ -224,24 +236,47 @@ export class RecordReader {
     }
   }
 
-  async #readCached<F extends RecordForm>(
-    key: string,
+  /** Decodes the rows of a scan. A corrupted row is replaced with what its repair has saved. */
+  async *#decodePages<F extends RecordForm>(
+    pages: AsyncIterable<Row[]>,
     form: F,
+  ): AsyncGenerator<Records[F][]> {
+    const { nameOf, decode } = ROWS[form];
+
+    for await (const rows of pages) {
+      const records: Records[F][] = [];
+      for (const [rowName, content] of rows) {
+        let record = decode(content);
+        if (record === undefined || nameOf(record.key) !== rowName) {
+          await Promise.all(keysAffectedBy(rowName, record).map(this.#repairKey));
+          record = decode(await this.#readRow(rowName));
+        }
+        if (record !== undefined && nameOf(record.key) === rowName) {
+          records.push(record);
+        }
+      }
+      yield records;
+    }
+  }
+
+  /** Returns undefined if a row is corrupted, or if the key was written between its two reads. */
+  async #readRecord(
+    key: string,
+    form: RecordForm,
     signal: AbortSignal | undefined,
-  ): Promise<Records[F] | undefined> {
-    const hit = this.#cache.get(key, form);
-    if (hit !== undefined) {
-      return hit.record;
+  ): Promise<CacheHit<Entry | EntryHeader> | undefined> {
+    const content = await this.#readRow(ROWS[form].nameOf(key), { signal });
+    if (content !== undefined) {
+      const record = ROWS[form].decode(content, key);
+      return record && { record };
+    }
+    if (form === "header") {
+      return { record: undefined };
     }
 
-    return this.#cache.fill(key, form, async () => {
-      const content = await this.#readRow(ROWS[form].nameOf(key), { signal });
-      const record = ROWS[form].decode(content, key);
-      // Cache an absence only if the index row is missing. A missing value row may belong to a
-      // tombstone, and a corrupted row says nothing about its key.
-      const isConclusive = record !== undefined || (form === "header" && content === undefined);
-      return isConclusive ? { record } : undefined;
-    });
+    // A tombstone has no value row.
+    const indexed = await this.read(key, "header", signal);
+    return hasValue(indexed) ? undefined : { record: indexed && tombstoneOf(indexed) };
   }
 
   async #readRows(rowNames: string[]): Promise<ItemResult<Buffer | undefined>[]> {
@@ -255,24 +290,23 @@ export class RecordReader {
   }
 
   /** Reads both rows atomically, so that a concurrent delete yields its tombstone, not nothing. */
-  async #readFromSnapshot(key: string): Promise<Entry | undefined> {
-    const contents = await this.#database.getMany([valueRow(key), indexRow(key)]);
-    const stored = decodeValueRow(contents[0], key);
-    if (stored !== undefined) {
-      return stored;
-    }
-
-    const indexed = decodeIndexRow(contents[1], key);
-    return indexed === undefined || hasValue(indexed) ? undefined : tombstoneOf(indexed);
+  async #readBothRows(key: string): Promise<Partial<Records> | undefined> {
+    const [value, index] = await this.#database.getMany([valueRow(key), indexRow(key)]);
+    return decodeRows(key, value, index);
   }
 
-  async #repairRow(rowName: string, keyInContent: string | undefined): Promise<void> {
-    const keyInName = keyOfRow(rowName);
-
-    // An intact record under another key's name means that its own key has lost this row.
-    if (keyInContent !== undefined && keyInContent !== keyInName) {
-      await this.#repairKey(keyInContent);
+  async #repairAndRead(key: string): Promise<Partial<Records>> {
+    await this.#repairKey(key);
+    const repaired = await this.#readBothRows(key);
+    if (repaired === undefined) {
+      throw new DndError("storage-failed", "Cannot read a key: it is corrupted beyond repair");
     }
-    await this.#repairKey(keyInName);
+    return repaired;
   }
+}
+
+/** An intact record under another key's name means that its own key has lost this row too. */
+function keysAffectedBy(rowName: string, record: { key: string } | undefined): string[] {
+  const keyInName = keyOfRow(rowName);
+  return record === undefined || record.key === keyInName ? [keyInName] : [record.key, keyInName];
 }

@@ -30,7 +30,7 @@ import {
 import type { Entry, EntryHeader } from "@dnd/protocol";
 import { prependChecksum, verifyChecksum } from "../checksum.ts";
 import { type RowRange, type RowWrite, sortsBefore, successorOf } from "../leveldb/level.ts";
-import { hasValue } from "../model/header.ts";
+import { hasValue, type Records, tombstoneOf } from "../model/header.ts";
 import { nextGcAt } from "../model/tombstone.ts";
 import { toSortableDigits } from "../model/version.ts";
 
@@ -173,14 +173,25 @@ export function decodeIndexRow(content: Buffer | undefined, key?: string): Entry
 }
 
 /**
- * Whether the two rows of a key are consistent: either the index has a value and the value row has
- * the same version, or the index has a tombstone and there is no value row.
+ * Returns both forms of a key's record, or neither if it has no rows. Returns undefined unless the
+ * rows are intact and consistent: either the index has a value and the value row has the same
+ * version, or the index has a tombstone and there is no value row.
  */
-export function rowsAgree(indexed: EntryHeader | undefined, stored: Entry | undefined): boolean {
-  if (indexed === undefined) {
-    return false;
+export function decodeRows(
+  key: string,
+  valueContent: Buffer | undefined,
+  indexContent: Buffer | undefined,
+): Partial<Records> | undefined {
+  const header = decodeIndexRow(indexContent, key);
+  if (header === undefined) {
+    return valueContent === undefined && indexContent === undefined ? {} : undefined;
   }
-  return hasValue(indexed) ? stored?.version === indexed.version : stored === undefined;
+  if (!hasValue(header)) {
+    return valueContent === undefined ? { header, entry: tombstoneOf(header) } : undefined;
+  }
+
+  const entry = decodeValueRow(valueContent, key);
+  return entry?.version === header.version ? { header, entry } : undefined;
 }
 
 /** Estimates the uncompressed size of a key's rows. */

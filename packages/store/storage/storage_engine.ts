@@ -23,7 +23,6 @@ import { KeyCounter } from "./key_counter.ts";
 import type { BackgroundTask, MapEvents } from "./map_events.ts";
 import { RecordCache } from "./record_cache.ts";
 import { RecordReader } from "./record_reader.ts";
-import { BUCKET_COUNT, indexRange } from "./row_layout.ts";
 
 const MAINTENANCE_INTERVAL_MS = 1000;
 
@@ -41,7 +40,6 @@ export class StorageEngine {
   readonly #events: EventEmitter<MapEvents>;
   #maintenanceTimer: NodeJS.Timeout | undefined;
   #lastMaintenance = Promise.resolve();
-  #runningScrubsAfterLoss = 0;
   #closed: Promise<void> | undefined;
 
   constructor(database: Database, clock: Clock, events: EventEmitter<MapEvents>) {
@@ -56,10 +54,10 @@ export class StorageEngine {
     this.#compactionScheduler = new CompactionScheduler(database);
 
     this.digestTracker = new DigestTracker({
-      scanIndex: () => this.reader.scanRecords(indexRange(0, BUCKET_COUNT), "header"),
-      mayHaveLostRows: () => database.recovery.mayHaveLostRows,
+      scanIndex: (onSkip) => this.reader.scanIndex(onSkip),
+      betweenCommits: (run) => this.writer.betweenCommits(run),
       scrubAll: () => this.#scrubber.scrubAll(),
-      isClosing: () => this.writer.isClosed,
+      onError: (error) => this.#reportFailure("recovery", error),
       onRebuilt: (valueCount) => {
         this.keyCounter.count = valueCount;
       },
@@ -77,10 +75,9 @@ export class StorageEngine {
         events.emit("commit", commit);
       },
       onCorruption: (key) => {
-        this.digestTracker.invalidate();
         // A loss that affects the whole store has been reported once already. Do not report each
         // damaged key that the scrub finds afterwards.
-        if (this.#runningScrubsAfterLoss === 0) {
+        if (!this.digestTracker.needsScrub) {
           events.emit("corruption", partitionOf(key));
         }
       },
@@ -95,7 +92,10 @@ export class StorageEngine {
     this.#scrubber = new Scrubber(database, {
       writer: this.writer,
       clock,
-      onEarlyExpiry: (key) => events.emit("earlyExpiry", partitionOf(key)),
+      onEarlyExpiry: (key) => {
+        this.digestTracker.recordLoss(key, { isIndexRowLost: false });
+        events.emit("earlyExpiry", partitionOf(key));
+      },
     });
   }
 
@@ -106,10 +106,9 @@ export class StorageEngine {
     const { checkpoint } = this.database;
     if (checkpoint === undefined) {
       await this.keyCounter.load();
-      this.digestTracker.rebuild();
+      this.digestTracker.clear({ mayHaveLostRows: this.database.recovery.mayHaveLostRows });
     } else {
       this.digestTracker.restoreCheckpoint(checkpoint);
-      this.keyCounter.count = this.digestTracker.digests.valueCount;
     }
 
     this.#maintenanceTimer = setInterval(() => {
@@ -124,12 +123,10 @@ export class StorageEngine {
 
     this.database.recovery.onCorruption = () => {
       // The listeners must not compare the old digests, which include the lost entries.
-      this.digestTracker.rebuild();
-      this.#trackScrubAfterLoss();
+      this.digestTracker.clear({ mayHaveLostRows: true });
       this.#reportCorruption();
     };
     if (this.database.recovery.mayHaveLostRows) {
-      this.#trackScrubAfterLoss();
       // Deferred, so that the caller of `open()` can add a listener first.
       setImmediate(() => this.#reportCorruption());
     }
@@ -137,6 +134,8 @@ export class StorageEngine {
 
   /** Collects garbage and continues the scrub, after all earlier maintenance runs have finished. */
   runMaintenance(): Promise<void> {
+    this.digestTracker.retry();
+
     // A failure of the previous run has been reported to that run's caller.
     const previousRun = this.#lastMaintenance.catch(() => undefined);
 
@@ -158,11 +157,6 @@ export class StorageEngine {
     return this.#closed;
   }
 
-  #trackScrubAfterLoss(): void {
-    this.#runningScrubsAfterLoss++;
-    void this.digestTracker.ready.then(() => this.#runningScrubsAfterLoss--);
-  }
-
   /** A loss must not go unnoticed, so it becomes a process warning if there is no listener. */
   #reportCorruption(): void {
     if (!this.#events.emit("corruption", undefined)) {
@@ -178,10 +172,14 @@ export class StorageEngine {
     try {
       await run();
     } catch (error) {
-      if (!this.writer.isClosed) {
-        this.#events.emit("backgroundError", { task, error: error as Error });
-      }
+      this.#reportFailure(task, error as Error);
       throw error;
+    }
+  }
+
+  #reportFailure(task: BackgroundTask, error: Error): void {
+    if (!this.writer.isClosed) {
+      this.#events.emit("backgroundError", { task, error });
     }
   }
 
@@ -191,6 +189,6 @@ export class StorageEngine {
     this.#cache.clear();
 
     // Only now, after the last commit, do the digests describe the final contents of the database.
-    await this.database.close(this.digestTracker.createCheckpoint());
+    await this.database.close(this.digestTracker.digests?.serialize());
   }
 }

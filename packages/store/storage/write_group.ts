@@ -6,8 +6,14 @@ import { applyExpiry, isDueForGc } from "../model/tombstone.ts";
 import { diskFullError } from "../store_error.ts";
 import type { KeyChange } from "./row_layout.ts";
 
-/** What a mutation does with its key. A purge removes the key without leaving a tombstone. */
-export type Decision = { action: "put"; entry: Entry } | { action: "purge" } | { action: "skip" };
+/** What a mutation does with its key. */
+export type Decision =
+  | { action: "put"; entry: Entry }
+  /** Rewrites the rows of an entry that is already stored, which even a full disk must allow. */
+  | { action: "restore"; entry: Entry }
+  /** Removes the key without leaving a tombstone. */
+  | { action: "purge" }
+  | { action: "skip" };
 
 /**
  * An atomic change of one key, which is decided only when its turn in the write queue comes.
@@ -66,6 +72,9 @@ export class WriteGroup {
     switch (decision.action) {
       case "put":
         return this.#put(decision.entry, current);
+      case "restore":
+        this.#recordChange(key, decision.entry);
+        return undefined;
       case "purge":
         this.#recordChange(key, undefined);
         return undefined;

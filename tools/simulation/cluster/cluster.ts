@@ -3,6 +3,7 @@ import { abortAfter, SECOND_MS } from "../virtual_time.ts";
 import { SimulatedMembership } from "./membership.ts";
 import { SimulatedNetwork } from "./network.ts";
 import { SimulatedNode } from "./node.ts";
+import { assertSafeToPurge } from "./purge_check.ts";
 
 const DECOMMISSION_TIMEOUT_MS = 30 * SECOND_MS;
 
@@ -60,13 +61,14 @@ export class SimulatedCluster {
 
   /** Adds a node that knows the current members. They hear of it once it has been started. */
   addNode({ clockOffsetMs = 0, zone }: AddNodeOptions = {}): SimulatedNode {
-    const node = new SimulatedNode(`node${this.#nextNodeNumber++}`, {
+    const node: SimulatedNode = new SimulatedNode(`node${this.#nextNodeNumber++}`, {
       network: this.network,
       replicationFactor: this.#options.replicationFactor,
       replaceAfterMs: this.#options.replaceAfterMs,
       clockOffsetMs,
       zone,
       onReplace: (id) => this.replacedIds.add(id),
+      onPurge: (header) => assertSafeToPurge(node, header, this.#nodes),
       hasSeeds: () => this.#nodes.length > 1,
     });
 

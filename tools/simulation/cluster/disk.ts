@@ -1,9 +1,14 @@
+import { bucketOf, decode, isInternalKey } from "@dnd/protocol";
 import type { Level, WitnessStorage } from "@dnd/store";
+import { verifyChecksum } from "@dnd/store/replica";
 import { randomInt } from "../prng.ts";
 import { sleep } from "../virtual_time.ts";
 
 /** The new value of each row in a batch, or undefined for a deleted row. */
 type Changes = Map<string, Buffer | undefined>;
+
+/** A key has a row for its value, unless it is deleted, and a row in the index. */
+export type RowKind = "value" | "index";
 
 /**
  * An in-memory Level database. Batches are atomic and take a few milliseconds, so a crash can occur
@@ -21,6 +26,10 @@ export class SimulatedDisk implements Level {
   };
   /** Makes every batch take this much longer. */
   extraLatencyMs = 0;
+  /** Chooses the reads that fail, by the name of their row or the start of their range. */
+  shouldFailRead: (kind: "get" | "scan", rowName: string) => boolean = () => false;
+  /** The keys of which a row has ever rotted. */
+  readonly rottedKeys: Set<string> = new Set();
   readonly #rows = new Map<string, Buffer>();
   /** Every batch that was written, like a write-ahead log that is never compacted. */
   readonly #log: Changes[] = [];
@@ -40,7 +49,9 @@ export class SimulatedDisk implements Level {
 
   /** Returns a copy. As with a damaged log, `count` batches from position `start` may be lost. */
   copy({ start = 0, count = 0 }: { start?: number; count?: number } = {}): SimulatedDisk {
-    return new SimulatedDisk(this.#log.toSpliced(start, count), this.#witnessRecord);
+    const copy = new SimulatedDisk(this.#log.toSpliced(start, count), this.#witnessRecord);
+    this.rottedKeys.forEach((key) => copy.rottedKeys.add(key));
+    return copy;
   }
 
   /** Makes every further operation fail. Returns the disk that the restarted process finds. */
@@ -49,12 +60,28 @@ export class SimulatedDisk implements Level {
     return this.copy();
   }
 
-  /** Flips one bit in the last byte of a row. */
-  corrupt(rowKey: string): void {
-    const row = Buffer.from(this.#rows.get(rowKey) ?? "");
-    const offset = row.length - 1;
-    row.writeUInt8(row.readUInt8(offset) ^ 1, offset);
-    this.#rows.set(rowKey, row);
+  /** The keys in the index, including those of tombstones and registers. */
+  get keys(): string[] {
+    const indexRows = [...this.#rows.keys()].filter((name) => name.startsWith("i/"));
+    return indexRows.map((name) => name.slice("i/0000".length));
+  }
+
+  /** Returns the version in a key's index row, if that is intact. It works while a node is down. */
+  versionOf(key: string): string | undefined {
+    const row = this.#rows.get(rowNameOf(key, "index"));
+    const payload = row && verifyChecksum(row);
+    return payload && decode("Entry", payload).version;
+  }
+
+  /** Changes the last byte of one of a key's rows, if it has that row. */
+  corrupt(key: string, kind: RowKind = "value"): void {
+    const name = rowNameOf(key, kind);
+    const row = Buffer.from(this.#rows.get(name) ?? "");
+    if (row.length > 0) {
+      row[row.length - 1] = (row.at(-1) ?? 0) + 1;
+      this.#apply(new Map([[name, row]]));
+      this.rottedKeys.add(key);
+    }
   }
 
   async open(): Promise<void> {
@@ -77,6 +104,9 @@ export class SimulatedDisk implements Level {
 
   async getMany(keys: string[]): Promise<(Buffer | undefined)[]> {
     this.#assertOpen();
+    if (keys.some((key) => this.shouldFailRead("get", key))) {
+      throw readError();
+    }
     return keys.map((key) => this.#rows.get(key));
   }
 
@@ -89,16 +119,24 @@ export class SimulatedDisk implements Level {
     };
   }
 
-  /** Iterates over a snapshot, as LevelDB does. Supports only the options `gte` and `lt`. */
+  /**
+   * Iterates over a snapshot, with the options `gte` and `lt`. As in LevelDB, a scan that
+   * fails skips rows, and reports the error only at its end.
+   */
   iterator(options: object): ReturnType<Level["iterator"]> {
     const { gte, lt } = options as { gte: string; lt: string };
+    const isFailing = this.shouldFailRead("scan", gte);
     const remaining = [...this.#rows]
       .filter(([key]) => key >= gte && key < lt)
-      .sort(([a], [b]) => (a < b ? -1 : 1));
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .filter((_, position) => !isFailing || position % 2 === 1);
 
     return {
       nextv: async (count) => {
         this.#assertOpen();
+        if (isFailing && remaining.length < count) {
+          throw readError();
+        }
         return remaining.splice(0, count);
       },
       close: async () => {},
@@ -130,4 +168,15 @@ export class SimulatedDisk implements Level {
       throw new Error(`Cannot access the simulated disk: its state is "${this.#state}"`);
     }
   }
+}
+
+function rowNameOf(key: string, kind: RowKind): string {
+  if (kind === "index") {
+    return `i/${bucketOf(key).toString(16).padStart(4, "0")}${key}`;
+  }
+  return `${isInternalKey(key) ? "h" : "e"}/${key}`;
+}
+
+function readError(): Error {
+  return new Error("IO error: Too many open files");
 }

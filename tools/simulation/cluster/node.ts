@@ -1,3 +1,4 @@
+import { BUCKETS_PER_PARTITION, type EntryHeader, PARTITION_COUNT } from "@dnd/protocol";
 import { type Peer, type ReplicationFactor, Replicator } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
 import { Clock } from "@dnd/store/replica";
@@ -18,6 +19,8 @@ interface NodeOptions {
   replaceAfterMs: number | undefined;
   /** Called when this node decides to replace a member. */
   onReplace: (id: string) => void;
+  /** Called before this node deletes a record without a tombstone, except for a quarantine. */
+  onPurge: (header: EntryHeader) => void;
   hasSeeds: () => boolean;
 }
 
@@ -79,6 +82,15 @@ export class SimulatedNode {
     const map = await VersionedMap.open(this.disk, { clock, witness: this.disk.witness });
     map.disk.availableBytes = async () => (this.isDiskFull ? 0 : Infinity);
 
+    const purge = map.purge.bind(map);
+    map.purge = (headers) => {
+      if (this.#process?.map === map && !this.#process.isRejoining) {
+        // A handoff passes the headers that it has scanned.
+        (headers as EntryHeader[]).forEach(this.#options.onPurge);
+      }
+      return purge(headers);
+    };
+
     // The promises of a crashed process keep running, so they must be kept from having any effect.
     const assertRunning = () => {
       if (this.#process?.map !== map) {
@@ -139,9 +151,15 @@ export class SimulatedNode {
     void Promise.allSettled([replicator.close(), map.close()]);
   }
 
-  /** Flips a bit in the stored entry of a key. */
-  corrupt(key: string): void {
-    this.disk.corrupt(`e/${key}`);
+  /** Scans the index and the clients' values, which has the store repair the corrupted rows. */
+  async findCorruption(): Promise<void> {
+    const { map } = this;
+    const headers = map.reader.scanHeaders(0, PARTITION_COUNT * BUCKETS_PER_PARTITION);
+    for (const scan of [headers, map.entries()]) {
+      while ((await scan.next()).done !== true) {
+        // Reading a row is enough.
+      }
+    }
   }
 
   /** If this node has heard of its own removal, it gives up its partitions and then rejoins. */

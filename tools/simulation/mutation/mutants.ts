@@ -6,6 +6,7 @@
  */
 import { CONSENSUS_MUTANTS } from "./consensus_mutants.ts";
 import type { Mutant } from "./mutant.ts";
+import { STORAGE_MUTANTS } from "./storage_mutants.ts";
 
 /** All mutants, keyed by the faulty behaviour that they introduce. */
 export const MUTANTS: Readonly<Record<string, Mutant>> = {
@@ -68,8 +69,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "tombstones are not replicated": {
     file: "store/storage/record_reader.ts",
-    original: "return indexed && tombstoneOf(indexed);",
-    replacement: "return undefined;",
+    original: "{ record: indexed && tombstoneOf(indexed) }",
+    replacement: "{ record: undefined }",
     caughtBy: "seed 2",
   },
   "a crash loses writes that the disk has acknowledged": {
@@ -411,6 +412,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
 
   ...CONSENSUS_MUTANTS,
+  ...STORAGE_MUTANTS,
 
   // Startup
   "a stale replica serves plain reads alone": {

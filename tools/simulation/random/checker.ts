@@ -126,11 +126,12 @@ export class Checker {
 
   /** Whether all replicas of a partition are identical, and no other node has any of its data. */
   #hasConverged(partition: number): boolean {
-    const digestOn = ({ map }: SimulatedNode) => map.digests.partitions[partition];
+    const digestOn = ({ map }: SimulatedNode) => map.digests?.partitions[partition];
     const replicas = this.#replicasOf(partition);
     const otherNodes = this.#cluster.nodes.filter((node) => !replicas.includes(node));
 
-    const areIdentical = new Set(replicas.map(digestOn)).size === 1;
+    const areIdentical =
+      new Set(replicas.map(digestOn)).size === 1 && replicas.every(({ map }) => map.digests);
     return areIdentical && otherNodes.every((node) => digestOn(node) === EMPTY_DIGEST);
   }
 

@@ -25,6 +25,7 @@ const MAX_FAULT_INTERVAL_MS = 5 * SECOND_MS;
 const MAX_STALL_MS = 20 * SECOND_MS;
 const MAX_EXECUTION_DELAY_MS = 15 * SECOND_MS;
 const MAX_LOSS_RATE = 0.3;
+const ROTTING_ROWS = 4;
 const JOIN_TIMEOUT_MS = 8 * SECOND_MS;
 const MAX_SHORT_LIFETIME_MS = 3 * SECOND_MS;
 
@@ -107,6 +108,8 @@ export class Nemesis {
       () => this.#decommission(node),
       () => this.#destroyAndReplace(node),
       () => this.#loseDataSilently(node),
+      () => this.#failReads(node),
+      () => this.#rotRows(node),
       () => this.#changeReplicationFactor(node),
     ];
     await pick(faults)();
@@ -223,6 +226,51 @@ export class Nemesis {
       node.disk = chance(1 / 4) ? new SimulatedDisk() : node.disk.copy(lost);
       this.#cluster.network.isolate([pick(this.#cluster.nodes)]);
       await node.start();
+    }
+  }
+
+  /** Makes some reads of a disk fail for a while. After a crash, that hits the digests' rebuild. */
+  async #failReads(node: SimulatedNode): Promise<void> {
+    if (node.isUp && chance(1 / 2)) {
+      node.crash();
+    }
+
+    const endsAt = Date.now() + randomInt(MAX_STALL_MS);
+    const rates = { get: pick([0, 0.02]), scan: pick([0.1, 1]) };
+    // A store that cannot read its commit number does not open at all.
+    node.disk.shouldFailRead = (kind, rowName) =>
+      Date.now() < endsAt && !rowName.startsWith("c/") && chance(rates[kind]);
+
+    if (!node.isUp) {
+      await node.start();
+    }
+  }
+
+  /** Corrupts rows of which other nodes have a copy. Half of the time, a node is joining. */
+  async #rotRows(node: SimulatedNode): Promise<void> {
+    if (!(await this.#waitUntilRedundant())) {
+      return;
+    }
+    if (this.#canAddNodes() && chance(1 / 2)) {
+      await this.#join();
+    }
+
+    for (let count = 0; count < ROTTING_ROWS; count++) {
+      await sleep(randomInt(SECOND_MS));
+      const { nodes } = this.#cluster;
+      const victim = pick([node, ...nodes.slice(-1)]);
+      const { disk } = victim;
+      const copiesOf = (key: string) =>
+        nodes.filter((member) => member.disk.versionOf(key) === disk.versionOf(key)).length;
+      const hasRotted = (key: string) => nodes.some((member) => member.disk.rottedKeys.has(key));
+      const keys = disk.keys.filter((key) => copiesOf(key) > 2 && !hasRotted(key));
+      if (keys.length > 0) {
+        disk.corrupt(pick(keys), pick(["value", "index"]));
+      }
+
+      // Corruption that stays unnoticed would add up with the next fault, which may destroy a disk.
+      disk.shouldFailRead = () => false;
+      await victim.findCorruption();
     }
   }
 

@@ -3,6 +3,7 @@ import { CLOCK_SCENARIOS } from "./clocks.ts";
 import { CONSENSUS_SCENARIOS } from "./consensus.ts";
 import { CONSISTENCY_SCENARIOS } from "./consistency.ts";
 import { DATA_LOSS_SCENARIOS } from "./data_loss.ts";
+import { FAILING_READ_SCENARIOS } from "./failing_reads.ts";
 import { FULL_DISK_SCENARIOS } from "./full_disks.ts";
 import { GROWTH_SCENARIOS } from "./growth.ts";
 import { HEARTBEAT_SCENARIOS } from "./heartbeats.ts";
@@ -39,6 +40,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...HEARTBEAT_SCENARIOS,
   ...HINT_SCENARIOS,
   ...STORAGE_SCENARIOS,
+  ...FAILING_READ_SCENARIOS,
   ...FULL_DISK_SCENARIOS,
   ...CLOCK_SCENARIOS,
   ...DATA_LOSS_SCENARIOS,

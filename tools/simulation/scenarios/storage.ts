@@ -62,7 +62,7 @@ export const STORAGE_SCENARIOS: readonly Scenario[] = [
 /** Writes an entry to all replicas, and corrupts this node's copy. */
 async function putAndCorrupt(node: SimulatedNode): Promise<Entry> {
   const entry = await put(node, { key: KEY, w: "all" });
-  node.corrupt(KEY);
+  node.disk.corrupt(KEY);
   return entry;
 }
 

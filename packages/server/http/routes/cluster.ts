@@ -48,7 +48,11 @@ const clusterInfoSchema = z.toZod<ClusterInfo>()(
     node: z.string().describe("Id of this node"),
     name: z.string().describe("Name of this node"),
     version: z.string().describe("Version of dnd that this node runs"),
-    digest: z.string().describe("Digest of this node's data; equal on nodes with the same data"),
+    digest: z
+      .string()
+      .describe(
+        "Digest of this node's data; equal on nodes with the same data, empty while rebuilt",
+      ),
     keys: z.int().describe("Number of keys on this node, excluding tombstones"),
     ready: z.boolean().describe("Whether this node is ready; see `GET /health/ready`"),
     issues: z.array(issueSchema).describe("Problems that this node reports"),

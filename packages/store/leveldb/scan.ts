@@ -1,0 +1,159 @@
+// Scans whose rows can be trusted as soon as they are yielded.
+//
+// A LevelDB iterator that cannot read a block skips it, and yields the overwritten and deleted rows
+// that lie beneath it in older tables. classic-level reports the error only when the iterator
+// reaches its end. A caller that stops early, or acts on each page, would never learn of it. A page
+// is therefore yielded only after its iterator has reported an end, in one of two ways:
+//
+// - `scanPages` finds where a page ends, and then reads it with an iterator whose range ends there.
+//   A `limit` would not do, because abstract-level applies it without asking LevelDB.
+// - `scanSnapshot` keeps one iterator, and moves it to the end and back after each page. Seeks are
+//   synchronous, so it may block the event loop as `getSync` does.
+import {
+  type Level,
+  type Row,
+  ROW_ENCODING,
+  type RowRange,
+  sortsBefore,
+  successorOf,
+} from "./level.ts";
+import { openIterator } from "./open_iterator.ts";
+
+/** Many scans stop after a few rows, so the first page is small. */
+const FIRST_PAGE_ROWS = 100;
+const PAGE_ROWS = 1_000;
+const MAX_PAGE_BYTES = 512 * 1024;
+
+/** An iterator keeps the memory of one trip to the thread pool until a full garbage collection. */
+const TRIP_ROWS = 250;
+const TRIP_BYTES = 64 * 1024;
+
+/**
+ * Works around memory growth when scans over large values end early. classic-level keeps a native
+ * copy of an iterator's last rows until the next full garbage collection, but V8 cannot see that
+ * memory and has no reason to collect. A row that is registered here lives just as long and is
+ * visible to V8, so large rows trigger the collection.
+ */
+const retainedRows = new FinalizationRegistry(() => {});
+
+const ITERATOR_OPTIONS = { ...ROW_ENCODING, highWaterMarkBytes: TRIP_BYTES };
+
+type RowIterator = ReturnType<Level["iterator"]>;
+
+interface Page {
+  rows: Row[];
+  bytes: number;
+  /** Whether the iterator has reported its end, and so has met no error. */
+  hasEnded: boolean;
+}
+
+/** Yields the rows of a range. Each page has its own snapshot, and none stays open in between. */
+export async function* scanPages(
+  level: Level,
+  { gte, lt, limit = Infinity, values = true }: RowRange & { values?: boolean },
+): AsyncGenerator<Row[]> {
+  let remaining = limit;
+  let pageEnd = lt;
+  let maxRows = Math.min(FIRST_PAGE_ROWS, limit + 1);
+
+  while (remaining > 0) {
+    const { rows, bytes, hasEnded } = await readRange(level, { gte, lt: pageEnd, values }, maxRows);
+    maxRows = 2 * PAGE_ROWS;
+    if (!hasEnded) {
+      pageEnd = lastNameOf(rows, { gte, lt: pageEnd });
+      continue;
+    }
+
+    if (rows.length > 0) {
+      yield rows.slice(0, remaining);
+    }
+    remaining -= rows.length;
+    if (pageEnd === lt || remaining <= 0) {
+      return;
+    }
+
+    // Aim at half of the byte limit, so that rows of varying sizes rarely exceed it.
+    const expectedToFit = Math.ceil((rows.length * MAX_PAGE_BYTES) / (2 * bytes + 1));
+    const pageRows = Math.min(expectedToFit, 4 * rows.length, PAGE_ROWS, remaining);
+    gte = pageEnd;
+    const names = await readRange(level, { gte, lt, values: false }, pageRows + 1);
+    pageEnd = names.hasEnded ? lt : lastNameOf(names.rows, { gte, lt });
+  }
+}
+
+export interface SnapshotOptions {
+  /**
+   * Whether the caller uses no row before the scan has ended without an error. The pages then need
+   * no check of their own, and the event loop is never blocked.
+   */
+  isReadToEnd: boolean;
+}
+
+/** Yields the rows of a range from one snapshot. The end of the range must be an unused name. */
+export async function* scanSnapshot(
+  level: Level,
+  { gte, lt }: RowRange,
+  { isReadToEnd }: SnapshotOptions,
+): AsyncGenerator<Row[]> {
+  // The end is inclusive, because a seek beyond the range would read the end of the whole database.
+  const iterator = openIterator(level, { gte, lt: successorOf(lt), ...ITERATOR_OPTIONS });
+  try {
+    for (let pageRows = FIRST_PAGE_ROWS; ; pageRows = PAGE_ROWS) {
+      const { rows, hasEnded } = await readPage(iterator, pageRows);
+      if (!hasEnded && !isReadToEnd && iterator.seek !== undefined) {
+        gte = successorOf(lastNameOf(rows, { gte, lt }));
+        iterator.seek(lt);
+        await iterator.nextv(1);
+        iterator.seek(gte);
+      }
+
+      yield rows;
+      if (hasEnded) {
+        return;
+      }
+    }
+  } finally {
+    await iterator.close();
+  }
+}
+
+async function readRange(level: Level, range: object, maxRows: number): Promise<Page> {
+  const iterator = openIterator(level, { ...range, ...ITERATOR_OPTIONS });
+  try {
+    return await readPage(iterator, maxRows);
+  } finally {
+    await iterator.close();
+  }
+}
+
+/** Reads at least two rows, so that a page which ends before the last of them is not empty. */
+async function readPage(iterator: RowIterator, maxRows: number): Promise<Page> {
+  const rows: Row[] = [];
+  let bytes = 0;
+
+  while (rows.length < 2 || (rows.length < maxRows && bytes < MAX_PAGE_BYTES)) {
+    const tripRows = Math.max(1, Math.min(maxRows - rows.length, TRIP_ROWS));
+    const trip = (await iterator.nextv(tripRows)) as Row[];
+    if (trip.length === 0) {
+      return { rows, bytes, hasEnded: true };
+    }
+
+    // A trip ends as soon as it exceeds its byte limit, so only its last row can be large.
+    retainedRows.register(trip.at(-1) as Row, undefined);
+    for (const row of trip) {
+      rows.push(row);
+      // A scan of names has no contents.
+      bytes += row[0].length + (row[1]?.length ?? 0);
+    }
+  }
+  return { rows, bytes, hasEnded: false };
+}
+
+function lastNameOf(rows: Row[], { gte, lt }: RowRange): string {
+  const [lastName] = rows.at(-1) as Row;
+  if (!sortsBefore(gte, lastName) || !sortsBefore(lastName, lt)) {
+    // With this name as its boundary, a scan would read the same rows forever.
+    throw new Error("Corruption: the name of a row is out of order");
+  }
+  return lastName;
+}

@@ -1,0 +1,54 @@
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { expect } from "chai";
+import { collectKeys, createDirectory, numberedKeys } from "../_test_utils.ts";
+import { editFile, openRawLevel } from "../recovery/_test_utils.ts";
+import { BUCKET_COUNT } from "../storage/row_layout.ts";
+import { VersionedMap } from "../versioned_map.ts";
+
+/** Opens a map whose keys have all been deleted, in a table of which most blocks are unreadable. */
+async function openWithUnreadableDeletes(): Promise<VersionedMap> {
+  const directory = createDirectory();
+  const level = openRawLevel(directory);
+  const map = await VersionedMap.open(level, { sync: false });
+  const entries = await Promise.all(numberedKeys(5000).map((key) => map.set(key, "x".repeat(500))));
+  await level.compactRange("", "~");
+  await map.purge(entries);
+  await level.compactRange("~", "~");
+
+  const tables = readdirSync(directory).filter((name) => name.endsWith(".ldb"));
+  editFile(join(directory, tables.sort().at(-1) ?? ""), (bytes) =>
+    bytes.fill(0xff, 0, Math.floor(bytes.length * 0.8)),
+  );
+  return map;
+}
+
+describe("A scan", () => {
+  const scans: Record<string, (map: VersionedMap) => AsyncGenerator<unknown>> = {
+    "a snapshot": (map) => map.entries({ limit: 1 }),
+    values: (map) => map.entries({ limit: 1, snapshot: false }),
+    headers: (map) => map.reader.scanHeaders(0, BUCKET_COUNT),
+  };
+
+  for (const [name, scan] of Object.entries(scans)) {
+    it(`of ${name} yields no deleted row from beneath an unreadable block`, async () => {
+      await using map = await openWithUnreadableDeletes();
+
+      const [first] = await Promise.allSettled([scan(map).next()]);
+
+      expect(first).to.have.nested.property("reason.code", "storage-failed");
+    });
+  }
+
+  for (const snapshot of [true, false]) {
+    it(`yields values of very different sizes once each, with snapshot: ${snapshot}`, async () => {
+      await using map = await VersionedMap.open();
+      const keys = numberedKeys(3000).sort();
+      await Promise.all(
+        keys.map((key, index) => map.set(key, new Uint8Array(index % 700 < 3 ? 2e6 : 100))),
+      );
+
+      expect(await collectKeys(map.entries({ snapshot }))).to.deep.equal(keys);
+    });
+  }
+});

@@ -1,0 +1,31 @@
+import { type EntryHeader, isInternalKey } from "@dnd/protocol";
+import { assertInvariant, hasValue, isDueForGc, versionTime } from "@dnd/store/replica";
+import { MINUTE_MS } from "../virtual_time.ts";
+import type { SimulatedNode } from "./node.ts";
+
+/** No replica removes a register that is younger than this. */
+const MIN_OBSOLETE_AGE_MS = 10 * MINUTE_MS;
+
+/** Ends the simulation if a node is about to delete the last copy of a record that still matters. */
+export function assertSafeToPurge(
+  node: SimulatedNode,
+  header: EntryHeader,
+  members: readonly SimulatedNode[],
+): void {
+  const { key, version } = header;
+  const now = Math.max(
+    ...members.filter(({ isUp }) => isUp).map(({ map }) => map.clock.confirmed()),
+  );
+  const isObsolete = isInternalKey(key)
+    ? versionTime(version) < now - MIN_OBSOLETE_AGE_MS
+    : !hasValue(header) && isDueForGc(header, now);
+
+  const otherDisks = members.filter((member) => member !== node).map(({ disk }) => disk);
+  const hasOtherCopy = otherDisks.some((disk) => (disk.versionOf(key) ?? "") >= version);
+  const hasCopyRotted = otherDisks.some((disk) => disk.rottedKeys.has(key));
+
+  assertInvariant(
+    isObsolete || hasOtherCopy || hasCopyRotted,
+    `another node has "${key}" at ${version} when ${node.id} purges it`,
+  );
+}

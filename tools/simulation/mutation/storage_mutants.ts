@@ -1,0 +1,53 @@
+import type { Mutant } from "./mutant.ts";
+
+/** Bugs that take what a store cannot tell for something that it knows. */
+export const STORAGE_MUTANTS: Record<string, Mutant> = {
+  "a failed rebuild leaves partial digests in use": {
+    file: "store/storage/digest_tracker.ts",
+    original: 'this.#state = "waiting"; this.#tracked = undefined;',
+    replacement: 'this.#state = "complete";',
+    caughtBy: "join-without-digests",
+  },
+  "a failed rebuild is not retried": {
+    file: "store/storage/storage_engine.ts",
+    original: "this.digestTracker.retry();",
+    replacement: "",
+    caughtBy: "join-without-digests",
+  },
+  "a partition without a digest counts as empty": {
+    file: "replication/anti_entropy/digests.ts",
+    original: "digests === undefined || digests.partitions",
+    replacement: "digests !== undefined && digests.partitions",
+    caughtBy: "fallback-without-digests",
+  },
+  "a newcomer leaves without digests": {
+    file: "replication/replicator.ts",
+    original: "&& map.digests !== undefined",
+    replacement: "",
+    caughtBy: "withdrawal-without-digests",
+  },
+  "a session counts after the store has lost a row": {
+    file: "replication/rebalance/transfer.ts",
+    original: "session.epoch !== epoch",
+    replacement: "false",
+    caughtBy: "rot-after-bootstrap-sessions",
+  },
+  "a release does not wait for queued writes": {
+    file: "replication/rebalance/rebalancer.ts",
+    original: "await map.writer.flush();",
+    replacement: "",
+    caughtBy: "slow-commit-during-handoff",
+  },
+  "a corrupted row reads as absent": {
+    file: "store/storage/record_reader.ts",
+    original: "return record && { record };",
+    replacement: "return { record };",
+    caughtBy: "rotten-tombstone",
+  },
+  "a page is used before its iterator has ended": {
+    file: "store/leveldb/scan.ts",
+    original: "if (!hasEnded) { pageEnd",
+    replacement: "if (!hasEnded) { yield rows; pageEnd",
+    caughtBy: "list-over-unreadable-rows",
+  },
+};
