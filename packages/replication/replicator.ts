@@ -18,6 +18,7 @@ import {
   soleResult,
   type WriteOperation,
 } from "./coordinator/operation.ts";
+import { listQuorum } from "./coordinator/quorum_list.ts";
 import { type CoordinatorReadOptions, read } from "./coordinator/read.ts";
 import { scan, type ScanResult } from "./coordinator/scan.ts";
 import type { ScanRequest } from "./coordinator/scan_page.ts";
@@ -312,13 +313,16 @@ export class Replicator {
 
   /**
    * Lists one page of keys. A page may be shorter than the limit even if more keys follow; only
-   * `nextCursor` indicates that.
+   * `nextCursor` indicates that. At `quorum` it reflects every write and delete that was
+   * acknowledged at `quorum` before it began.
    *
    * @throws {DndError} `not-ready` if some partition has no reachable in-sync replica
+   * @throws {DndError} `quorum-unavailable` at `quorum`, if some partition has none
    */
   list(request: ListRequest, signal?: AbortSignal): Promise<ListResult> {
     this.#readRate.record();
-    return this.#coordinate((deadline) => list(this.#context, request, deadline), { signal });
+    const listPage = request.r === "quorum" ? listQuorum : list;
+    return this.#coordinate((deadline) => listPage(this.#context, request, deadline), { signal });
   }
 
   /** Call this once gossip is running, so that a slow start is not mistaken for silent seeds. */

@@ -22,7 +22,7 @@ export const MAX_SCANNED_BYTES: number = 64 * 1024 * 1024;
 export const MAX_SCANNED_ENTRIES = 50_000;
 
 /** How long the coordinator waits for one peer before it also queries the next. */
-const LIST_HEDGE_DELAY_MS = 1_000;
+export const LIST_HEDGE_DELAY_MS = 1_000;
 
 /** The range and size of one page of `Replicator.list`. */
 export interface ListRequest {
@@ -36,6 +36,8 @@ export interface ListRequest {
   includeValues: boolean;
   /** Only keys up to and including this one. Default: no upper bound. */
   upTo?: string | undefined;
+  /** How many replicas of each partition must respond. Default: `one`. */
+  r?: "one" | "quorum" | undefined;
 }
 
 /** One page of live entries, sorted by the UTF-8 bytes of their keys. */
@@ -46,7 +48,7 @@ export interface ListResult {
 }
 
 /** One node's page, and the partitions for which it is complete. */
-interface PartialList extends ListResult {
+export interface PartialList extends ListResult {
   covered: PartitionSet;
 }
 
@@ -71,11 +73,7 @@ export async function list(
     const needed = PartitionSet.of(uncovered);
     entries.push(...part.entries.filter(({ key }) => needed.has(partitionOf(key))));
     uncovered = uncovered.filter((partition) => !part.covered.has(partition));
-
-    const { nextCursor } = part;
-    if (nextCursor !== undefined && (upTo === undefined || compareKeys(nextCursor, upTo) < 0)) {
-      upTo = nextCursor;
-    }
+    upTo = lowerCursor(upTo, part.nextCursor);
   };
 
   merge(await listLocal(context, request, PartitionSet.of(uncovered)));
@@ -208,7 +206,7 @@ export async function listLocal(
   return { entries: coveredEntries, nextCursor, covered };
 }
 
-async function listRemote(
+export async function listRemote(
   { rpc }: NodeContext,
   peer: Peer,
   request: ListRequest,
@@ -258,7 +256,12 @@ function toPage(
   return { entries: page, nextCursor: page.at(-1)?.key };
 }
 
+/** Returns the cursor of the page that ends first. The last page has none. */
+export function lowerCursor(a: string | undefined, b: string | undefined): string | undefined {
+  return a === undefined || (b !== undefined && compareKeys(b, a) < 0) ? b : a;
+}
+
 /** Keys sort by their UTF-8 bytes. JavaScript's string order differs from that above U+FFFF. */
-function compareKeys(a: string, b: string): number {
+export function compareKeys(a: string, b: string): number {
   return Buffer.compare(Buffer.from(a), Buffer.from(b));
 }

@@ -243,6 +243,30 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "false",
     caughtBy: "unreachable-replica",
   },
+  "export: one replica decides at quorum": {
+    file: "replication/coordinator/quorum_list.ts",
+    original: "isCoveredByQuorum(placement, pages, partition, requiredFor(partition))",
+    replacement: "[...pages.values()].some(({ covered }) => covered.has(partition))",
+    caughtBy: "export-through-stale-replica",
+  },
+  "export: a key that any replica lists is returned": {
+    file: "replication/coordinator/quorum_list.ts",
+    original: "copies.length === replicaCount",
+    replacement: "true",
+    caughtBy: "export-through-stale-replica",
+  },
+  "export: the versions of a key are not compared": {
+    file: "replication/coordinator/quorum_list.ts",
+    original: "version === entry?.version",
+    replacement: "true",
+    caughtBy: "export-through-stale-replica",
+  },
+  "export: every replica sends its values": {
+    file: "replication/coordinator/quorum_list.ts",
+    original: "includeValues: false",
+    replacement: "includeValues: true",
+    caughtBy: "export-traffic",
+  },
   "scan: one replica decides at quorum": {
     file: "replication/coordinator/scan.ts",
     original: "isCoveredByQuorum(placement, pages, partition, required)",

@@ -10,6 +10,7 @@ import { HEARTBEAT_SCENARIOS } from "./heartbeats.ts";
 import { HINT_SCENARIOS } from "./hints.ts";
 import { NODE_REMOVAL_SCENARIOS } from "./node_removal.ts";
 import { QUARANTINE_SCENARIOS } from "./quarantine.ts";
+import { QUORUM_LIST_SCENARIOS } from "./quorum_lists.ts";
 import { REBALANCING_SCENARIOS } from "./rebalancing.ts";
 import { REGISTER_SCENARIOS } from "./registers.ts";
 import { REPLACEMENT_SCENARIOS } from "./replacement.ts";
@@ -24,6 +25,7 @@ import { WITHDRAWAL_SCENARIOS } from "./withdrawal.ts";
 /** The scenarios of all topics. */
 export const SCENARIOS: readonly Scenario[] = [
   ...CONSISTENCY_SCENARIOS,
+  ...QUORUM_LIST_SCENARIOS,
   ...UPDATE_SCENARIOS,
   ...RUN_SCENARIOS,
   ...SLOPPY_UPDATE_SCENARIOS,

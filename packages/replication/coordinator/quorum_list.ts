@@ -1,0 +1,235 @@
+// Listing keys in order, at quorum. One replica cannot tell whether it has missed writes, but a
+// write or a delete that a quorum has acknowledged is on at least one replica of every quorum.
+//
+// A page takes three steps, so that a value on which the replicas agree is sent at most once:
+//
+// 1. A quorum of every partition lists its versions, which determines where the page ends.
+// 2. The values come from this node, or from one replica of each partition that it lacks.
+// 3. The remaining keys are read from a quorum. If the replicas disagree on a key, their lists
+//    cannot decide it, because they show neither tombstones nor the ballots that order updates.
+//
+// Unlike a quorum read, a list repairs nothing. It may show a write that was never acknowledged.
+import { DndError } from "@dnd/api";
+import { resultWithin } from "@dnd/async";
+import { type ListedEntry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
+import { isLive } from "@dnd/store/replica";
+import type { NodeContext } from "../context.ts";
+import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
+import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
+import { toClientEntry } from "./client_entry.ts";
+import {
+  compareKeys,
+  LIST_HEDGE_DELAY_MS,
+  listLocal,
+  listRemote,
+  type ListRequest,
+  type ListResult,
+  lowerCursor,
+  type PartialList,
+} from "./list.ts";
+import { awaitJoined, awaitQuorum, isCoveredByQuorum, requiredResponses } from "./quorum.ts";
+import { queryQuorum } from "./read.ts";
+
+/** A value may have grown since it was listed, so the size of a page is checked between groups. */
+const KEYS_PER_READ_GROUP = 64;
+
+/**
+ * Every replica is asked for every partition. A page that omits a partition declares its replica
+ * out of sync, which makes the quorum smaller.
+ */
+const EVERY_PARTITION = PartitionSet.of(ALL_PARTITIONS);
+
+/** The pages of a quorum of every partition, by member id. All are complete up to `upTo`. */
+interface Listings {
+  pages: ReadonlyMap<string, PartialList>;
+  upTo: string | undefined;
+}
+
+/** A key that at least one replica has listed. */
+interface Candidate {
+  key: string;
+  partition: number;
+  /** The listed entry, if all replicas have the same version. It has a value if it is local. */
+  agreed: ListedEntry | undefined;
+}
+
+/**
+ * Lists one page that reflects every write and delete that a quorum has acknowledged before.
+ *
+ * @throws {DndError} `quorum-unavailable`
+ */
+export async function listQuorum(
+  context: NodeContext,
+  request: ListRequest,
+  signal: AbortSignal,
+): Promise<ListResult> {
+  await awaitJoined(context.placement, signal);
+  const listings = await listVersions(context, request, signal);
+  const { candidates, nextCursor } = compareListings(listings, request);
+  const known = request.includeValues
+    ? await fetchValues(context, request, listings, candidates)
+    : candidates.flatMap(({ agreed }) => agreed ?? []);
+
+  const entryByKey = new Map<string, ListedEntry | undefined>(
+    known.map((entry) => [entry.key, entry]),
+  );
+  const unknown = candidates.filter(({ key }) => !entryByKey.has(key));
+  let bytesRead = 0;
+  while (unknown.length > 0 && bytesRead <= MAX_MESSAGE_BYTES) {
+    const reads = unknown.splice(0, KEYS_PER_READ_GROUP).map(async (candidate) => {
+      const entry = await readNewest(context, candidate, request, signal);
+      entryByKey.set(candidate.key, entry);
+      bytesRead += entry?.size ?? 0;
+    });
+    await Promise.all(reads);
+  }
+
+  const [firstUnread] = unknown;
+  const decided =
+    firstUnread === undefined ? candidates : candidates.slice(0, candidates.indexOf(firstUnread));
+  return {
+    entries: decided.flatMap(({ key }) => entryByKey.get(key) ?? []),
+    nextCursor: firstUnread === undefined ? nextCursor : decided.at(-1)?.key,
+  };
+}
+
+/** Collects pages until every partition has a quorum. One page counts for many partitions. */
+async function listVersions(
+  context: NodeContext,
+  request: ListRequest,
+  signal: AbortSignal,
+): Promise<Listings> {
+  const { placement } = context;
+  const pages = new Map<string, PartialList>();
+  const pending = new Map<string, Promise<PartialList>>();
+  let upTo: string | undefined;
+
+  const fetchPage = async (id: string) => {
+    const peer = placement.findPeer(id);
+    const range = { ...request, upTo: upTo ?? request.upTo, allowStale: true };
+    // This node lists only its share of the page, or most of what the peers list would not fit.
+    const limit = Math.ceil((request.limit * placement.states.inSync.size) / PARTITION_COUNT);
+    const page =
+      peer === undefined
+        ? await listLocal(context, { ...range, limit }, EVERY_PARTITION)
+        : await listRemote(context, peer, { ...range, includeValues: false }, EVERY_PARTITION);
+    pages.set(id, page);
+    upTo = lowerCursor(upTo, page.nextCursor);
+    return page;
+  };
+  const requestPage = (id: string) => {
+    const page = pending.get(id) ?? fetchPage(id).finally(() => pending.delete(id));
+    pending.set(id, page);
+    return page;
+  };
+  const requiredFor = (partition: number) => requiredResponses(placement, "quorum", partition);
+  const lacksQuorum = (partition: number) =>
+    !isCoveredByQuorum(placement, pages, partition, requiredFor(partition));
+
+  // Large values end the local page early. List it first, so that the peers read no further.
+  await resultWithin(requestPage(placement.self.id), LIST_HEDGE_DELAY_MS);
+
+  while (true) {
+    const partition = ALL_PARTITIONS.find(lacksQuorum);
+    if (partition === undefined) {
+      // The copy keeps out the responses to hedged requests that arrive later.
+      return { pages: new Map(pages), upTo };
+    }
+
+    const { reachedQuorum, shortfall } = await awaitQuorum(context, {
+      partition,
+      required: requiredFor(partition),
+      signal,
+      hedgeDelayMs: LIST_HEDGE_DELAY_MS,
+      async send(_replica, id) {
+        const isListed = pages.get(id)?.covered.has(partition) === true;
+        return { isInSync: isListed || (await requestPage(id)).covered.has(partition) };
+      },
+    });
+    if (!reachedQuorum) {
+      const message = `No quorum for partition ${partition} (${shortfall})`;
+      throw new DndError("quorum-unavailable", message);
+    }
+  }
+}
+
+/** Returns the keys that fit on the page, in order, and whether the replicas agree on each. */
+function compareListings(
+  { pages, upTo }: Listings,
+  { limit, includeValues }: ListRequest,
+): { candidates: Candidate[]; nextCursor: string | undefined } {
+  const parts = [...pages.values()];
+  const copiesByKey = new Map<string, ListedEntry[]>();
+  for (const entry of parts.flatMap(({ entries }) => entries)) {
+    copiesByKey.set(entry.key, [...(copiesByKey.get(entry.key) ?? []), entry]);
+  }
+
+  const candidates: Candidate[] = [];
+  let bytes = 0;
+  for (const [key, copies] of [...copiesByKey].sort(([a], [b]) => compareKeys(a, b))) {
+    if (upTo !== undefined && compareKeys(key, upTo) > 0) {
+      break;
+    }
+    if (candidates.length >= limit || (includeValues && bytes > MAX_MESSAGE_BYTES)) {
+      return { candidates, nextCursor: candidates.at(-1)?.key };
+    }
+
+    const partition = partitionOf(key);
+    const replicaCount = parts.filter(({ covered }) => covered.has(partition)).length;
+    const entry = copies.find(({ value }) => value !== undefined) ?? copies[0];
+    const isUnanimous =
+      copies.length === replicaCount && copies.every(({ version }) => version === entry?.version);
+    candidates.push({ key, partition, agreed: isUnanimous ? entry : undefined });
+    bytes += Math.max(...copies.map(({ size }) => size));
+  }
+  return { candidates, nextCursor: upTo };
+}
+
+/** Returns the agreed entries with their values, except those that have changed meanwhile. */
+async function fetchValues(
+  context: NodeContext,
+  request: ListRequest,
+  { pages }: Listings,
+  candidates: readonly Candidate[],
+): Promise<ListedEntry[]> {
+  const local = candidates.flatMap(({ agreed }) => (agreed?.value === undefined ? [] : agreed));
+  let missing = candidates.filter(
+    ({ agreed }) => agreed !== undefined && agreed.value === undefined,
+  );
+  const versionByKey = new Map(missing.map(({ key, agreed }) => [key, agreed?.version]));
+
+  const requests: Promise<PartialList>[] = [];
+  for (const [id, { covered }] of pages) {
+    const peer = context.placement.findPeer(id);
+    const wanted = missing.filter(({ partition }) => covered.has(partition));
+    if (peer !== undefined && wanted.length > 0) {
+      missing = missing.filter(({ partition }) => !covered.has(partition));
+      const range = { ...request, upTo: wanted.at(-1)?.key, allowStale: true };
+      const partitions = PartitionSet.of(wanted.map(({ partition }) => partition));
+      requests.push(listRemote(context, peer, range, partitions));
+    }
+  }
+
+  // Ignoring a failure is safe: the caller reads the keys that are left without a value.
+  const remote = (await Promise.allSettled(requests))
+    .flatMap((result) => (result.status === "fulfilled" ? result.value.entries : []))
+    .filter(({ key, version }) => versionByKey.get(key) === version);
+  return [...local, ...remote];
+}
+
+/** Reads a key from a quorum. Resolves to undefined if it is absent, deleted or expired. */
+async function readNewest(
+  context: NodeContext,
+  { key, partition }: Candidate,
+  { includeValues }: ListRequest,
+  signal: AbortSignal,
+): Promise<ListedEntry | undefined> {
+  const required = requiredResponses(context.placement, "quorum", partition);
+  const { newest } = await queryQuorum(context, key, "entry", required, signal);
+  if (newest?.value === undefined || !isLive(newest, context.map.clock.now())) {
+    return undefined;
+  }
+
+  const { value } = newest;
+  return { ...toClientEntry(newest), size: value.length, value: includeValues ? value : undefined };
+}

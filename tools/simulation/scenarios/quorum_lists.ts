@@ -1,0 +1,139 @@
+// Lists at quorum, which are the pages of an export.
+import { decode, type ListedEntry } from "@dnd/protocol";
+import type { SimulatedCluster } from "../cluster/cluster.ts";
+import type { SimulatedNode } from "../cluster/node.ts";
+import { invariant } from "../invariant_violation.ts";
+import { SECOND_MS, sleep } from "../virtual_time.ts";
+import { assertFails } from "./assertions.ts";
+import { putOrDelete } from "./fixtures.ts";
+import type { Nodes, Scenario } from "./scenario.ts";
+
+const KEYS = Array.from({ length: 90 }, (_, index) => `k${index}`).sort();
+
+/** The value of each key in `KEYS`, or undefined if it is deleted. */
+type Values = (index: number) => string | undefined;
+
+// Between these two states, a quarter of the keys each is created, deleted, changed and emptied.
+const BEFORE: Values = (index) => [undefined, "old", "old", "old"][index % 4];
+const AFTER: Values = (index) => ["new", undefined, "new", ""][index % 4];
+
+export const QUORUM_LIST_SCENARIOS: readonly Scenario[] = [
+  {
+    id: "export-through-stale-replica",
+    title: "refuses a quorum list on an isolated node, and lists what it missed once reconnected",
+    size: 3,
+    run: listThroughStaleReplica,
+  },
+  {
+    id: "export-with-more-nodes-than-replicas",
+    title: "lists at quorum through any node while one replica is stale",
+    size: 5,
+    replicationFactor: 3,
+    run: listThroughStaleReplica,
+  },
+  {
+    id: "export-traffic",
+    title: "sends only the values that the coordinator of a quorum list lacks, and each once",
+    size: 5,
+    replicationFactor: 3,
+    async run({ network }, [node]) {
+      await writeAll(node, AFTER, "all");
+      let sentCount = 0;
+      network.onResponse = ({ name }, response) => {
+        invariant(name !== "Read", "A key on which the replicas agree was read again");
+        if (name === "List") {
+          const { entries } = decode("ListResponse", response);
+          sentCount += entries.filter(({ value }) => value !== undefined).length;
+        }
+      };
+
+      const lackingCount = (await assertLists(node, AFTER)) - node.map.size;
+      invariant(sentCount === lackingCount, `${sentCount} values were sent, not ${lackingCount}`);
+    },
+  },
+  {
+    id: "export-of-growing-values",
+    title: "ends a page of a quorum list early if its values grow, and skips no key",
+    size: 2,
+    async run({ network }, [node, peer]) {
+      network.shouldDrop = ({ name }) => name !== "List" && name !== "Read";
+      const setAll = (text: string) =>
+        Promise.all(KEYS.map((key) => peer.map.set(key, Buffer.from(text))));
+      await setAll("small");
+
+      const release = network.hold(({ name }) => name === "Read");
+      const request = { prefix: "", after: "", limit: 1000, includeValues: true };
+      const page = node.replicator.list({ ...request, r: "quorum" });
+      await sleep(SECOND_MS / 5);
+      await setAll("x".repeat(100_000));
+      release();
+
+      const { entries, nextCursor } = await page;
+      invariant(entries.length < KEYS.length, `The page has all ${entries.length} large values`);
+      invariant(nextCursor === KEYS[entries.length - 1], `The page ends at ${nextCursor}`);
+    },
+  },
+  {
+    id: "export-during-rebalancing",
+    title: "lists every key at quorum while partitions move to a new node",
+    size: 3,
+    replicationFactor: 1,
+    async run(cluster, [node]) {
+      await writeAll(node, AFTER, "quorum");
+      await cluster.addNode().start();
+
+      const endsAt = Date.now() + 10 * SECOND_MS;
+      while (Date.now() < endsAt) {
+        await assertLists(node, AFTER);
+      }
+    },
+  },
+];
+
+async function listThroughStaleReplica(
+  { network, nodes }: SimulatedCluster,
+  [stale, writer]: Nodes,
+): Promise<void> {
+  await writeAll(writer, BEFORE, "all");
+  network.isolate([stale]);
+  await writeAll(writer, AFTER, "quorum");
+  await assertFails(assertLists(stale, AFTER), "quorum-unavailable");
+
+  // The node is reachable again, but neither hints nor anti-entropy bring it up to date.
+  network.heal();
+  const repairs = ["Replicate", "Repair", "GetDigests", "ListVersions", "FetchPartitions"];
+  const release = network.hold(({ name }) => repairs.includes(name));
+  await sleep(3 * SECOND_MS);
+  for (const node of nodes) {
+    await assertLists(node, AFTER);
+  }
+  release();
+}
+
+async function writeAll(node: SimulatedNode, values: Values, w: "quorum" | "all"): Promise<void> {
+  const writes = KEYS.map((key, index) => {
+    const text = values(index);
+    const operation = putOrDelete(key, text === undefined ? undefined : Buffer.from(text));
+    return node.replicator.execute(operation, { w });
+  });
+  await Promise.all(writes);
+}
+
+/** Lists all keys in small pages, and returns their number. */
+async function assertLists({ id, replicator }: SimulatedNode, values: Values): Promise<number> {
+  const request = { prefix: "", limit: 20, includeValues: true, r: "quorum" } as const;
+  const entries: ListedEntry[] = [];
+  let after: string | undefined = "";
+  while (after !== undefined) {
+    const page = await replicator.list({ ...request, after });
+    entries.push(...page.entries);
+    after = page.nextCursor;
+  }
+
+  const actual = entries.map(({ key, value }) => `${key}=${new TextDecoder().decode(value)}`);
+  const expected = KEYS.flatMap((key, index) =>
+    values(index) === undefined ? [] : `${key}=${values(index)}`,
+  );
+  invariant(actual.join() === expected.join(), `${id} listed ${actual.join()}`);
+  return entries.length;
+}
