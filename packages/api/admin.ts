@@ -2,7 +2,7 @@ import type { DndErrorCode, WriteOutcome } from "./errors.ts";
 import type { ClusterInfo, KeyDiagnostics, Readiness, Ring } from "./cluster.ts";
 import type { ExportLine } from "./wire/export_format.ts";
 import type { History } from "./history.ts";
-import type { CallOptions } from "./options.ts";
+import type { CallOptions, ConsistencyLevel } from "./options.ts";
 
 /** Monitoring, membership and backup operations. Results have the same shape as over HTTP. */
 export interface AdminApi {
@@ -28,11 +28,13 @@ export interface AdminApi {
    * Streams entries in key order, and throws if the stream is interrupted. `timeoutMs` limits each
    * wait for data, not the whole export. Use `serializeExport()` to write a file whose truncation
    * can be detected.
+   *
+   * @throws {DndError} `quorum-unavailable` if some partition has no quorum, unless `r` is `one`
    */
   export(options?: ExportOptions): AsyncIterableIterator<ExportLine>;
 
   /**
-   * Stores the lines of an export as new writes, and lists invalid lines in the result.
+   * Stores the lines of an export as new writes, and lists the lines that fail in the result.
    * `timeoutMs` applies to each chunk of up to 1,000 lines. The import slows down while the
    * cluster is overloaded, so the HTTP client allows a chunk at least two minutes by default.
    *
@@ -40,7 +42,7 @@ export interface AdminApi {
    */
   import(
     lines: Iterable<ExportLine | string> | AsyncIterable<ExportLine | string>,
-    options?: CallOptions,
+    options?: ImportOptions,
   ): Promise<ImportResult>;
 
   /**
@@ -76,6 +78,20 @@ export interface AdminApi {
 export interface ExportOptions extends CallOptions {
   /** Exports only keys with this prefix. Default: all keys. */
   prefix?: string;
+  /**
+   * With `quorum`, the export reflects every quorum write and delete that was acknowledged before
+   * it began. `one` works without a majority, but may miss them. Default: `quorum`.
+   */
+  r?: "one" | "quorum";
+}
+
+/** Options for {@linkcode AdminApi.import}. */
+export interface ImportOptions extends CallOptions {
+  /**
+   * How many replicas must store each entry. With `one`, an import through a node that is cut off
+   * succeeds, and may later overwrite what the majority has written. Default: `quorum`.
+   */
+  w?: ConsistencyLevel;
 }
 
 /** Options for {@linkcode AdminApi.forget}. */

@@ -25,6 +25,7 @@ export type {
   AdminApi,
   ExportOptions,
   ForgetOptions,
+  ImportOptions,
   ImportResult,
   RemovalResult,
 } from "./admin.ts";

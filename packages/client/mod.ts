@@ -43,6 +43,7 @@ export type {
   Health,
   History,
   HttpErrorCode,
+  ImportOptions,
   ImportResult,
   IncrementOptions,
   Issue,

@@ -1,11 +1,11 @@
 import {
   addImportFailure,
   BulkWrite,
-  type CallOptions,
   DndError,
   type ExportLine,
   type ExportOptions,
   ExportVerifier,
+  type ImportOptions,
   type ImportResult,
   splitLines,
 } from "@dnd/api";
@@ -35,8 +35,8 @@ export async function* exportEntries(
   transport: Transport,
   options: ExportOptions,
 ): AsyncGenerator<ExportLine, void> {
-  const { prefix, signal, timeoutMs = transport.defaultTimeoutMs } = options;
-  const path = withQuery("/export", { prefix });
+  const { prefix, r, signal, timeoutMs = transport.defaultTimeoutMs } = options;
+  const path = withQuery("/export", { prefix, r });
   const request = {
     action: "export",
     method: "GET",
@@ -73,7 +73,7 @@ export async function* exportEntries(
 export async function importEntries(
   transport: Transport,
   lines: ImportSource,
-  options: CallOptions = {},
+  options: ImportOptions = {},
 ): Promise<ImportResult> {
   const total: ImportResult = { imported: 0, failed: [] };
   const bulkWrite = new BulkWrite();
@@ -99,7 +99,7 @@ export async function importEntries(
 async function importChunk(
   transport: Transport,
   chunk: readonly string[],
-  { bulkWrite, ...options }: CallOptions & { bulkWrite: BulkWrite },
+  { bulkWrite, ...options }: ImportOptions & { bulkWrite: BulkWrite },
 ): Promise<ImportResult> {
   const defaultTimeoutMs = Math.max(transport.defaultTimeoutMs, MIN_CHUNK_TIMEOUT_MS);
   const { signal, timeoutMs = defaultTimeoutMs } = options;
@@ -115,7 +115,7 @@ async function importChunk(
     const request = {
       action: "import",
       method: "POST",
-      path: "/import",
+      path: withQuery("/import", { w: options.w }),
       headers: { "content-type": "application/x-ndjson" },
       body: lines.join("\n"),
       isWrite: true,

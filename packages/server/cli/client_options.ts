@@ -79,9 +79,8 @@ export function parseDurationFlag(text: string): number {
 }
 
 /** Creates `--consistency`, which sets `r` for a read and `w` for a write. */
-export function consistencyOption(): Option {
-  const description =
-    "replicas to wait for: one, quorum, all or a number (default: one, or a majority for an update)";
+export function consistencyOption(defaultText = "one, or a majority for an update"): Option {
+  const description = `replicas to wait for: one, quorum, all or a number (default: ${defaultText})`;
   return new Option("--consistency <level>", description).argParser(parseConsistencyFlag);
 }
 

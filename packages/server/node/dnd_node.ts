@@ -260,13 +260,13 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   }
 
   export(options: client.ExportOptions = {}): AsyncGenerator<client.ExportLine, void> {
-    return exportLines(this.#core, options.prefix ?? "", options);
+    return exportLines(this.#core, options);
   }
 
   /** Stores the lines of an export. `timeoutMs` applies to each batch of up to 500 lines. */
   import(
     lines: Iterable<client.ExportLine | string> | AsyncIterable<client.ExportLine | string>,
-    options?: client.CallOptions,
+    options?: client.ImportOptions,
   ): Promise<client.ImportResult> {
     return importLines(this.#core, lines, options);
   }

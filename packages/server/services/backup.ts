@@ -3,11 +3,15 @@ import { setImmediate } from "node:timers/promises";
 import {
   addImportFailure,
   bytesToText,
-  type CallOptions,
+  checkLevel,
   DndError,
   type ExportLine,
+  type ExportOptions,
   ExportVerifier,
+  hasCode,
+  type ImportOptions,
   type ImportResult,
+  invalidArgument,
   writeEtag,
 } from "@dnd/api";
 import type { ListedEntry } from "@dnd/protocol";
@@ -31,14 +35,31 @@ export const exportLineSchema = z.union([
   z.strictObject({ dnd: z.literal("end"), entries: z.int() }),
 ]);
 
-/** Yields a line for each entry with a key prefix. `timeoutMs` applies to each page of entries. */
+/**
+ * Yields a line for each entry with a key prefix. `timeoutMs` applies to each page of entries.
+ *
+ * @throws {DndError} `quorum-unavailable`, `not-ready`, `invalid-argument`
+ */
 export async function* exportLines(
   core: Core,
-  prefix: string,
-  options?: CallOptions,
+  { prefix = "", r = "quorum", ...options }: ExportOptions,
 ): AsyncGenerator<ExportLine, void> {
-  for await (const entries of scanEntries(core, prefix, { ...options, values: true })) {
-    yield* entries.map(toExportLine);
+  if (!["one", "quorum"].includes(r)) {
+    throw invalidArgument(`Cannot export at the consistency level ${r}: use quorum or one`);
+  }
+
+  try {
+    for await (const entries of scanEntries(core, prefix, { ...options, r, values: true })) {
+      yield* entries.map(toExportLine);
+    }
+  } catch (cause) {
+    if (r === "quorum" && hasCode(cause, "quorum-unavailable")) {
+      const message =
+        `Cannot export: ${(cause as DndError).message}. Try another node, or rescue what is left with r=one ` +
+        "(--consistency one), which may miss writes and deletes";
+      throw new DndError("quorum-unavailable", message, { cause });
+    }
+    throw cause;
   }
 }
 
@@ -59,14 +80,19 @@ function toExportLine(entry: ListedEntry): ExportLine {
  * stored is listed in the result and does not stop the import. The import slows down while the
  * node is overloaded. `timeoutMs` applies to each batch.
  *
+ * The exported versions are ignored, because they would lose to the writes and deletes that a
+ * restore is meant to undo. At `quorum`, each line supersedes the newest version in a quorum, and a
+ * node that reaches none stores nothing that could overwrite the majority's writes later.
+ *
  * @param lines parsed or unparsed lines, with an error in place of a line that was unreadable
  * @throws {DndError} `invalid-argument` if the export is truncated
  */
 export async function importLines(
   core: Core,
   lines: AsyncIterable<ExportLine | string | DndError> | Iterable<ExportLine | string>,
-  options?: CallOptions & { authorize?: (operation: Operation) => void },
+  { w = "quorum", ...options }: ImportOptions & { authorize?: (operation: Operation) => void } = {},
 ): Promise<ImportResult> {
+  checkLevel(w);
   const result: ImportResult = { imported: 0, failed: [] };
   const verifier = new ExportVerifier(result);
   let batch: (Operation & { lineNumber: number })[] = [];
@@ -79,8 +105,8 @@ export async function importLines(
   };
 
   const writeBatch = async () => {
-    options?.signal?.throwIfAborted();
-    const results = await runBulkBatch(core, batch, options);
+    options.signal?.throwIfAborted();
+    const results = await runBulkBatch(core, batch, { ...options, w });
     for (const [index, { lineNumber }] of batch.entries()) {
       const error = results[index]?.error;
       if (error === undefined) {
@@ -116,7 +142,7 @@ export async function importLines(
       const { expiresAt, ...content } = parseImportLine(text, core.settings.maxValueBytes);
       const ttlMs = expiresAt === undefined ? undefined : expiresAt - core.map.clock.now();
       const operation: Operation = { op: "put", ttlMs, ...content };
-      options?.authorize?.(operation);
+      options.authorize?.(operation);
       if (ttlMs !== undefined && ttlMs <= 0) {
         result.skipped = (result.skipped ?? 0) + 1;
       } else {

@@ -151,13 +151,17 @@ function decodeCursor(cursor: string, prefix: string): string {
 export async function* scanEntries(
   { replicator }: Core,
   prefix: string,
-  { values = false, ...callOptions }: CallOptions & { values?: boolean } = {},
+  {
+    values = false,
+    r,
+    ...callOptions
+  }: CallOptions & { values?: boolean; r?: "one" | "quorum" } = {},
 ): AsyncGenerator<ListedEntry[], void> {
   checkPrefix(prefix);
   let after = "";
 
   while (true) {
-    const request = { prefix, after, limit: MAX_PAGE_SIZE, includeValues: values };
+    const request = { prefix, after, limit: MAX_PAGE_SIZE, includeValues: values, r };
     const { entries, nextCursor } = await withDeadline(
       (signal) => replicator.list(request, signal),
       callOptions,

@@ -1,17 +1,24 @@
 import { createReadStream, existsSync, statSync } from "node:fs";
 import process from "node:process";
 import {
+  type ConsistencyLevel,
   DndError,
   type ExportLine,
+  type ExportOptions,
   ExportVerifier,
   invalidArgument,
   serializeExport,
   splitLines,
 } from "@dnd/api";
 import type { Client } from "@dnd/client";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { createFileAtomically } from "../atomic_file.ts";
-import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
+import {
+  addClientCommand,
+  type ClientFlags,
+  consistencyOption,
+  createClientFromFlags,
+} from "../client_options.ts";
 import { ExitCode } from "../exit_code.ts";
 import { formatCount, print, printJson } from "../output.ts";
 import { Progress } from "../progress.ts";
@@ -28,6 +35,12 @@ export function register(program: Command): void {
     .summary("back up all entries as NDJSON")
     .description("back up all entries as NDJSON, to a new file or to standard output")
     .option("--prefix <prefix>", "export only keys with this prefix")
+    .addOption(
+      new Option(
+        "--consistency <level>",
+        "replicas to read: quorum by default; one needs no majority, but may miss writes",
+      ).choices(["quorum", "one"]),
+    )
     .addHelpText("after", "\nExample: dnd export backup.ndjson")
     .action(exportEntries);
 
@@ -37,13 +50,14 @@ export function register(program: Command): void {
       "store the entries of an export, or of any input with one JSON entry per line, as new " +
         "writes. Reads a file or standard input",
     )
+    .addOption(consistencyOption("quorum"))
     .addHelpText("after", "\nExample: dnd import backup.ndjson")
     .action(importEntries);
 }
 
 async function exportEntries(
   file: string | undefined,
-  flags: ClientFlags & { prefix?: string },
+  flags: ClientFlags & { prefix?: string; consistency?: ExportOptions["r"] },
   command: Command,
 ): Promise<void> {
   if (isPath(file) && existsSync(file)) {
@@ -58,7 +72,7 @@ async function exportEntries(
   const progress = new Progress("entries", expectedCount);
 
   async function* entriesWithProgress(): AsyncGenerator<ExportLine> {
-    for await (const entry of client.export({ prefix })) {
+    for await (const entry of client.export({ prefix, r: flags.consistency })) {
       progress.add(1);
       yield entry;
     }
@@ -100,7 +114,10 @@ function ignoreRefusal(error: unknown): undefined {
   throw error;
 }
 
-async function importEntries(file: string | undefined, flags: ClientFlags): Promise<void> {
+async function importEntries(
+  file: string | undefined,
+  flags: ClientFlags & { consistency?: ConsistencyLevel },
+): Promise<void> {
   // A pipe can be read only once, so the client verifies it during the import instead.
   if (isPath(file) && statSync(file).isFile()) {
     await verifyExportFile(file);
@@ -122,7 +139,7 @@ async function importEntries(file: string | undefined, flags: ClientFlags): Prom
   }
 
   const result = await createClientFromFlags(flags)
-    .import(readEntryLines(chunksWithProgress()))
+    .import(readEntryLines(chunksWithProgress()), { w: flags.consistency })
     .finally(() => progress.clear());
 
   const { imported, skipped = 0, failed, omittedFailures = 0 } = result;

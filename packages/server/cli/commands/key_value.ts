@@ -295,7 +295,7 @@ async function list(
 async function listValues(prefix: string | undefined, flags: ClientFlags): Promise<void> {
   const { versionTime } = await import("@dnd/store/replica");
 
-  for await (const line of createClientFromFlags(flags).export({ prefix })) {
+  for await (const line of createClientFromFlags(flags).export({ prefix, r: "one" })) {
     const { key, contentType, expires } = line;
     const bytes = textToBytes(line);
     const version = readEtag(line.etag);

@@ -5,7 +5,13 @@ import type { Core } from "../../node/core.ts";
 import { exportLines, exportLineSchema, importLines } from "../../services/backup.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
-import { errorCodeSchema, nameSchemas, outcomeSchema, prefixParam } from "../schemas.ts";
+import {
+  errorCodeSchema,
+  nameSchemas,
+  outcomeSchema,
+  prefixParam,
+  writeConsistencyParam,
+} from "../schemas.ts";
 
 const NDJSON = "application/x-ndjson";
 
@@ -42,10 +48,20 @@ function exportRoute(core: Core): Route {
     summary: "Export entries",
     description:
       "Streams a header line, one line per entry in key order, and a trailer line with the " +
-      "number of entries. An export is not a snapshot: it may include concurrent writes.",
+      "number of entries. An export is not a snapshot: it may include concurrent writes. " +
+      "An export that fails midway has no trailer.",
     role: "read",
     scope: { keysOf: ({ prefix }) => prefix },
-    query: z.strictObject({ prefix: prefixParam }),
+    query: z.strictObject({
+      prefix: prefixParam,
+      r: z
+        .enum(["one", "quorum"], { error: "expected quorum or one" })
+        .optional()
+        .describe(
+          "Read consistency level. With quorum, the export reflects every quorum write and delete " +
+            "that was acknowledged before it began, or it fails. Default: quorum",
+        ),
+    }),
     responses: {
       200: {
         description: "One JSON object per line",
@@ -55,7 +71,7 @@ function exportRoute(core: Core): Route {
     },
     async *handle(ctx, { query }) {
       ctx.type = ctx.accepts(NDJSON, BINARY_TYPE) || NDJSON;
-      yield* serializeExport(exportLines(core, query.prefix));
+      yield* serializeExport(exportLines(core, query));
     },
   });
 }
@@ -71,6 +87,11 @@ function importRoute({ core, access }: ApiContext): Route {
       "`failed`. A truncated export results in 400, but earlier lines may already be stored.",
     role: "write",
     scope: "operations",
+    query: z.strictObject({
+      w: writeConsistencyParam.describe(
+        "Write consistency level: how many replicas must persist each entry. Default: quorum",
+      ),
+    }),
     rawBody: {
       description:
         "The output of `GET /export`, or the items of a list with values, one per line. It may " +
@@ -79,10 +100,10 @@ function importRoute({ core, access }: ApiContext): Route {
       contentType: BINARY_TYPE,
     },
     responses: { 200: jsonResponse("Import result", importResultSchema) },
-    async handle(ctx, { lines }) {
+    async handle(ctx, { lines, query }) {
       const authorize = access.authorizeOperations(ctx, "write");
       const { signal } = ctx.state.revocation;
-      ctx.body = await importLines(core, lines(), { authorize, signal });
+      ctx.body = await importLines(core, lines(), { w: query.w, authorize, signal });
     },
   });
 }

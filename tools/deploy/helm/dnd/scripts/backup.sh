@@ -6,7 +6,7 @@ mkdir -p "$BACKUP_DIRECTORY"
 find "$BACKUP_DIRECTORY" -name '*.partial' -mmin +60 -delete
 
 file="$BACKUP_DIRECTORY/$(date -u +%Y-%m-%dT%H-%M-%SZ).ndjson"
-dnd export "$file"
+dnd export ${BACKUP_CONSISTENCY:+"--consistency=$BACKUP_CONSISTENCY"} "$file"
 echo "Created $file"
 
 ls "$BACKUP_DIRECTORY"/*.ndjson | head -n "-$BACKUP_KEEP" | xargs -r rm -v

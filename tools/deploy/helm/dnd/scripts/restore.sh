@@ -7,4 +7,4 @@ if [ ! -f "${BACKUP_FILE:-}" ]; then
   exit 2
 fi
 
-exec dnd import "$BACKUP_FILE"
+exec dnd import ${BACKUP_CONSISTENCY:+"--consistency=$BACKUP_CONSISTENCY"} "$BACKUP_FILE"

@@ -1,0 +1,109 @@
+import { existsSync, mkdtempSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { AdminApi, ExportLine } from "@dnd/api";
+import { createClient } from "@dnd/client";
+import { expect } from "chai";
+import { generateKeys, TEST_TIMEOUT_MS, waitUntil } from "../_test_utils.ts";
+import { runDnd, useTemporaryDirectory } from "../cli/_test_utils.ts";
+import { createNode } from "../node/create_node.ts";
+import type { DndNode } from "../node/dnd_node.ts";
+
+/** More keys than fit on one page. */
+const KEYS = generateKeys(1100);
+
+const lineFor = (key: string) => JSON.stringify({ key, value: "1" });
+
+async function keysOf(lines: AsyncIterable<ExportLine>): Promise<string[]> {
+  const keys: string[] = [];
+  for await (const { key } of lines) {
+    keys.push(key);
+  }
+  return keys;
+}
+
+describe("backup and restore without a quorum", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+  const directory = useTemporaryDirectory();
+  let node: DndNode;
+  let url: string;
+  /** An export that has read its first page while there was a quorum. */
+  let startedExport: AsyncIterableIterator<ExportLine>;
+
+  before(async () => {
+    const start = (seeds: string[]) => {
+      const dataDir = mkdtempSync(join(directory(), "node-"));
+      return createNode({ profile: "local", port: 0, http: {}, dataDir, seeds });
+    };
+    node = await start([]);
+    url = `http://${node.httpAddress}`;
+    await using peer = await start([node.gossipAddress]);
+    await waitUntil("both nodes are in sync", async () => {
+      const { members, partitions } = await peer.ring();
+      return members.filter(({ inSync }) => inSync === partitions).length === 2;
+    });
+
+    await node.import(KEYS.map(lineFor));
+    startedExport = node.export();
+    await startedExport.next();
+  });
+
+  after(() => node.close());
+
+  it("fails an export that loses its quorum midway", async () => {
+    const error = await keysOf(startedExport).catch((error: unknown) => error);
+    expect(error).to.include({ code: "quorum-unavailable" });
+  });
+
+  const apis: Record<string, () => AdminApi> = {
+    embedded: () => node,
+    client: () => createClient({ urls: [url] }),
+  };
+  for (const [name, api] of Object.entries(apis)) {
+    it(`exports only with r=one (${name})`, async () => {
+      const error = await keysOf(api().export()).catch((error: unknown) => error);
+      expect(error).to.include({ code: "quorum-unavailable" });
+      expect(String(error)).to.include("r=one");
+
+      expect(await keysOf(api().export({ prefix: "key", r: "one" }))).to.deep.equal(KEYS);
+    });
+
+    it(`refuses an unknown level for an export (${name})`, async () => {
+      const error = await keysOf(api().export({ r: "all" as "one" })).catch(
+        (error: unknown) => error,
+      );
+      expect(error).to.include({ code: "invalid-argument" });
+    });
+
+    it(`imports only with w=one (${name})`, async () => {
+      const { failed } = await api().import([lineFor(name)]);
+      expect(failed[0]).to.include({ code: "quorum-unavailable", outcome: "not-applied" });
+      expect(await node.get(name)).to.equal(undefined);
+
+      expect(await api().import([lineFor(name)], { w: "one" })).to.include({ imported: 1 });
+    });
+  }
+
+  it("needs --consistency one for dnd export", async () => {
+    const file = join(directory(), "export.ndjson");
+    expect(await runDnd("export", file, "--url", url)).to.include({ exitCode: 1 });
+    expect(existsSync(file)).to.equal(false);
+
+    expect(await runDnd("export", file, "--url", url, "--consistency=one")).to.include({
+      exitCode: 0,
+    });
+  });
+
+  it("needs --consistency one for dnd import", async () => {
+    const file = join(directory(), "import.ndjson");
+    writeFileSync(file, lineFor("cli"));
+
+    expect(await runDnd("import", file, "--url", url)).to.include({ exitCode: 1 });
+    expect(await runDnd("import", file, "--url", url, "--consistency=one")).to.include({
+      exitCode: 0,
+    });
+  });
+
+  it("still lists values with dnd ls", async () => {
+    expect(await runDnd("ls", "--values", "--url", url)).to.include({ exitCode: 0 });
+  });
+});
