@@ -48,7 +48,8 @@ export async function* exportEntries(
   const verifier = new ExportVerifier();
   let hasTrailer = false;
 
-  for await (const line of splitLines(transport.stream(request, timeoutMs))) {
+  const chunks = transport.stream(request, timeoutMs);
+  for await (const line of splitLines(r === "one" ? chunks : explainInterruption(chunks))) {
     let entry: ExportLine | undefined;
     try {
       const kind = verifier.read(line);
@@ -66,6 +67,26 @@ export async function* exportEntries(
   // A proxy can turn an interrupted response into one that ends cleanly.
   if (!hasTrailer) {
     throw new DndError("invalid-response", INVALID_EXPORT_MESSAGE);
+  }
+}
+
+/** A node that loses its quorum after the status line can only close the connection. */
+async function* explainInterruption(chunks: AsyncIterable<string>): AsyncGenerator<string, void> {
+  let hasStarted = false;
+  try {
+    for await (const chunk of chunks) {
+      hasStarted = true;
+      yield chunk;
+    }
+  } catch (cause) {
+    if (hasStarted && cause instanceof DndError && cause.code === "unreachable") {
+      const remedy = "Try again. If the node has lost its quorum, r=one rescues what is left";
+      throw new DndError(cause.code, `${cause.message}. ${remedy}`, {
+        cause,
+        outcome: cause.outcome,
+      });
+    }
+    throw cause;
   }
 }
 

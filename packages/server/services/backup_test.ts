@@ -4,7 +4,7 @@ import type { AdminApi, ExportLine } from "@dnd/api";
 import { createClient } from "@dnd/client";
 import { expect } from "chai";
 import { generateKeys, TEST_TIMEOUT_MS, waitUntil } from "../_test_utils.ts";
-import { runDnd, useTemporaryDirectory } from "../cli/_test_utils.ts";
+import { runDnd, startStubServer, useTemporaryDirectory } from "../cli/_test_utils.ts";
 import { createNode } from "../node/create_node.ts";
 import type { DndNode } from "../node/dnd_node.ts";
 
@@ -52,6 +52,17 @@ describe("backup and restore without a quorum", function () {
   it("fails an export that loses its quorum midway", async () => {
     const error = await keysOf(startedExport).catch((error: unknown) => error);
     expect(error).to.include({ code: "quorum-unavailable" });
+  });
+
+  it("names r=one when a node interrupts its response", async () => {
+    await using server = await startStubServer((_request, response) => {
+      response.write(`${lineFor("first")}\n`);
+    });
+    const lines = createClient({ urls: [`http://${server.address}`] }).export();
+    await lines.next();
+    await server.close();
+
+    expect(await keysOf(lines).catch(String)).to.include("r=one");
   });
 
   const apis: Record<string, () => AdminApi> = {
