@@ -3,6 +3,9 @@ import { DndError } from "@dnd/api";
 
 const PROBE_INTERVAL_MS = 250;
 
+/** The statuses of a request that is refused for its own content. */
+const BAD_INPUT_STATUSES = [400, 413];
+
 /**
  * Remembers that a cluster is unavailable, so that callers can skip it instead of each waiting for
  * a timeout. Recovery is detected by a probe in the background, and never delays a caller.
@@ -21,8 +24,10 @@ export class StoreCircuitBreaker {
     return this.#isOpen;
   }
 
-  open(): void {
-    if (!this.#isOpen) {
+  /** Opens the breaker, unless the error concerns only one call, as with a malformed value. */
+  recordFailure(error: unknown): void {
+    const isOutage = error instanceof DndError && !BAD_INPUT_STATUSES.includes(error.status);
+    if (isOutage && !this.#isOpen) {
       this.#isOpen = true;
       void this.#probeUntilAvailable();
     }

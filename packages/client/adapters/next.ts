@@ -30,7 +30,7 @@ export interface NextCacheOptions {
   prefix?: string;
   /** How long a page waits for each request to the cluster, in milliseconds. Default: 500. */
   timeoutMs?: number;
-  /** Receives the first error of an outage, and other failed writes. Default: logs a warning. */
+  /** Receives the first error of an outage, and every other failure. Default: logs a warning. */
   onError?: (error: unknown) => void;
 }
 
@@ -93,7 +93,7 @@ export function nextCache(options: NextCacheOptions): NextCache {
       return await readEntry(key, softTags);
     } catch (error) {
       report(error);
-      breaker.open();
+      breaker.recordFailure(error);
       return undefined;
     }
   }

@@ -9,6 +9,12 @@ import { hashedKey } from "./storage_key.ts";
 /** Next.js represents "never expires" as more than a century, so TTLs are capped at a year. */
 export const MAX_TTL_MS: number = 365 * 86_400_000;
 
+/**
+ * Well below the limit of a batch, so that a healthy cluster answers each request within its
+ * timeout, however many tags there are.
+ */
+const TAGS_PER_REQUEST = 100;
+
 const KINDS = ["stale", "expired"] as const;
 
 /** Whether an entry may be served as it is, served while it is regenerated, or not served. */
@@ -39,28 +45,22 @@ export class TagRevalidations {
     const expiresAt = revalidatedAt + Math.min(graceMs, MAX_TTL_MS);
     const revalidation: Revalidation = { revalidatedAt, expiresAt };
 
-    const writes = tags.map((tag) =>
-      this.#client.put(this.#key(kind, tag), revalidation, { ttlMs: MAX_TTL_MS }),
-    );
-    await Promise.all(writes);
+    for (const chunk of inChunks(tags)) {
+      const writes = chunk.map((tag) =>
+        this.#client.put(this.#key(kind, tag), revalidation, { ttlMs: MAX_TTL_MS }),
+      );
+      await Promise.all(writes);
+    }
   }
 
-  /** Checks an entry against the revalidations of its tags, in a single request. */
+  /** Checks an entry against the revalidations of its tags. The options apply to each request. */
   async freshness(
     { tags, timestamp }: { tags: readonly string[]; timestamp: number },
     options: CallOptions,
   ): Promise<Freshness> {
-    const keys = tags.flatMap((tag) => KINDS.map((kind) => this.#key(kind, tag)));
-    const reads = keys.map((key) => ({ op: "get", key }) as const);
-
     let freshness: Freshness = "fresh";
-    for (const { status, item, error } of await this.#client.batch<Revalidation>(reads, options)) {
-      if (error !== undefined && status !== 404) {
-        throw new DndError(error.code, error.detail, { status });
-      }
-
-      const revalidation = item?.value;
-      if (revalidation === undefined || revalidation.revalidatedAt <= timestamp) {
+    for await (const revalidation of this.#read(tags, options)) {
+      if (revalidation.revalidatedAt <= timestamp) {
         continue;
       }
       // An immediate expiry must hold even if this server's clock is behind the writer's.
@@ -72,8 +72,31 @@ export class TagRevalidations {
     return freshness;
   }
 
+  async *#read(tags: readonly string[], options: CallOptions): AsyncGenerator<Revalidation, void> {
+    for (const chunk of inChunks(tags)) {
+      const keys = chunk.flatMap((tag) => KINDS.map((kind) => this.#key(kind, tag)));
+      const reads = keys.map((key) => ({ op: "get", key }) as const);
+      const results = await this.#client.batch<Revalidation>(reads, options);
+
+      for (const { status, item, error } of results) {
+        if (error !== undefined && status !== 404) {
+          throw new DndError(error.code, error.detail, { status });
+        }
+        if (item?.value !== undefined) {
+          yield item.value;
+        }
+      }
+    }
+  }
+
   #key(kind: string, tag: string): string {
     return hashedKey(`${this.#prefix}${kind}/`, tag);
+  }
+}
+
+function* inChunks(tags: readonly string[]): Generator<string[], void> {
+  for (let start = 0; start < tags.length; start += TAGS_PER_REQUEST) {
+    yield tags.slice(start, start + TAGS_PER_REQUEST);
   }
 }
 

@@ -30,7 +30,11 @@ describe("nextCache()", () => {
   });
 
   /** Caches a page with the tag `news`. By default it predates any later revalidation. */
-  function writePage(text: string, overrides: Partial<NextCacheEntry> = {}): Promise<void> {
+  function writePage(
+    text: string,
+    overrides: Partial<NextCacheEntry> = {},
+    key = KEY,
+  ): Promise<void> {
     const entry = {
       value: new Blob([text]).stream(),
       tags: ["news"],
@@ -40,7 +44,7 @@ describe("nextCache()", () => {
       revalidate: REVALIDATE_SECONDS,
       ...overrides,
     };
-    return writer.set(KEY, Promise.resolve(entry));
+    return writer.set(key, Promise.resolve(entry));
   }
 
   async function readPage(softTags: string[] = []) {
@@ -103,6 +107,45 @@ describe("nextCache()", () => {
 
     expect(await readPage()).to.equal(undefined);
   });
+
+  it("checks every tag of an entry that has more of them than fit in a batch", async () => {
+    const tags = Array.from({ length: 1_001 }, (_, index) => `product/${index}`);
+    await writePage("one", { tags });
+    expect(await readPage()).to.deep.equal({ text: "one", revalidate: REVALIDATE_SECONDS });
+
+    await writer.updateTags(tags.slice(0, 1), { expire: 600 });
+    expect(await readPage()).to.deep.equal({ text: "one", revalidate: -1 });
+
+    await writer.updateTags(tags.slice(-1));
+    expect(await readPage()).to.equal(undefined);
+  });
+
+  it("revalidates more tags than fit in a batch", async () => {
+    const tags = Array.from({ length: 1_000 }, (_, index) => `product/${index}`);
+    await writePage("one");
+
+    await writer.updateTags([...tags, "news"]);
+
+    expect(await readPage()).to.equal(undefined);
+  });
+
+  for (const malformed of [null, { tags: 7 }, { tags: [], encoding: "base64", value: "%" }]) {
+    it(`keeps serving other entries after it has read ${JSON.stringify(malformed)}`, async () => {
+      const errors: unknown[] = [];
+      const onError = (error: unknown) => errors.push(error);
+      reader = nextCache({ client: fixture.client, timeoutMs: TIMEOUT_MS, onError });
+      await writePage("one", {}, "malformed");
+      for await (const { key } of fixture.client.entries({ prefix: "next/" })) {
+        await fixture.client.put(key, malformed);
+      }
+      await writePage("two");
+
+      expect(await reader.get("malformed", [])).to.equal(undefined);
+
+      expect(await readPage()).to.include({ text: "two" });
+      expect(errors).to.have.lengthOf(1);
+    });
+  }
 
   it("stores an entry that never expires", async () => {
     await writePage("one", { revalidate: Infinity, expire: Infinity });
