@@ -64,12 +64,13 @@ export function describeMemberState({ state, stalled, keyMismatch }: Member): st
 }
 
 /**
- * The problems that a node reports. Only the first four make it unready:
+ * The problems that a node reports. Only the first five make it unready:
  *
  * - `catching-up`: the node has not caught up on its partitions since it started.
  * - `disk-full`: the node has no free disk space for writes.
  * - `disk-stalled`: a write to the node's disk has not completed.
  * - `key-mismatch`: the node's cluster key or encryption setting differs from that of its cluster.
+ * - `quorum-unavailable`: most partitions lack a quorum. Only in `GET /health/ready?quorum=true`.
  * - `peer-key-mismatch`: a member or a seed is running, but with another key or encryption setting.
  * - `foreign-cluster`: a seed, or a node that has this one as a seed, is in another cluster.
  * - `data-loss`: the node has lost data that no other replica could restore.
@@ -86,6 +87,7 @@ export type IssueCode =
   | "disk-full"
   | "disk-stalled"
   | "key-mismatch"
+  | "quorum-unavailable"
   | "peer-key-mismatch"
   | "foreign-cluster"
   | "data-loss"

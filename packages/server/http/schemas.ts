@@ -151,6 +151,7 @@ export const issueSchema = z.toZod<Issue>()(
         "peer-key-mismatch",
         "peer-unknown",
         "peer-unreachable",
+        "quorum-unavailable",
         "replacement-blocked",
         "clock-skew",
         "sync-failed",

@@ -31,7 +31,7 @@ export interface Core {
   /** How often the store has found corrupted data, including while it was being opened. */
   corruptionCount(): number;
   /** Reports whether this node has caught up and its storage works, and lists its issues. */
-  readiness(): Promise<Readiness>;
+  readiness(options?: { quorum?: boolean }): Promise<Readiness>;
   /** Gossips the `host:port` of this node's HTTP API. Pass undefined if it has no HTTP port. */
   advertiseHttpAddress(address: string | undefined): Promise<void>;
   /** Switches the peer port to the keys that `credentials` has reloaded. */

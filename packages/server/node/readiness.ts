@@ -2,6 +2,10 @@
 // key of its cluster. The failure of other members cannot make it unready, or one failure would
 // take every node out of its load balancer. A node serves requests before it is ready, too:
 // readiness is a signal for routing and rolling restarts.
+//
+// A balancer whose clients need quorums can ask for a stricter check, which a node fails if it is
+// cut off from its peers. That check tolerates the loss of up to half of the partitions: if a few
+// have lost their replicas, all nodes lack those quorums alike, and must keep serving the rest.
 import { setTimeout } from "node:timers/promises";
 import { DndError, type Issue, type IssueCode, type Readiness } from "@dnd/api";
 import { PARTITION_COUNT } from "@dnd/protocol";
@@ -19,6 +23,7 @@ const UNREADY_CODES: readonly IssueCode[] = [
   "disk-full",
   "disk-stalled",
   "key-mismatch",
+  "quorum-unavailable",
 ];
 
 interface ReadinessSources {
@@ -28,13 +33,22 @@ interface ReadinessSources {
 }
 
 /** Reports whether the node is ready. A ready node that has no live peer is marked `alone`. */
-export async function checkReadiness(sources: ReadinessSources): Promise<Readiness> {
+export async function checkReadiness(
+  sources: ReadinessSources,
+  { quorum = false }: { quorum?: boolean } = {},
+): Promise<Readiness> {
   const { map, replicator, membership } = sources;
   const isAlone = !membership.peers.some(({ isAlive }) => isAlive);
 
   const issues: Issue[] = await replicator.issues();
   if (!replicator.hasCaughtUp) {
     issues.unshift(catchingUpIssue(replicator.partitionsBehind, map.size));
+  }
+  if (quorum) {
+    const { partitionsWithoutQuorum } = replicator.reportedHealth();
+    if (partitionsWithoutQuorum > PARTITION_COUNT / 2) {
+      issues.unshift(noQuorumIssue(partitionsWithoutQuorum));
+    }
   }
 
   const ready = !issues.some(({ code }) => UNREADY_CODES.includes(code));
@@ -119,6 +133,15 @@ function catchingUpIssue(pendingPartitions: number, keyCount: number): Issue {
   return {
     code: "catching-up",
     message: `Catching up: ${progress} (keys stored: ${format(keyCount)})`,
+  };
+}
+
+function noQuorumIssue(partitionCount: number): Issue {
+  return {
+    code: "quorum-unavailable",
+    message:
+      `This node reaches no quorum for ${partitionCount} of ${PARTITION_COUNT} partitions. ` +
+      "Check its network, and restart the members that are down",
   };
 }
 

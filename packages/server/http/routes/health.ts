@@ -4,7 +4,7 @@ import { z } from "zod";
 import { withDeadline } from "../../services/execute.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
-import { issueSchema, nameSchemas } from "../schemas.ts";
+import { booleanParam, issueSchema, nameSchemas } from "../schemas.ts";
 
 const PROMETHEUS_CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -15,6 +15,15 @@ const readinessSchema = z.toZod<Readiness>()(
     issues: z.array(issueSchema).optional().describe("Problems, which a ready node can also have"),
   }),
 );
+
+const readinessQuery = z.strictObject({
+  quorum: booleanParam
+    .default(false)
+    .describe(
+      "Also fail while this node reaches no quorum for more than half of the partitions, " +
+        "according to its latest heartbeats. Default: false",
+    ),
+});
 
 nameSchemas({ Readiness: readinessSchema });
 
@@ -41,15 +50,16 @@ export function healthRoutes({ core, metrics }: ApiContext): Route[] {
       description:
         "Succeeds once the node has caught up on the partitions assigned to it, unless its disk " +
         "is full or stalled, or its key differs from the cluster's. The failure of other members " +
-        "never makes it unready; `GET /ring` reports the health of the cluster. Use it for " +
-        "load balancer checks and rolling restarts.",
+        "makes it unready only with `quorum=true`; `GET /ring` reports the health of the " +
+        "cluster. Use it for load balancer checks and rolling restarts.",
       role: "public",
+      query: readinessQuery,
       responses: {
         200: jsonResponse("The node is ready", readinessSchema),
         503: jsonResponse("The node is not ready", readinessSchema),
       },
-      async handle(ctx) {
-        const readiness = await withDeadline(() => core.readiness());
+      async handle(ctx, { query }) {
+        const readiness = await withDeadline(() => core.readiness(query));
         ctx.status = readiness.ready ? 200 : 503;
         ctx.body = readiness;
       },

@@ -120,7 +120,7 @@ function createCore(
     memberLog: components.memberLog,
     keyCheck,
     corruptionCount: components.corruptionCount,
-    readiness: () => checkReadiness(components),
+    readiness: (options) => checkReadiness(components, options),
     advertiseHttpAddress: (address) => metadata.publish({ http: address }),
     async applyKeys() {
       const { keyring } = credentials;

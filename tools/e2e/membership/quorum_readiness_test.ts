@@ -1,0 +1,52 @@
+import type { Readiness } from "@dnd/client";
+import { eventually, type NodeProcess, startCluster } from "@dnd/harness";
+import { expect } from "chai";
+import { useNodeProcesses } from "../support/fixtures.ts";
+
+async function check({ url }: NodeProcess, quorum = true) {
+  const response = await fetch(`${url}/health/ready?quorum=${quorum}`);
+  const { issues = [] } = (await response.json()) as Readiness;
+  return { status: response.status, codes: issues.map(({ code }) => code) };
+}
+
+function waitForStatus(node: NodeProcess, status: number): Promise<void> {
+  return eventually(async () => {
+    expect(await check(node)).to.include({ status });
+  });
+}
+
+describe("GET /health/ready?quorum=true", function () {
+  const { define } = useNodeProcesses(this);
+
+  it("succeeds on a sole node, also if it is its own seed", async () => {
+    const node = define("sole");
+    await node.start();
+    await waitForStatus(node, 200);
+
+    await node.stop();
+    await node.start([node]);
+
+    await waitForStatus(node, 200);
+  });
+
+  it("fails only while more than half of the partitions lack a quorum", async () => {
+    const [a, b, c, d] = [define("a"), define("b"), define("c"), define("d")];
+    await startCluster([a, b, c, d, define("e")]);
+
+    // Two of five nodes are a majority of 30% of the partitions, and three of 70%.
+    await Promise.all([b.stop(), c.stop()]);
+    await eventually(async () => {
+      const { status, codes } = await check(a);
+      expect(codes.filter((code) => code === "peer-unreachable")).to.have.lengthOf(2);
+      expect(status).to.equal(200);
+    });
+
+    await d.stop();
+    await waitForStatus(a, 503);
+    expect((await check(a)).codes).to.include("quorum-unavailable");
+    expect(await check(a, false)).to.include({ status: 200 });
+
+    await d.start([a]);
+    await waitForStatus(a, 200);
+  });
+});
