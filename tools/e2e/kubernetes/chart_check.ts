@@ -149,16 +149,32 @@ function defineScenario(this: Mocha.Suite, family: IpFamily): void {
     });
   }
 
+  async function waitForProbes(name: string): Promise<void> {
+    const [container] = (await kubernetes.get<Pod>(`pod/${name}`)).spec.containers;
+    await eventually(async () => {
+      for (const probe of [container.livenessProbe, container.readinessProbe]) {
+        expect((await fetch(`${urlOf(name)}${probe?.httpGet.path}`)).status).to.equal(200);
+      }
+    });
+  }
+
   async function runJob(name: string): RunningPod["exited"] {
     const [pod] = await waitForPods(`job-name=${name}`, 1);
     return (await runner.start(pod as Pod)).exited;
   }
 
   /** Reports a pod's readiness, as its kubelet would. */
-  async function setReady(name: string, status: "True" | "False"): Promise<void> {
+  async function setReady(
+    name: string,
+    status: "True" | "False",
+    { started = true } = {},
+  ): Promise<void> {
     const conditions = [{ type: "Ready", status, lastTransitionTime: new Date() }];
     const podIP = runner.addressOf(name);
-    const patch = JSON.stringify({ status: { phase: "Running", podIP, conditions } });
+    const containerStatuses = [{ name: "dnd", started }];
+    const patch = JSON.stringify({
+      status: { phase: "Running", podIP, conditions, containerStatuses },
+    });
     await kubernetes.run(`kubectl patch pod ${name} --subresource=status -p '${patch}'`);
   }
 
@@ -239,9 +255,8 @@ function defineScenario(this: Mocha.Suite, family: IpFamily): void {
     const { members } = await client.ring();
     expect([...new Set(members.map(({ zone }) => zone))]).to.have.members(["a", "b", "c"]);
     const [container] = (await kubernetes.get<Pod>("pod/db-dnd-0")).spec.containers;
-    for (const probe of [container.livenessProbe, container.readinessProbe]) {
-      expect((await fetch(`${urlOf("db-dnd-0")}${probe?.httpGet.path}`)).status).to.equal(200);
-    }
+    expect(container.readinessProbe?.httpGet.path).to.equal("/health/ready?quorum=true");
+    await Promise.all(POD_NAMES.map(waitForProbes));
     await client.put("user/1", "Jack", { w: "all", ...GENEROUS_TIMEOUT });
   });
 
@@ -319,7 +334,7 @@ function defineScenario(this: Mocha.Suite, family: IpFamily): void {
       await kubernetes.run(`kubectl delete pod ${name} --force`);
       await waitForPods(`statefulset.kubernetes.io/pod-name=${name}`, 1);
       running.set(name, await startPod(name));
-      await eventually(() => exec(name, "dnd status --ready"));
+      await waitForProbes(name);
       await setReady(name, "True");
     }
 
@@ -329,7 +344,9 @@ function defineScenario(this: Mocha.Suite, family: IpFamily): void {
     await eventually(() => exec("db-dnd-0", "dnd status --check"));
   });
 
-  it("refuses to remove a node that has not been decommissioned", async () => {
+  it("refuses to remove a node that has not been decommissioned, even if it is unready", async () => {
+    await setReady("db-dnd-3", "False");
+
     expect(await errorOf(upgrade("replicaCount=3"))).to.include("db-dnd-3 is still a member");
   });
 
@@ -337,7 +354,7 @@ function defineScenario(this: Mocha.Suite, family: IpFamily): void {
     await exec("db-dnd-0", "dnd leave --url http://db-dnd-3.db-dnd-nodes:6080");
     expect(await running.get("db-dnd-3")?.exited).to.include({ exitCode: 0 });
     expect(await (await startPod("db-dnd-3")).exited).to.include({ exitCode: 2 });
-    await setReady("db-dnd-3", "False");
+    await setReady("db-dnd-3", "False", { started: false });
 
     await upgrade("replicaCount=3");
 

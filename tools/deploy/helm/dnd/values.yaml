@@ -27,7 +27,8 @@ logLevel: info
 # Serves Redis clients on port 6379 of the Service. Their password is a token from the Secret.
 redis:
   enabled: false
-  # The consistency level of their commands: `quorum` or `one`.
+  # The consistency level of their commands: `quorum` or `one`. With `quorum`, a pod that reaches no
+  # quorum for most keys leaves the Service, on all ports.
   consistency: quorum
 
 # Further options of the node, such as { name: DND_MAX_VALUE_BYTES, value: "4194304" }.

@@ -105,9 +105,16 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 6
           # A pod is ready once it has caught up, for as long as its storage works. A rolling update
-          # waits for that. The failure of other pods does not take this one out of the service.
+          # waits for that.
           readinessProbe:
+            {{- if and .Values.redis.enabled (eq .Values.redis.consistency "quorum") }}
+            # A pod that is cut off from its peers would fail every Redis command. This cannot block
+            # a cold start, because pods start in parallel, and find each other while unready.
+            httpGet: { path: "/health/ready?quorum=true", port: http }
+            {{- else }}
+            # The failure of other pods does not take this one out of the Service.
             httpGet: { path: /health/ready, port: http }
+            {{- end }}
             periodSeconds: 5
             timeoutSeconds: 5
           lifecycle:
