@@ -10,9 +10,9 @@ import { AFTER_ALL_ROWS, BEFORE_ALL_ROWS } from "./level.ts";
 
 /**
  * On a full disk, compacting one chunk must fit into the space that the reserve file frees. A chunk
- * is only half that size, because LevelDB may also rewrite tables that overlap it.
+ * is only a fifth of that size, because LevelDB may also rewrite tables that overlap it.
  */
-const CHUNK_BYTES = RESERVE_BYTES / 2;
+const CHUNK_BYTES = RESERVE_BYTES / 5;
 
 /** A line of the `leveldb.sstables` property: ` 17:2048['first' @ 5 : 1 .. 'last' @ 9 : 1]`. */
 const TABLE_PATTERN = /^ \d+:(?<bytes>\d+)\['(?<firstName>.*?)' @ \d+ : \d+ \.\. '/gm;
@@ -93,7 +93,7 @@ export async function flushWriteBuffer(level: ClassicLevel): Promise<void> {
  * `compactRange` does not report that it ran out of space, but LevelDB then rejects writes and
  * leaves partial files behind. A write that changes nothing reveals the failure.
  */
-function assertWritable(level: ClassicLevel): Promise<void> {
+export function assertWritable(level: ClassicLevel): Promise<void> {
   return level.del(BEFORE_ALL_ROWS);
 }
 

@@ -10,7 +10,7 @@ import { DatabaseRecovery } from "../recovery/database_recovery.ts";
 import { verifyTables } from "../recovery/file_check.ts";
 import { Witness, type WitnessStorage } from "../recovery/witness.ts";
 import { closedError } from "../store_error.ts";
-import { compact, type CompactionOptions, flushWriteBuffer } from "./compactor.ts";
+import { assertWritable, compact, type CompactionOptions, flushWriteBuffer } from "./compactor.ts";
 import { DiskSpace } from "./disk_space.ts";
 import {
   isCorruptionError,
@@ -63,7 +63,7 @@ export class Database {
 
     if (location.type === "directory" && level instanceof ClassicLevel) {
       this.#directory = location.directory;
-      this.#diskSpace = new DiskSpace(location.directory.path);
+      this.#diskSpace = new DiskSpace(location.directory.path, () => level.status === "closed");
       this.#logTracker = new LogTracker(location.directory, async () => {
         // The tracker flushes when a cleanup job has deleted the log. Such jobs tend to run when
         // the disk is full, so make room for the new table first.
@@ -258,7 +258,7 @@ export class Database {
     try {
       return await compact(level as ClassicLevel, {
         rewriteAll,
-        mayContinue: () => this.#canCompact(),
+        mayContinue: () => this.#canCompact(level as ClassicLevel),
         waitForOpenScans: () => Promise.all(this.#openScans),
       });
     } catch (error) {
@@ -322,10 +322,19 @@ export class Database {
     }
   }
 
-  async #canCompact(): Promise<boolean> {
+  async #canCompact(level: ClassicLevel): Promise<boolean> {
     const hasSpace = this.#isClosed ? false : await this.#diskSpace?.freeSpaceForCompaction();
     const isHealthy = !this.recovery.isNeeded && !this.recovery.isUnrecoverable;
-    return !this.#isClosed && isHealthy && hasSpace !== false;
+    if (this.#isClosed || !isHealthy) {
+      return false;
+    }
+
+    if (hasSpace === false) {
+      // One of LevelDB's own compactions may have taken the space and failed. Without a write, an
+      // idle store would never notice, and never reopen the database to get that space back.
+      await assertWritable(level);
+    }
+    return hasSpace !== false;
   }
 
   #assertOpen(): void {

@@ -5,19 +5,28 @@
 // - Headroom. Values are rejected while there is still enough space for a compaction.
 // - A reserve file of random bytes, in case another program fills the disk. Deleting it frees
 //   enough space to reopen the database, to delete keys and to compact.
+//
+// LevelDB's own compactions cannot be postponed, and a backlog or very large values can exceed the
+// reserve. A compaction that runs out of space leaves its output behind. LevelDB deletes those
+// *unused tables* only at the end of the next open, which needs space, so they are deleted here.
 import { randomBytes } from "node:crypto";
-import { rm, stat, statfs, writeFile } from "node:fs/promises";
+import { readdir, rm, stat, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { readManifest } from "../recovery/file_check.ts";
 import { diskFullError } from "../store_error.ts";
 
 const MIB = 1024 * 1024;
 const RESERVE_FILE = "reserve";
 
+/** LevelDB's default. Opening the database writes the log to a table of up to this size. */
+const WRITE_BUFFER_BYTES = 4 * MIB;
+
 /**
- * Four times LevelDB's write buffer, because one compaction may rewrite the log and up to three
- * tables of level 0, each as large as that buffer. A larger buffer would need a larger reserve.
+ * Opening the database writes one table, which may start a compaction of four such tables with the
+ * 10 MiB of level 1. The rest is a margin, because tables and levels overshoot their sizes. A
+ * larger write buffer would need a larger reserve.
  */
-export const RESERVE_BYTES: number = 16 * MIB;
+export const RESERVE_BYTES: number = 40 * MIB;
 
 /** How much data LevelDB rewrites at once under a heavy write load. */
 const COMPACTION_HEADROOM_BYTES = 256 * MIB;
@@ -40,11 +49,13 @@ const MAX_AGE_FOR_BACKGROUND_MS = 5_000;
 export class DiskSpace {
   readonly #directory: string;
   readonly #reserveFile: string;
+  readonly #isDatabaseClosed: () => boolean;
   #hasReserve = false;
   #removal: Promise<void> | undefined;
   #lastAmple: { availableBytes: number; measuredAt: number } | undefined;
 
-  constructor(directory: string) {
+  constructor(directory: string, isDatabaseClosed: () => boolean) {
+    this.#isDatabaseClosed = isDatabaseClosed;
     this.#directory = directory;
     this.#reserveFile = join(directory, RESERVE_FILE);
   }
@@ -74,7 +85,7 @@ export class DiskSpace {
     if (!this.#hasReserve && freeBytes > 2 * reserveBytes) {
       if ((await this.reserveFileBytes()) !== reserveBytes) {
         // The content is random, because some file systems allocate no space for zeros.
-        await writeFile(this.#reserveFile, randomBytes(reserveBytes));
+        await writeFile(this.#reserveFile, randomChunks(reserveBytes));
       }
       this.#hasReserve = true;
       return this.measure();
@@ -87,9 +98,8 @@ export class DiskSpace {
   }
 
   /** Returns the size of the reserve file, or 0 if there is none. */
-  async reserveFileBytes(): Promise<number> {
-    const stats = await stat(this.#reserveFile).catch(() => undefined);
-    return stats?.size ?? 0;
+  reserveFileBytes(): Promise<number> {
+    return fileBytes(this.#reserveFile);
   }
 
   /** Returns whether a compaction may take another step. Deletes the reserve file if necessary. */
@@ -99,12 +109,24 @@ export class DiskSpace {
   }
 
   /**
-   * Deletes the reserve file, so that the database can be opened on a full disk.
+   * Deletes the reserve file, so that the database can be opened on a full disk. If that is not
+   * enough, deletes the unused tables too. While the database is open, a compaction or a scan may
+   * still need them, so they only count as space that a call after closing it will free.
    *
    * @throws {DndError} `storage-full` if there is still too little space
    */
   async freeSpaceForOpen(): Promise<void> {
-    if (!(await this.#releaseReserve())) {
+    if (await this.#releaseReserve()) {
+      return;
+    }
+
+    const tables = await listUnusedTables(this.#directory);
+    if (this.#isDatabaseClosed()) {
+      await Promise.all(tables.map((file) => rm(file, { force: true })));
+    }
+
+    const sizes = await Promise.all(tables.map(fileBytes));
+    if (!(await this.#hasSpaceForLog(sizes.reduce((sum, bytes) => sum + bytes, 0)))) {
       throw diskFullError();
     }
   }
@@ -119,9 +141,12 @@ export class DiskSpace {
     );
     await this.#removal;
     this.#hasReserve = false;
+    return this.#hasSpaceForLog();
+  }
 
+  async #hasSpaceForLog(reclaimableBytes = 0): Promise<boolean> {
     const { freeBytes, reserveBytes } = await this.#statFileSystem();
-    return freeBytes > reserveBytes / 4;
+    return freeBytes + reclaimableBytes > Math.min(WRITE_BUFFER_BYTES, reserveBytes / 4);
   }
 
   /** A small disk gets a smaller reserve and less headroom, so that it can still store values. */
@@ -134,4 +159,36 @@ export class DiskSpace {
       headroomBytes: Math.min(COMPACTION_HEADROOM_BYTES, totalBytes / 2),
     };
   }
+}
+
+/** Returns the paths of the tables that the manifest does not list, unless it may be damaged. */
+async function listUnusedTables(directory: string): Promise<string[]> {
+  const manifest = await readManifest(directory);
+  const names = new Set(await readdir(directory));
+
+  // A manifest that has lost edits lists no log, or a file that no longer exists. The tables that
+  // it omits may then have the only copy of some rows, and a repair needs them.
+  if (manifest?.log === undefined) {
+    return [];
+  }
+  const { tables, log } = manifest;
+  if (![log, ...tables.keys()].every((name) => names.has(name))) {
+    return [];
+  }
+
+  const unused = [...names].filter((name) => name.endsWith(".ldb") && !tables.has(name));
+  return unused.map((name) => join(directory, name));
+}
+
+/** Generating the whole reserve at once would block the event loop. */
+function* randomChunks(totalBytes: number): Generator<Buffer> {
+  for (let offset = 0; offset < totalBytes; offset += MIB) {
+    yield randomBytes(Math.min(MIB, totalBytes - offset));
+  }
+}
+
+/** Returns 0 for a missing file. */
+async function fileBytes(file: string): Promise<number> {
+  const stats = await stat(file).catch(() => undefined);
+  return stats?.size ?? 0;
 }

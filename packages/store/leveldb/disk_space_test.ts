@@ -6,6 +6,7 @@ import { once } from "node:events";
 import {
   appendFileSync,
   cpSync,
+  existsSync,
   readdirSync,
   rmSync,
   statfsSync,
@@ -20,7 +21,7 @@ import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { collectKeys, createDirectory, numberedKeys } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
-import { DiskSpace } from "./disk_space.ts";
+import { DiskSpace, RESERVE_BYTES } from "./disk_space.ts";
 import { AFTER_ALL_ROWS, BEFORE_ALL_ROWS } from "./level.ts";
 
 const LARGE_VALUE_BYTES = 100_000;
@@ -90,6 +91,11 @@ describe("A map on a full disk @slow", () => {
 
   function resize(megabytes: number): void {
     execFileSync("mount", ["-o", `remount,size=${megabytes}m`, mountPoint]);
+  }
+
+  async function freeBytes(): Promise<number> {
+    const { bavail, bsize } = await statfs(mountPoint);
+    return bavail * bsize;
   }
 
   afterEach(() => {
@@ -173,7 +179,101 @@ describe("A map on a full disk @slow", () => {
     // The first delete may hit the full disk, and is then repeated in the space of the reserve.
     await Promise.all(keys.map((key) => map.delete(key)));
 
-    await waitUntil(async () => (await map.disk.diskUsage()) < 30e6);
+    await waitUntil(async () => (await map.disk.diskUsage()) < RESERVE_BYTES + 13e6);
+  });
+
+  for (const [count, valueBytes] of [
+    [480, 50_000],
+    [40, 1_000_000],
+  ] as const) {
+    it(`deletes ${count} values one by one after another program has filled the disk`, async () => {
+      await using map = await VersionedMap.open(mapDirectory);
+      const keys = numberedKeys(count);
+      for (const key of keys) {
+        await map.set(key, randomBytes(valueBytes));
+      }
+      exhaustDisk(foreignFile);
+
+      for (const key of keys) {
+        await map.delete(key);
+      }
+
+      await waitUntil(async () => (await freeBytes()) > (count * valueBytes) / 2);
+    });
+  }
+
+  describe("after a failed compaction has used up the reserve", () => {
+    /** Leaves a partial table in all of the free space, and returns its path. */
+    function abandonTable(): string {
+      const table = join(mapDirectory, "999999.ldb");
+      exhaustDisk(foreignFile);
+      rmSync(join(mapDirectory, "reserve"));
+      exhaustDisk(table);
+      return table;
+    }
+
+    async function createClosedMap(): Promise<void> {
+      await using map = await VersionedMap.open(mapDirectory);
+      await map.set("user1", "Jack");
+    }
+
+    it("deletes keys", async () => {
+      await using map = await VersionedMap.open(mapDirectory);
+      const keys = numberedKeys(300);
+      await Promise.all(keys.map((key) => map.set(key, "value")));
+      abandonTable();
+
+      await Promise.all(keys.slice(1).map((key) => map.delete(key)));
+
+      expect(await collectKeys(map.entries())).to.deep.equal(keys.slice(0, 1));
+    });
+
+    it("gets the space back without a request", async () => {
+      await createClosedMap();
+      // The log of a reopened map is empty, so even the smallest write needs a new block.
+      await using map = await VersionedMap.open(mapDirectory);
+      abandonTable();
+
+      await waitUntil(async () => (await freeBytes()) > RESERVE_BYTES / 2);
+      expect(map.get("user1")).to.equal("Jack");
+    });
+
+    it("opens", async () => {
+      await createClosedMap();
+      abandonTable();
+
+      await using map = await VersionedMap.open(mapDirectory);
+
+      expect(map.get("user1")).to.equal("Jack");
+    });
+
+    it("deletes no table while the database is open", async () => {
+      await createClosedMap();
+      const table = abandonTable();
+
+      await new DiskSpace(mapDirectory, () => false).freeSpaceForOpen();
+
+      expect(existsSync(table)).to.equal(true);
+    });
+
+    it("deletes no table if the manifest has lost edits", async () => {
+      const map = await VersionedMap.open(mapDirectory);
+      for (const key of numberedKeys(100)) {
+        await map.set(key, randomBytes(LARGE_VALUE_BYTES));
+      }
+      await map.close();
+      abandonTable();
+      const names = readdirSync(mapDirectory);
+      const manifest = join(mapDirectory, names.find((name) => name.startsWith("MANIFEST")) ?? "");
+      const diskSpace = new DiskSpace(mapDirectory, () => true);
+
+      for (let bytes = statSync(manifest).size - 1; bytes >= 0; bytes--) {
+        truncateSync(manifest, bytes);
+        await rejects(diskSpace.freeSpaceForOpen(), { code: "storage-full" });
+      }
+
+      expect(readdirSync(mapDirectory)).to.have.members(names);
+    });
   });
 
   it("opens after a large disk has filled up right after a burst of writes", async () => {
@@ -246,7 +346,7 @@ describe("A map on a full disk @slow", () => {
 
   it("frees its reserve for a commit while a compaction is doing the same", async () => {
     for (let round = 0; round < 20; round++) {
-      const diskSpace = new DiskSpace(mountPoint);
+      const diskSpace = new DiskSpace(mountPoint, () => false);
       await diskSpace.measure();
       exhaustDisk(foreignFile);
 
