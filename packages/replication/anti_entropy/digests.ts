@@ -13,7 +13,7 @@ import type { PartitionSet } from "../placement/partition_set.ts";
 /** The digest of a partition or bucket that has neither entries nor tombstones. */
 export const EMPTY_DIGEST = 0n;
 
-/** Enough for a small store. Rebuilding the digests of a large one takes longer than any RPC may. */
+/** Enough for a small store. The rebuild of a large one takes longer than any RPC may. */
 const REBUILD_WAIT_MS = 1_000;
 
 /** Whether a partition may have entries or tombstones. Without digests, every partition may. */

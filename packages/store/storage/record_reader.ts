@@ -1,6 +1,6 @@
 // The read path. Reads bypass the write queue and never return corrupted data. When the rows of a
 // key look inconsistent, the reader requests a repair, which checks them again inside that queue.
-// The read waits for the repair and fails with it, so a key is absent only once its loss is reported.
+// The read waits for the repair and fails with it, so a lost key is reported before it is absent.
 import { DndError } from "@dnd/api";
 import { batched, DEFERRED, type ItemResult } from "@dnd/async";
 import { BUCKETS_PER_PARTITION, type Entry, type EntryHeader } from "@dnd/protocol";

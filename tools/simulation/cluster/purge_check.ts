@@ -6,7 +6,7 @@ import type { SimulatedNode } from "./node.ts";
 /** No replica removes a register that is younger than this. */
 const MIN_OBSOLETE_AGE_MS = 10 * MINUTE_MS;
 
-/** Ends the simulation if a node is about to delete the last copy of a record that still matters. */
+/** Ends the simulation if a node deletes the last copy of a record that still matters. */
 export function assertSafeToPurge(
   node: SimulatedNode,
   header: EntryHeader,
