@@ -6,7 +6,7 @@ import { assertBecomesHealthy } from "../cluster/health.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep, waitUntil } from "../virtual_time.ts";
-import { assertFails, assertNotReportedAbsent, assertReads, assertStored } from "./assertions.ts";
+import { assertFails, assertNotReportedAbsent, assertStored } from "./assertions.ts";
 import { Dataset } from "./dataset.ts";
 import { awaitState, KEY, keyRankedFirstOn, put, textEntry, VALUE } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
@@ -43,12 +43,14 @@ export const FAILING_READ_SCENARIOS: readonly Scenario[] = [
     async run(cluster, [fallback, owner]) {
       const key = keyRankedFirstOn(cluster, owner);
       cluster.network.isolate([owner]);
-      const entry = await put(fallback, { key });
+      const updatedKey = keyRankedFirstOn(cluster, owner, "updated");
+      await put(fallback, { key });
+      const { version } = await put(fallback, { key: updatedKey });
       await restartWithoutDigests(fallback);
       cluster.network.heal();
       await sleep(10 * SECOND_MS);
 
-      await assertReads(fallback, entry);
+      await put(fallback, { key: updatedKey, ifMatch: version });
       await assertFails(cluster.decommission(fallback), "timeout");
 
       fallback.disk.shouldFailRead = () => false;
