@@ -128,7 +128,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     return this.#engine.digestTracker.epoch;
   }
 
-  /** Why the digests could not be rebuilt, until a retry succeeds. There is one every second. */
+  /** Why the digests could not be rebuilt, until one of the map's retries succeeds. */
   get digestsError(): Error | undefined {
     return this.#engine.digestTracker.error;
   }

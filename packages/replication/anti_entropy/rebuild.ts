@@ -58,8 +58,16 @@ async function* readableVersions(map: VersionedMap): AsyncGenerator<KeyVersion> 
   let isIndexComplete = true;
   for (const partition of ALL_PARTITIONS) {
     const from = partition * BUCKETS_PER_PARTITION;
-    const headers = map.reader.scanHeaders(from, from + BUCKETS_PER_PARTITION);
-    isIndexComplete = (yield* untilUnreadable(headers)) && isIndexComplete;
+    const to = from + BUCKETS_PER_PARTITION;
+    if (yield* untilUnreadable(map.reader.scanHeaders(from, to))) {
+      continue;
+    }
+
+    // A scan cannot pass an unreadable block, but a new one can start behind it.
+    isIndexComplete = false;
+    for (let bucket = from; bucket < to; bucket++) {
+      yield* untilUnreadable(map.reader.scanHeaders(bucket, bucket + 1));
+    }
   }
 
   if (!isIndexComplete) {

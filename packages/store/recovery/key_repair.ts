@@ -20,11 +20,13 @@ import type { Decision } from "../storage/write_group.ts";
 export interface KeyRepairContext {
   database: Database;
   writer: GroupCommit;
+  /** Whether a row of the key was seen under a corrupted name, where no lookup can find it. */
+  hasMisnamedRow?: boolean;
 }
 
 /** Checks the rows of a key, and makes them consistent if they are not. */
 export async function repairKey(key: string, context: KeyRepairContext): Promise<void> {
-  const { database, writer } = context;
+  const { database, writer, hasMisnamedRow = false } = context;
 
   function decide(current: EntryHeader | undefined): Decision {
     const indexContent = database.getSync(indexRow(key));
@@ -34,7 +36,9 @@ export async function repairKey(key: string, context: KeyRepairContext): Promise
 
     // An earlier mutation in this group has changed the key, and is about to replace both rows.
     const isBeingOverwritten = current?.version !== indexed?.version;
-    const isIntact = decodeRows(key, valueContent, indexContent)?.header !== undefined;
+    // A key without rows has normally been purged by an earlier repair.
+    const records = decodeRows(key, valueContent, indexContent);
+    const isIntact = records !== undefined && (records.header !== undefined || !hasMisnamedRow);
     if (isBeingOverwritten || isIntact) {
       return { action: "skip" };
     }

@@ -30,7 +30,9 @@ describe("Key repair", () => {
 
     const corruptedPartitions = watchCorruption(map);
 
-    expect(map.get("key0")).to.equal(undefined);
+    expect(() => map.get("key0"))
+      .to.throw()
+      .with.property("code", "storage-failed");
     expect(await collectKeys(map.entries())).to.have.members(intactKeys);
     await expectRestoredByMerge(map, entries);
     expect([...corruptedPartitions]).to.have.members([partitionOf("key0"), partitionOf("key1")]);

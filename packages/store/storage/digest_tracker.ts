@@ -36,6 +36,7 @@ export class DigestTracker {
   /** How often the database has lost unknown rows since it was last scrubbed. */
   #unscrubbedLosses = 0;
   #epoch = 0;
+  #retryAt = 0;
   #rebuilt = Promise.resolve();
   #error: Error | undefined;
 
@@ -106,7 +107,7 @@ export class DigestTracker {
 
   /** Starts another rebuild if the last one has failed. */
   retry(): void {
-    if (this.#state === "waiting") {
+    if (this.#state === "waiting" && performance.now() >= this.#retryAt) {
       this.#advanceEpoch();
     }
   }
@@ -122,6 +123,7 @@ export class DigestTracker {
 
   async #rebuild(): Promise<void> {
     const { betweenCommits, scrubAll } = this.#options;
+    const startedAt = performance.now();
 
     try {
       while (this.#state === "rebuilding") {
@@ -145,6 +147,10 @@ export class DigestTracker {
     } catch (error) {
       this.#state = "waiting";
       this.#tracked = undefined;
+      // A scan learns of an error only at its end. Without a pause as long as the scan, a large
+      // store would read its failing disk all the time.
+      const failedAt = performance.now();
+      this.#retryAt = failedAt + (failedAt - startedAt);
       this.#error = error as Error;
       throw error;
     }

@@ -1,5 +1,6 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
 import { createDirectory, indexedKeys, InstrumentedLevel, numberedKeys } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
@@ -102,8 +103,10 @@ describe("The digests of a map", () => {
     expect(map.digests).to.equal(undefined);
     expect(failures).to.have.length(1);
 
-    await map.collectGarbage();
-    await map.digestsReady;
+    const deadline = performance.now() + 30_000;
+    while (map.digests === undefined && performance.now() < deadline) {
+      await setTimeout(10);
+    }
     expect(map.digests?.partitions).to.deep.equal(original.digests?.partitions);
   });
 

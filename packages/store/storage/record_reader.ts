@@ -40,7 +40,7 @@ interface RowCodec<T> {
 interface RecordReaderOptions {
   cache: RecordCache;
   /** Checks a key, and reports and repairs it if it is corrupted. */
-  repairKey: (key: string) => Promise<void>;
+  repairKey: (key: string, evidence?: { hasMisnamedRow: boolean }) => Promise<void>;
 }
 
 /**
@@ -50,7 +50,7 @@ interface RecordReaderOptions {
 export class RecordReader {
   readonly #database: Database;
   readonly #cache: RecordCache;
-  readonly #repairKey: (key: string) => Promise<void>;
+  readonly #repairKey: RecordReaderOptions["repairKey"];
   /** Concurrent reads share one trip to LevelDB's thread pool. */
   readonly #readRow = batched<string, Buffer | undefined>((rowNames) => this.#readRows(rowNames), {
     name: "the read queue",
@@ -64,7 +64,7 @@ export class RecordReader {
     this.#repairKey = repairKey;
   }
 
-  /** Reads an entry synchronously. Returns undefined if the key has no intact value. */
+  /** Reads an entry synchronously. It cannot wait for a repair, so a corrupted value fails it. */
   readValueSync(key: string): Entry | undefined {
     const valueContent = this.#database.getSync(valueRow(key));
     const stored = decodeValueRow(valueContent, key);
@@ -75,6 +75,9 @@ export class RecordReader {
     if (decodeRows(key, valueContent, this.#database.getSync(indexRow(key))) === undefined) {
       // If the store cannot write, the next read or scrub of the key tries again.
       this.#repairKey(key).catch(() => undefined);
+    }
+    if (valueContent !== undefined) {
+      throw corruptedKeyError();
     }
     return undefined;
   }
@@ -213,18 +216,18 @@ export class RecordReader {
     const range = indexRange(0, BUCKET_COUNT);
     for await (const rows of this.#database.scanSnapshot(range, { isReadToEnd: true })) {
       const headers: EntryHeader[] = [];
-      const corruptedKeys: string[] = [];
+      const repairs: Promise<void>[] = [];
       for (const [rowName, content] of rows) {
         const header = decodeIndexRow(content);
         if (header !== undefined && indexRow(header.key) === rowName) {
           headers.push(header);
         } else {
-          corruptedKeys.push(...keysAffectedBy(rowName, header));
+          keysAffectedBy(rowName, header).forEach(onSkip);
+          repairs.push(this.#repairRow(rowName, header));
         }
       }
 
-      corruptedKeys.forEach(onSkip);
-      await Promise.all(corruptedKeys.map(this.#repairKey));
+      await Promise.all(repairs);
       yield headers;
     }
   }
@@ -248,7 +251,7 @@ export class RecordReader {
       for (const [rowName, content] of rows) {
         let record = decode(content);
         if (record === undefined || nameOf(record.key) !== rowName) {
-          await Promise.all(keysAffectedBy(rowName, record).map(this.#repairKey));
+          await this.#repairRow(rowName, record);
           record = decode(await this.#readRow(rowName));
         }
         if (record !== undefined && nameOf(record.key) === rowName) {
@@ -295,11 +298,17 @@ export class RecordReader {
     return decodeRows(key, value, index);
   }
 
+  /** @param record the content of the row, if only its name is corrupted */
+  async #repairRow(rowName: string, record: { key: string } | undefined): Promise<void> {
+    const evidence = { hasMisnamedRow: record !== undefined };
+    await Promise.all(keysAffectedBy(rowName, record).map((key) => this.#repairKey(key, evidence)));
+  }
+
   async #repairAndRead(key: string): Promise<Partial<Records>> {
     await this.#repairKey(key);
     const repaired = await this.#readBothRows(key);
     if (repaired === undefined) {
-      throw new DndError("storage-failed", "Cannot read a key: it is corrupted beyond repair");
+      throw corruptedKeyError();
     }
     return repaired;
   }
@@ -309,4 +318,10 @@ export class RecordReader {
 function keysAffectedBy(rowName: string, record: { key: string } | undefined): string[] {
   const keyInName = keyOfRow(rowName);
   return record === undefined || record.key === keyInName ? [keyInName] : [record.key, keyInName];
+}
+
+/** The error may reach a peer's clients, so it does not name the key. */
+function corruptedKeyError(): DndError {
+  const message = "Cannot read a key: it is corrupted. Restore it from a replica or a backup";
+  return new DndError("storage-failed", message);
 }

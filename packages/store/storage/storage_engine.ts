@@ -43,7 +43,8 @@ export class StorageEngine {
   #closed: Promise<void> | undefined;
 
   constructor(database: Database, clock: Clock, events: EventEmitter<MapEvents>) {
-    const repair = (key: string) => repairKey(key, { database, writer: this.writer });
+    const repair = (key: string, evidence?: object) =>
+      repairKey(key, { database, writer: this.writer, ...evidence });
     const cache = this.#cache;
 
     this.#events = events;

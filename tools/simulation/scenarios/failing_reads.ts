@@ -6,7 +6,12 @@ import { assertBecomesHealthy } from "../cluster/health.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep, waitUntil } from "../virtual_time.ts";
-import { assertFails, assertNotReportedAbsent, assertStored } from "./assertions.ts";
+import {
+  assertFails,
+  assertNotReportedAbsent,
+  assertQuorumReads,
+  assertStored,
+} from "./assertions.ts";
 import { Dataset } from "./dataset.ts";
 import { awaitState, KEY, keyRankedFirstOn, put, textEntry, VALUE } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
@@ -33,6 +38,21 @@ export const FAILING_READ_SCENARIOS: readonly Scenario[] = [
 
       owner.disk.shouldFailRead = () => false;
       await dataset.assertRecovers(cluster.nodes);
+    },
+  },
+  {
+    // A replica without partners copies nothing, so it needs no digests to get back in sync.
+    id: "standalone-without-digests",
+    title: "of one node serves its keys while it cannot rebuild its digests",
+    size: 1,
+    async run(_cluster, [node]) {
+      const entry = await put(node, { key: KEY });
+      await restartWithoutDigests(node);
+      node.disk.corrupt(KEY, "index");
+      await node.map.reader.read(KEY, "header");
+      await sleep(3 * SECOND_MS);
+
+      await assertQuorumReads(node, entry);
     },
   },
   {
