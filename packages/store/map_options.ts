@@ -1,7 +1,7 @@
 // The options and argument types of `VersionedMap`.
 import type { Entry } from "@dnd/protocol";
 import type { Clock } from "./model/clock.ts";
-import type { WitnessStorage } from "./recovery/witness.ts";
+import type { WitnessStorage } from "./model/position.ts";
 
 /** Options for `VersionedMap.open`. */
 export interface MapOptions {

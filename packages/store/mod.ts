@@ -21,7 +21,7 @@
  */
 export { DndError, MAX_KEY_BYTES } from "@dnd/api";
 export type { Entry } from "@dnd/protocol";
-export type { Level } from "./leveldb/level.ts";
+export type { Level } from "./leveldb/open_database.ts";
 export type {
   MapEntriesOptions,
   MapOptions,
@@ -30,6 +30,6 @@ export type {
   ConditionOptions,
 } from "./map_options.ts";
 export type { LiveEntry } from "./model/entry.ts";
-export type { DataLoss, WitnessStorage } from "./recovery/witness.ts";
+export type { DataLoss, WitnessStorage } from "./model/position.ts";
 export type { BackgroundTask, CommitEvent, MapEvents } from "./storage/map_events.ts";
 export { VersionedMap } from "./versioned_map.ts";

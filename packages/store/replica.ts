@@ -44,7 +44,7 @@ export {
   withBallot,
   withoutBallot,
 } from "./model/version.ts";
-export { isSameOrLaterId, type StorePosition } from "./recovery/witness.ts";
+export { isSameOrLaterId, type StorePosition } from "./model/position.ts";
 export type { CompleteDigests } from "./storage/digests.ts";
 export { diskFullError } from "./store_error.ts";
 export { assertInvariant, INVARIANT_CHANNEL } from "./model/invariant.ts";

@@ -1,9 +1,8 @@
 import { EventEmitter } from "node:events";
 import { contentTypeOf, decodeValue, DndError, hasCode, isWellFormed } from "@dnd/api";
 import { type Entry, type EntryHeader, isInternalKey, type KeyVersion } from "@dnd/protocol";
-import type { Database } from "./leveldb/database.ts";
-import type { Level } from "./leveldb/level.ts";
-import { openDatabase } from "./leveldb/open_database.ts";
+import type { Database } from "./database.ts";
+import { type Level, openDatabase } from "./leveldb/open_database.ts";
 import type {
   ConditionOptions,
   MapEntriesOptions,
@@ -14,9 +13,9 @@ import type {
 import { Clock } from "./model/clock.ts";
 import { createEntry, type LiveEntry, mergeEntry } from "./model/entry.ts";
 import { hasValue } from "./model/header.ts";
+import type { DataLoss } from "./model/position.ts";
 import { isLive, stateForUpdate } from "./model/tombstone.ts";
 import { checkEntry, checkKey, encodeContent } from "./model/validation.ts";
-import type { DataLoss, Witness } from "./recovery/witness.ts";
 import type { CompleteDigests } from "./storage/digests.ts";
 import type { GroupCommit } from "./storage/group_commit.ts";
 import type { MapEvents } from "./storage/map_events.ts";
@@ -59,7 +58,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   readonly writer: Pick<GroupCommit, "isStalled" | "hasRoomFor" | "flush">;
   readonly disk: Pick<Database, "availableBytes" | "isFull" | "diskUsage">;
   /** Lets the caller tie a snapshot of its own state to the contents of this map. */
-  readonly witness: Pick<Witness, "position" | "recordSnapshot">;
+  readonly witness: Database["witness"];
   readonly #engine: StorageEngine;
 
   private constructor(database: Database, clock: Clock) {

@@ -4,7 +4,7 @@
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { prependChecksum, verifyChecksum } from "../checksum.ts";
-import type { StorePosition } from "../recovery/witness.ts";
+import type { StorePosition } from "../model/position.ts";
 
 const CHECKPOINT_FILE = "checkpoint";
 

@@ -2,11 +2,11 @@
 //
 //     FORMAT      the on-disk format version          format_version.ts
 //     dnd.lock    the lock against a second open      directory_lock.ts
-//     witness     the store's id and last commit      ../recovery/witness.ts
+//     witness     the store's id and last commit      ../leveldb/recovery/witness.ts
 //     checkpoint  the digests, while it is closed     checkpoint.ts
 //     reserve     space to give up on a full disk     ../leveldb/disk_space.ts
-//     *.log.held  the logs, while it is being opened  ../recovery/held_logs.ts
-//     lost/       the originals of damaged files      ../recovery/file_check.ts
+//     *.log.held  the logs, while it is being opened  ../leveldb/recovery/held_logs.ts
+//     lost/       the originals of damaged files      ../leveldb/recovery/file_check.ts
 import { chmod, type FileHandle, open } from "node:fs/promises";
 import { DndError } from "@dnd/api";
 import { openFailedError } from "../store_error.ts";

@@ -1,6 +1,6 @@
 import { constants, type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
-import type { WitnessStorage } from "../recovery/witness.ts";
+import type { WitnessStorage } from "../model/position.ts";
 import { readIfExists } from "./durable_files.ts";
 
 export const WITNESS_FILE = "witness";
@@ -8,7 +8,7 @@ export const WITNESS_FILE = "witness";
 /** The witness lags behind the commits by at most this long after a power failure. */
 const FLUSH_DELAY_MS = 1_000;
 
-/** Stores the record of `recovery/witness.ts`. Overwriting it in place works on a full disk. */
+/** Stores the record of the witness. Overwriting it in place works on a full disk. */
 export class WitnessFile implements WitnessStorage {
   readonly #file: string;
   readonly #handle: FileHandle;

@@ -12,8 +12,8 @@
 import { randomBytes } from "node:crypto";
 import { readdir, rm, stat, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { readManifest } from "../recovery/file_check.ts";
 import { diskFullError } from "../store_error.ts";
+import { readManifest } from "./format/manifest.ts";
 
 const MIB = 1024 * 1024;
 const RESERVE_FILE = "reserve";

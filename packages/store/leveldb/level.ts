@@ -1,4 +1,5 @@
-// The part of the abstract-level API that the store depends on, its sort order and its errors.
+// The part of the abstract-level API that the store depends on, and its errors.
+import type { RowWrite } from "../database.ts";
 
 /**
  * A database with the [abstract-level](https://github.com/Level/abstract-level) interface, such as
@@ -21,20 +22,6 @@ export interface Level {
     seek?(target: string): void;
     close(): Promise<void>;
   };
-}
-
-/** A LevelDB key-value pair. See `storage/row_layout.ts`. */
-export type Row = [name: string, content: Buffer];
-
-/** One operation of an atomic batch. */
-export type RowWrite =
-  { type: "put"; name: string; content: Buffer } | { type: "del"; name: string };
-
-/** The rows whose names are at least `gte` and less than `lt`, up to `limit` of them. */
-export interface RowRange {
-  gte: string;
-  lt: string;
-  limit?: number;
 }
 
 export const ROW_ENCODING = { keyEncoding: "utf8", valueEncoding: "buffer" } as const;
@@ -60,16 +47,6 @@ export function writeBatch(
     }
   }
   return batch.write({ sync });
-}
-
-/** Returns the smallest string that sorts after `name`, for resuming a scan. */
-export function successorOf(name: string): string {
-  return `${name}\0`;
-}
-
-/** Compares two strings by their UTF-8 bytes, as LevelDB does. JavaScript's `<` uses UTF-16. */
-export function sortsBefore(left: string, right: string): boolean {
-  return Buffer.compare(Buffer.from(left), Buffer.from(right)) < 0;
 }
 
 /** Returns LevelDB's own error, which abstract-level sometimes wraps in another. */

@@ -11,10 +11,10 @@
 import { statSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
+import type { RowWrite } from "../database.ts";
 import { syncDirectory, syncFile } from "../directory/durable_files.ts";
 import type { StoreDirectory } from "../directory/store_directory.ts";
-import { listByNumber } from "../recovery/file_check.ts";
-import type { RowWrite } from "./level.ts";
+import { listByNumber } from "./format/manifest.ts";
 
 /** A log starts with the header of a record, whose last byte is a type other than 0. */
 const RECORD_TYPE_OFFSET = 6;

@@ -6,8 +6,8 @@ import process from "node:process";
 import { mock } from "node:test";
 import { expect } from "chai";
 import { createDirectory, MODULE_URL } from "../_test_utils.ts";
-import type { Witness } from "../recovery/witness.ts";
 import { VersionedMap } from "../versioned_map.ts";
+import type { Witness } from "./recovery/witness.ts";
 
 const COMMIT_COUNT = 40;
 

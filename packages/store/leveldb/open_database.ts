@@ -1,15 +1,18 @@
 import { tmpdir } from "node:os";
 import { DndError } from "@dnd/api";
 import { ClassicLevel } from "classic-level";
+import type { Database } from "../database.ts";
 import { StoreDirectory } from "../directory/store_directory.ts";
 import {
   removeAbandonedDirectories,
   TemporaryDirectory,
 } from "../directory/temporary_directory.ts";
-import type { WitnessStorage } from "../recovery/witness.ts";
+import type { WitnessStorage } from "../model/position.ts";
 import { inUseError, openFailedError } from "../store_error.ts";
-import { Database, type DatabaseOptions } from "./database.ts";
 import { type Level, rootCause, ROW_ENCODING } from "./level.ts";
+import { type DatabaseOptions, LevelDatabase } from "./level_database.ts";
+
+export type { Level };
 
 export interface OpenDatabaseOptions {
   sync: boolean;
@@ -48,7 +51,7 @@ export async function openDatabase(
 /** Unlike later errors, those of the first open go to the operator, so they include the path. */
 async function openOrCleanUp(level: Level, options: DatabaseOptions): Promise<Database> {
   const directory = options.location.type === "directory" ? options.location.directory : undefined;
-  const database = new Database(level, options);
+  const database = new LevelDatabase(level, options);
 
   try {
     await database.open();

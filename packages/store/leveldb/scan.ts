@@ -10,13 +10,13 @@
 // - `scanSnapshot` keeps one iterator, and moves it to the end and back after each page. Seeks are
 //   synchronous, so it may block the event loop as `getSync` does.
 import {
-  type Level,
   type Row,
-  ROW_ENCODING,
   type RowRange,
+  type SnapshotOptions,
   sortsBefore,
   successorOf,
-} from "./level.ts";
+} from "../database.ts";
+import { type Level, ROW_ENCODING } from "./level.ts";
 import { openIterator } from "./open_iterator.ts";
 
 /** Many scans stop after a few rows, so the first page is small. */
@@ -79,14 +79,6 @@ export async function* scanPages(
     const names = await readRange(level, { gte, lt, values: false }, pageRows + 1);
     pageEnd = names.hasEnded ? lt : lastNameOf(names.rows, { gte, lt });
   }
-}
-
-export interface SnapshotOptions {
-  /**
-   * Whether the caller uses no row before the scan has ended without an error. The pages then need
-   * no check of their own, and the event loop is never blocked.
-   */
-  isReadToEnd: boolean;
 }
 
 /** Yields the rows of a range from one snapshot. The end of the range must be an unused name. */

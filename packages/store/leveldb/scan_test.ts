@@ -1,8 +1,8 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "chai";
+import { editFile, openRawLevel } from "../_test_damage.ts";
 import { collectKeys, createDirectory, numberedKeys } from "../_test_utils.ts";
-import { editFile, openRawLevel } from "../recovery/_test_utils.ts";
 import { BUCKET_COUNT } from "../storage/row_layout.ts";
 import { VersionedMap } from "../versioned_map.ts";
 

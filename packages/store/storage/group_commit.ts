@@ -1,6 +1,6 @@
 // The write path. Every write is a mutation in one queue, including expiry, tombstone purging and
 // repair. The mutations that arrive while a commit is running form the next group, which is written
-// as one atomic LevelDB batch with one fsync. Groups run one at a time, so a mutation can read and
+// as one atomic batch with one fsync. Groups run one at a time, so a mutation can read and
 // then write its key without a lock.
 //
 // A commit proceeds in this order:
@@ -8,28 +8,26 @@
 //  1. Reopen the database if an earlier operation failed.
 //  2. Read the current state of the group's keys.
 //  3. Decide the mutations in arrival order (`write_group.ts`).
-//  4. Write the rows, the new size and the amount of garbage.
+//  4. Write the rows and the new size.
 //  5. Update the digests, announce the changes, and only then acknowledge the callers.
 import { DndError } from "@dnd/api";
 import { batched, type ItemResult } from "@dnd/async";
 import type { Entry, EntryHeader } from "@dnd/protocol";
-import type { Database } from "../leveldb/database.ts";
-import type { RowWrite } from "../leveldb/level.ts";
+import { counterRowWrite, type Database, type RowWrite } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
 import { closedError } from "../store_error.ts";
-import type { CompactionScheduler } from "./compaction_scheduler.ts";
 import type { DigestTracker } from "./digest_tracker.ts";
 import type { KeyCounter } from "./key_counter.ts";
 import type { CommitEvent } from "./map_events.ts";
 import type { RecordCache } from "./record_cache.ts";
 import {
-  counterRowWrite,
   decodeIndexRow,
   decodeValueRow,
   indexRow,
   type KeyChange,
   rowWritesFor,
   SIZE_ROW,
+  storedBytesOf,
   valueRow,
 } from "./row_layout.ts";
 import { type Decision, type Mutation, WriteGroup } from "./write_group.ts";
@@ -49,7 +47,6 @@ export interface GroupCommitOptions {
   cache: RecordCache;
   keyCounter: KeyCounter;
   digestTracker: DigestTracker;
-  compactionScheduler: CompactionScheduler;
   clock: Clock;
   /** Receives the entries that a group accepted, once they are durable. */
   onChange: (entries: Entry[]) => void;
@@ -157,7 +154,7 @@ export class GroupCommit {
 
   /** Commits one group, and returns the result of each mutation. */
   async #commit(mutations: Mutation[]): Promise<CommitResults> {
-    const { compactionScheduler, clock, onChange, onCommit } = this.#options;
+    const { clock, onChange, onCommit } = this.#options;
     const startedAt = performance.now();
     this.#commitStartedAt = startedAt;
     this.#corruptedKeys.clear();
@@ -185,12 +182,8 @@ export class GroupCommit {
     });
 
     const { changes, accepted } = group;
-    compactionScheduler.recordChanges(changes);
-
-    if (changes.length > 0 || compactionScheduler.hasUnsavedCount) {
-      await this.#write(changes);
-    }
     if (changes.length > 0) {
+      await this.#write(changes);
       onCommit({ durationMs: performance.now() - startedAt, mutationCount: changes.length });
     }
     if (accepted.length > 0) {
@@ -245,22 +238,24 @@ export class GroupCommit {
   }
 
   async #write(changes: KeyChange[]): Promise<void> {
-    const { cache, keyCounter, digestTracker, compactionScheduler } = this.#options;
+    const { cache, keyCounter, digestTracker } = this.#options;
     const sizeDelta = keyCounter.deltaOf(changes, this.#corruptedKeys);
     const rowWrites: RowWrite[] = [];
+    const sizes = { addedBytes: 0, obsoleteBytes: 0 };
     for (const change of changes) {
+      sizes.addedBytes += change.after ? storedBytesOf(change.after) : 0;
+      sizes.obsoleteBytes += change.before ? storedBytesOf(change.before) : 0;
       rowWrites.push(...rowWritesFor(change));
     }
     rowWrites.push(counterRowWrite(SIZE_ROW, keyCounter.count + sizeDelta));
-    rowWrites.push(...compactionScheduler.takeRowWrites());
 
     try {
-      await cache.write(changes, () => this.#database.write(rowWrites));
+      await cache.write(changes, () => this.#database.write(rowWrites, sizes));
     } catch {
       // The failed batch may or may not be on disk. Writing it again is idempotent and removes the
       // doubt. If that fails too, the callers get the error and the next commit recovers again.
       await this.#database.recoverIfNeeded().catch(rethrowAsUncertain);
-      await this.#database.write(rowWrites).finally(() => this.#reloadState());
+      await this.#database.write(rowWrites, sizes).finally(() => this.#reloadState());
       return;
     }
 

@@ -1,13 +1,6 @@
-import type { Database } from "../leveldb/database.ts";
+import { type Database, decodeCounter } from "../database.ts";
 import { isCounted } from "../model/header.ts";
-import {
-  decodeCounter,
-  decodeValueRow,
-  type KeyChange,
-  SIZE_ROW,
-  valueRange,
-  valueRow,
-} from "./row_layout.ts";
+import { decodeValueRow, type KeyChange, SIZE_ROW, valueRange, valueRow } from "./row_layout.ts";
 
 /**
  * Tracks the number of keys that have a value. Every group commit stores the count atomically with
@@ -62,8 +55,8 @@ export class KeyCounter {
 
   async #countValueRows(): Promise<number> {
     let count = 0;
-    for await (const rowNames of this.#database.scanNames(valueRange({}))) {
-      count += rowNames.length;
+    for await (const rows of this.#database.scan({ ...valueRange({}), values: false })) {
+      count += rows.length;
     }
     return count;
   }

@@ -4,8 +4,7 @@
 import { DndError } from "@dnd/api";
 import { batched, DEFERRED, type ItemResult } from "@dnd/async";
 import { BUCKETS_PER_PARTITION, type Entry, type EntryHeader } from "@dnd/protocol";
-import type { Database } from "../leveldb/database.ts";
-import type { Row, RowRange } from "../leveldb/level.ts";
+import type { Database, Row, RowRange } from "../database.ts";
 import { hasValue, type RecordForm, type Records, tombstoneOf } from "../model/header.ts";
 import type { CacheHit, RecordCache } from "./record_cache.ts";
 import {
@@ -234,8 +233,8 @@ export class RecordReader {
 
   /** Yields the keys in a range of rows, a page at a time, without reading the rows' contents. */
   async *scanKeys(range: RowRange): AsyncGenerator<string[]> {
-    for await (const rowNames of this.#database.scanNames(range)) {
-      yield rowNames.map(keyOfRow);
+    for await (const rows of this.#database.scan({ ...range, values: false })) {
+      yield rows.map(([rowName]) => keyOfRow(rowName));
     }
   }
 

@@ -1,4 +1,4 @@
-// How the map is laid out in LevelDB. To tell them from the map's own keys and values, a LevelDB
+// How the map is laid out in the database. To tell it from the map's own keys and values, each
 // pair is called a *row*, and has a *name* and a *content*.
 //
 //     row      name             content                    used for
@@ -7,9 +7,8 @@
 //     index    i/<bucket><key>  the EntryHeader            writes and anti-entropy, in bucket order
 //     GC       d/<time><key>    empty                      expiry and tombstone purging, by time
 //     size     c/size           number of keys with value  `size` without a scan
-//     garbage  c/garbage        bytes of obsolete rows     scheduling compactions
 //
-// `recovery/witness.ts` adds the rows c/id and c/commit/<number>.
+// The engine adds the rows c/garbage, c/id and c/commit/<number>.
 //
 // A tombstone has an index row but no value row, so a list never has to skip deleted keys. The
 // index makes comparing versions and accounting for garbage cheap however large the values are.
@@ -29,7 +28,7 @@ import {
 } from "@dnd/protocol";
 import type { Entry, EntryHeader } from "@dnd/protocol";
 import { prependChecksum, verifyChecksum } from "../checksum.ts";
-import { type RowRange, type RowWrite, sortsBefore, successorOf } from "../leveldb/level.ts";
+import { type RowRange, type RowWrite, sortsBefore, successorOf } from "../database.ts";
 import { hasValue, type Records, tombstoneOf } from "../model/header.ts";
 import { nextGcAt } from "../model/tombstone.ts";
 import { toSortableDigits } from "../model/version.ts";
@@ -39,7 +38,6 @@ const INTERNAL_VALUE_PREFIX = "h/";
 const INDEX_PREFIX = "i/";
 const GC_PREFIX = "d/";
 export const SIZE_ROW = "c/size";
-export const GARBAGE_ROW = "c/garbage";
 
 export const BUCKET_COUNT: number = PARTITION_COUNT * BUCKETS_PER_PARTITION;
 const BUCKET_DIGITS = 4;
@@ -202,19 +200,6 @@ export function storedBytesOf(record: Entry | EntryHeader): number {
   // The key is in both the name and the content of a row.
   const rowBytes = 2 * key.length + version.length;
   return size === undefined ? rowBytes : 2 * rowBytes + size;
-}
-
-/** Returns the write that sets the size row or the garbage row. */
-export function counterRowWrite(name: string, count: number): RowWrite {
-  const payload = Buffer.alloc(Float64Array.BYTES_PER_ELEMENT);
-  payload.writeDoubleLE(count);
-  return { type: "put", name, content: prependChecksum(payload) };
-}
-
-/** Decodes the size row or the garbage row. Returns undefined if it is missing or corrupted. */
-export function decodeCounter(content: Buffer | undefined): number | undefined {
-  const payload = content && verifyChecksum(content);
-  return payload?.length === Float64Array.BYTES_PER_ELEMENT ? payload.readDoubleLE() : undefined;
 }
 
 function bucketPrefix(bucket: number): string {

@@ -4,25 +4,21 @@
 //     GroupCommit          the write path, which also updates the KeyCounter and the DigestTracker
 //     RecordCache          recently used rows, shared by both paths
 //     GarbageCollector     expiry and tombstone purging
-//     CompactionScheduler  returning the space of obsolete rows to the file system
 //     Scrubber             the background search for corruption
-//
-// The reader, the writer and the scrubber only detect corruption. `recovery/` decides what to do.
 import type { EventEmitter } from "node:events";
 import process from "node:process";
 import { partitionOf } from "@dnd/protocol";
-import type { Database } from "../leveldb/database.ts";
+import type { Database } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
-import { repairKey } from "../recovery/key_repair.ts";
-import { Scrubber } from "../recovery/scrubber.ts";
-import { CompactionScheduler } from "./compaction_scheduler.ts";
 import { DigestTracker } from "./digest_tracker.ts";
 import { GarbageCollector } from "./garbage_collector.ts";
 import { GroupCommit } from "./group_commit.ts";
 import { KeyCounter } from "./key_counter.ts";
+import { repairKey } from "./key_repair.ts";
 import type { BackgroundTask, MapEvents } from "./map_events.ts";
 import { RecordCache } from "./record_cache.ts";
 import { RecordReader } from "./record_reader.ts";
+import { Scrubber } from "./scrubber.ts";
 
 const MAINTENANCE_INTERVAL_MS = 1000;
 
@@ -35,7 +31,6 @@ export class StorageEngine {
   readonly digestTracker: DigestTracker;
   readonly #cache = new RecordCache();
   readonly #garbageCollector: GarbageCollector;
-  readonly #compactionScheduler: CompactionScheduler;
   readonly #scrubber: Scrubber;
   readonly #events: EventEmitter<MapEvents>;
   #maintenanceTimer: NodeJS.Timeout | undefined;
@@ -52,7 +47,6 @@ export class StorageEngine {
     database.onError = (error) => events.emit("storageError", error);
     this.reader = new RecordReader(database, { cache, repairKey: repair });
     this.keyCounter = new KeyCounter(database);
-    this.#compactionScheduler = new CompactionScheduler(database);
 
     this.digestTracker = new DigestTracker({
       scanIndex: (onSkip) => this.reader.scanIndex(onSkip),
@@ -68,7 +62,6 @@ export class StorageEngine {
       cache,
       keyCounter: this.keyCounter,
       digestTracker: this.digestTracker,
-      compactionScheduler: this.#compactionScheduler,
       clock,
       onChange: (entries) => events.emit("change", entries),
       onCommit: (commit) => {
@@ -102,8 +95,6 @@ export class StorageEngine {
 
   /** Loads the size, restores the digests or starts rebuilding them, and schedules maintenance. */
   async start(): Promise<void> {
-    await this.#compactionScheduler.load();
-
     const { checkpoint } = this.database;
     if (checkpoint === undefined) {
       await this.keyCounter.load();
@@ -116,9 +107,7 @@ export class StorageEngine {
       // A failure has been emitted as an event, and the next run repeats the work.
       this.runMaintenance().catch(() => undefined);
       // A compaction can take minutes, so the other tasks do not wait for it.
-      this.#runTask("compaction", () => this.#compactionScheduler.runIfDue()).catch(
-        () => undefined,
-      );
+      this.#runTask("compaction", () => this.database.reclaimSpace()).catch(() => undefined);
     }, MAINTENANCE_INTERVAL_MS);
     this.#maintenanceTimer.unref();
 

@@ -1,6 +1,11 @@
 // Reads LevelDB's manifest, which lists the files of a database, without opening the database. The
 // manifest is a log (doc/log_format.md in LevelDB) of edits to that list (db/version_edit.cc).
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+import { readIfExists } from "../../directory/durable_files.ts";
 import { FieldReader, maskedChecksum } from "./encoding.ts";
+
+const CURRENT_PATTERN = /^(MANIFEST-\d+)\n$/;
 
 const BLOCK_BYTES = 32 * 1024;
 
@@ -88,4 +93,18 @@ function* readRecords(bytes: Buffer): Generator<Buffer> {
 
 function fileName(number: number, extension: string): string {
   return `${String(number).padStart(6, "0")}.${extension}`;
+}
+
+/** Returns undefined if the manifest, or the pointer to it, is missing. */
+export async function readManifest(directory: string): Promise<Manifest | undefined> {
+  const current = await readIfExists(join(directory, "CURRENT"));
+  const name = CURRENT_PATTERN.exec(current?.toString() ?? "")?.[1];
+  const bytes = name === undefined ? undefined : await readIfExists(join(directory, name));
+  return bytes && parseManifest(bytes);
+}
+
+/** Returns the names of the numbered files that have a suffix, oldest first. */
+export async function listByNumber(directory: string, suffix: string): Promise<string[]> {
+  const names = (await readdir(directory)).filter((name) => /^\d+\./.test(name));
+  return names.filter((name) => name.endsWith(suffix)).sort((a, b) => parseInt(a) - parseInt(b));
 }

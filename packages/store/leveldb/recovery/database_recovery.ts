@@ -13,7 +13,9 @@
 // - Reset, on request from the replication layer, which knows whether other replicas have the data.
 //   The files are set aside and the database starts empty.
 import { ClassicLevel } from "classic-level";
-import type { DiskSpace } from "../leveldb/disk_space.ts";
+import type { Recovery } from "../../database.ts";
+import type { DataLoss } from "../../model/position.ts";
+import type { DiskSpace } from "../disk_space.ts";
 import {
   AFTER_ALL_ROWS,
   BEFORE_ALL_ROWS,
@@ -21,11 +23,11 @@ import {
   type Level,
   ROW_ENCODING,
   writeBatch,
-} from "../leveldb/level.ts";
+} from "../level.ts";
 import { type FileDamage, findFileDamage, isBlank, salvageTables } from "./file_check.ts";
 import { assertNoIgnoredError, holdLogs, releaseLogs } from "./held_logs.ts";
 import { setAsideDatabase } from "./set_aside.ts";
-import type { DataLoss, Witness } from "./witness.ts";
+import type { Witness } from "./witness.ts";
 
 /** Bounds the startup time of a large store. The scrub verifies the remaining tables later. */
 const TABLE_CHECK_TIME_LIMIT_MS = 10_000;
@@ -45,41 +47,24 @@ export interface DatabaseRecoveryOptions {
 }
 
 /** Tracks the health of a database, and opens, repairs or resets it accordingly. */
-export class DatabaseRecovery {
-  /** Called when a reopened database has lost data, in the tick in which it takes its new id. */
+export class DatabaseRecovery implements Recovery {
   onCorruption: () => void = () => {};
   readonly #level: Level;
   readonly #options: DatabaseRecoveryOptions;
   #needsReopen = false;
   /** What to do with the files between closing and reopening the database. */
   #pendingAction: "repair" | "reset" | undefined;
-  #dataLoss: DataLoss | undefined;
-  #mayHaveLostRows = false;
-  #isUnrecoverable = false;
+  dataLoss: DataLoss | undefined;
+  mayHaveLostRows = false;
+  isUnrecoverable = false;
 
   constructor(level: Level, options: DatabaseRecoveryOptions) {
     this.#level = level;
     this.#options = options;
   }
 
-  /** Whether {@linkcode DatabaseRecovery.recover} must run before the next write. */
   get isNeeded(): boolean {
     return this.#needsReopen || this.#pendingAction !== undefined;
-  }
-
-  /** The latest loss that an open has detected. */
-  get dataLoss(): DataLoss | undefined {
-    return this.#dataLoss;
-  }
-
-  /** Whether corruption was found when the database was last opened. */
-  get mayHaveLostRows(): boolean {
-    return this.#mayHaveLostRows;
-  }
-
-  /** Whether the files have corruption that only a reset removes. */
-  get isUnrecoverable(): boolean {
-    return this.#isUnrecoverable;
   }
 
   recordWriteFailure(): void {
@@ -88,7 +73,7 @@ export class DatabaseRecovery {
 
   /** Schedules a repair, unless one has already failed to remove the corruption. */
   recordCorruption(): void {
-    if (this.#mayHaveLostRows) {
+    if (this.mayHaveLostRows) {
       this.markUnrecoverable();
     } else {
       // A pending reset takes precedence.
@@ -97,7 +82,7 @@ export class DatabaseRecovery {
   }
 
   markUnrecoverable(): void {
-    this.#isUnrecoverable = true;
+    this.isUnrecoverable = true;
   }
 
   scheduleReset(): void {
@@ -137,7 +122,7 @@ export class DatabaseRecovery {
       if (directory !== undefined) {
         await setAsideDatabase(directory);
       }
-      this.#isUnrecoverable = false;
+      this.isUnrecoverable = false;
     }
 
     this.#pendingAction = undefined;
@@ -214,13 +199,13 @@ export class DatabaseRecovery {
     const { witness, sync, directory } = this.#options;
     const idRows = loss !== undefined || witness.position.id === "" ? witness.renew(loss) : [];
 
-    this.#dataLoss = loss ?? this.#dataLoss;
-    this.#mayHaveLostRows = loss?.cause === "corruption";
-    if (this.#mayHaveLostRows) {
+    this.dataLoss = loss ?? this.dataLoss;
+    this.mayHaveLostRows = loss?.cause === "corruption";
+    if (this.mayHaveLostRows) {
       this.onCorruption();
     }
     if (directory !== undefined) {
-      await releaseLogs(directory, { keep: this.#mayHaveLostRows || loss?.lacksCommits === true });
+      await releaseLogs(directory, { keep: this.mayHaveLostRows || loss?.lacksCommits === true });
     }
 
     try {

@@ -8,14 +8,16 @@
 // The witness is written after each commit and before it is acknowledged, but is not flushed with
 // it. It is exact after a clean shutdown or a killed process, and a lower bound after a power
 // failure. A torn write was never acknowledged and is beyond the witness, so it raises no alarm.
-//
-// A database that may have lost data takes a new id. That voids whatever was recorded about its
-// contents under the old id, however often the process crashes before anyone has reacted.
-// An id has the form `<origin>-<generation>-<random>`. Corruption starts a new origin, whereas lost
-// unflushed writes only increment the generation, so any later run can tell the two apart.
 import { randomBytes } from "node:crypto";
-import { prependChecksum, verifyChecksum } from "../checksum.ts";
-import { type Level, type Row, ROW_ENCODING, type RowWrite } from "../leveldb/level.ts";
+import { prependChecksum, verifyChecksum } from "../../checksum.ts";
+import type { Row, RowWrite } from "../../database.ts";
+import {
+  type DataLoss,
+  parseId,
+  type StorePosition,
+  type WitnessStorage,
+} from "../../model/position.ts";
+import { type Level, ROW_ENCODING } from "../level.ts";
 
 const ID_ROW = "c/id";
 const COMMIT_PREFIX = "c/commit/";
@@ -26,48 +28,9 @@ const EMPTY = Buffer.alloc(0);
 /** A constant size lets a new record overwrite the old one in place, within one disk sector. */
 const RECORD_CHARACTERS = 160;
 
-/** Keeps one small record outside the database. */
-export interface WitnessStorage {
-  /** Returns the last record that was written, or undefined if there is none. */
-  read(): Promise<Uint8Array | undefined>;
-  /** Replaces the record. With `sync`, it must be durable when the promise resolves. */
-  write(record: Uint8Array, options: { sync: boolean }): Promise<void>;
-}
-
-/** Why a map may lack writes that it has acknowledged. */
-export interface DataLoss {
-  /** `unflushed` means that the map was not closed while it was running with `sync: false`. */
-  cause: "corruption" | "unflushed";
-  /** A clause for logs, such as "the manifest is missing". */
-  description: string;
-  /** For `unflushed`: whether writes are known to be missing, and not only suspected to be. */
-  lacksCommits?: boolean;
-}
-
-/** A point in the history of a store's contents. */
-export interface StorePosition {
-  /** Random, and replaced whenever the store may have lost data. */
-  id: string;
-  /** The number of the last commit. */
-  commit: number;
-  /** The highest number passed to `recordSnapshot`, or 0. A power failure can lower it. */
-  snapshot: number;
-}
-
 interface WitnessRecord extends StorePosition {
   /** Whether the commits were flushed to disk. */
   isFlushed: boolean;
-}
-
-/** Whether a store that had `earlierId` can have come to have `id` without any corruption. */
-export function isSameOrLaterId(id: string, earlierId: string): boolean {
-  const [current, earlier] = [parseId(id), parseId(earlierId)];
-  return current.origin === earlier.origin && current.generation >= earlier.generation;
-}
-
-function parseId(id: string): { origin: string; generation: number } {
-  const [origin = "", generation = "0"] = id.split("-");
-  return { origin, generation: Number(generation) };
 }
 
 /** Numbers the commits of a database, and detects that any of them are missing. */
@@ -84,10 +47,6 @@ export class Witness {
     this.#storage = storage;
   }
 
-  /**
-   * Identifies the current contents. A claim about them that is stored elsewhere holds only while
-   * the id is the same and the commit number is not lower.
-   */
   get position(): StorePosition {
     const { id, commit, snapshot } = this.#record;
     return { id, commit, snapshot };
@@ -185,10 +144,6 @@ export class Witness {
     return this.touch();
   }
 
-  /**
-   * Records that a numbered snapshot of the caller's own state is durable, so that the caller can
-   * recognize an older one by `position.snapshot`. Never rejects.
-   */
   recordSnapshot(snapshot: number): Promise<void> {
     this.#record.snapshot = Math.max(this.#record.snapshot, snapshot);
     return this.touch();

@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import type { Entry } from "@dnd/protocol";
 import { expect } from "chai";
-import { createDirectory, numberedKeys, type Random, withRandom } from "../_test_utils.ts";
-import { VersionedMap } from "../versioned_map.ts";
-import { copyStore, watchCorruption } from "./_test_utils.ts";
+import { copyStore, watchCorruption } from "../../_test_damage.ts";
+import { createDirectory, numberedKeys, type Random, withRandom } from "../../_test_utils.ts";
+import { VersionedMap } from "../../versioned_map.ts";
 
 const KEYS = numberedKeys(40);
 

@@ -2,27 +2,29 @@
 // `recovery/database_recovery.ts` and converts the error into a DndError.
 import { DndError } from "@dnd/api";
 import { ClassicLevel } from "classic-level";
+import type {
+  Database,
+  Row,
+  RowRange,
+  RowWrite,
+  SnapshotOptions,
+  WriteSizes,
+} from "../database.ts";
 import { consumeCheckpoint, saveCheckpoint } from "../directory/checkpoint.ts";
 import { directorySize } from "../directory/directory_size.ts";
 import type { StoreDirectory } from "../directory/store_directory.ts";
 import type { TemporaryDirectory } from "../directory/temporary_directory.ts";
-import { DatabaseRecovery } from "../recovery/database_recovery.ts";
-import { verifyTables } from "../recovery/file_check.ts";
-import { Witness, type WitnessStorage } from "../recovery/witness.ts";
+import type { WitnessStorage } from "../model/position.ts";
 import { closedError } from "../store_error.ts";
+import { CompactionScheduler } from "./compaction_scheduler.ts";
 import { assertWritable, compact, type CompactionOptions, flushWriteBuffer } from "./compactor.ts";
 import { DiskSpace } from "./disk_space.ts";
-import {
-  isCorruptionError,
-  type Level,
-  type Row,
-  ROW_ENCODING,
-  type RowRange,
-  type RowWrite,
-  writeBatch,
-} from "./level.ts";
+import { isCorruptionError, type Level, ROW_ENCODING, writeBatch } from "./level.ts";
 import { LogTracker } from "./log_tracker.ts";
-import { scanPages, scanSnapshot, type SnapshotOptions } from "./scan.ts";
+import { DatabaseRecovery } from "./recovery/database_recovery.ts";
+import { verifyTables } from "./recovery/file_check.ts";
+import { Witness } from "./recovery/witness.ts";
+import { scanPages, scanSnapshot } from "./scan.ts";
 
 /** classic-level 3.0.0 truncates a non-ASCII string key in `getSync`, so names go in as bytes. */
 const GET_SYNC_ENCODING = { keyEncoding: "buffer", valueEncoding: "buffer" } as const;
@@ -40,11 +42,12 @@ export interface DatabaseOptions {
 }
 
 /** A LevelDB database that survives a full disk and corrupted files. See `openDatabase`. */
-export class Database {
+export class LevelDatabase implements Database {
   readonly recovery: DatabaseRecovery;
-  /** Called with every I/O error, before it is thrown. */
   onError: ((error: DndError) => void) | undefined;
   readonly witness: Witness;
+  checkpoint: Uint8Array | undefined;
+  readonly #compactions = new CompactionScheduler(this);
   readonly #level: Level;
   readonly #location: DatabaseLocation;
   readonly #sync: boolean;
@@ -53,7 +56,6 @@ export class Database {
   readonly #logTracker: LogTracker | undefined;
   /** Each promise resolves when its scan has released the tables that it reads. */
   readonly #openScans = new Set<Promise<void>>();
-  #checkpoint: Uint8Array | undefined;
   #isClosed = false;
 
   constructor(level: Level, { location, sync }: DatabaseOptions) {
@@ -83,20 +85,15 @@ export class Database {
     });
   }
 
-  /** The checkpoint that the previous `close()` saved, provided that it still matches the data. */
-  get checkpoint(): Uint8Array | undefined {
-    return this.#checkpoint;
-  }
-
   /** Checks the database, repairs it if necessary, and opens it. */
   async open(): Promise<void> {
     await this.recovery.open();
+    await this.#compactions.load();
     if (this.#directory !== undefined) {
-      this.#checkpoint = await consumeCheckpoint(this.#directory.path, this.witness.position);
+      this.checkpoint = await consumeCheckpoint(this.#directory.path, this.witness.position);
     }
   }
 
-  /** Reads one row, blocking the event loop while it does. */
   getSync(rowName: string): Buffer | undefined {
     try {
       return this.#level.getSync(Buffer.from(rowName), GET_SYNC_ENCODING) as Buffer | undefined;
@@ -105,11 +102,6 @@ export class Database {
     }
   }
 
-  /**
-   * Reads rows from one snapshot, without blocking the event loop.
-   *
-   * @param options.fillCache false for rows that are unlikely to be read again soon
-   */
   async getMany(
     rowNames: string[],
     { fillCache = true }: { fillCache?: boolean } = {},
@@ -122,7 +114,6 @@ export class Database {
     }
   }
 
-  /** Yields the rows of a range in pages. A write during the scan may or may not be seen. */
   async *scan(range: RowRange & { values?: false }): AsyncGenerator<Row[]> {
     try {
       yield* scanPages(this.#level, range);
@@ -131,7 +122,6 @@ export class Database {
     }
   }
 
-  /** Yields the rows of a range in pages, from a snapshot taken by the first `next()` call. */
   async *scanSnapshot(range: RowRange, options: SnapshotOptions): AsyncGenerator<Row[]> {
     let onClosed = () => {};
     const closed = new Promise<void>((resolve) => (onClosed = resolve));
@@ -147,15 +137,8 @@ export class Database {
     }
   }
 
-  /** Like {@linkcode Database.scan}, but does not read the contents of the rows. */
-  async *scanNames(range: RowRange): AsyncGenerator<string[]> {
-    for await (const rows of this.scan({ ...range, values: false })) {
-      yield rows.map(([rowName]) => rowName);
-    }
-  }
-
-  /** Writes an atomic batch. After a failure, `recoverIfNeeded()` must precede the next write. */
-  async write(rowWrites: RowWrite[]): Promise<void> {
+  async write(rowWrites: RowWrite[], sizes: WriteSizes): Promise<void> {
+    const counterRows = this.#compactions.recordWrite(sizes);
     // Per-row encodings are slow, and only a caller's database can have different defaults.
     const rowOptions = this.#location.type === "caller-supplied" ? ROW_ENCODING : undefined;
 
@@ -167,7 +150,7 @@ export class Database {
         await this.witness.touch();
       }
 
-      const rows = [...rowWrites, ...this.witness.nextCommitRows()];
+      const rows = [...rowWrites, ...counterRows, ...this.witness.nextCommitRows()];
       await writeBatch(this.#level, rows, { sync: this.#sync, rowOptions });
       await this.#logTracker?.verify(rows);
       await this.witness.recordCommit();
@@ -177,12 +160,6 @@ export class Database {
     }
   }
 
-  /**
-   * Reopens, repairs or resets the database if that is pending. No write may be in flight.
-   *
-   * @returns whether the database was reopened
-   * @throws {DndError} `storage-full` if there is no space to reopen it; `storage-failed`
-   */
   async recoverIfNeeded(): Promise<boolean> {
     this.#assertOpen();
     if (!this.recovery.isNeeded) {
@@ -193,6 +170,10 @@ export class Database {
         this.#report(cause);
       });
     }
+    if (!this.recovery.isNeeded && this.#compactions.hasUnsavedCount) {
+      // A failure has been reported, and makes the database reopen below.
+      await this.write([], { addedBytes: 0, obsoleteBytes: 0 }).catch(() => undefined);
+    }
     if (!this.recovery.isNeeded) {
       return false;
     }
@@ -202,12 +183,6 @@ export class Database {
     return true;
   }
 
-  /**
-   * Returns how many bytes remain for new values. At 0, only deletes are accepted. The result is
-   * `Infinity` for a temporary or caller-supplied database.
-   *
-   * @param options.allowsRecent reuse a recent measurement if it showed plenty of space
-   */
   async availableBytes({ allowsRecent }: { allowsRecent?: boolean } = {}): Promise<number> {
     if (this.#diskSpace === undefined) {
       return Infinity;
@@ -218,15 +193,10 @@ export class Database {
     return recent ?? this.#diskSpace.measure().catch((error: unknown) => this.#fail(error));
   }
 
-  /**
-   * Whether only deletes are accepted, for periodic checks. If there was plenty of space and
-   * another program fills the disk, the result may be out of date for up to 5 s.
-   */
   async isFull(): Promise<boolean> {
     return this.#diskSpace?.wasAmpleLately !== true && (await this.availableBytes()) === 0;
   }
 
-  /** Returns the size of the database's files in bytes, or 0 if the caller supplied it. */
   async diskUsage(): Promise<number> {
     const location = this.#location;
     if (location.type === "caller-supplied") {
@@ -235,6 +205,10 @@ export class Database {
     this.#assertOpen();
 
     return directorySize(location.directory.path).catch((error: unknown) => this.#fail(error));
+  }
+
+  reclaimSpace(): Promise<void> {
+    return this.#compactions.runIfDue();
   }
 
   /** Like {@linkcode Database.diskUsage}, but without the reserve file. */
@@ -271,8 +245,7 @@ export class Database {
     }
   }
 
-  /** Verifies the checksums of one table per step, and records any corruption. */
-  async *scrubTables(): AsyncGenerator<void> {
+  async *verifyFiles(): AsyncGenerator<void> {
     if (this.#directory === undefined) {
       return;
     }
@@ -287,7 +260,6 @@ export class Database {
     }
   }
 
-  /** Closes the database and releases its directory. Saves `checkpoint` only if it is healthy. */
   async close(checkpoint?: Uint8Array): Promise<void> {
     // A second call must not touch the files, because another store may have opened them since.
     if (this.#isClosed) {

@@ -4,10 +4,10 @@ import { join } from "node:path";
 import type { Entry } from "@dnd/protocol";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
-import { createDirectory, numberedKeys } from "../_test_utils.ts";
-import { RESERVE_BYTES } from "../leveldb/disk_space.ts";
-import type { LiveEntry } from "../model/entry.ts";
-import { VersionedMap } from "../versioned_map.ts";
+import { createDirectory, numberedKeys } from "./_test_utils.ts";
+import { RESERVE_BYTES } from "./leveldb/disk_space.ts";
+import type { LiveEntry } from "./model/entry.ts";
+import { VersionedMap } from "./versioned_map.ts";
 
 /** A closed store with 100 keys, ready to be corrupted. */
 export interface PopulatedStore {

@@ -6,20 +6,14 @@
 // A value that a wrong clock has expired too early is hidden from anti-entropy in the same way, as
 // its tombstone has the same version. A scrub therefore also starts when the time has jumped.
 import type { EntryHeader } from "@dnd/protocol";
-import type { Database } from "../leveldb/database.ts";
+import type { Database } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
 import { hasValue } from "../model/header.ts";
 import { hasExpiredEarly, HOUR_MS } from "../model/tombstone.ts";
-import type { GroupCommit } from "../storage/group_commit.ts";
-import {
-  decodeRows,
-  indexRow,
-  keyOfRow,
-  VALUE_AND_INDEX_RANGE,
-  valueRow,
-} from "../storage/row_layout.ts";
-import type { Decision } from "../storage/write_group.ts";
+import type { GroupCommit } from "./group_commit.ts";
 import { repairKey } from "./key_repair.ts";
+import { decodeRows, indexRow, keyOfRow, VALUE_AND_INDEX_RANGE, valueRow } from "./row_layout.ts";
+import type { Decision } from "./write_group.ts";
 
 const SCRUB_INTERVAL_MS = 24 * HOUR_MS;
 /** How long one maintenance run spends on the scrub. */
@@ -85,7 +79,7 @@ export class Scrubber {
   }
 
   async *#createPass(): ScrubPass {
-    yield* this.#database.scrubTables();
+    yield* this.#database.verifyFiles();
     // If a table is damaged, the flush runs the pending repair before the rows are read.
     await this.#options.writer.flush();
     yield* this.#checkRows();
@@ -93,9 +87,9 @@ export class Scrubber {
 
   async *#checkRows(): ScrubPass {
     // Only the names are read, because a page of values may not fit in memory.
-    for await (const rowNames of this.#database.scanNames(VALUE_AND_INDEX_RANGE)) {
+    for await (const rows of this.#database.scan({ ...VALUE_AND_INDEX_RANGE, values: false })) {
       const repairs: (() => Promise<void>)[] = [];
-      for (const key of new Set(rowNames.map(keyOfRow))) {
+      for (const key of new Set(rows.map(([rowName]) => keyOfRow(rowName)))) {
         repairs.push(...(await this.#checkKey(key)));
         yield;
       }

@@ -6,14 +6,13 @@
 // Damaged files are kept in the subdirectory `lost`, where LevelDB's own repair puts them too.
 import { mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { linkOrCopy, readIfExists } from "../directory/durable_files.ts";
-import { WITNESS_FILE } from "../directory/witness_file.ts";
-import { type Manifest, parseManifest } from "../leveldb/format/manifest.ts";
-import { salvageTable } from "../leveldb/format/table.ts";
+import { linkOrCopy, readIfExists } from "../../directory/durable_files.ts";
+import { WITNESS_FILE } from "../../directory/witness_file.ts";
+import { listByNumber, readManifest } from "../format/manifest.ts";
+import { salvageTable } from "../format/table.ts";
 
 const LOST_DIRECTORY = "lost";
 const DATA_FILE_PATTERN = /\.(ldb|log)/;
-const CURRENT_PATTERN = /^(MANIFEST-\d+)\n$/;
 
 export interface FileDamage {
   description: string;
@@ -108,18 +107,4 @@ export async function keepDamagedFile(file: string, name: string = basename(file
   await mkdir(dirname(target), { recursive: true });
   await rm(target, { force: true });
   await linkOrCopy(file, target);
-}
-
-/** Returns undefined if the manifest, or the pointer to it, is missing. */
-export async function readManifest(directory: string): Promise<Manifest | undefined> {
-  const current = await readIfExists(join(directory, "CURRENT"));
-  const name = CURRENT_PATTERN.exec(current?.toString() ?? "")?.[1];
-  const bytes = name === undefined ? undefined : await readIfExists(join(directory, name));
-  return bytes && parseManifest(bytes);
-}
-
-/** Returns the names of the numbered files that have a suffix, oldest first. */
-export async function listByNumber(directory: string, suffix: string): Promise<string[]> {
-  const names = (await readdir(directory)).filter((name) => /^\d+\./.test(name));
-  return names.filter((name) => name.endsWith(suffix)).sort((a, b) => parseInt(a) - parseInt(b));
 }

@@ -1,9 +1,9 @@
 import { copyFile, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { LOCK_FILE } from "../directory/directory_lock.ts";
-import { createDirectories, syncDirectory } from "../directory/durable_files.ts";
-import { FORMAT_FILE } from "../directory/format_version.ts";
-import { WITNESS_FILE } from "../directory/witness_file.ts";
+import { LOCK_FILE } from "../../directory/directory_lock.ts";
+import { createDirectories, syncDirectory } from "../../directory/durable_files.ts";
+import { FORMAT_FILE } from "../../directory/format_version.ts";
+import { WITNESS_FILE } from "../../directory/witness_file.ts";
 
 const FILES_KEPT_IN_PLACE = [LOCK_FILE, FORMAT_FILE, WITNESS_FILE];
 

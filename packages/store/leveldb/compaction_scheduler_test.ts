@@ -7,15 +7,14 @@ import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { collectKeys, createDirectory, numberedKeys } from "../_test_utils.ts";
+import type { WriteSizes } from "../database.ts";
 import { directorySize } from "../directory/directory_size.ts";
-import { compact } from "../leveldb/compactor.ts";
-import type { Database } from "../leveldb/database.ts";
-import { RESERVE_BYTES } from "../leveldb/disk_space.ts";
-import { openDatabase } from "../leveldb/open_database.ts";
 import { type MapEvents, type SetOptions, VersionedMap } from "../mod.ts";
-import { headerOf, tombstoneOf } from "../model/header.ts";
 import { CompactionScheduler } from "./compaction_scheduler.ts";
-import type { KeyChange } from "./row_layout.ts";
+import { compact } from "./compactor.ts";
+import { RESERVE_BYTES } from "./disk_space.ts";
+import type { LevelDatabase } from "./level_database.ts";
+import { openDatabase } from "./open_database.ts";
 
 const KEYS = numberedKeys(300);
 const VALUE_BYTES = 100_000;
@@ -151,13 +150,12 @@ describe("Background compaction", () => {
 
 describe("CompactionScheduler", () => {
   const DATABASE_MEGABYTES = 1000;
-  const entry = { key: "k", version: "1", value: new Uint8Array(1e6) };
-  const INSERT = { key: "k", before: undefined, after: entry };
-  const OVERWRITE = { key: "k", before: headerOf(entry), after: entry };
-  const DELETE = { key: "k", before: headerOf(entry), after: tombstoneOf(entry) };
-  const HEARTBEAT = { ...INSERT, after: { ...entry, value: new Uint8Array(100) } };
+  const INSERT = { addedBytes: 1e6, obsoleteBytes: 0 };
+  const OVERWRITE = { addedBytes: 1e6, obsoleteBytes: 1e6 };
+  const DELETE = { addedBytes: 3, obsoleteBytes: 1e6 };
+  const HEARTBEAT = { addedBytes: 100, obsoleteBytes: 0 };
 
-  let database: Database;
+  let database: LevelDatabase;
   let scheduler: CompactionScheduler;
   let compactionCount: number;
   let now: number;
@@ -166,7 +164,7 @@ describe("CompactionScheduler", () => {
     now = 0;
     mock.method(performance, "now", () => now);
     compactionCount = 0;
-    database = await openDatabase(undefined, { sync: false });
+    database = (await openDatabase(undefined, { sync: false })) as LevelDatabase;
     database.diskUsage = () => Promise.resolve(DATABASE_MEGABYTES * 1e6);
     database.compact = () => Promise.resolve(++compactionCount > 0);
     scheduler = new CompactionScheduler(database);
@@ -178,9 +176,9 @@ describe("CompactionScheduler", () => {
   });
 
   /** Commits the changes once in every second. */
-  async function runFor(seconds: number, ...changes: KeyChange[]): Promise<void> {
+  async function runFor(seconds: number, ...changes: WriteSizes[]): Promise<void> {
     for (let second = 0; second < seconds; second++) {
-      scheduler.recordChanges(changes);
+      changes.forEach((sizes) => scheduler.recordWrite(sizes));
       now += 1000;
       await scheduler.runIfDue();
     }
@@ -207,8 +205,7 @@ describe("CompactionScheduler", () => {
   });
 
   it("remembers the garbage after a restart, but first observes the load", async () => {
-    await runFor(200, OVERWRITE);
-    await database.write(scheduler.takeRowWrites());
+    await database.write([], { addedBytes: 200e6, obsoleteBytes: 200e6 });
     scheduler = new CompactionScheduler(database);
     await scheduler.load();
 

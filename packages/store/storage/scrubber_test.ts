@@ -1,11 +1,11 @@
 import { randomBytes } from "node:crypto";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
+import { expectRestoredByMerge, finishScrub } from "../_test_damage.ts";
 import { createDirectory, DAY_MS } from "../_test_utils.ts";
 import type { LiveEntry } from "../model/entry.ts";
-import { indexRow, valueRow } from "../storage/row_layout.ts";
 import { VersionedMap } from "../versioned_map.ts";
-import { expectRestoredByMerge, finishScrub } from "./_test_utils.ts";
+import { indexRow, valueRow } from "./row_layout.ts";
 
 describe("Scrubber", () => {
   let now: number;

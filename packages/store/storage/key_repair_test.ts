@@ -1,9 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
-import { collectKeys, createDirectory, indexedKeys } from "../_test_utils.ts";
-import { indexRow, valueRange, valueRow } from "../storage/row_layout.ts";
-import { VersionedMap } from "../versioned_map.ts";
 import {
   corruptManifestPointer,
   createPopulatedStore,
@@ -12,7 +9,10 @@ import {
   finishScrub,
   openRawLevel,
   watchCorruption,
-} from "./_test_utils.ts";
+} from "../_test_damage.ts";
+import { collectKeys, createDirectory, indexedKeys } from "../_test_utils.ts";
+import { VersionedMap } from "../versioned_map.ts";
+import { indexRow, valueRange, valueRow } from "./row_layout.ts";
 
 const GARBAGE = Buffer.from("corrupted");
 

@@ -4,9 +4,6 @@ import { existsSync, readdirSync, rmSync, statSync, truncateSync } from "node:fs
 import { basename, join } from "node:path";
 import { DndError } from "@dnd/api";
 import { expect } from "chai";
-import { collectKeys } from "../_test_utils.ts";
-import { indexRow, valueRow } from "../storage/row_layout.ts";
-import { VersionedMap } from "../versioned_map.ts";
 import {
   corruptManifestPointer,
   createPopulatedStore,
@@ -15,7 +12,10 @@ import {
   openRawLevel,
   type PopulatedStore,
   watchCorruption,
-} from "./_test_utils.ts";
+} from "../../_test_damage.ts";
+import { collectKeys } from "../../_test_utils.ts";
+import { indexRow, valueRow } from "../../storage/row_layout.ts";
+import { VersionedMap } from "../../versioned_map.ts";
 
 describe("Database recovery", () => {
   let store: PopulatedStore;

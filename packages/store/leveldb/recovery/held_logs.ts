@@ -7,8 +7,9 @@
 // write has happened since, and if no log is replayed without those that are newer.
 import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { linkOrCopy, readIfExists, syncDirectory } from "../directory/durable_files.ts";
-import { keepDamagedFile, listByNumber, readManifest } from "./file_check.ts";
+import { linkOrCopy, readIfExists, syncDirectory } from "../../directory/durable_files.ts";
+import { listByNumber, readManifest } from "../format/manifest.ts";
+import { keepDamagedFile } from "./file_check.ts";
 
 const HELD_SUFFIX = ".held";
 const IGNORED_ERROR_PATTERN = /(?:ignoring|dropping).*(IO error: .*)/i;

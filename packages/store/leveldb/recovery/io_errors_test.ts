@@ -5,9 +5,9 @@ import { join } from "node:path";
 import process from "node:process";
 import { promisify } from "node:util";
 import { expect } from "chai";
-import { createDirectory, MODULE_URL, numberedKeys } from "../_test_utils.ts";
-import { VersionedMap } from "../versioned_map.ts";
-import { copyStore, openRawLevel } from "./_test_utils.ts";
+import { copyStore, openRawLevel } from "../../_test_damage.ts";
+import { createDirectory, MODULE_URL, numberedKeys } from "../../_test_utils.ts";
+import { VersionedMap } from "../../versioned_map.ts";
 import { holdLogs } from "./held_logs.ts";
 
 const KEYS = numberedKeys(30);

@@ -3,10 +3,10 @@ import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from
 import { join } from "node:path";
 import process from "node:process";
 import { expect } from "chai";
-import { createDirectory } from "../_test_utils.ts";
-import { WITNESS_FILE } from "../directory/witness_file.ts";
-import { VersionedMap } from "../versioned_map.ts";
-import { copyStore } from "./_test_utils.ts";
+import { copyStore } from "../../_test_damage.ts";
+import { createDirectory } from "../../_test_utils.ts";
+import { WITNESS_FILE } from "../../directory/witness_file.ts";
+import { VersionedMap } from "../../versioned_map.ts";
 
 /** Removes the end of the last commit, and returns the name of the log. */
 function tearLastCommit(directory: string): string {

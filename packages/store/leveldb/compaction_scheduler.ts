@@ -1,4 +1,4 @@
-// Decides when to compact (`leveldb/compactor.ts`). Every commit adds the size of the rows that it
+// Decides when to compact (`compactor.ts`). Every commit adds the size of the rows that it
 // replaces to a count of *garbage*, and stores the count with them, so that it survives a crash.
 //
 // A compaction rewrites the whole database, so it is due only when the garbage is a fixed fraction
@@ -8,15 +8,15 @@
 // LevelDB also compacts by itself, in proportion to the bytes that are written. Unless the disk is
 // full, the garbage is therefore left to it while it is less than an hour of writes at the recent
 // rate. A steady load causes at most one compaction per hour, and one more when it subsides.
-import type { Database } from "../leveldb/database.ts";
-import type { RowWrite } from "../leveldb/level.ts";
 import {
   counterRowWrite,
+  type Database,
   decodeCounter,
-  GARBAGE_ROW,
-  type KeyChange,
-  storedBytesOf,
-} from "./row_layout.ts";
+  type RowWrite,
+  type WriteSizes,
+} from "../database.ts";
+
+const GARBAGE_ROW = "c/garbage";
 
 /** Less garbage is not worth a compaction: LevelDB's write-ahead log alone may be this large. */
 const MIN_GARBAGE_BYTES = 4 * 1024 * 1024;
@@ -37,9 +37,14 @@ const MAX_PAUSE_MS = 60_000;
 /** A failure makes the database reopen and rebuild its digests, so it must not repeat quickly. */
 const PAUSE_AFTER_FAILURE_MS = 10_000;
 
+interface CompactableDatabase extends Pick<Database, "getMany" | "recovery" | "isFull"> {
+  dataBytes(): Promise<number>;
+  compact(options: { rewriteAll: boolean }): Promise<boolean>;
+}
+
 /** Counts the garbage in a database, and compacts the database when that is worthwhile. */
 export class CompactionScheduler {
-  readonly #database: Database;
+  readonly #database: CompactableDatabase;
   /** An overestimate, because LevelDB's own compactions and its compression are ignored. */
   #garbageBytes = 0;
   #savedGarbageBytes = 0;
@@ -56,7 +61,7 @@ export class CompactionScheduler {
   #pausedUntil = 0;
   #isRunning = false;
 
-  constructor(database: Database) {
+  constructor(database: CompactableDatabase) {
     this.#database = database;
   }
 
@@ -74,21 +79,12 @@ export class CompactionScheduler {
     this.#savedGarbageBytes = this.#garbageBytes;
   }
 
-  /** Counts the changes of a commit that is about to be written. */
-  recordChanges(changes: readonly KeyChange[]): void {
-    for (const { before, after } of changes) {
-      if (before !== undefined) {
-        this.#garbageBytes += storedBytesOf(before);
-        this.#hasNewGarbage = true;
-      }
-      if (after !== undefined) {
-        this.#writtenBytes.current += storedBytesOf(after);
-      }
-    }
-  }
+  /** Counts a write. Returns the rows that save the count, which must be part of its batch. */
+  recordWrite({ addedBytes, obsoleteBytes }: WriteSizes): RowWrite[] {
+    this.#garbageBytes += obsoleteBytes;
+    this.#hasNewGarbage ||= obsoleteBytes > 0;
+    this.#writtenBytes.current += addedBytes;
 
-  /** Returns the writes that save the count, which the caller must add to its batch. */
-  takeRowWrites(): RowWrite[] {
     const writes = this.hasUnsavedCount ? [counterRowWrite(GARBAGE_ROW, this.#garbageBytes)] : [];
     this.#savedGarbageBytes = this.#garbageBytes;
     return writes;

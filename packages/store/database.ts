@@ -1,0 +1,130 @@
+// What the store needs from a storage engine: sorted rows, atomic writes, and an honest account of
+// what it has lost. `leveldb/` implements it, and nothing else knows of files, logs or compaction.
+import type { DndError } from "@dnd/api";
+import { prependChecksum, verifyChecksum } from "./checksum.ts";
+import type { DataLoss, StorePosition } from "./model/position.ts";
+
+/** A key-value pair of the engine. See `storage/row_layout.ts`. */
+export type Row = [name: string, content: Buffer];
+
+/** One operation of an atomic batch. */
+export type RowWrite =
+  { type: "put"; name: string; content: Buffer } | { type: "del"; name: string };
+
+/** The rows whose names are at least `gte` and less than `lt`, up to `limit` of them. */
+export interface RowRange {
+  gte: string;
+  lt: string;
+  limit?: number;
+}
+
+/** Estimates of what a write adds, and of the rows that it overwrites or deletes. */
+export type WriteSizes = Record<"addedBytes" | "obsoleteBytes", number>;
+
+export interface SnapshotOptions {
+  /**
+   * Whether the caller uses no row before the scan has ended without an error. The pages then need
+   * no check of their own, and the event loop is never blocked.
+   */
+  isReadToEnd: boolean;
+}
+
+export interface Database {
+  readonly recovery: Recovery;
+  readonly witness: {
+    /**
+     * Identifies the current contents. A claim about them that is stored elsewhere holds only while
+     * the id is the same and the commit number is not lower.
+     */
+    readonly position: StorePosition;
+    /**
+     * Records that a numbered snapshot of the caller's own state is durable, so that the caller can
+     * recognize an older one by `position.snapshot`. Never rejects.
+     */
+    recordSnapshot(snapshot: number): Promise<void>;
+  };
+  /** Called with every I/O error, before it is thrown. */
+  onError: ((error: DndError) => void) | undefined;
+  /** The checkpoint that the previous `close()` saved, provided that it still matches the data. */
+  readonly checkpoint: Uint8Array | undefined;
+  /** Reads one row, blocking the event loop while it does. */
+  getSync(rowName: string): Buffer | undefined;
+  /**
+   * Reads rows from one snapshot, without blocking the event loop.
+   *
+   * @param options.fillCache false for rows that are unlikely to be read again soon
+   */
+  getMany(rowNames: string[], options?: { fillCache?: boolean }): Promise<(Buffer | undefined)[]>;
+  /** Yields the rows of a range in pages. A write during the scan may or may not be seen. */
+  scan(range: RowRange & { values?: false }): AsyncGenerator<Row[]>;
+  /** Yields the rows of a range in pages, from a snapshot taken by the first `next()` call. */
+  scanSnapshot(range: RowRange, options: SnapshotOptions): AsyncGenerator<Row[]>;
+  /** Writes an atomic batch. After a failure, `recoverIfNeeded()` must precede the next write. */
+  write(rowWrites: RowWrite[], sizes: WriteSizes): Promise<void>;
+  /**
+   * Reopens, repairs or resets the database if that is pending. No write may be in flight.
+   *
+   * @returns whether the database was reopened
+   * @throws {DndError} `storage-full` if there is no space to reopen it; `storage-failed`
+   */
+  recoverIfNeeded(): Promise<boolean>;
+  /**
+   * Returns how many bytes remain for new values. At 0, only deletes are accepted. The result is
+   * `Infinity` for a temporary or caller-supplied database.
+   *
+   * @param options.allowsRecent reuse a recent measurement if it showed plenty of space
+   */
+  availableBytes(options?: { allowsRecent?: boolean }): Promise<number>;
+  /**
+   * Whether only deletes are accepted, for periodic checks. If there was plenty of space and
+   * another program fills the disk, the result may be out of date for up to 5 s.
+   */
+  isFull(): Promise<boolean>;
+  /** Returns the size of the database's files in bytes, or 0 if the caller supplied it. */
+  diskUsage(): Promise<number>;
+  /** Frees the space of obsolete rows, if that is worthwhile now. It may take minutes. */
+  reclaimSpace(): Promise<void>;
+  /** Verifies the checksums of one file per step, and records any corruption. */
+  verifyFiles(): AsyncGenerator<void>;
+  /** Closes the database and releases its directory. Saves `checkpoint` only if it is healthy. */
+  close(checkpoint?: Uint8Array): Promise<void>;
+}
+
+/** The health of a database. */
+export interface Recovery {
+  /** Called when a reopened database has lost data, in the tick in which it takes its new id. */
+  onCorruption: () => void;
+  /** Whether `recoverIfNeeded` must run before the next write. */
+  readonly isNeeded: boolean;
+  /** The latest loss that an open has detected. */
+  readonly dataLoss: DataLoss | undefined;
+  /** Whether corruption was found when the database was last opened. */
+  readonly mayHaveLostRows: boolean;
+  /** Whether the files have corruption that only a reset removes. */
+  readonly isUnrecoverable: boolean;
+  markUnrecoverable(): void;
+  scheduleReset(): void;
+}
+
+/** Returns the smallest string that sorts after `name`, for resuming a scan. */
+export function successorOf(name: string): string {
+  return `${name}\0`;
+}
+
+/** Compares two strings by their UTF-8 bytes, as rows are sorted. JavaScript's `<` uses UTF-16. */
+export function sortsBefore(left: string, right: string): boolean {
+  return Buffer.compare(Buffer.from(left), Buffer.from(right)) < 0;
+}
+
+/** Returns the write that sets a row that holds a number. */
+export function counterRowWrite(name: string, count: number): RowWrite {
+  const payload = Buffer.alloc(Float64Array.BYTES_PER_ELEMENT);
+  payload.writeDoubleLE(count);
+  return { type: "put", name, content: prependChecksum(payload) };
+}
+
+/** Decodes a row that holds a number. Returns undefined if it is missing or corrupted. */
+export function decodeCounter(content: Buffer | undefined): number | undefined {
+  const payload = content && verifyChecksum(content);
+  return payload?.length === Float64Array.BYTES_PER_ELEMENT ? payload.readDoubleLE() : undefined;
+}
