@@ -17,12 +17,12 @@ import type { Heartbeats } from "./heartbeat/heartbeats.ts";
 import type { ReportTable } from "./heartbeat/report_table.ts";
 import type { HintDelivery } from "./hints/delivery.ts";
 import { displayName } from "./peer.ts";
-import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
+import { ALL_PARTITIONS } from "./placement/partition_set.ts";
+import { needsTransfer } from "./rebalance/attempt.ts";
 import { Discovery } from "./rebalance/discovery.ts";
 import { Rebalancer, type RebalancerOptions } from "./rebalance/rebalancer.ts";
-import { type ReplacementOptions, ReplacementMonitor } from "./rebalance/replacement.ts";
-import { needsTransfer } from "./rebalance/transfer.ts";
+import { ReplacementMonitor, type ReplacementOptions } from "./rebalance/replacement.ts";
 import { publicReason } from "./rpc/transport.ts";
 
 const ROUND_INTERVAL_MS = 1_000;
@@ -204,26 +204,18 @@ export class MaintenanceLoop {
 
     const canPull = !(await map.disk.isFull());
     await waitForDigests(map);
-    const plan = this.#rebalancer.planTransfers({
-      canPull,
-      hasHeardFromAllPeers: this.#hasHeardFromAllPeers,
-    });
-    const { sessions, hasBacklog } = await this.#antiEntropy.runRound({
-      transfers: plan.sessionPlan,
-      partitionsToInitialize: this.#rebalancer.partitionsToInitialize,
-      canPull,
-      signal,
-    });
+    const plan = this.#rebalancer.planRound({ canPull, signal }, this.#hasHeardFromAllPeers);
+    const { sessions, hasBacklog } = await this.#antiEntropy.runRound(plan);
 
     if (this.#discovery.isComplete) {
       this.#serveIsolatedPartitions({ isDiskFull: !canPull });
     }
 
-    const hasProgressed = await this.#rebalancer.finishTransfers(plan, {
+    const hasProgressed = await this.#rebalancer.finishTransfers(
+      plan,
       sessions,
-      hasHeardFromAllPeers: this.#hasHeardFromAllPeers,
-      signal,
-    });
+      this.#hasHeardFromAllPeers,
+    );
 
     if (map.isUnrecoverable) {
       await rebuildFromReplicas(this.#context, { signal });

@@ -11,10 +11,14 @@ import type { HintDelivery } from "../hints/delivery.ts";
 import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { RPC_TIMEOUT_MS } from "../rpc/peer_channel.ts";
-import { type SyncResult, syncWithPeer } from "./sync.ts";
-
-/** Short rounds disturb clients less, and let transferred partitions go into service sooner. */
-const MAX_PARTITIONS_PER_ROUND = 128;
+import {
+  isSettled,
+  type PartitionPlan,
+  type SharedRepairs,
+  type SyncResult,
+  syncWithPeer,
+  trackRefusals,
+} from "./sync.ts";
 
 /**
  * Sessions run concurrently to keep a round short, because a draining replica refuses writes until
@@ -53,11 +57,17 @@ interface PeerSyncState {
   readonly refused: Set<number>;
 }
 
-export interface RoundPlan {
-  /** The partitions that are being transferred, each with the ids of the peers to sync it with. */
-  transfers: ReadonlyMap<number, { readonly partners: ReadonlySet<string> }>;
-  /** The partitions that have no in-sync replica. They are pulled from bootstrapping peers too. */
-  partitionsToInitialize: ReadonlySet<number>;
+/** The sessions that the transfer of one partition needs in a round. */
+export interface TransferSessions {
+  /** The ids of the peers. */
+  readonly syncWith: ReadonlySet<string>;
+  /** Whether no replica is in sync, so that the partition is pulled from bootstrapping ones too. */
+  readonly mergesSurvivors: boolean;
+}
+
+export interface RoundPlan<T extends TransferSessions = TransferSessions> {
+  /** All unfinished transfers, including those that have to wait, by partition. */
+  transfers: ReadonlyMap<number, T>;
   /** Whether the disk has space for entries from peers. */
   canPull: boolean;
   /** Abandons the round. */
@@ -72,8 +82,7 @@ export interface RoundResult {
 }
 
 interface Round extends RoundPlan, RoundResult {
-  /** The partitions that this round repairs, with any peer. */
-  admitted: Set<number>;
+  shared: SharedRepairs;
   /** The peer with which all shared partitions are compared. */
   routinePeerId: string | undefined;
 }
@@ -83,8 +92,6 @@ export class AntiEntropyScheduler {
   readonly #hintDelivery: HintDelivery;
   readonly #peerStates = new Map<string, PeerSyncState>();
   readonly #limitSessions = pLimit(MAX_CONCURRENT_SESSIONS);
-  /** Sessions that repaired at the same time would each fetch the same missing entries. */
-  readonly #limitRepairs = pLimit(1);
   /**
    * Incremented by `discardSessionsInFlight`. A session's result is ignored if this has changed.
    */
@@ -139,7 +146,7 @@ export class AntiEntropyScheduler {
       ...plan,
       sessions: new Map(),
       hasBacklog: false,
-      admitted: new Set(),
+      shared: { admitted: new Set(), lock: pLimit(1), hints: this.#hintDelivery },
       routinePeerId,
     };
     const pending = ALL_PARTITIONS.filter(
@@ -152,7 +159,7 @@ export class AntiEntropyScheduler {
       const registered = placement.routingTable.partitionsOf(peer.id);
       const shouldCompare = (partition: number) => {
         const transfer = plan.transfers.get(partition);
-        if (transfer?.partners.has(peer.id) === true) {
+        if (transfer?.syncWith.has(peer.id) === true) {
           return true;
         }
         const isCatchingUp = transfer === undefined && this.#isStale(partition);
@@ -163,8 +170,9 @@ export class AntiEntropyScheduler {
       };
 
       const candidates = peer.id === routinePeerId ? ALL_PARTITIONS : pending;
-      if (candidates.some(shouldCompare)) {
-        sessions.push(this.#limitSessions(() => this.#runSession(peer, round, shouldCompare)));
+      const compared = candidates.filter(shouldCompare);
+      if (compared.length > 0) {
+        sessions.push(this.#limitSessions(() => this.#runSession(peer, round, compared)));
       }
     }
 
@@ -174,55 +182,23 @@ export class AntiEntropyScheduler {
     return round;
   }
 
-  async #runSession(
-    peer: Peer,
-    round: Round,
-    shouldCompare: (partition: number) => boolean,
-  ): Promise<void> {
+  async #runSession(peer: Peer, round: Round, compared: number[]): Promise<void> {
     const { map, placement, events } = this.#context;
-    const { signal } = round;
+    const { shared, signal } = round;
     const startedAt = performance.now();
     const generation = this.#generation;
 
     const state = this.#stateOf(peer);
     state.lastStartedAt = startedAt;
 
-    const isDue = (partition: number) =>
-      (state.repairDueAt.get(partition) ?? Infinity) <= startedAt;
-    const shouldPull = (partition: number) => round.canPull && placement.shouldReplicate(partition);
-    const wantsRepair = (partition: number) => {
-      // A handoff that the peer's full disk has refused is not urgent. Otherwise such handoffs
-      // would take up the round's limit of partitions, and starve the transfers that can finish.
-      const isBlocked = state.refused.has(partition) && !shouldPull(partition);
-      const isUrgent =
-        !state.hasSynced ||
-        (round.transfers.has(partition) && !isBlocked) ||
-        (this.#isStale(partition) && shouldPull(partition));
-      return isUrgent || isDue(partition);
-    };
-    const shouldRepair = (partition: number) => {
-      if (!wantsRepair(partition)) {
-        return false;
-      }
-      if (round.admitted.size < MAX_PARTITIONS_PER_ROUND) {
-        round.admitted.add(partition);
-      }
-      return round.admitted.has(partition);
-    };
+    const partitions = new Map(
+      compared.map((partition) => [partition, this.#planPartition(partition, state, round)]),
+    );
 
     let result: SyncResult;
     try {
-      result = await syncWithPeer(this.#context, peer, {
-        shouldCompare,
-        shouldRepair,
-        shouldPull,
-        shouldMerge: (partition) =>
-          round.partitionsToInitialize.has(partition) && shouldPull(partition),
-        awaitHints: () => this.#hintDelivery.awaitClusterHints(peer, signal),
-        runExclusively: this.#limitRepairs,
-        timeoutMs: state.timeoutMs,
-        signal,
-      });
+      const plan = { partitions, shared, timeoutMs: state.timeoutMs, signal };
+      result = await syncWithPeer(this.#context, peer, plan);
     } catch (error) {
       signal.throwIfAborted();
       // With a fixed timeout, a slow peer would repeat the same work, and never finish in time.
@@ -240,16 +216,23 @@ export class AntiEntropyScheduler {
       return;
     }
 
-    // If this node has missed a write since the session began, as when its disk stalls, the digests
-    // that the session compared do not include that write. The partition stays stale.
-    const caughtUp = [...result.identical, ...result.reconciled].filter(
-      (partition) => shouldPull(partition) && !placement.hasMissedSince(partition, startedAt),
-    );
+    const caughtUp: number[] = [];
+    const deferred: number[] = [];
+    result.outcomes.forEach((outcome, partition) => {
+      const hasPulled = isSettled(outcome) && partitions.get(partition)?.mode !== "push";
+      // If this node has missed a write since the session began, as when its disk stalls, the
+      // digests that the session compared do not include that write. The partition stays stale.
+      if (hasPulled && outcome.isPeerInSync && !placement.hasMissedSince(partition, startedAt)) {
+        caughtUp.push(partition);
+      } else if (outcome.status === "deferred") {
+        deferred.push(partition);
+      }
+    });
     placement.transition("catchUp", caughtUp);
 
     // A partition that differs for the first time does not count as backlog. While clients write,
     // every session finds such partitions, and the loop would never return to its normal interval.
-    const backlog = result.deferred.filter(wantsRepair);
+    const backlog = deferred.filter((partition) => partitions.get(partition)?.isRepairDue);
     state.hasResponded = true;
     state.hasSynced = true;
     delete state.lastError;
@@ -257,9 +240,25 @@ export class AntiEntropyScheduler {
     round.sessions.set(peer.id, result);
     round.hasBacklog ||= backlog.length > 0;
     if (peer.id === round.routinePeerId) {
-      state.mayDiffer = result.deferred.some(isDue);
+      state.mayDiffer = deferred.some((partition) => isDue(state, partition));
     }
     events.emit("sync", { peer, deferredPartitions: backlog.length });
+  }
+
+  #planPartition(partition: number, state: PeerSyncState, round: Round): PartitionPlan {
+    const transfer = round.transfers.get(partition);
+    const isPulled = round.canPull && this.#context.placement.shouldReplicate(partition);
+
+    // A handoff that the peer's full disk has refused is not urgent. Otherwise such handoffs would
+    // take up the round's limit of partitions, and starve the transfers that can finish.
+    const isBlocked = state.refused.has(partition) && !isPulled;
+    const isUrgent =
+      !state.hasSynced ||
+      (transfer !== undefined && !isBlocked) ||
+      (this.#isStale(partition) && isPulled);
+
+    const pullMode = transfer?.mergesSurvivors === true ? "merge" : "exchange";
+    return { mode: isPulled ? pullMode : "push", isRepairDue: isUrgent || isDue(state, partition) };
   }
 
   /** A heartbeat that finds no difference counts as a session. */
@@ -313,23 +312,24 @@ export class AntiEntropyScheduler {
   }
 }
 
+function isDue({ repairDueAt, lastStartedAt }: PeerSyncState, partition: number): boolean {
+  return (repairDueAt.get(partition) ?? Infinity) <= lastStartedAt;
+}
+
 function scheduleRepairs(state: PeerSyncState, result: SyncResult): void {
-  const { lastStartedAt, repairDueAt, refused } = state;
-  [...result.identical, ...result.reconciled].forEach((partition) => refused.delete(partition));
-  result.refused.forEach((partition) => refused.add(partition));
+  const { lastStartedAt, repairDueAt } = state;
+  trackRefusals(state.refused, result);
 
-  forgetMismatches(state, result.identical, lastStartedAt);
-
-  for (const partition of result.reconciled) {
-    const backoffMs = result.repaired.has(partition) ? 0 : FRUITLESS_REPAIR_BACKOFF_MS;
-    repairDueAt.set(partition, lastStartedAt + backoffMs);
-  }
-
-  for (const partition of result.deferred) {
-    if (!repairDueAt.has(partition)) {
-      repairDueAt.set(partition, lastStartedAt);
+  result.outcomes.forEach(({ status, isPeerInSync, hasMovedEntries }, partition) => {
+    if (status === "deferred") {
+      repairDueAt.set(partition, repairDueAt.get(partition) ?? lastStartedAt);
+    } else if (isPeerInSync && status === "identical") {
+      forgetMismatches(state, [partition], lastStartedAt);
+    } else if (isPeerInSync && status !== "skipped") {
+      const backoffMs = hasMovedEntries ? 0 : FRUITLESS_REPAIR_BACKOFF_MS;
+      repairDueAt.set(partition, lastStartedAt + backoffMs);
     }
-  }
+  });
 }
 
 function forgetMismatches({ repairDueAt }: PeerSyncState, identical: number[], now: number): void {

@@ -17,7 +17,9 @@ import {
   type RpcResponse,
 } from "@dnd/protocol";
 import { type CompleteDigests, isCounted } from "@dnd/store/replica";
+import type { LimitFunction } from "p-limit";
 import { mergeReplicated, type NodeContext } from "../context.ts";
+import type { HintDelivery } from "../hints/delivery.ts";
 import { displayName, type Peer } from "../peer.ts";
 import { ALL_PARTITIONS, type PartitionSet } from "../placement/partition_set.ts";
 import { inSyncPartitionsOf } from "../rpc/peer_channel.ts";
@@ -37,27 +39,52 @@ const SETTLE_DELAY_MS = 20;
  */
 const FETCH_BUDGET_MS = 1_000;
 
-/** Selects the partitions of a session. */
-export interface SyncOptions {
-  /** Whether to compare the partition's digest. */
-  shouldCompare: (partition: number) => boolean;
-  /** Whether to repair a partition that differs in this session, or defer it to a later one. */
-  shouldRepair: (partition: number) => boolean;
-  /** Whether to pull the peer's newer entries. During a handoff, entries are only pushed. */
-  shouldPull: (partition: number) => boolean;
-  /** Whether to pull a partition although the peer is not in sync for it. Default: never. */
-  shouldMerge?: (partition: number) => boolean;
-  /**
-   * Waits for hints before buckets are scanned. Resolves to true if more are on their way, which
-   * defers the repair. Default: hints are not waited for.
-   */
-  awaitHints?: () => Promise<boolean>;
-  /** Delays the repairs until those of concurrent sessions have ended. Default: no delay. */
-  runExclusively?: (repair: () => Promise<SyncResult>) => Promise<SyncResult>;
+/** Short rounds disturb clients less, and let transferred partitions go into service sooner. */
+const MAX_PARTITIONS_PER_ROUND = 128;
+
+/** What a session does if the two replicas of a partition differ. */
+export interface PartitionPlan {
+  /** A handoff only has to `push`. To `merge` is to pull even from a peer that is not in sync. */
+  mode: "push" | "exchange" | "merge";
+  /** If false, the difference is only reported. */
+  isRepairDue: boolean;
+}
+
+/** What the concurrent sessions of a round share. */
+export interface SharedRepairs {
+  /** The partitions that the round repairs, with any peer. */
+  admitted: Set<number>;
+  /** Sessions that repaired at the same time would each fetch the same missing entries. */
+  lock: LimitFunction;
+  hints: Pick<HintDelivery, "awaitClusterHints">;
+}
+
+export interface SessionPlan {
+  /** The partitions to compare, in ascending order. */
+  partitions: ReadonlyMap<number, PartitionPlan>;
+  /** Without it, the session repairs everything at once, and does not wait for hints. */
+  shared?: SharedRepairs;
   /** The timeout of each RPC. Default: `RPC_TIMEOUT_MS`. */
   timeoutMs?: number;
   /** Abandons the session. */
-  signal?: AbortSignal | undefined;
+  signal: AbortSignal;
+}
+
+export interface PartitionOutcome {
+  /**
+   * - `skipped`: not in the plan, or different on a peer that is bootstrapping it
+   * - `deferred`: different, and left to a later session
+   * - `identical`: the digests were equal
+   * - `reconciled`: repaired, apart from concurrent writes
+   * - `refused`: reconciled, but the peer still lacks values, because its disk is full
+   */
+  status: "skipped" | "deferred" | "identical" | "reconciled" | "refused";
+  /** Whether the repair has changed either store. */
+  hasMovedEntries: boolean;
+  /** Whether the peer was in sync when the session began. */
+  isPeerInSync: boolean;
+  /** Whether the peer was then about to release the partition. */
+  isPeerDraining: boolean;
 }
 
 export interface SyncResult {
@@ -66,22 +93,24 @@ export interface SyncResult {
    * which a caller must check in the same synchronous step in which it acts on the result.
    */
   epoch: number;
-  /** Partitions whose digests were equal. */
-  identical: number[];
-  /** Partitions that differed and are now reconciled, apart from concurrent writes. */
-  reconciled: number[];
-  /** Partitions for which the peer is not in sync, but has no entry that this node lacks now. */
-  merged: number[];
-  /** The reconciled partitions in which either store was changed. */
-  repaired: Set<number>;
-  /** The reconciled partitions in which the peer still lacks values, because its disk is full. */
-  refused: Set<number>;
-  /** Partitions that differ and are left to a later session. */
-  deferred: number[];
-  /** The partitions for which the peer was in sync when the session began. */
-  peerInSync: PartitionSet;
-  /** The partitions that the peer was about to release when the session began. */
-  peerDraining: number[];
+  /** Indexed by partition. */
+  outcomes: readonly PartitionOutcome[];
+}
+
+/** Whether a session has left no difference that it could have repaired. */
+export function isSettled({ status }: PartitionOutcome): boolean {
+  return status !== "skipped" && status !== "deferred";
+}
+
+/** Updates the set of the partitions whose last repair a peer's full disk has refused. */
+export function trackRefusals(refused: Set<number>, { outcomes }: SyncResult): void {
+  outcomes.forEach((outcome, partition) => {
+    if (outcome.status === "refused") {
+      refused.add(partition);
+    } else if (outcome.isPeerInSync && isSettled(outcome)) {
+      refused.delete(partition);
+    }
+  });
 }
 
 /** The range of one page of versions. */
@@ -90,13 +119,14 @@ interface Page {
   after?: string;
 }
 
-interface Session extends NodeContext, SyncOptions {
+interface Session extends NodeContext, SessionPlan {
   peer: Peer;
   digests: CompleteDigests;
   peerDigests: BigUint64Array;
   /** The partitions for which the peer has been in sync in every response. */
   stillInSync: PartitionSet;
-  result: SyncResult;
+  isPeerFull: boolean;
+  outcomeOf: (partition: number) => PartitionOutcome;
 }
 
 type RepairRpc = "FetchPartitions" | "GetDigests" | "ListVersions" | "Read" | "Repair";
@@ -108,10 +138,10 @@ type RepairRpc = "FetchPartitions" | "GetDigests" | "ListVersions" | "Read" | "R
 export async function syncWithPeer(
   context: NodeContext,
   peer: Peer,
-  options: SyncOptions,
+  plan: SessionPlan,
 ): Promise<SyncResult> {
   const { map, placement, rpc } = context;
-  const { runExclusively = (repair) => repair(), timeoutMs, signal } = options;
+  const { shared, timeoutMs, signal } = plan;
   await waitForDigests(map);
   const digests = requireDigests(map);
   const { epoch } = map;
@@ -119,53 +149,48 @@ export async function syncWithPeer(
   // The routing table goes along, because during rebalancing it differs in almost every session.
   const request = { table: placement.routingTable.toMessage() };
   const response = await rpc.to(peer).call("GetDigests", request, signal, timeoutMs);
-  const peerDigests = decodeDigests(response.digests);
   const peerInSync = inSyncPartitionsOf(response);
-  const result: SyncResult = {
-    epoch,
-    identical: [],
-    reconciled: [],
-    merged: [],
-    repaired: new Set(),
-    refused: new Set(),
-    deferred: [],
-    peerInSync,
-    peerDraining: response.drainingPartitions,
-  };
+  const peerDraining = new Set(response.drainingPartitions);
+  const outcomes = ALL_PARTITIONS.map((partition): PartitionOutcome => ({
+    status: "skipped",
+    hasMovedEntries: false,
+    isPeerInSync: peerInSync.has(partition),
+    isPeerDraining: peerDraining.has(partition),
+  }));
 
-  const session = {
+  const session: Session = {
     ...context,
-    ...options,
+    ...plan,
     peer,
     digests,
-    peerDigests,
+    peerDigests: decodeDigests(response.digests),
     stillInSync: peerInSync,
-    result,
+    isPeerFull: false,
+    outcomeOf: (partition) => outcomes[partition] as PartitionOutcome,
   };
-  return runExclusively(() => compareAndRepair(session));
+  await (shared?.lock(compareAndRepair, session) ?? compareAndRepair(session));
+  return { epoch, outcomes };
 }
 
-async function compareAndRepair(session: Session): Promise<SyncResult> {
-  const { digests, placement, peer, peerDigests, result } = session;
-  const { shouldCompare, shouldRepair, shouldMerge } = session;
+async function compareAndRepair(session: Session): Promise<void> {
+  const { digests, placement, peer, peerDigests, shared } = session;
 
   // The peer is probably repairing the same backlog. Starting from opposite ends divides the work.
-  const compared = ALL_PARTITIONS.filter(shouldCompare);
+  const compared = [...session.partitions];
   if (placement.self.id > peer.id) {
     compared.reverse();
   }
 
   const toRepair: number[] = [];
-  for (const partition of compared) {
-    const isInSync = result.peerInSync.has(partition);
+  for (const [partition, { mode, isRepairDue }] of compared) {
+    const outcome = session.outcomeOf(partition);
     if (digests.partitions[partition] === peerDigests[partition]) {
-      (isInSync ? result.identical : result.merged).push(partition);
-    } else if (!isInSync && shouldMerge?.(partition) !== true) {
-      continue;
-    } else if (shouldRepair(partition)) {
-      toRepair.push(partition);
-    } else {
-      result.deferred.push(partition);
+      outcome.status = "identical";
+    } else if (outcome.isPeerInSync || mode === "merge") {
+      outcome.status = "deferred";
+      if (isRepairDue && (shared === undefined || admit(shared, partition))) {
+        toRepair.push(partition);
+      }
     }
   }
 
@@ -180,16 +205,26 @@ async function compareAndRepair(session: Session): Promise<SyncResult> {
   const workers = shares.map((partitions) => repairPartitions(session, partitions));
   await Promise.allSettled(workers);
   await Promise.all(workers);
-  return result;
+}
+
+function admit({ admitted }: SharedRepairs, partition: number): boolean {
+  if (admitted.size < MAX_PARTITIONS_PER_ROUND) {
+    admitted.add(partition);
+  }
+  return admitted.has(partition);
+}
+
+function shouldPull({ partitions }: Session, partition: number): boolean {
+  return (partitions.get(partition)?.mode ?? "push") !== "push";
 }
 
 async function repairPartitions(session: Session, partitions: number[]): Promise<void> {
-  const { digests, peerDigests, shouldPull, awaitHints, result } = session;
+  const { digests, peerDigests, peer, shared, signal } = session;
   const partitionDigests = digests.partitions;
 
   // An empty partition has no versions to compare, so it is fetched whole.
   const empty = partitions.filter(
-    (partition) => partitionDigests[partition] === EMPTY_DIGEST && shouldPull(partition),
+    (partition) => partitionDigests[partition] === EMPTY_DIGEST && shouldPull(session, partition),
   );
   const unfinished = await fetchPartitions(session, empty);
   const finished = partitions.filter((partition) => !unfinished.includes(partition));
@@ -198,9 +233,9 @@ async function repairPartitions(session: Session, partitions: number[]): Promise
     (partition) => partitionDigests[partition] !== peerDigests[partition],
   );
   let buckets = await findDivergedBuckets(session, differing);
-  if (buckets.length > 0 && awaitHints !== undefined) {
-    if (await awaitHints()) {
-      result.deferred.push(...partitions);
+  if (buckets.length > 0 && shared !== undefined) {
+    const hasPendingHints = await shared.hints.awaitClusterHints(peer, signal);
+    if (hasPendingHints) {
       return;
     }
     buckets = await stillDiffering(session, differing, buckets);
@@ -210,15 +245,13 @@ async function repairPartitions(session: Session, partitions: number[]): Promise
     await repairBuckets(session, buckets.slice(start, start + MAX_BUCKETS_PER_PAGE));
   }
 
-  result.deferred.push(...unfinished);
   for (const partition of finished) {
-    if (!result.peerInSync.has(partition)) {
-      result.merged.push(partition);
-    } else if (session.stillInSync.has(partition)) {
-      result.reconciled.push(partition);
-    } else {
+    const outcome = session.outcomeOf(partition);
+    if (outcome.isPeerInSync && !session.stillInSync.has(partition)) {
       // The peer has released the partition meanwhile, and may have deleted what was to be copied.
-      result.deferred.push(partition);
+      outcome.status = "deferred";
+    } else if (outcome.status !== "refused") {
+      outcome.status = "reconciled";
     }
   }
 }
@@ -281,7 +314,7 @@ async function stillDiffering(
 }
 
 async function findDifferingBuckets(session: Session, partitions: number[]): Promise<number[]> {
-  const { digests, shouldPull } = session;
+  const { digests } = session;
   if (partitions.length === 0) {
     return [];
   }
@@ -291,7 +324,7 @@ async function findDifferingBuckets(session: Session, partitions: number[]): Pro
   const buckets: number[] = [];
 
   for (const [index, partition] of partitions.entries()) {
-    const isPulling = shouldPull(partition);
+    const isPulling = shouldPull(session, partition);
     for (const [offset, digest] of digests.bucketsOf(partition).entries()) {
       const differs = digest !== peerDigests[index * BUCKETS_PER_PARTITION + offset];
       // An empty bucket has nothing to push.
@@ -330,7 +363,7 @@ async function repairPage(
   request: Page,
   response: RpcResponse<"ListVersions">,
 ): Promise<void> {
-  const { map, shouldPull, result } = session;
+  const { map, outcomeOf } = session;
   const newerOnPeer = new Map(response.versions.map(({ key, version }) => [key, version]));
   const range = { after: request.after, upTo: response.nextCursor };
   const keysToPush: string[] = [];
@@ -342,11 +375,11 @@ async function repairPage(
     if (version >= peerVersion) {
       newerOnPeer.delete(key);
     }
-    if (version > peerVersion && result.peerInSync.has(partitionOf(key))) {
+    if (version > peerVersion && outcomeOf(partitionOf(key)).isPeerInSync) {
       // Once the peer's full disk has refused a value, sending more values is pointless. Tombstones
       // are still sent, because they free space there.
-      if (result.refused.size > 0 && isCounted(header)) {
-        result.refused.add(partitionOf(key));
+      if (session.isPeerFull && isCounted(header)) {
+        outcomeOf(partitionOf(key)).status = "refused";
       } else {
         keysToPush.push(key);
       }
@@ -357,7 +390,7 @@ async function repairPage(
   }
   await pushEntries(session, keysToPush);
 
-  const keysToPull = [...newerOnPeer.keys()].filter((key) => shouldPull(partitionOf(key)));
+  const keysToPull = [...newerOnPeer.keys()].filter((key) => shouldPull(session, partitionOf(key)));
   for (let start = 0; start < keysToPull.length; start += MAX_MESSAGE_ENTRIES) {
     await pullEntries(session, keysToPull.slice(start, start + MAX_MESSAGE_ENTRIES));
   }
@@ -397,7 +430,8 @@ async function pushEntries(session: Session, keys: string[]): Promise<void> {
       if (!hasCode(error, "storage-full")) {
         throw error;
       }
-      entries.forEach(({ key }) => session.result.refused.add(partitionOf(key)));
+      session.isPeerFull = true;
+      entries.forEach(({ key }) => (session.outcomeOf(partitionOf(key)).status = "refused"));
     }
     remaining = remainingKeys;
   }
@@ -405,7 +439,7 @@ async function pushEntries(session: Session, keys: string[]): Promise<void> {
 
 /** Records that `count` of the entries have changed a store. */
 function recordRepair(
-  { result, events }: Session,
+  { outcomeOf, events }: Session,
   direction: "pulled" | "pushed",
   entries: Entry[],
   count: number,
@@ -415,7 +449,7 @@ function recordRepair(
   }
 
   for (const { key } of entries) {
-    result.repaired.add(partitionOf(key));
+    outcomeOf(partitionOf(key)).hasMovedEntries = true;
   }
   events.emit("entriesRepaired", { direction, count });
 }

@@ -3,7 +3,8 @@ import { bucketOf, decode, partitionOf } from "@dnd/protocol";
 import { expect } from "chai";
 import { fill, StaticCluster, type TestNode } from "../_test_utils.ts";
 import type { Peer } from "../peer.ts";
-import { type SyncOptions, syncWithPeer } from "./sync.ts";
+import { ALL_PARTITIONS } from "../placement/partition_set.ts";
+import { type PartitionPlan, syncWithPeer } from "./sync.ts";
 
 /**
  * Generates keys of one bucket. CRC-32 is linear, so texts of equal length that collide can replace
@@ -32,11 +33,15 @@ describe("syncWithPeer", () => {
   });
   afterEach(() => cluster[Symbol.asyncDispose]());
 
-  function sync(options: Partial<SyncOptions> = {}) {
-    const always = () => true;
-    const peer = local.placement.findPeer(remote.id) as Peer;
-    const defaults = { shouldCompare: always, shouldRepair: always, shouldPull: always };
-    return syncWithPeer(local, peer, { ...defaults, ...options });
+  /** Returns the partitions of each status. */
+  async function sync(mode: PartitionPlan["mode"] = "exchange") {
+    const { outcomes } = await syncWithPeer(local, local.placement.findPeer(remote.id) as Peer, {
+      partitions: new Map(ALL_PARTITIONS.map((number) => [number, { mode, isRepairDue: true }])),
+      signal: new AbortController().signal,
+    });
+    const all = (status: string) =>
+      ALL_PARTITIONS.filter((number) => outcomes[number]?.status === status);
+    return { skipped: all("skipped"), reconciled: all("reconciled"), deferred: all("deferred") };
   }
 
   it("transfers newer entries and tombstones in both directions", async () => {
@@ -147,7 +152,7 @@ describe("syncWithPeer", () => {
     await local.map.set("local", 1);
     await remote.map.set("remote", 1);
 
-    await sync({ shouldPull: () => false });
+    await sync("push");
     expect([remote.map.get("local"), local.map.get("remote")]).to.deep.equal([1, undefined]);
   });
 
@@ -155,8 +160,8 @@ describe("syncWithPeer", () => {
     await remote.map.set("k", "value");
     await remote.placement.markOutOfSync([partitionOf("k")]);
 
-    const { identical, reconciled } = await sync();
-    expect([...identical, ...reconciled]).not.to.include(partitionOf("k"));
+    const { skipped } = await sync();
+    expect(skipped).to.include(partitionOf("k"));
   });
 
   it("defers the partitions that it cannot fetch within its time budget", async () => {

@@ -10,22 +10,21 @@
 // replicas after a membership change and the fallbacks of sloppy writes.
 import { BUCKETS_PER_PARTITION, type KeyVersion } from "@dnd/protocol";
 import { assertInvariant } from "@dnd/store/replica";
+import type { RoundPlan, TransferSessions } from "../anti_entropy/scheduler.ts";
 import type { SyncResult } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
 import type { ReportTable } from "../heartbeat/report_table.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import {
-  beginTransfer,
-  canInitialize,
-  canRelease,
-  hasMergedSurvivors,
-  hasSyncedWithMajority,
+  assess,
+  type Attempt,
+  beginAttempt,
+  type Evidence,
   needsTransfer,
-  type PartitionTransfer,
-  recordSessions,
-  type Transfers,
-} from "./transfer.ts";
-import { type SessionPlan, TransferScheduler } from "./transfer_scheduler.ts";
+  statesIn,
+} from "./attempt.ts";
+import { count, decideTransfer } from "./transfer.ts";
+import { TransferScheduler } from "./transfer_scheduler.ts";
 
 const PURGE_BATCH_SIZE = 500;
 
@@ -36,24 +35,6 @@ const PURGE_BATCH_SIZE = 500;
  * stopped, it would be missing from write quorums for as long as its handoff is blocked.
  */
 const DRAIN_AGAIN_PROBABILITY = 0.5;
-
-interface PeerKnowledge {
-  /** Whether discovery is over and every live peer has responded, so no replica is unknown. */
-  hasHeardFromAllPeers: boolean;
-}
-
-interface RoundPlan {
-  /** All unfinished transfers, including those that have to wait. */
-  transfers: Transfers;
-  sessionPlan: SessionPlan;
-}
-
-interface RoundOutcome extends PeerKnowledge {
-  /** The results of the round's anti-entropy sessions, by peer id. */
-  sessions: ReadonlyMap<string, SyncResult>;
-  /** Interrupts the deletion of released data, which a later handoff then completes. */
-  signal: AbortSignal;
-}
 
 export interface RebalancerOptions {
   /**
@@ -69,19 +50,13 @@ export class Rebalancer {
   readonly #options: RebalancerOptions;
   readonly #scheduler: TransferScheduler;
   #blockingPeerIds: ReadonlySet<string> = new Set();
-  #partitionsToInitialize: ReadonlySet<number> = new Set();
+  /** The partitions for which the last round has decided `merge-survivors`. */
+  readonly #partitionsToMerge = new Set<number>();
 
   constructor(context: NodeContext, reports: ReportTable, options: RebalancerOptions) {
     this.#context = context;
     this.#options = options;
     this.#scheduler = new TransferScheduler(context, reports);
-  }
-
-  /**
-   * The partitions that had no in-sync replica in the last round, and that this node initializes.
-   */
-  get partitionsToInitialize(): ReadonlySet<number> {
-    return this.#partitionsToInitialize;
   }
 
   /** The members whose silence kept a transfer from finishing in the last round. */
@@ -105,18 +80,26 @@ export class Rebalancer {
   }
 
   /** Plans the transfers of the next round. A full disk postpones bootstraps that copy data. */
-  planTransfers({ canPull, ...knowledge }: PeerKnowledge & { canPull: boolean }): RoundPlan {
+  planRound(
+    { canPull, signal }: Omit<RoundPlan, "transfers">,
+    hasHeardFromAllPeers: boolean,
+  ): RoundPlan<Attempt & TransferSessions> {
     const context = this.#context;
-    const possible = ALL_PARTITIONS.filter((partition) => needsTransfer(context, partition))
-      .map((partition) => beginTransfer(context, partition))
+    const attempts = ALL_PARTITIONS.filter((partition) => needsTransfer(context, partition))
+      .map((partition) => beginAttempt(context, partition))
       .filter(
-        ({ partition, partners }) =>
-          canPull || partners.size === 0 || !context.placement.isAssigned(partition),
+        ({ partition, partnerIds }) =>
+          canPull || partnerIds.length === 0 || !context.placement.isAssigned(partition),
       );
 
-    const transfers = new Map(possible.map((transfer) => [transfer.partition, transfer]));
-    const canFinish = (transfer: PartitionTransfer) => this.#canFinish(transfer, knowledge);
-    return { transfers, sessionPlan: this.#scheduler.planSessions(transfers, canFinish) };
+    const chosenPartners = this.#scheduler.planSessions(attempts, hasHeardFromAllPeers);
+    const transfers = new Map<number, Attempt & TransferSessions>();
+    for (const attempt of attempts) {
+      const syncWith = new Set(chosenPartners.get(attempt.partition));
+      const mergesSurvivors = this.#partitionsToMerge.has(attempt.partition);
+      transfers.set(attempt.partition, { ...attempt, syncWith, mergesSurvivors });
+    }
+    return { transfers, canPull, signal };
   }
 
   /**
@@ -125,8 +108,9 @@ export class Rebalancer {
    * @returns whether any transfer finished
    */
   async finishTransfers(
-    { transfers, sessionPlan }: RoundPlan,
-    outcome: RoundOutcome,
+    plan: RoundPlan<Attempt & TransferSessions>,
+    sessions: ReadonlyMap<string, SyncResult>,
+    hasHeardFromAllPeers: boolean,
   ): Promise<boolean> {
     const { map, placement } = this.#context;
 
@@ -135,95 +119,86 @@ export class Rebalancer {
       await map.writer.flush();
     }
 
-    const bootstrapped: number[] = [];
-    const handedOff: number[] = [];
-    recordSessions(transfers, outcome.sessions, map.epoch);
-    this.#scheduler.recordRound(sessionPlan, outcome.sessions);
-
-    for (const [partition, transfer] of transfers) {
-      // If the partition was reassigned during the round, the next round starts over.
-      if (transfer.preferenceList !== placement.preferenceList(partition)) {
-        continue;
-      }
-
-      const wasDraining = placement.states.isDraining(partition);
-      placement.states.stopDraining([partition]);
-      if (!this.#canFinish(transfer, outcome)) {
-        continue;
-      }
-
-      // A handoff ends only after a round in which no write arrived, so it takes a second round,
-      // with the partition drained. If a write still gets in, the handoff starts over.
-      if (placement.isAssigned(partition)) {
-        bootstrapped.push(partition);
-      } else if (!wasDraining) {
-        placement.states.startDraining([partition]);
-      } else if (map.digests?.partitions[partition] === transfer.digest) {
-        // A write accepted from here on would be deleted with the rest.
-        placement.states.startDraining([partition]);
-        handedOff.push(partition);
-      } else if (Math.random() < DRAIN_AGAIN_PROBABILITY) {
-        placement.states.startDraining([partition]);
-      }
-    }
-
-    const initializable = [...transfers.values()].filter((transfer) =>
-      canInitialize(placement, transfer),
-    );
-    this.#partitionsToInitialize = new Set(initializable.map(({ partition }) => partition));
-    const initialized = bootstrapped.filter((partition) =>
-      this.#partitionsToInitialize.has(partition),
-    );
+    const attempts = [...plan.transfers.values()];
+    const evidence = { stateOf: statesIn(this.#context, sessions), hasHeardFromAllPeers };
+    const { bootstrapped, initialized, handedOff } = this.#decide(attempts, evidence);
     const damaged = initialized.filter((partition) => placement.states.isDamaged(partition));
+    this.#scheduler.recordRound(plan, sessions);
 
-    for (const partition of bootstrapped) {
-      const hasSource =
-        this.#partitionsToInitialize.has(partition) || transfers.get(partition)?.synced.size !== 0;
-      assertInvariant(hasSource, "only the first replica gets in sync without copying another");
-    }
-    for (const partition of handedOff) {
-      const { synced, full, digest } = transfers.get(partition) as PartitionTransfer;
-      const hasAssignedCopy = placement
-        .preferenceList(partition)
-        .some((id) => synced.has(id) && !full.has(id));
-      assertInvariant(hasAssignedCopy, "an assigned member has the data of a released replica");
-      assertInvariant(
-        digest !== undefined && digest === map.digests?.partitions[partition],
-        "a released replica has no write that came after its last sync",
-      );
-      assertInvariant(
-        placement.states.isDraining(partition),
-        "a replica accepts no write between its last sync and its release",
-      );
-    }
-
-    // Nothing may be awaited between the comparison of the digests above and this release. A
-    // draining replica still accepts `Repair`, so a peer could push an entry in between, count this
-    // node as an in-sync copy of it, and release its own copy while this node deletes the entry.
+    // Nothing may be awaited between the decisions and this release. A draining replica still
+    // accepts `Repair`, so a peer could push an entry in between, count this node as an in-sync
+    // copy of it, and release its own copy while this node deletes the entry.
     placement.transition("release", handedOff);
     placement.transition("finishBootstrap", bootstrapped);
     if (initialized.length > 0) {
       await this.#options.onInitialize?.({ total: initialized.length, damaged: damaged.length });
     }
     if (handedOff.length > 0) {
-      await this.#deleteReleased(handedOff, outcome.signal);
+      await this.#deleteReleased(handedOff, plan.signal);
     } else if (bootstrapped.length > 0) {
       await placement.save();
     }
 
-    this.#blockingPeerIds = this.#findBlockingPeers(transfers, outcome);
+    const unfinished = attempts.filter(({ partition }) => needsTransfer(this.#context, partition));
+    this.#blockingPeerIds = this.#scheduler.findBlockingPeers(unfinished, hasHeardFromAllPeers);
     return bootstrapped.length > 0 || handedOff.length > 0;
   }
 
-  #canFinish(transfer: PartitionTransfer, { hasHeardFromAllPeers }: PeerKnowledge): boolean {
-    const { placement } = this.#context;
-    if (!placement.isAssigned(transfer.partition)) {
-      return canRelease(placement, transfer);
+  /** Decides each transfer, starts or stops its drain, and returns those that are complete. */
+  #decide(attempts: Attempt[], evidence: Evidence) {
+    const { map, placement } = this.#context;
+    const bootstrapped: number[] = [];
+    const initialized: number[] = [];
+    const handedOff: number[] = [];
+    this.#partitionsToMerge.clear();
+
+    for (const attempt of attempts) {
+      // If the partition was reassigned during the round, the next round starts over.
+      const { partition, assigned, digest } = attempt;
+      if (assigned !== placement.preferenceList(partition)) {
+        continue;
+      }
+
+      const transfer = assess(this.#context, attempt, evidence);
+      switch (decideTransfer(transfer)) {
+        case "wait":
+          placement.states.stopDraining([partition]);
+          break;
+        case "finish-bootstrap":
+          assertInvariant(
+            count(transfer, ["synced", "draining", "full"]) > 0,
+            "only the first replica gets in sync without copying another",
+          );
+          bootstrapped.push(partition);
+          break;
+        case "merge-survivors":
+          this.#partitionsToMerge.add(partition);
+          break;
+        case "initialize":
+          bootstrapped.push(partition);
+          initialized.push(partition);
+          break;
+        case "drain":
+          placement.states.startDraining([partition]);
+          break;
+        case "release":
+          handedOff.push(partition);
+          assertInvariant(
+            assigned.some((id) => transfer.partners.get(id) === "synced"),
+            "an assigned member has the data of a released replica",
+          );
+          assertInvariant(
+            placement.states.isDraining(partition) && digest === map.digests?.partitions[partition],
+            "a replica accepts no write between its last sync and its purge",
+          );
+          break;
+        case "start-over":
+          if (Math.random() >= DRAIN_AGAIN_PROBABILITY) {
+            placement.states.stopDraining([partition]);
+          }
+      }
     }
-    const isFirstReplica = hasHeardFromAllPeers && canInitialize(placement, transfer);
-    return isFirstReplica
-      ? hasMergedSurvivors(placement, transfer)
-      : hasSyncedWithMajority(placement, transfer);
+    return { bootstrapped, initialized, handedOff };
   }
 
   /** Saves the release of partitions, and then deletes their data. */
@@ -254,21 +229,5 @@ export class Rebalancer {
       }
     }
     await map.purge(batch);
-  }
-
-  #findBlockingPeers(transfers: Transfers, outcome: RoundOutcome): Set<string> {
-    const blocked = [...transfers.values()]
-      .filter(({ partition }) => needsTransfer(this.#context, partition))
-      .map((transfer) => this.#scheduler.forecast(transfer))
-      .filter((forecast) => !this.#canFinish(forecast, outcome));
-
-    const ids = blocked.flatMap(({ partners, synced, notInSync }) =>
-      [...partners].filter((id) => !synced.has(id) && !notInSync.has(id)),
-    );
-    // Initializing a partition that has no in-sync replica depends on all members.
-    if (blocked.some(({ synced }) => synced.size === 0)) {
-      ids.push(...this.#context.placement.peers.map(({ id }) => id));
-    }
-    return new Set(ids);
   }
 }

@@ -8,23 +8,25 @@
 // in a session or in the reports that heartbeats spread. It attempts only the transfers that would
 // finish. No guarantee depends on that forecast: a transfer finishes only on the sessions of a
 // single round.
-import type { SyncResult } from "../anti_entropy/sync.ts";
+import type { RoundPlan } from "../anti_entropy/scheduler.ts";
+import { type SyncResult, trackRefusals } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
 import type { ReportTable } from "../heartbeat/report_table.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
-import type { PartitionTransfer, Transfers } from "./transfer.ts";
+import { assess, type Attempt } from "./attempt.ts";
+import { count, decideTransfer, type PartnerState, type Transfer } from "./transfer.ts";
 
 /** How long handoffs that could finish wait for others, with which they would share sessions. */
 const HANDOFF_BATCH_DELAY_MS = 10_000;
 
-/** For each partition that is being transferred, the partners to sync it with in one round. */
-export type SessionPlan = ReadonlyMap<number, { readonly partners: ReadonlySet<string> }>;
+/** A transfer as it would be after a round in which no partner has changed. */
+type Forecast = Transfer & Attempt;
 
 /** What this node last heard of a live peer. */
-interface PartnerState {
-  /** The peer's in-sync partitions, by its report and by the last session. Either may be newer. */
+interface PartnerNews {
+  /** Either the report or the last session may be newer. */
   reportedInSync: PartitionSet | undefined;
-  sessionInSync: PartitionSet | undefined;
+  lastSession: SyncResult | undefined;
   hasSessionFailed: boolean;
   /** The partitions whose last repair the peer's full disk has refused. */
   readonly refused: Set<number>;
@@ -35,7 +37,7 @@ export class TransferScheduler {
   readonly #context: NodeContext;
   readonly #reports: ReportTable;
   /** By id. Empty while there is nothing to transfer. */
-  #partners = new Map<string, PartnerState>();
+  #partners = new Map<string, PartnerNews>();
   #batchStartedAt: number | undefined;
 
   constructor(context: NodeContext, reports: ReportTable) {
@@ -43,29 +45,18 @@ export class TransferScheduler {
     this.#reports = reports;
   }
 
-  /** Returns a transfer as it would be after a round in which no partner has changed. */
-  forecast(transfer: PartitionTransfer): PartitionTransfer {
-    const { partition, partners } = transfer;
-    const select = (matches: (partner: PartnerState) => boolean) =>
-      new Set(
-        [...partners].filter((id) => {
-          const partner = this.#knownPartner(id);
-          return partner !== undefined && matches(partner);
-        }),
-      );
+  /** Returns the ids of the members whose silence keeps these transfers from finishing. */
+  findBlockingPeers(attempts: Attempt[], hasHeardFromAllPeers: boolean): Set<string> {
+    const blocked = this.#forecast(attempts, hasHeardFromAllPeers).filter(isBlocked);
+    const ids = blocked.flatMap(({ partners }) =>
+      [...partners.keys()].filter((id) => partners.get(id) === "unknown"),
+    );
 
-    // If the report and the last session disagree, assume that the partner is in sync, so that an
-    // attempt shows which is right. Otherwise an outdated session could block the transfer forever.
-    const isInSync = ({ reportedInSync, sessionInSync }: PartnerState) =>
-      reportedInSync?.has(partition) === true || sessionInSync?.has(partition) === true;
-    const notInSync = select((partner) => !isInSync(partner));
-    return {
-      ...transfer,
-      synced: select(isInSync),
-      full: select(({ refused }) => refused.has(partition)),
-      notInSync,
-      merged: notInSync,
-    };
+    // Initializing a partition that has no in-sync replica depends on all members.
+    if (blocked.some((forecast) => count(forecast, ["synced", "full"]) === 0)) {
+      ids.push(...this.#context.placement.peers.map(({ id }) => id));
+    }
+    return new Set(ids);
   }
 
   /**
@@ -78,30 +69,30 @@ export class TransferScheduler {
    * also synced with one known partner, in rotation. That moves as much of its data as possible,
    * and notices when a full disk has space again.
    */
-  planSessions(
-    transfers: Transfers,
-    canFinish: (transfer: PartitionTransfer) => boolean,
-  ): SessionPlan {
-    this.#applyReports(transfers.size > 0 ? this.#context.placement.livePeers : []);
-    const forecasts = [...transfers.values()].map((transfer) => this.forecast(transfer));
-    const possible = forecasts.filter(canFinish);
-    const blocked = forecasts.filter((forecast) => !canFinish(forecast));
+  planSessions(attempts: Attempt[], hasHeardFromAllPeers: boolean): Map<number, string[]> {
+    this.#applyReports(attempts.length > 0 ? this.#context.placement.livePeers : []);
+    const forecasts = this.#forecast(attempts, hasHeardFromAllPeers);
+    const possible = forecasts.filter((forecast) => !isBlocked(forecast));
+    const blocked = forecasts.filter(isBlocked);
     const stuck = blocked.filter((forecast) => !this.#awaitsBootstrap(forecast));
     const postponed = this.#handoffsToPostpone(possible, {
       expectsMore: stuck.length < blocked.length,
     });
 
-    const plan = new Map<number, { partners: ReadonlySet<string> }>();
-    const syncWith = (transfer: PartitionTransfer, isDue: (id: string) => boolean) =>
-      plan.set(transfer.partition, { partners: new Set([...transfer.partners].filter(isDue)) });
+    const plan = new Map<number, string[]>();
+    const syncWith = ({ partition, partnerIds }: Forecast, isDue: (id: string) => boolean) =>
+      plan.set(partition, partnerIds.filter(isDue));
     const isUnknown = (id: string) => this.#knownPartner(id) === undefined;
     const rotatingPartnerId = this.#leastRecentPartner(stuck);
 
     for (const forecast of possible) {
       // A session with a partner that is not in sync only confirms that it does not count towards
       // the majority. Skip such partners if the transfer can finish without that confirmation.
-      const needsAllPartners = !canFinish({ ...forecast, notInSync: new Set() });
-      syncWith(forecast, (id) => needsAllPartners || !forecast.notInSync.has(id));
+      const skipped = forecast.partnerIds.filter((id) => forecast.partners.get(id) === "merged");
+      const partners = new Map(forecast.partners);
+      skipped.forEach((id) => partners.set(id, "unknown"));
+      const needsAllPartners = isBlocked({ ...forecast, partners });
+      syncWith(forecast, (id) => needsAllPartners || !skipped.includes(id));
     }
     for (const forecast of [...blocked, ...postponed]) {
       syncWith(forecast, isUnknown);
@@ -113,8 +104,8 @@ export class TransferScheduler {
   }
 
   /** Records what the sessions of a round have shown, and which of the planned ones have failed. */
-  recordRound(plan: SessionPlan, sessions: ReadonlyMap<string, SyncResult>): void {
-    const plannedIds = new Set([...plan.values()].flatMap(({ partners }) => [...partners]));
+  recordRound({ transfers }: RoundPlan, sessions: ReadonlyMap<string, SyncResult>): void {
+    const plannedIds = new Set([...transfers.values()].flatMap(({ syncWith }) => [...syncWith]));
 
     for (const [id, partner] of this.#partners) {
       const session = sessions.get(id);
@@ -123,18 +114,36 @@ export class TransferScheduler {
         partner.lastSessionAt = performance.now();
       }
       if (session !== undefined) {
-        const { refused } = partner;
-        partner.sessionInSync = session.peerInSync;
-        [...session.identical, ...session.reconciled].forEach((synced) => refused.delete(synced));
-        session.refused.forEach((partition) => refused.add(partition));
+        partner.lastSession = session;
+        trackRefusals(partner.refused, session);
       }
     }
   }
 
+  #forecast(attempts: Attempt[], hasHeardFromAllPeers: boolean): Forecast[] {
+    const evidence = { stateOf: this.#expectedState.bind(this), hasHeardFromAllPeers };
+    return attempts.map((attempt) => ({ ...attempt, ...assess(this.#context, attempt, evidence) }));
+  }
+
+  #expectedState(id: string, partition: number): PartnerState {
+    const partner = this.#knownPartner(id);
+    if (partner === undefined) {
+      return "unknown";
+    }
+
+    // If the report and the last session disagree, assume that the partner is in sync, so that an
+    // attempt shows which is right. Otherwise an outdated session could block the transfer forever.
+    const { reportedInSync, lastSession, refused } = partner;
+    if (reportedInSync?.has(partition) || lastSession?.outcomes[partition]?.isPeerInSync) {
+      return refused.has(partition) ? "full" : "synced";
+    }
+    return "merged";
+  }
+
   /** Undefined for a peer that is down, has not been heard of, or whose last session has failed. */
-  #knownPartner(id: string): PartnerState | undefined {
+  #knownPartner(id: string): PartnerNews | undefined {
     const partner = this.#partners.get(id);
-    const isHeardOf = (partner?.reportedInSync ?? partner?.sessionInSync) !== undefined;
+    const isHeardOf = (partner?.reportedInSync ?? partner?.lastSession) !== undefined;
     return isHeardOf && partner?.hasSessionFailed === false ? partner : undefined;
   }
 
@@ -143,14 +152,14 @@ export class TransferScheduler {
    * Routine anti-entropy keeps spreading a replica's writes, so its handoff can wait without any
    * sessions. A fallback has no registration, and only its handoff delivers its writes.
    */
-  #isReplicaHandoff({ partition }: PartitionTransfer): boolean {
+  #isReplicaHandoff({ partition }: Forecast): boolean {
     const { placement } = this.#context;
     return !placement.isAssigned(partition) && placement.states.registered.has(partition);
   }
 
-  #awaitsBootstrap(forecast: PartitionTransfer): boolean {
-    const { preferenceList, notInSync } = forecast;
-    return this.#isReplicaHandoff(forecast) && preferenceList.some((id) => notInSync.has(id));
+  #awaitsBootstrap(forecast: Forecast): boolean {
+    const { assigned, partners } = forecast;
+    return this.#isReplicaHandoff(forecast) && assigned.some((id) => partners.get(id) === "merged");
   }
 
   /**
@@ -158,10 +167,7 @@ export class TransferScheduler {
    * their bootstraps a few partitions at a time. Starting the handoffs after each of those steps
    * would take sessions with all partners in almost every round.
    */
-  #handoffsToPostpone(
-    possible: PartitionTransfer[],
-    { expectsMore }: { expectsMore: boolean },
-  ): PartitionTransfer[] {
+  #handoffsToPostpone(possible: Forecast[], { expectsMore }: { expectsMore: boolean }): Forecast[] {
     const { states } = this.#context.placement;
     const handoffs = possible.filter(
       (transfer) => this.#isReplicaHandoff(transfer) && !states.isDraining(transfer.partition),
@@ -177,8 +183,8 @@ export class TransferScheduler {
     return [];
   }
 
-  #leastRecentPartner(transfers: PartitionTransfer[]): string | undefined {
-    const ids = new Set(transfers.flatMap(({ partners }) => [...partners]));
+  #leastRecentPartner(transfers: Forecast[]): string | undefined {
+    const ids = new Set(transfers.flatMap(({ partnerIds }) => partnerIds));
     return [...this.#partners]
       .filter(([id]) => ids.has(id) && this.#knownPartner(id) !== undefined)
       .sort(([, a], [, b]) => a.lastSessionAt - b.lastSessionAt)[0]?.[0];
@@ -192,7 +198,7 @@ export class TransferScheduler {
     for (const { id } of peers) {
       const report = this.#reports.get(id);
       this.#partners.set(id, {
-        sessionInSync: undefined,
+        lastSession: undefined,
         hasSessionFailed: false,
         refused: new Set(),
         lastSessionAt: 0,
@@ -201,4 +207,9 @@ export class TransferScheduler {
       });
     }
   }
+}
+
+function isBlocked(transfer: Transfer): boolean {
+  const decision = decideTransfer(transfer);
+  return decision === "wait" || decision === "merge-survivors";
 }

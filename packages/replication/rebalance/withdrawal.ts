@@ -7,22 +7,15 @@
 // table. Its data stays on its disk, and is merged if it returns.
 import { withTimeout } from "@dnd/async";
 import { mayHaveData } from "../anti_entropy/digests.ts";
-import { type SyncResult, syncWithPeer } from "../anti_entropy/sync.ts";
+import { type PartitionPlan, type SyncResult, syncWithPeer } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../context.ts";
 import { fetchReliablePartitions } from "../diagnostics.ts";
 import type { Peer } from "../peer.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
-import type { Placement } from "../placement/placement.ts";
-import {
-  beginTransfer,
-  hasSyncedWithMajority,
-  keepsCopy,
-  type PartitionTransfer,
-  recordSessions,
-  type Transfers,
-  withoutFullPartners,
-} from "./transfer.ts";
+import { assess, type Attempt, beginAttempt, statesIn } from "./attempt.ts";
+import { canUndoBootstrap } from "./transfer.ts";
 
+const PUSH: PartitionPlan = { mode: "push", isRepairDue: true };
 const PUSH_TIMEOUT_MS = 3_000;
 const ANNOUNCE_TIMEOUT_MS = 1_000;
 
@@ -51,21 +44,19 @@ export async function withdraw(
   }
 
   states.startDraining(partitions);
-  const transfers = new Map(
-    partitions.map((partition) => [partition, beginTransfer(context, partition)]),
-  );
+  const attempts = partitions.map((partition) => beginAttempt(context, partition));
   const [peersInSync, sessions] = await Promise.all([
     Promise.all(livePeers.map((peer) => fetchReliablePartitions(context, peer))),
-    pushToPartners(context, transfers),
+    pushToPartners(context, attempts),
   ]);
-  recordSessions(transfers, sessions, map.epoch);
+  const evidence = { stateOf: statesIn(context, sessions), hasHeardFromAllPeers: false };
 
   // No quorum has counted on a bootstrapping replica, so one in-sync peer is enough to give it up.
-  const isDispensable = (transfer: PartitionTransfer) =>
-    states.isInSync(transfer.partition)
-      ? canUndoBootstrap(placement, withoutFullPartners(transfer))
-      : peersInSync.some((inSync) => inSync.has(transfer.partition));
-  const withdrawn = [...transfers.values()].filter(isDispensable).map(({ partition }) => partition);
+  const isDispensable = (attempt: Attempt) =>
+    states.isInSync(attempt.partition)
+      ? canUndoBootstrap(assess(context, attempt, evidence))
+      : peersInSync.some((inSync) => inSync.has(attempt.partition));
+  const withdrawn = attempts.filter(isDispensable).map(({ partition }) => partition);
 
   if (placement.transition("release", withdrawn)) {
     await placement.save();
@@ -87,20 +78,16 @@ export async function withdraw(
 /** Returns the results of the sessions that succeeded in time, by peer id. */
 async function pushToPartners(
   context: NodeContext,
-  transfers: Transfers,
+  attempts: Attempt[],
 ): Promise<Map<string, SyncResult>> {
   const sessions = new Map<string, SyncResult>();
 
   const pushTo = async (peer: Peer, signal: AbortSignal) => {
     // Writes that were accepted before the drain must be in the digests.
     await context.map.writer.flush();
-    const result = await syncWithPeer(context, peer, {
-      shouldCompare: (partition) => transfers.get(partition)?.partners.has(peer.id) === true,
-      shouldRepair: () => true,
-      shouldPull: () => false,
-      signal,
-    });
-    sessions.set(peer.id, result);
+    const shared = attempts.filter(({ partnerIds }) => partnerIds.includes(peer.id));
+    const partitions = new Map(shared.map(({ partition }) => [partition, PUSH]));
+    sessions.set(peer.id, await syncWithPeer(context, peer, { partitions, signal }));
   };
 
   // A shutdown must not hang on a peer. What is not pushed now is handed off after the restart.
@@ -110,18 +97,4 @@ async function pushToPartners(
     ),
   );
   return new Map(sessions);
-}
-
-/**
- * Whether this node may give up a replica that is already in sync. Enough other replicas must
- * remain, and a majority of them must have its writes. In addition, one replica must be sure to
- * stay, because the previous replicas may be releasing the partition at this moment: either an
- * assigned member keeps a copy, or one is down, so that a previous replica postpones its handoff.
- */
-function canUndoBootstrap(placement: Placement, transfer: PartitionTransfer): boolean {
-  const { partners, notInSync, preferenceList } = transfer;
-  const hasEnoughReplicas = partners.size - notInSync.size >= preferenceList.length;
-  const isDown = (id: string) => placement.findPeer(id)?.isAlive === false;
-  const hasPermanentReplica = preferenceList.some((id) => keepsCopy(transfer, id) || isDown(id));
-  return hasEnoughReplicas && hasPermanentReplica && hasSyncedWithMajority(placement, transfer);
 }

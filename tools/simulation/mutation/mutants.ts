@@ -54,9 +54,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "full-disk-bootstrap",
   },
   "a handoff relies on a partner with a full disk": {
-    file: "replication/anti_entropy/sync.ts",
-    original: "entries.forEach(({ key }) => session.result.refused.add(partitionOf(key)));",
-    replacement: "",
+    file: "replication/rebalance/attempt.ts",
+    original: 'outcome.status === "refused"',
+    replacement: "false",
     caughtBy: "full-disk-handoff",
   },
 
@@ -112,7 +112,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "backdated-delete",
   },
   "a scrub does not start after a jump in time": {
-    file: "store/recovery/scrubber.ts",
+    file: "store/storage/scrubber.ts",
     original: "clock.settledAt !== this.#clockSettledAt",
     replacement: "false",
     caughtBy: "early-expiry",
@@ -138,19 +138,19 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Silent loss of data
   "data loss: a store that is behind its witness counts as complete": {
-    file: "store/recovery/witness.ts",
+    file: "store/leveldb/recovery/witness.ts",
     original: "commit < witnessed.commit",
     replacement: "false",
     caughtBy: "lost-last-commits",
   },
   "data loss: a gap between commits goes unnoticed": {
-    file: "store/recovery/witness.ts",
+    file: "store/leveldb/recovery/witness.ts",
     original: "this.#commitRows.length > 1",
     replacement: "false",
     caughtBy: "lost-earlier-commit",
   },
   "data loss: a store that has lost data keeps its id": {
-    file: "store/recovery/witness.ts",
+    file: "store/leveldb/recovery/witness.ts",
     original: "this.#record.id = `",
     replacement: "this.#record.id ||= `",
     caughtBy: "lost-commits-and-crash",
@@ -186,9 +186,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "damaged-replica-alone",
   },
   "data loss: a partition is initialized without merging the survivors": {
-    file: "replication/rebalance/rebalancer.ts",
-    original: "hasMergedSurvivors(placement, transfer)",
-    replacement: "true",
+    file: "replication/rebalance/transfer.ts",
+    original: "&& hasMergedSurvivors",
+    replacement: "",
     caughtBy: "all-replicas-damaged",
   },
 
@@ -470,9 +470,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "monotonic-quorum-reads",
   },
   "a partition is initialized without waiting for discovery or for peers": {
-    file: "replication/rebalance/rebalancer.ts",
-    original: "hasHeardFromAllPeers && canInitialize",
-    replacement: "canInitialize",
+    file: "replication/rebalance/transfer.ts",
+    original: "hasHeardFromAllPeers &&",
+    replacement: "",
     caughtBy: "silent-live-peers",
   },
   "a partition is initialized although a live peer has not responded": {
@@ -484,21 +484,21 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Bootstrap and handoff
   "a bootstrap finishes after syncing with a single replica": {
-    file: "replication/rebalance/rebalancer.ts",
-    original: "hasSyncedWithMajority(placement, transfer)",
-    replacement: "transfer.synced.size > 0",
+    file: "replication/rebalance/transfer.ts",
+    original: 'isMajority(transfer, ["synced", "draining", "full"])',
+    replacement: 'count(transfer, ["synced"]) > 0',
     caughtBy: "bootstrap-from-minority",
   },
   "handoffs drain in a fixed rhythm": {
     file: "replication/rebalance/rebalancer.ts",
-    original: "Math.random() < DRAIN_AGAIN_PROBABILITY",
-    replacement: "false",
+    original: "Math.random() >= DRAIN_AGAIN_PROBABILITY",
+    replacement: "true",
     caughtBy: "alternating-handoffs-1",
   },
   "a handoff does not wait for a majority of the old replicas": {
     file: "replication/rebalance/transfer.ts",
-    original: " && hasSyncedWithMajority(placement, delivered)",
-    replacement: "",
+    original: "reachedAllLiveAssigned && hasDeliveredToMajority(transfer)",
+    replacement: "reachedAllLiveAssigned",
     caughtBy: "handoff-past-outdated-replicas",
   },
   "a handoff does not wait for a majority of the assigned members": {
@@ -508,9 +508,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "decommission-to-unreachable-node",
   },
   "a handoff relies on an assigned member that is draining": {
-    file: "replication/rebalance/transfer.ts",
-    original: " && !draining.has(id)",
-    replacement: "",
+    file: "replication/rebalance/attempt.ts",
+    original: "outcome.isPeerDraining",
+    replacement: "false",
     caughtBy: "decommissions-ahead-of-gossip",
   },
   "a transfer is attempted although it has to wait": {
@@ -533,8 +533,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a handoff accepts writes between its last sync and the release": {
     file: "replication/rebalance/rebalancer.ts",
-    original: "placement.states.startDraining([partition]); handedOff.push(partition)",
-    replacement: "handedOff.push(partition)",
+    original: "handedOff.push(partition);",
+    replacement: "handedOff.push(partition); placement.states.stopDraining([partition]);",
     caughtBy: "write-during-handoff",
   },
   "a handoff does not wait for every live assigned member": {
@@ -544,10 +544,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "decommission-keeps-replicas",
   },
   "a handoff releases a partition without checking for new writes": {
-    file: "replication/rebalance/rebalancer.ts",
-    original: "(!wasDraining) { placement.states.startDraining([partition])",
-    replacement:
-      "(!wasDraining) { placement.states.startDraining([partition]); handedOff.push(partition)",
+    file: "replication/rebalance/transfer.ts",
+    original: 'none: "drain"',
+    replacement: 'none: "release"',
     caughtBy: "write-during-handoff",
   },
   "an old replica does not forward writes during a handoff": {
@@ -686,38 +685,38 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a node withdraws without pushing the writes that it accepted": {
     file: "replication/rebalance/withdrawal.ts",
-    original: "shouldRepair: () => true",
-    replacement: "shouldRepair: () => false",
+    original: "isRepairDue: true",
+    replacement: "isRepairDue: false",
     caughtBy: "short-lived-newcomers",
   },
   "a node withdraws although no peer confirms that it is in sync": {
     file: "replication/rebalance/withdrawal.ts",
-    original: "peersInSync.some((inSync) => inSync.has(transfer.partition))",
+    original: "peersInSync.some((inSync) => inSync.has(attempt.partition))",
     replacement: "true",
     caughtBy: "withdrawal-without-peers",
   },
   "a newcomer withdraws although too few replicas remain": {
-    file: "replication/rebalance/withdrawal.ts",
+    file: "replication/rebalance/transfer.ts",
     original: "hasEnoughReplicas && ",
     replacement: "",
     caughtBy: "withdrawal-after-handoff",
   },
   "a newcomer withdraws in favour of replicas that are handing off": {
-    file: "replication/rebalance/withdrawal.ts",
+    file: "replication/rebalance/transfer.ts",
     original: "hasPermanentReplica && ",
     replacement: "",
     caughtBy: "withdrawal-of-only-replica",
   },
   "a newcomer withdraws in favour of an assigned member that is draining": {
-    file: "replication/rebalance/withdrawal.ts",
-    original: "keepsCopy(transfer, id)",
-    replacement: "transfer.synced.has(id)",
+    file: "replication/rebalance/transfer.ts",
+    original: "|| isDown(id)",
+    replacement: '|| partners.get(id) === "draining" || isDown(id)',
     caughtBy: "withdrawal-beside-decommission",
   },
   "a newcomer withdraws without syncing with a majority": {
-    file: "replication/rebalance/withdrawal.ts",
-    original: " && hasSyncedWithMajority(placement, transfer)",
-    replacement: "",
+    file: "replication/rebalance/transfer.ts",
+    original: "hasPermanentReplica && hasDeliveredToMajority(transfer)",
+    replacement: "hasPermanentReplica",
     caughtBy: "withdrawal-of-quorum",
   },
 
@@ -828,8 +827,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "heartbeats: writes in flight count as a backlog": {
     file: "replication/anti_entropy/scheduler.ts",
-    original: "result.deferred.filter(wantsRepair)",
-    replacement: "result.deferred",
+    original: "partitions.get(partition)?.isRepairDue",
+    replacement: "true",
     caughtBy: "writes-in-flight",
   },
 

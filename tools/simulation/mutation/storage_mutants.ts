@@ -27,8 +27,8 @@ export const STORAGE_MUTANTS: Record<string, Mutant> = {
     caughtBy: "withdrawal-without-digests",
   },
   "a session counts after the store has lost a row": {
-    file: "replication/rebalance/transfer.ts",
-    original: "session.epoch !== epoch",
+    file: "replication/rebalance/attempt.ts",
+    original: "session?.epoch !== map.epoch",
     replacement: "false",
     caughtBy: "rot-after-bootstrap-sessions",
   },

@@ -1,0 +1,94 @@
+// One round's attempt at a transfer: what held when it began, and what its sessions have shown.
+import { mayHaveData } from "../anti_entropy/digests.ts";
+import { isSettled, type PartitionOutcome, type SyncResult } from "../anti_entropy/sync.ts";
+import type { NodeContext } from "../context.ts";
+import type { Placement } from "../placement/placement.ts";
+import type { PartnerState, Transfer } from "./transfer.ts";
+
+/** The state of a partition when a round began. */
+export interface Attempt {
+  readonly partition: number;
+  /** The local digest, unless the digests were unavailable. */
+  readonly digest: bigint | undefined;
+  readonly assigned: readonly string[];
+  readonly partnerIds: readonly string[];
+}
+
+/** What a round has shown, or is expected to show. */
+export interface Evidence extends Pick<Transfer, "hasHeardFromAllPeers"> {
+  stateOf: (partnerId: string, partition: number) => PartnerState;
+}
+
+/**
+ * Whether a partition needs a bootstrap, because this node should replicate it and is not in sync,
+ * or a handoff, because this node should not and has a registration or data for it.
+ */
+export function needsTransfer({ map, placement }: NodeContext, partition: number): boolean {
+  if (placement.replicationFactor === undefined) {
+    return false;
+  }
+  if (placement.shouldReplicate(partition)) {
+    return !placement.states.isInSync(partition);
+  }
+
+  return mayHaveData(map, partition) || placement.states.stateOf(partition) !== "absent";
+}
+
+export function beginAttempt({ map, placement }: NodeContext, partition: number): Attempt {
+  return {
+    partition,
+    digest: map.digests?.partitions[partition],
+    assigned: placement.preferenceList(partition),
+    partnerIds: partnersOf(placement, partition),
+  };
+}
+
+/** Returns where an attempt stands. Nothing may be awaited before the transition that follows. */
+export function assess(
+  { map, placement }: NodeContext,
+  { partition, digest, assigned, partnerIds }: Attempt,
+  { stateOf, hasHeardFromAllPeers }: Evidence,
+): Transfer {
+  // The partners are computed again, because replicas may have been added during the round.
+  const partners = new Map<string, PartnerState>();
+  for (const id of partnersOf(placement, partition)) {
+    partners.set(id, partnerIds.includes(id) ? stateOf(id, partition) : "unknown");
+  }
+
+  const isUnchanged = digest !== undefined && digest === map.digests?.partitions[partition];
+  const runningDrain = isUnchanged ? "intact" : "spoiled";
+  const drain = placement.states.isDraining(partition) ? runningDrain : "none";
+  const { self, peers } = placement;
+  return { selfId: self.id, peers, assigned, partners, hasHeardFromAllPeers, drain };
+}
+
+/** Reads the partners' states from sessions, by peer id. Those of an earlier epoch are void. */
+export function statesIn(
+  { map }: NodeContext,
+  sessions: ReadonlyMap<string, SyncResult>,
+): Evidence["stateOf"] {
+  return (partnerId, partition) => {
+    const session = sessions.get(partnerId);
+    const outcome = session?.outcomes[partition];
+    return outcome === undefined || session?.epoch !== map.epoch ? "unknown" : stateAfter(outcome);
+  };
+}
+
+function stateAfter(outcome: PartitionOutcome): PartnerState {
+  if (!outcome.isPeerInSync) {
+    return isSettled(outcome) ? "merged" : "out-of-sync";
+  }
+  if (!isSettled(outcome)) {
+    return "unknown";
+  }
+  if (outcome.status === "refused") {
+    return "full";
+  }
+  return outcome.isPeerDraining ? "draining" : "synced";
+}
+
+function partnersOf(placement: Placement, partition: number): string[] {
+  const assignees = placement.isAssigned(partition) ? [] : placement.preferenceList(partition);
+  const members = new Set([...placement.routingTable.replicasOf(partition), ...assignees]);
+  return [...members].filter((id) => id !== placement.self.id);
+}
