@@ -4,9 +4,8 @@
 // timeout of the code under test therefore depends on the speed of the machine.
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
-import { DndError } from "@dnd/api";
+import { DndError, type StoredValue } from "@dnd/api";
 import { sleep } from "@dnd/async";
-import type { StoredValue } from "@dnd/api";
 import { type Entry, partitionOf, type RpcName } from "@dnd/protocol";
 import { VersionedMap } from "@dnd/store";
 import { install } from "@sinonjs/fake-timers";
@@ -19,22 +18,13 @@ import {
   type WriteOperation,
 } from "./coordinator/operation.ts";
 import { write } from "./coordinator/write.ts";
-import { UpdateQueue } from "./atomic/update_queue.ts";
-import { ChangeFeed } from "./change_feed.ts";
-import type { NodeContext } from "./context.ts";
 import type { ReplicationEmitter } from "./events.ts";
-import { Heartbeats } from "./heartbeat/heartbeats.ts";
-import { ReportTable } from "./heartbeat/report_table.ts";
-import { HintDelivery } from "./hints/delivery.ts";
-import { HintStore } from "./hints/hint_store.ts";
+import { createRpcHandler } from "./handlers.ts";
 import type { Peer } from "./peer.ts";
+import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import { Placement } from "./placement/placement.ts";
-import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
-import { Quarantine } from "./rebalance/quarantine.ts";
-import { Replicator } from "./replicator.ts";
-import { RpcClient } from "./rpc/client.ts";
-import { createRpcHandler } from "./rpc/handlers.ts";
+import { createComponents, type NodeComponents, Replicator } from "./replicator.ts";
 import { notDeliveredError, type PeerTransport, type TransportRequest } from "./rpc/transport.ts";
 
 const DEADLINE_MS = 60_000;
@@ -136,10 +126,8 @@ export class TestNetwork {
   }
 }
 
-export interface TestNode extends NodeContext {
+export interface TestNode extends NodeComponents {
   readonly id: string;
-  readonly updates: UpdateQueue;
-  readonly hintDelivery: HintDelivery;
 }
 
 /**
@@ -183,28 +171,8 @@ export class StaticCluster {
       saveSnapshot: async () => {},
     });
     const events: ReplicationEmitter = new EventEmitter();
-    const quarantine = new Quarantine(map, events, {});
-    const hints = new HintStore({ placement, events });
-    const rpc = new RpcClient({
-      hints,
-      placement,
-      events,
-      quarantine,
-      transport: network.transportOf(id),
-    });
-    const context = {
-      map,
-      placement,
-      rpc,
-      hints,
-      events,
-      quarantine,
-      changeFeed: new ChangeFeed({ map, placement, rpc }),
-    };
-    const reports = new ReportTable(id);
-    const hintDelivery = new HintDelivery(context, reports);
-    const heartbeats = new Heartbeats(context, { reports, hintDelivery });
-    const node = { id, ...context, hintDelivery, updates: new UpdateQueue(context) };
+    const transport = network.transportOf(id);
+    const node = { id, ...createComponents(placement, events, { map, transport }) };
 
     const localStatus = async () => ({
       inSyncPartitions: placement.states.inSync.toBytes(),
@@ -215,11 +183,11 @@ export class StaticCluster {
       writesPerSecond: 0,
     });
     network.attach(id, {
-      handleRpc: createRpcHandler({ ...node, heartbeats, localStatus }),
+      handleRpc: createRpcHandler({ ...node, localStatus }),
       membersChanged() {
         placement.membersChanged();
-        rpc.membersChanged();
-        hintDelivery.membersChanged();
+        node.rpc.membersChanged();
+        node.hintDelivery.membersChanged();
       },
     });
     this.nodes.push(node);

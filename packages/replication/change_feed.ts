@@ -17,11 +17,12 @@ import {
   type PollChangesResponse,
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { toClientEntry } from "./coordinator/client_entry.ts";
-import { gatherResponses } from "./gather_responses.ts";
 import type { Peer } from "./peer.ts";
+import type { RpcClient } from "./peers/client.ts";
+import type { NodeContext } from "./peers/context.ts";
+import { gatherResponses } from "./peers/gather_responses.ts";
 import type { Placement } from "./placement/placement.ts";
-import type { RpcClient } from "./rpc/client.ts";
+import { toClientEntry } from "./replica/replica.ts";
 
 const BUFFER_SIZE = 10_000;
 const MAX_CHANGES_PER_POLL = 1_000;
@@ -68,12 +69,6 @@ interface Cursor {
   afterSequence: number;
 }
 
-interface ChangeFeedOptions {
-  map: VersionedMap;
-  placement: Placement;
-  rpc: RpcClient;
-}
-
 /** While subscribed, emits the puts, deletes and expirations of all keys in the cluster. */
 export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
   readonly #map: VersionedMap;
@@ -101,7 +96,7 @@ export class ChangeFeed extends EventEmitter<ChangeFeedEvents> {
   #subscribedAt: number | undefined;
   #leaseExpiresAt = -Infinity;
 
-  constructor({ map, placement, rpc }: ChangeFeedOptions) {
+  constructor({ map, placement, rpc }: Pick<NodeContext, "map" | "placement" | "rpc">) {
     super();
     this.#map = map;
     this.#placement = placement;

@@ -1,30 +1,26 @@
 // What operators see of replication: the status of each member, and the replicas of a key.
 import type { Issue } from "@dnd/api";
 import { withTimeout } from "@dnd/async";
-import { type EntryHeader, partitionOf, type RpcResponse } from "@dnd/protocol";
+import { type EntryHeader, partitionOf } from "@dnd/protocol";
 import { checkKey, headerOf, isLive } from "@dnd/store/replica";
-import type { NodeContext } from "./context.ts";
-import { toClientEntry } from "./coordinator/client_entry.ts";
-import { LocalReplica } from "./coordinator/replica.ts";
 import type { DiskSample } from "./disk_sampler.ts";
-import {
-  assessHealth,
-  type ClusterHealth,
-  type MemberReplicas,
-  unreachableMembers,
-} from "./health.ts";
+import { assessHealth, type ClusterHealth } from "./health.ts";
 import { displayName, type Peer } from "./peer.ts";
+import type { NodeContext } from "./peers/context.ts";
+import { inSyncPartitionsOf } from "./peers/peer_channel.ts";
+import {
+  fetchStatus,
+  STATUS_TIMEOUT_MS,
+  type StatusResponse,
+  toMemberReplicas,
+} from "./peers/peer_status.ts";
 import { PartitionSet } from "./placement/partition_set.ts";
-import { inSyncPartitionsOf } from "./rpc/peer_channel.ts";
+import { LocalReplica } from "./replica/local_replica.ts";
+import { toClientEntry } from "./replica/replica.ts";
 import { publicReason } from "./rpc/transport.ts";
-
-/** One slow member must not hold up the status of the whole cluster. */
-const STATUS_TIMEOUT_MS = 1_000;
 
 /** The time constant of request rates. */
 const RATE_WINDOW_MS = 5_000;
-
-type StatusResponse = RpcResponse<"GetStatus">;
 
 /** A member's status, as reported by that member. */
 export interface MemberStatus extends DiskSample {
@@ -128,21 +124,6 @@ export async function collectClusterStatus(
   return { ...assessHealth(placement, reachable), members };
 }
 
-/**
- * Returns the partitions for which a peer's copy can be relied on when another copy is given up.
- * Those are its in-sync partitions. There are none if the peer does not respond, or if its disk is
- * full or stalled, because it then cannot store the writes that it has missed.
- */
-export async function fetchReliablePartitions(
-  context: NodeContext,
-  peer: Peer,
-  options: { timeoutMs?: number } = {},
-): Promise<PartitionSet> {
-  const status = await fetchStatus(context, peer, options);
-  const replicas = status && toMemberReplicas(status);
-  return replicas?.isWritable === true ? replicas.inSync : PartitionSet.of([]);
-}
-
 /** Reads a key's version from each member that its partition is assigned to or registered on. */
 export async function inspectKey(context: NodeContext, key: string): Promise<ReplicaReport[]> {
   checkKey(key);
@@ -181,30 +162,6 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
     ...report,
     header: header && { ...header, size: isLive(header, now) ? header.size : undefined },
   }));
-}
-
-/** Returns undefined if the peer does not respond in time. */
-export async function fetchStatus(
-  { rpc }: NodeContext,
-  peer: Peer,
-  { timeoutMs = STATUS_TIMEOUT_MS }: { timeoutMs?: number } = {},
-): Promise<StatusResponse | undefined> {
-  try {
-    return await withTimeout((signal) => rpc.to(peer).call("GetStatus", {}, signal), {
-      timeoutMs,
-    });
-  } catch {
-    // Callers show the peer as unreachable, or assume that it has no data.
-    return undefined;
-  }
-}
-
-function toMemberReplicas({ inSyncPartitions, issues }: StatusResponse): MemberReplicas {
-  return {
-    inSync: PartitionSet.fromBytes(inSyncPartitions),
-    isWritable: !issues.some(({ code }) => code === "disk-full" || code === "disk-stalled"),
-    unreachableIds: unreachableMembers(issues as Issue[]),
-  };
 }
 
 function toMemberStatus(status: StatusResponse): MemberStatus {

@@ -1,6 +1,7 @@
-import type { Health, Issue, IssueCode } from "@dnd/api";
+import type { Health } from "@dnd/api";
 import { hasJoined, majorityOf } from "./coordinator/quorum.ts";
-import { ALL_PARTITIONS, type PartitionSet } from "./placement/partition_set.ts";
+import type { MemberReplicas } from "./peers/peer_status.ts";
+import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import type { Placement } from "./placement/placement.ts";
 
 /** Only replicas that are reachable and in sync count towards the health of a cluster. */
@@ -17,28 +18,6 @@ export interface ClusterHealth {
   partitionsWithoutQuorum: number;
   /** How many more members can fail, in the worst case, before some member lacks a quorum. */
   failureTolerance: number;
-}
-
-/** What a reachable member reports about its replicas. */
-export interface MemberReplicas {
-  inSync: PartitionSet;
-  /** False if the member's disk is full or stalled, so that it cannot acknowledge writes. */
-  isWritable: boolean;
-  /** The members that it cannot reach itself. */
-  unreachableIds: readonly string[];
-}
-
-const UNREACHABLE_CODES: readonly IssueCode[] = [
-  "peer-unreachable",
-  "peer-key-mismatch",
-  "peer-unknown",
-];
-
-/** Returns the ids of the members that a node cannot reach, according to its issues. */
-export function unreachableMembers(issues: readonly Issue[]): string[] {
-  return issues
-    .filter(({ code }) => UNREACHABLE_CODES.includes(code))
-    .flatMap(({ member }) => member ?? []);
 }
 
 /** @param reachable the members that have responded, by id */

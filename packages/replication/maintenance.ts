@@ -7,22 +7,22 @@
 // starts the delivery of hints, which then runs on its own.
 import { setMaxListeners } from "node:events";
 import type { Issue } from "@dnd/api";
-import { waitForDigests } from "./anti_entropy/digests.ts";
 import { detectPauses } from "./anti_entropy/pause_detector.ts";
 import { rebuildFromReplicas } from "./anti_entropy/rebuild.ts";
 import { AntiEntropyScheduler } from "./anti_entropy/scheduler.ts";
 import { RegisterSweeper } from "./atomic/register_sweeper.ts";
-import type { NodeContext } from "./context.ts";
 import type { Heartbeats } from "./heartbeat/heartbeats.ts";
-import type { ReportTable } from "./heartbeat/report_table.ts";
-import type { HintDelivery } from "./hints/delivery.ts";
 import { displayName } from "./peer.ts";
+import type { NodeContext } from "./peers/context.ts";
+import type { HintDelivery } from "./peers/hint_delivery.ts";
+import type { ReportTable } from "./peers/report_table.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import { needsTransfer } from "./rebalance/attempt.ts";
 import { Discovery } from "./rebalance/discovery.ts";
 import { Rebalancer, type RebalancerOptions } from "./rebalance/rebalancer.ts";
 import { ReplacementMonitor, type ReplacementOptions } from "./rebalance/replacement.ts";
+import { waitForDigests } from "./replica/digests.ts";
 import { publicReason } from "./rpc/transport.ts";
 
 const ROUND_INTERVAL_MS = 1_000;
@@ -37,7 +37,7 @@ export interface MaintenanceOptions extends RebalancerOptions {
   replacement?: ReplacementOptions | undefined;
 }
 
-interface Components {
+interface MaintenanceContext extends NodeContext {
   hintDelivery: HintDelivery;
   heartbeats: Heartbeats;
   reports: ReportTable;
@@ -59,11 +59,8 @@ export class MaintenanceLoop {
   #hasWakeUpRequest = false;
   #interruptSleep = (): void => {};
 
-  constructor(
-    context: NodeContext,
-    { hintDelivery, heartbeats, reports }: Components,
-    options: MaintenanceOptions,
-  ) {
+  constructor(context: MaintenanceContext, options: MaintenanceOptions) {
+    const { hintDelivery, heartbeats, reports } = context;
     const { replicationFactor, replacement } = options;
     // RPCs to all peers may be in flight at once.
     setMaxListeners(0, this.#shutdown.signal);

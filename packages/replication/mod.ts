@@ -62,11 +62,9 @@ export {
 } from "@dnd/api";
 export type { ListedEntry } from "@dnd/protocol";
 export type { ChangeFeed } from "./change_feed.ts";
-export type { ListRequest, ListResult } from "./coordinator/list.ts";
 export { needsQuorum } from "./coordinator/quorum.ts";
 export type { CoordinatorReadOptions } from "./coordinator/read.ts";
 export type { ScanResult } from "./coordinator/scan.ts";
-export type { ScanRequest } from "./coordinator/scan_page.ts";
 export {
   checkOperation,
   checkValueSize,
@@ -81,16 +79,15 @@ export {
 } from "./coordinator/operation.ts";
 export type { ClusterStatus, MemberStatus, ReplicaReport } from "./diagnostics.ts";
 export { REJECTION_REASONS, type RejectionReason, type ReplicationEvents } from "./events.ts";
-export { type ClusterHealth, unreachableMembers } from "./health.ts";
-export type { Peer } from "./peer.ts";
+export type { ClusterHealth } from "./health.ts";
+export type { Peer, PlacementMember } from "./peer.ts";
+export { unreachableMembers } from "./peers/peer_status.ts";
 export type { SnapshotProblem } from "./placement/snapshot_seal.ts";
-export {
-  type PlacementMember,
-  preferenceList,
-  type ReplicationFactor,
-} from "./placement/consistent_hashing.ts";
-export type { QuarantineOptions } from "./rebalance/quarantine.ts";
+export { preferenceList, type ReplicationFactor } from "./placement/consistent_hashing.ts";
 export type { ReplacementOptions } from "./rebalance/replacement.ts";
+export type { ListRequest, ListResult } from "./replica/list_page.ts";
+export type { QuarantineOptions } from "./replica/quarantine.ts";
+export type { ScanRequest } from "./replica/scan_page.ts";
 export { Replicator, type ReplicatorOptions } from "./replicator.ts";
 export type { PeerIdentity } from "./rpc/http.ts";
 export { PeerClient } from "./rpc/http_client.ts";

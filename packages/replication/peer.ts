@@ -1,4 +1,11 @@
-import type { PlacementMember } from "./placement/consistent_hashing.ts";
+/** The properties of a member that determine its partitions. */
+export interface PlacementMember {
+  readonly id: string;
+  /** Its share of the partitions, relative to the other members. Default: 1. */
+  readonly weight?: number | undefined;
+  /** Its failure domain. The replicas of a partition go to different zones where possible. */
+  readonly zone?: string | undefined;
+}
 
 /** Another member of the cluster, as the membership protocol reports it. */
 export interface Peer extends PlacementMember {

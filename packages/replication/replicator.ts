@@ -1,14 +1,12 @@
 import { EventEmitter } from "node:events";
 import { checkLevel, DndError, invalidArgument, type Issue } from "@dnd/api";
 import { MAX_QUEUED_ITEMS, SharedDeadlines } from "@dnd/async";
-import { type Messages, partitionOf, type RpcResponse } from "@dnd/protocol";
+import { type Entry, type Messages, partitionOf, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { UpdateQueue } from "./atomic/update_queue.ts";
 import { update } from "./atomic/update.ts";
+import { UpdateQueue } from "./atomic/update_queue.ts";
 import { ChangeFeed } from "./change_feed.ts";
-import { ClockSync } from "./clock_sync.ts";
-import type { NodeContext } from "./context.ts";
-import { list, type ListRequest, type ListResult } from "./coordinator/list.ts";
+import { list } from "./coordinator/list.ts";
 import {
   checkOperation,
   type ExecuteOptions,
@@ -21,7 +19,6 @@ import {
 import { listQuorum } from "./coordinator/quorum_list.ts";
 import { type CoordinatorReadOptions, read } from "./coordinator/read.ts";
 import { scan, type ScanResult } from "./coordinator/scan.ts";
-import type { ScanRequest } from "./coordinator/scan_page.ts";
 import { StartupGate } from "./coordinator/startup_gate.ts";
 import { type PlainWrite, write } from "./coordinator/write.ts";
 import {
@@ -34,23 +31,27 @@ import {
 } from "./diagnostics.ts";
 import { DiskSampler } from "./disk_sampler.ts";
 import type { ReplicationEmitter } from "./events.ts";
+import { createRpcHandler } from "./handlers.ts";
 import { assessHealth, type ClusterHealth } from "./health.ts";
+import { ClockSync } from "./heartbeat/clock_sync.ts";
 import { Heartbeats } from "./heartbeat/heartbeats.ts";
-import { ReportTable } from "./heartbeat/report_table.ts";
-import { HintDelivery } from "./hints/delivery.ts";
-import { HintStore } from "./hints/hint_store.ts";
 import { MaintenanceLoop, type MaintenanceOptions } from "./maintenance.ts";
+import { RpcClient } from "./peers/client.ts";
+import type { NodeContext } from "./peers/context.ts";
+import { HintDelivery } from "./peers/hint_delivery.ts";
+import { HintStore } from "./peers/hint_store.ts";
+import { RPC_TIMEOUT_MS } from "./peers/peer_channel.ts";
+import { ReportTable } from "./peers/report_table.ts";
+import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import { Placement } from "./placement/placement.ts";
-import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
 import { type SealOptions, type SnapshotProblem, SnapshotSeal } from "./placement/snapshot_seal.ts";
 import { decommission, handoffShares } from "./rebalance/decommission.ts";
 import { partitionsAtRisk } from "./rebalance/last_replica.ts";
-import { Quarantine, type QuarantineOptions } from "./rebalance/quarantine.ts";
 import { withdraw } from "./rebalance/withdrawal.ts";
-import { RpcClient } from "./rpc/client.ts";
-import { createRpcHandler } from "./rpc/handlers.ts";
-import { RPC_TIMEOUT_MS } from "./rpc/peer_channel.ts";
+import type { ListRequest, ListResult } from "./replica/list_page.ts";
+import { Quarantine, type QuarantineOptions } from "./replica/quarantine.ts";
+import type { ScanRequest } from "./replica/scan_page.ts";
 import type { RpcHandler, PeerTransport } from "./rpc/transport.ts";
 
 const DEFAULT_TIMEOUT_MS = 10_000;
@@ -76,6 +77,37 @@ interface RequestOptions {
   writesTo?: number;
 }
 
+export interface NodeComponents extends NodeContext {
+  readonly quarantine: Quarantine;
+  readonly changeFeed: ChangeFeed;
+  readonly updates: UpdateQueue;
+  readonly reports: ReportTable;
+  readonly hintDelivery: HintDelivery;
+  readonly heartbeats: Heartbeats;
+}
+
+/** Wires the components that serve requests and RPCs, from the lowest layer up. */
+export function createComponents(
+  placement: Placement,
+  events: ReplicationEmitter,
+  options: Pick<ReplicatorOptions, "map" | "transport"> & QuarantineOptions,
+): NodeComponents {
+  const { map, transport } = options;
+  const quarantine = new Quarantine(map, events, options);
+  const hints = new HintStore({ placement, events });
+  const rpc = new RpcClient({ placement, transport, events, quarantine, hints });
+  const changeFeed = new ChangeFeed({ map, placement, rpc });
+  const publish = (entries: readonly Entry[]) => changeFeed.publish(entries);
+  const forward = (entry: Entry) => rpc.replicateAsync(entry);
+  const context = { map, placement, publish, forward, rpc, hints, events };
+
+  const updates = new UpdateQueue(context);
+  const reports = new ReportTable(placement.self.id);
+  const hintDelivery = new HintDelivery(context, reports);
+  const heartbeats = new Heartbeats(context, reports, hintDelivery);
+  return { ...context, quarantine, changeFeed, updates, reports, hintDelivery, heartbeats };
+}
+
 /**
  * One node of a replicated store. It coordinates client requests, serves the RPCs of its peers, and
  * runs anti-entropy and rebalancing in the background. Membership, storage and the network are
@@ -93,15 +125,12 @@ export class Replicator {
   readonly handleRpc: RpcHandler;
   /** Measures this node's absence from its cluster, for {@linkcode rejoin}. */
   readonly quarantine: Pick<Quarantine, "lastInMajorityAt" | "observePeers">;
-  readonly #context: NodeContext & { updates: UpdateQueue };
+  readonly #context: NodeComponents;
   readonly #seal: SnapshotSeal;
   readonly #otherIssues: () => Issue[];
   readonly #credentials: ReplicatorOptions["credentials"];
   /** Whether this node had no partitions when it started. */
   readonly #isNewcomer: boolean;
-  readonly #hintDelivery: HintDelivery;
-  readonly #reports: ReportTable;
-  readonly #heartbeats: Heartbeats;
   readonly #maintenance: MaintenanceLoop;
   readonly #clockSync: ClockSync;
   readonly #startupGate: StartupGate;
@@ -117,49 +146,21 @@ export class Replicator {
   #readCount = 0;
 
   constructor(options: ReplicatorOptions) {
-    const { map, transport } = options;
+    const { map } = options;
     this.#seal = new SnapshotSeal(map, options);
     this.#otherIssues = options.otherIssues ?? (() => []);
     this.#credentials = options.credentials;
     const placement = new Placement(this.#seal.placementOptions);
-    const { events } = this;
-    const quarantine = new Quarantine(map, events, options);
-    const hints = new HintStore({ placement, events });
-    const rpc = new RpcClient({ placement, transport, events, quarantine, hints });
-
-    this.changeFeed = new ChangeFeed({ map, placement, rpc });
-    const context = {
-      map,
-      placement,
-      rpc,
-      hints,
-      events,
-      quarantine,
-      changeFeed: this.changeFeed,
-    };
-    this.#context = { ...context, updates: new UpdateQueue(context) };
-    this.quarantine = quarantine;
-    this.#reports = new ReportTable(placement.self.id);
-    this.#hintDelivery = new HintDelivery(context, this.#reports);
-    this.#heartbeats = new Heartbeats(context, {
-      reports: this.#reports,
-      hintDelivery: this.#hintDelivery,
-    });
-    this.handleRpc = createRpcHandler({
-      ...this.#context,
-      hintDelivery: this.#hintDelivery,
-      heartbeats: this.#heartbeats,
-      localStatus: () => this.#localStatus(),
-    });
+    const context = createComponents(placement, this.events, options);
+    this.#context = context;
+    this.changeFeed = context.changeFeed;
+    this.quarantine = context.quarantine;
+    this.handleRpc = createRpcHandler({ ...context, localStatus: () => this.#localStatus() });
     this.#isNewcomer = placement.states.registered.size === 0 && this.#seal.problem !== "corrupted";
-    this.#clockSync = new ClockSync(map.clock, { placement, rpc });
-    this.#maintenance = new MaintenanceLoop(
-      this.#context,
-      { hintDelivery: this.#hintDelivery, heartbeats: this.#heartbeats, reports: this.#reports },
-      options,
-    );
-    this.#heartbeats.on("response", (result) => this.#clockSync.recordHeartbeat(result));
-    this.#heartbeats.start();
+    this.#clockSync = new ClockSync(map.clock, context);
+    this.#maintenance = new MaintenanceLoop(context, options);
+    context.heartbeats.on("response", (result) => this.#clockSync.recordHeartbeat(result));
+    context.heartbeats.start();
     this.#diskSampler = new DiskSampler(map.disk);
     this.#startupGate = new StartupGate(placement, {
       hasCaughtUp: () => this.hasCaughtUp,
@@ -337,8 +338,8 @@ export class Replicator {
     this.#context.rpc.membersChanged();
     this.#clockSync.membersChanged();
     this.changeFeed.membersChanged();
-    this.#hintDelivery.membersChanged();
-    this.#heartbeats.membersChanged();
+    this.#context.hintDelivery.membersChanged();
+    this.#context.heartbeats.membersChanged();
     this.#maintenance.wakeUp();
   }
 
@@ -432,7 +433,7 @@ export class Replicator {
    * costs no RPC, but may be a few seconds older than that of {@linkcode clusterStatus}.
    */
   reportedHealth(): ClusterHealth {
-    return assessHealth(this.#context.placement, this.#heartbeats.reachableMembers());
+    return assessHealth(this.#context.placement, this.#context.heartbeats.reachableMembers());
   }
 
   /** How far a peer's clock is ahead of this node's, in milliseconds. Undefined if unknown. */
@@ -443,7 +444,7 @@ export class Replicator {
   /** Whether a peer has reported that it cannot reach this node. */
   isUnreachableFrom(peerId: string): boolean {
     const selfId = this.#context.placement.self.id;
-    return this.#reports.get(peerId)?.unreachableIds.includes(selfId) === true;
+    return this.#context.reports.get(peerId)?.unreachableIds.includes(selfId) === true;
   }
 
   /** Queries every member, and returns their statuses and the health of the cluster. */
@@ -463,7 +464,7 @@ export class Replicator {
     const { map, placement } = this.#context;
     await this.#maintenance.close();
     await withdraw(this.#context, { isNewcomer: this.#isNewcomer });
-    await this.#hintDelivery.flush();
+    await this.#context.hintDelivery.flush();
 
     // Without digests, this node has not been able to push the writes that it may have accepted.
     const hasHandedOff = placement.states.registered.size === 0 && map.digests !== undefined;
@@ -474,10 +475,10 @@ export class Replicator {
   async close(): Promise<void> {
     this.#startupGate.close();
     this.#clockSync.close();
-    this.#heartbeats.close();
+    this.#context.heartbeats.close();
     this.changeFeed.close();
     this.#context.rpc.close();
-    await Promise.all([this.#maintenance.close(), this.#hintDelivery.close()]);
+    await Promise.all([this.#maintenance.close(), this.#context.hintDelivery.close()]);
     // This save only updates the store's commit number in the seal. Ignoring a failure is safe,
     // because the previous snapshot remains valid.
     await this.#context.placement.save().catch(() => undefined);

@@ -3,11 +3,12 @@
 // store may have no digests, and a session ends at the first row that it cannot read.
 import { BUCKETS_PER_PARTITION, type KeyVersion, partitionOf } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { isDiskError, type NodeContext } from "../context.ts";
-import { fetchReliablePartitions } from "../diagnostics.ts";
 import type { Peer } from "../peer.ts";
+import type { NodeContext } from "../peers/context.ts";
+import { fetchReliablePartitions } from "../peers/peer_status.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
-import { readBatch } from "../rpc/read_batch.ts";
+import { readBatch } from "../replica/read.ts";
+import { isDiskError } from "../replica/write.ts";
 import { MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
 
 /**

@@ -5,12 +5,12 @@
 // being transferred with the partners that the round's plan names.
 import { hasCode } from "@dnd/api";
 import pLimit from "p-limit";
-import type { NodeContext } from "../context.ts";
 import type { HeartbeatResult, Heartbeats } from "../heartbeat/heartbeats.ts";
-import type { HintDelivery } from "../hints/delivery.ts";
 import type { Peer } from "../peer.ts";
+import type { NodeContext } from "../peers/context.ts";
+import type { HintDelivery } from "../peers/hint_delivery.ts";
+import { RPC_TIMEOUT_MS } from "../peers/peer_channel.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
-import { RPC_TIMEOUT_MS } from "../rpc/peer_channel.ts";
 import {
   isSettled,
   type PartitionPlan,

@@ -1,5 +1,5 @@
 // One anti-entropy session with one peer (Dynamo, section 4.7). It descends the hash tree of
-// digests.ts wherever the two replicas differ:
+// replica/digests.ts wherever the two replicas differ:
 //
 //     partition digests -> bucket digests -> pages of versions -> entries, in both directions
 //
@@ -18,15 +18,16 @@ import {
 } from "@dnd/protocol";
 import { type CompleteDigests, isCounted } from "@dnd/store/replica";
 import type { LimitFunction } from "p-limit";
-import { mergeReplicated, type NodeContext } from "../context.ts";
-import type { HintDelivery } from "../hints/delivery.ts";
 import { displayName, type Peer } from "../peer.ts";
+import type { NodeContext } from "../peers/context.ts";
+import type { HintDelivery } from "../peers/hint_delivery.ts";
+import { inSyncPartitionsOf } from "../peers/peer_channel.ts";
 import { ALL_PARTITIONS, type PartitionSet } from "../placement/partition_set.ts";
-import { inSyncPartitionsOf } from "../rpc/peer_channel.ts";
-import { readBatch } from "../rpc/read_batch.ts";
+import { decodeDigests, EMPTY_DIGEST, requireDigests, waitForDigests } from "../replica/digests.ts";
+import { readBatch } from "../replica/read.ts";
+import { isAfter, MAX_BUCKETS_PER_PAGE, scanBuckets } from "../replica/version_pages.ts";
+import { mergeReplicated } from "../replica/write.ts";
 import { MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
-import { decodeDigests, EMPTY_DIGEST, requireDigests, waitForDigests } from "./digests.ts";
-import { isAfter, MAX_BUCKETS_PER_PAGE, scanBuckets } from "./version_pages.ts";
 
 const CONCURRENCY = 2;
 

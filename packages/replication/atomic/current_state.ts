@@ -4,7 +4,7 @@
 import type { Attempt, Entry, Vote } from "@dnd/protocol";
 import { applyExpiry, isDueForGc, supersedes, versionTime } from "@dnd/store/replica";
 import { newestRecord } from "../coordinator/read.ts";
-import { isCovered } from "./registers.ts";
+import { isCovered } from "../replica/registers.ts";
 
 export interface CurrentState {
   /**

@@ -3,13 +3,13 @@ import { DndError } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
 import { diskFullError } from "@dnd/store/replica";
-import { mayHaveData } from "../anti_entropy/digests.ts";
-import type { NodeContext } from "../context.ts";
 import { awaitQuorum, type QuorumHooks } from "../coordinator/quorum.ts";
-import { SILENCE_THRESHOLD_MS } from "../rpc/circuit_breaker.ts";
-import type { VoteResponse } from "../rpc/peer_channel.ts";
-import { EMPTY_VOTE } from "./acceptor.ts";
-import { registerKey } from "./registers.ts";
+import { SILENCE_THRESHOLD_MS } from "../peers/circuit_breaker.ts";
+import type { NodeContext } from "../peers/context.ts";
+import { EMPTY_VOTE } from "../replica/acceptor.ts";
+import { mayHaveData } from "../replica/digests.ts";
+import { registerKey } from "../replica/registers.ts";
+import type { VoteResponse } from "../replica/replica.ts";
 
 export interface PollOptions extends Pick<QuorumHooks, "onNoMajority"> {
   /** Whether a Prepare also looks for plain writes that no majority has. Default: false. */

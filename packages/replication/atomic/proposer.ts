@@ -35,11 +35,12 @@
 import { DndError, hasCode } from "@dnd/api";
 import { partitionOf, type PaxosMessage } from "@dnd/protocol";
 import { diskFullError, versionTime } from "@dnd/store/replica";
-import type { NodeContext } from "../context.ts";
 import { awaitJoined, requiredResponses } from "../coordinator/quorum.ts";
 import { readRepair } from "../coordinator/read_repair.ts";
 import { commitToQuorum } from "../coordinator/replicate.ts";
 import { countAcks } from "../coordinator/write.ts";
+import type { NodeContext } from "../peers/context.ts";
+import { BALLOT_LIFETIME_MS, expiryHorizon } from "../replica/registers.ts";
 import { Ballots } from "./ballots.ts";
 import { findCurrentState } from "./current_state.ts";
 import {
@@ -50,7 +51,6 @@ import {
   markProposed,
 } from "./evaluate.ts";
 import { type PollOptions, pollQuorum } from "./poll.ts";
-import { BALLOT_LIFETIME_MS, expiryHorizon } from "./registers.ts";
 
 /**
  * Applies commands to a key, in order and atomically. Without commands, it only finishes a proposal

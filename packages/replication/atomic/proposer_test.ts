@@ -17,12 +17,12 @@ import {
   textOf,
 } from "../_test_utils.ts";
 import { list } from "../coordinator/list.ts";
-import { read } from "../coordinator/read.ts";
 import { checkOperation, type ExecuteOptions } from "../coordinator/operation.ts";
-import { voteOnAll } from "./acceptor.ts";
+import { read } from "../coordinator/read.ts";
+import { voteOnAll } from "../replica/acceptor.ts";
+import { BALLOT_LIFETIME_MS, proposalIn, proposalKey } from "../replica/registers.ts";
 import { propose } from "./proposer.ts";
 import { RegisterSweeper } from "./register_sweeper.ts";
-import { BALLOT_LIFETIME_MS, proposalIn, proposalKey } from "./registers.ts";
 
 function isAccept({ name, body }: RecordedRpc): boolean {
   return name === "Paxos" && decode("PaxosRequest", body).messages[0]?.proposal !== undefined;

@@ -1,4 +1,4 @@
-// Removes the registers of idle keys (see registers.ts for the rule).
+// Removes the registers of idle keys (see replica/registers.ts for the rule).
 //
 // An old proposal that the entry does not cover was left by a proposer that failed before its
 // commit. It may have been decided, so it is never dropped. A round without commands finishes it,
@@ -6,10 +6,10 @@
 import { withTimeout } from "@dnd/async";
 import { type Entry, ownerOf } from "@dnd/protocol";
 import pLimit from "p-limit";
-import type { NodeContext } from "../context.ts";
-import { RPC_TIMEOUT_MS } from "../rpc/peer_channel.ts";
+import type { NodeContext } from "../peers/context.ts";
+import { RPC_TIMEOUT_MS } from "../peers/peer_channel.ts";
+import { expiryHorizon, hasExpired, isObsolete } from "../replica/registers.ts";
 import { propose } from "./proposer.ts";
-import { expiryHorizon, hasExpired, isObsolete } from "./registers.ts";
 
 /** Limits the proposals that a sweep holds in memory. */
 const CONCURRENCY = 16;

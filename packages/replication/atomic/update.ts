@@ -12,14 +12,14 @@
 import { DndError, hasCode } from "@dnd/api";
 import { offAbort, onAbort } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
-import type { NodeContext } from "../context.ts";
 import { awaitSecondClock } from "../coordinator/absent_key.ts";
-import { toClientEntry } from "../coordinator/client_entry.ts";
 import type { ExecuteOptions, WriteAck, WriteOperation } from "../coordinator/operation.ts";
 import { awaitJoined, needsQuorum, requiredResponses } from "../coordinator/quorum.ts";
 import { queryQuorum } from "../coordinator/read.ts";
 import { replicateToQuorum } from "../coordinator/replicate.ts";
 import { countAcks } from "../coordinator/write.ts";
+import type { NodeContext } from "../peers/context.ts";
+import { toClientEntry } from "../replica/replica.ts";
 import { toUpdateRequest } from "./operations.ts";
 import type { UpdateQueue } from "./update_queue.ts";
 

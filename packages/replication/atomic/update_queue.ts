@@ -20,8 +20,8 @@ import {
   withTimeout,
 } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
-import type { NodeContext } from "../context.ts";
 import { hasJoined, hasResponsiveMajority } from "../coordinator/quorum.ts";
+import type { NodeContext } from "../peers/context.ts";
 import type { UpdateRequest } from "./change.ts";
 import type { PendingUpdate, CommandResult, Decided } from "./evaluate.ts";
 import { propose } from "./proposer.ts";

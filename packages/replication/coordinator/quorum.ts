@@ -10,14 +10,13 @@
 import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
 import { offAbort, onAbort, sleep } from "@dnd/async";
 import { assertInvariant } from "@dnd/store/replica";
-import type { NodeContext } from "../context.ts";
 import { displayName } from "../peer.ts";
+import { SILENCE_THRESHOLD_MS } from "../peers/circuit_breaker.ts";
+import { type NodeContext, type Replica, replicaOf } from "../peers/context.ts";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
-import { SILENCE_THRESHOLD_MS } from "../rpc/circuit_breaker.ts";
-import type { ReplicaResponse } from "../rpc/peer_channel.ts";
+import type { ReplicaResponse } from "../replica/replica.ts";
 import { isOverload, isRpcError } from "../rpc/transport.ts";
-import { type Replica, replicaOf } from "./replica.ts";
 import { countQuorum, isQuorum } from "./tally.ts";
 
 export interface QuorumResult<T = ReplicaResponse> {

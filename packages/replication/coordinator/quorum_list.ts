@@ -13,20 +13,18 @@ import { DndError } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type ListedEntry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { isLive } from "@dnd/store/replica";
-import type { NodeContext } from "../context.ts";
+import type { NodeContext } from "../peers/context.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
-import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
-import { toClientEntry } from "./client_entry.ts";
 import {
   compareKeys,
-  LIST_HEDGE_DELAY_MS,
   listLocal,
-  listRemote,
   type ListRequest,
   type ListResult,
-  lowerCursor,
   type PartialList,
-} from "./list.ts";
+} from "../replica/list_page.ts";
+import { toClientEntry } from "../replica/replica.ts";
+import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
+import { LIST_HEDGE_DELAY_MS, listRemote, lowerCursor } from "./list.ts";
 import { awaitJoined, awaitQuorum, isCoveredByQuorum, requiredResponses } from "./quorum.ts";
 import { queryQuorum } from "./read.ts";
 

@@ -4,12 +4,12 @@ import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
 import { resultWithin, withTimeout } from "@dnd/async";
 import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
 import { hasValue, isLive, type RecordForm, type Records, supersedes } from "@dnd/store/replica";
-import { mayHaveData } from "../anti_entropy/digests.ts";
-import type { NodeContext } from "../context.ts";
-import { gatherResponses } from "../gather_responses.ts";
 import type { Peer } from "../peer.ts";
-import type { ReadResponse } from "../rpc/peer_channel.ts";
-import { toClientEntry } from "./client_entry.ts";
+import type { NodeContext } from "../peers/context.ts";
+import { gatherResponses } from "../peers/gather_responses.ts";
+import { mayHaveData } from "../replica/digests.ts";
+import { LocalReplica } from "../replica/local_replica.ts";
+import { type ReadResponse, toClientEntry, trackCoverage } from "../replica/replica.ts";
 import {
   awaitJoined,
   awaitQuorum,
@@ -20,7 +20,6 @@ import {
   requiredResponses,
 } from "./quorum.ts";
 import { readRepair } from "./read_repair.ts";
-import { LocalReplica } from "./replica.ts";
 import { isQuorum } from "./tally.ts";
 
 /** How long the coordinator waits for its preferred replica before it also uses the others. */
@@ -194,7 +193,8 @@ export async function queryOne<F extends RecordForm>(
   const { map, placement } = context;
   const { signal } = options;
   const partition = partitionOf(key);
-  const isCaughtUp = () => placement.states.isCaughtUp(partition);
+  const covered = trackCoverage(placement, { requireCaughtUp: true });
+  const isCaughtUp = () => covered().has(partition);
 
   const wasCaughtUp = isCaughtUp();
   const cached = wasCaughtUp ? map.reader.peek(key, form) : undefined;

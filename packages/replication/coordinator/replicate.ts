@@ -1,6 +1,6 @@
 // The ways of sending an entry to the replicas of its partition.
 import { type Entry, partitionOf } from "@dnd/protocol";
-import type { NodeContext } from "../context.ts";
+import type { NodeContext } from "../peers/context.ts";
 import { awaitQuorum, type QuorumHooks, type QuorumResult } from "./quorum.ts";
 
 /** Sends an entry to all replicas, and waits until a quorum has stored it. */
@@ -46,12 +46,4 @@ export async function commitToQuorum(
     placement.markMissed([entry]);
   }
   return result;
-}
-
-/**
- * Passes a stored entry on to the live replicas. Failures are ignored, because they leave hints.
- */
-export function replicateAsync({ placement, rpc }: NodeContext, entry: Entry): void {
-  const peers = placement.liveReplicas(partitionOf(entry.key));
-  void Promise.allSettled(peers.map((peer) => rpc.to(peer).replicate(entry)));
 }

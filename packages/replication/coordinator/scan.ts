@@ -9,10 +9,18 @@
 import { checkLevel, type ConsistencyLevel, DndError, isWellFormed, MAX_KEY_BYTES } from "@dnd/api";
 import { BUCKETS_PER_PARTITION, partitionOf, POSITIONS_PER_BUCKET } from "@dnd/protocol";
 import { isLive } from "@dnd/store/replica";
-import type { NodeContext } from "../context.ts";
-import { gatherResponses } from "../gather_responses.ts";
 import type { Peer } from "../peer.ts";
-import { inSyncPartitionsOf } from "../rpc/peer_channel.ts";
+import type { NodeContext } from "../peers/context.ts";
+import { gatherResponses } from "../peers/gather_responses.ts";
+import { inSyncPartitionsOf } from "../peers/peer_channel.ts";
+import {
+  END_POSITION,
+  PageBuilder,
+  pageLimit,
+  type ReplicaPage,
+  scanLocal,
+  type ScanRequest,
+} from "../replica/scan_page.ts";
 import {
   awaitJoined,
   awaitQuorum,
@@ -22,14 +30,6 @@ import {
   requiredResponses,
 } from "./quorum.ts";
 import { type CoordinatorReadOptions, queryQuorum } from "./read.ts";
-import {
-  END_POSITION,
-  PageBuilder,
-  pageLimit,
-  type ReplicaPage,
-  scanLocal,
-  type ScanRequest,
-} from "./scan_page.ts";
 
 const POSITIONS_PER_PARTITION = BUCKETS_PER_PARTITION * POSITIONS_PER_BUCKET;
 

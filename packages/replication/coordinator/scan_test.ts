@@ -15,8 +15,8 @@ import {
   textEntry,
 } from "../_test_utils.ts";
 import { update } from "../atomic/update.ts";
+import type { ScanRequest } from "../replica/scan_page.ts";
 import { scan, type ScanResult } from "./scan.ts";
-import type { ScanRequest } from "./scan_page.ts";
 
 function numbered(prefix: string, count: number): string[] {
   return Array.from({ length: count }, (_, index) => `${prefix}${index}`).sort();

@@ -4,14 +4,15 @@
 // it. If none is reachable, a fallback member stores it. The fallback then has data of a partition
 // that is not assigned to it, which the rebalancer hands off like any other
 // (rebalance/rebalancer.ts). Unlike in Dynamo, it is the coordinator that keeps a hint for each
-// replica that has missed the write (hints/delivery.ts), and durability never depends on one.
+// replica that has missed the write (peers/hint_delivery.ts), and durability never depends on one.
 import { DndError, hasCode } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
-import { isDiskError, type NodeContext } from "../context.ts";
-import { gatherResponses } from "../gather_responses.ts";
+import type { NodeContext } from "../peers/context.ts";
+import { gatherResponses } from "../peers/gather_responses.ts";
+import { LocalReplica } from "../replica/local_replica.ts";
+import { isDiskError } from "../replica/write.ts";
 import { HEDGE_DELAY_MS } from "./read.ts";
-import { LocalReplica } from "./replica.ts";
 
 /** Sends an entry to every replica, and waits until one node, ideally this one, has stored it. */
 export async function sloppyWrite(

@@ -1,5 +1,5 @@
 // Counting a quorum, as a pure function of the responses so far. quorum.ts collects them.
-import type { ReplicaResponse } from "../rpc/peer_channel.ts";
+import type { ReplicaResponse } from "../replica/replica.ts";
 
 /** What is known of one request to the replicas of a partition. Members are named by their ids. */
 export interface Tally {

@@ -1,19 +1,19 @@
 // Heartbeats are the only RPCs that an idle node sends. It calls its peers in turn, and learns from
 // each response whether the peer's port is reachable, what time the peer has, and whether the two
-// differ in their replicas, their routing tables or their reports (report_table.ts). Only a
+// differ in their replicas, their routing tables or their reports (peers/report_table.ts). Only a
 // difference leads to further RPCs.
 //
 // Gossip does not notice a broken TCP link, so an idle node finds one only when that peer's turn
 // comes. To keep that delay short, a node calls up to five peers per second.
 import { EventEmitter } from "node:events";
 import type { Messages, RpcResponse } from "@dnd/protocol";
-import { combineDigests } from "../anti_entropy/digests.ts";
-import type { NodeContext } from "../context.ts";
-import type { MemberReplicas } from "../health.ts";
-import type { HintDelivery } from "../hints/delivery.ts";
 import type { Peer } from "../peer.ts";
+import type { NodeContext } from "../peers/context.ts";
+import type { HintDelivery } from "../peers/hint_delivery.ts";
+import type { MemberReplicas } from "../peers/peer_status.ts";
+import type { ReportTable } from "../peers/report_table.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
-import type { ReportTable } from "./report_table.ts";
+import { combineDigests } from "../replica/digests.ts";
 
 const TURN_INTERVAL_MS = 1_000;
 const MAX_PEERS_PER_TURN = 5;
@@ -43,11 +43,6 @@ interface Contact {
   hasFailed: boolean;
 }
 
-interface Components {
-  reports: ReportTable;
-  hintDelivery: HintDelivery;
-}
-
 export class Heartbeats extends EventEmitter<HeartbeatEvents> {
   readonly #context: NodeContext;
   readonly #reports: ReportTable;
@@ -59,7 +54,7 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
   #isCheckingDisk = false;
   #isRunning = false;
 
-  constructor(context: NodeContext, { reports, hintDelivery }: Components) {
+  constructor(context: NodeContext, reports: ReportTable, hintDelivery: HintDelivery) {
     super();
     this.#context = context;
     this.#reports = reports;

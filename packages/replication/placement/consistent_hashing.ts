@@ -7,6 +7,7 @@
 // only on the member list, needs no virtual nodes to be even, and a joining member takes only its
 // own share from each of the others.
 import { hash } from "node:crypto";
+import type { PlacementMember } from "../peer.ts";
 
 /** 2^32 divided by the golden ratio, which spreads consecutive partition numbers evenly. */
 const GOLDEN_RATIO_32 = 0x9e3779b1;
@@ -15,15 +16,6 @@ const seeds = new WeakMap<PlacementMember, number>();
 
 /** The number of replicas of each partition, or `all` for one on every member. */
 export type ReplicationFactor = number | "all";
-
-/** The properties of a member that determine its partitions. */
-export interface PlacementMember {
-  readonly id: string;
-  /** Its share of the partitions, relative to the other members. Default: 1. */
-  readonly weight?: number | undefined;
-  /** Its failure domain. The replicas of a partition go to different zones where possible. */
-  readonly zone?: string | undefined;
-}
 
 interface ScoredMember<T extends PlacementMember = PlacementMember> {
   member: T;

@@ -1,6 +1,7 @@
 import { expect } from "chai";
+import type { PlacementMember } from "../peer.ts";
+import { preferenceList } from "./consistent_hashing.ts";
 import { ALL_PARTITIONS } from "./partition_set.ts";
-import { type PlacementMember, preferenceList } from "./consistent_hashing.ts";
 
 function createMembers(count: number): PlacementMember[] {
   return Array.from({ length: count }, (_, index) => ({ id: `node${index}` }));

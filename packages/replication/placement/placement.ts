@@ -9,15 +9,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { DndError } from "@dnd/api";
 import { decode, encode, partitionOf, type RoutingTableMessage } from "@dnd/protocol";
-import type { Peer } from "../peer.ts";
+import type { Peer, PlacementMember } from "../peer.ts";
+import { preferenceList, rankMembers, type ReplicationFactor } from "./consistent_hashing.ts";
 import { ALL_PARTITIONS, PartitionSet } from "./partition_set.ts";
 import { PartitionStates, type Transition } from "./partition_state.ts";
-import {
-  type PlacementMember,
-  preferenceList,
-  rankMembers,
-  type ReplicationFactor,
-} from "./consistent_hashing.ts";
 import { RoutingTable } from "./routing_table.ts";
 
 const PARTITIONS_PER_SLICE = 128;

@@ -1,8 +1,8 @@
 // One round's attempt at a transfer: what held when it began, and what its sessions have shown.
-import { mayHaveData } from "../anti_entropy/digests.ts";
 import { isSettled, type PartitionOutcome, type SyncResult } from "../anti_entropy/sync.ts";
-import type { NodeContext } from "../context.ts";
+import type { NodeContext } from "../peers/context.ts";
 import type { Placement } from "../placement/placement.ts";
+import { mayHaveData } from "../replica/digests.ts";
 import type { PartnerState, Transfer } from "./transfer.ts";
 
 /** The state of a partition when a round began. */

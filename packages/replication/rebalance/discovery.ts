@@ -1,7 +1,7 @@
 // How a starting node finds out whether it is joining a cluster or founding one (Dynamo, section
 // 4.8.2). A node cannot tell an absent cluster from an unreachable one, so it gives its peers a
 // discovery period to respond before it concludes anything from their silence.
-import type { NodeContext } from "../context.ts";
+import type { NodeContext } from "../peers/context.ts";
 import type { ReplicationFactor } from "../placement/consistent_hashing.ts";
 
 /** Shorter than the default request timeout, so requests that wait for startup are served. */

@@ -4,10 +4,10 @@
 // coordinators could each remove one of the last two replicas while relying on the other, and
 // preventing that would take consensus. A live member cannot be forgotten, so this check gives the
 // same result whatever the order of the removals and whichever nodes coordinate them.
-import type { NodeContext } from "../context.ts";
-import { fetchReliablePartitions } from "../diagnostics.ts";
+import type { NodeContext } from "../peers/context.ts";
+import { RPC_TIMEOUT_MS } from "../peers/peer_channel.ts";
+import { fetchReliablePartitions } from "../peers/peer_status.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
-import { RPC_TIMEOUT_MS } from "../rpc/peer_channel.ts";
 
 /** Returns the partitions of a member for which no other node confirms that it is in sync. */
 export async function partitionsAtRisk(context: NodeContext, memberId: string): Promise<number[]> {

@@ -18,10 +18,10 @@
 // whose tombstone the routing table has evicted, and would count in quorums as a replica that never
 // responds. It is cleared under only the two majority rules above.
 import type { Issue } from "@dnd/api";
-import type { NodeContext } from "../context.ts";
-import { fetchStatus } from "../diagnostics.ts";
 import type { Heartbeats } from "../heartbeat/heartbeats.ts";
 import { displayName, type Peer } from "../peer.ts";
+import type { NodeContext } from "../peers/context.ts";
+import { fetchStatus } from "../peers/peer_status.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 
 /** How often a blocked replacement is checked again. */

@@ -6,12 +6,12 @@
 // node pushes what it has accepted to the other replicas, and removes itself from the routing
 // table. Its data stays on its disk, and is merged if it returns.
 import { withTimeout } from "@dnd/async";
-import { mayHaveData } from "../anti_entropy/digests.ts";
 import { type PartitionPlan, type SyncResult, syncWithPeer } from "../anti_entropy/sync.ts";
-import type { NodeContext } from "../context.ts";
-import { fetchReliablePartitions } from "../diagnostics.ts";
 import type { Peer } from "../peer.ts";
+import type { NodeContext } from "../peers/context.ts";
+import { fetchReliablePartitions } from "../peers/peer_status.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
+import { mayHaveData } from "../replica/digests.ts";
 import { assess, type Attempt, beginAttempt, statesIn } from "./attempt.ts";
 import { canUndoBootstrap } from "./transfer.ts";
 

@@ -26,8 +26,7 @@ import {
   overloadedError,
 } from "./connection_table.ts";
 import { type PeerIdentity, readBody, TLS_OPTIONS } from "./http.ts";
-import { maxRequestBytes } from "./request_limits.ts";
-import { isRpcError, publicReason, type RpcHandler } from "./transport.ts";
+import { isRpcError, MAX_REQUEST_BYTES, publicReason, type RpcHandler } from "./transport.ts";
 
 /** A small request for one of these can take megabytes to answer, so only a few of each run. */
 const EXPENSIVE_RPCS: readonly RpcName[] = [
@@ -184,7 +183,7 @@ export class PeerServer {
 
   /** Reads a request's body, and counts it against the byte budget as it arrives. */
   #readBody(request: IncomingMessage, name: RpcName, exchange: Exchange): Promise<Uint8Array> {
-    const limit = maxRequestBytes(name);
+    const limit = MAX_REQUEST_BYTES[name];
     const checkSize = (bytes: number) => {
       if (bytes > limit) {
         throw new DndError("invalid-request", `The ${name} request exceeds ${limit} bytes`);

@@ -2,11 +2,33 @@ import { DndError, hasCode } from "@dnd/api";
 import { RPC_ERROR_STATUS, type RpcErrorCode, type RpcName } from "@dnd/protocol";
 import type { Peer } from "../peer.ts";
 
+const KIB = 1024;
+const MIB = 1024 * KIB;
+
 /** The approximate size limit of one RPC message. A single entry may exceed it. */
-export const MAX_MESSAGE_BYTES: number = 4 * 1024 * 1024;
+export const MAX_MESSAGE_BYTES: number = 4 * MIB;
 
 /** The most entries in one RPC message. More would block both event loops for too long. */
 export const MAX_MESSAGE_ENTRIES = 500;
+
+/** The size limit of each encoded request, which a transport enforces. */
+export const MAX_REQUEST_BYTES: Record<RpcName, number> = {
+  SyncRoutingTable: 4 * MIB,
+  Replicate: 24 * MIB,
+  Repair: 24 * MIB,
+  Read: MIB,
+  FetchPartitions: 64 * KIB,
+  List: 64 * KIB,
+  Scan: 64 * KIB,
+  PollChanges: 64 * KIB,
+  Paxos: 24 * MIB,
+  GetDigests: 4 * MIB,
+  ListVersions: 64 * KIB,
+  AwaitHints: 64 * KIB,
+  GetStatus: 64 * KIB,
+  GetTime: 64 * KIB,
+  Heartbeat: 64 * KIB,
+};
 
 /** One encoded RPC request. */
 export interface TransportRequest {
@@ -46,11 +68,6 @@ export function isRpcError(error: unknown): error is DndError & { code: RpcError
 /** Whether an error means that a queue was full, on this node or on a peer. */
 export function isOverload(error: unknown): boolean {
   return hasCode(error, "too-many-requests", "overloaded");
-}
-
-/** The error for a write that a replica refuses because it is handing the partition off. */
-export function drainingError(partition: number): DndError {
-  return new DndError("unavailable", `Partition ${partition} is draining`);
 }
 
 /**

@@ -30,7 +30,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "contention",
   },
   "consensus: a proposal is stored as an entry": {
-    file: "replication/atomic/acceptor.ts",
+    file: "replication/replica/acceptor.ts",
     original: "[toRegister(message)]",
     replacement: "[toRegister(message), message.proposal?.entry ?? []].flat()",
     caughtBy: "losing-proposal",
@@ -54,13 +54,13 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "overruled-proposal-returns",
   },
   "consensus: an uncovered proposal is removed": {
-    file: "replication/atomic/registers.ts",
+    file: "replication/replica/registers.ts",
     original: "return isCovered(proposed, committed);",
     replacement: "return true;",
     caughtBy: "idle-registers",
   },
   "consensus: a young register is removed": {
-    file: "replication/atomic/registers.ts",
+    file: "replication/replica/registers.ts",
     original: "BALLOT_LIFETIME_MS) - 2)",
     replacement: "BALLOT_LIFETIME_MS) + 1)",
     caughtBy: "accept-after-sweep",
@@ -92,7 +92,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "contention",
   },
   "consensus: an overruled proposal is judged by its version alone": {
-    file: "replication/atomic/registers.ts",
+    file: "replication/replica/registers.ts",
     original: " || ballotOf(version) > ballotOf(proposed.version)",
     replacement: "",
     caughtBy: "overruled-proposal-returns",
@@ -235,64 +235,64 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Acceptors
   "consensus: an acceptor reads its promise before it stores a proposal": {
-    file: "replication/atomic/acceptor.ts",
+    file: "replication/replica/acceptor.ts",
     original: "await map.merge([toRegister(message)]);",
     replacement:
       'const before = await reader.read(promiseKey(key), "header"); await map.merge([toRegister(message)]); if (message.proposal && before?.version === ballot) return EMPTY_VOTE;',
     caughtBy: "hot-key",
   },
   "consensus: an acceptor takes an expired ballot": {
-    file: "replication/atomic/acceptor.ts",
+    file: "replication/replica/acceptor.ts",
     original: "clock.earliest() - BALLOT_LIFETIME_MS",
     replacement: "0",
     caughtBy: "accept-after-expiry",
   },
   "consensus: an acceptor judges ballots by the faster of two clocks": {
-    file: "replication/atomic/acceptor.ts",
+    file: "replication/replica/acceptor.ts",
     original: "clock.earliest()",
     replacement: "clock.now()",
     caughtBy: "two-clocks-disagree",
   },
   "consensus: a draining partition votes": {
-    file: "replication/atomic/acceptor.ts",
+    file: "replication/replica/acceptor.ts",
     original: "placement.states.isDraining(partitionOf(key))",
     replacement: "false",
     caughtBy: "votes-while-draining",
   },
   "consensus: a proposer counts its own vote although it is not in sync": {
-    file: "replication/coordinator/replica.ts",
-    original: "vote, isInSync: wasInSync && placement.states.isInSync(partition)",
-    replacement: "vote, isInSync: true",
+    file: "replication/replica/local_replica.ts",
+    original: "covered.has(partitionOf(message.key))",
+    replacement: "true",
     caughtBy: "lost-registers",
   },
   "consensus: a proposer counts the vote of a peer that is not in sync": {
-    file: "replication/rpc/peer_channel.ts",
+    file: "replication/peers/peer_channel.ts",
     original: "{ vote, isInSync: inSync.has(partitionOf(key)) }",
     replacement: "{ vote, isInSync: true }",
     caughtBy: "lost-registers",
   },
   "consensus: a local vote counts if the replica is in sync only afterwards": {
-    file: "replication/coordinator/replica.ts",
-    original: "vote, isInSync: wasInSync &&",
-    replacement: "vote, isInSync:",
+    file: "replication/replica/replica.ts",
+    original: "before.intersection(eligible())",
+    replacement: "eligible()",
     caughtBy: "in-sync-during-local-vote",
   },
   "consensus: a remote vote counts if the replica is in sync only afterwards": {
-    file: "replication/rpc/handlers.ts",
-    original: "before.intersection(states.inSync)",
-    replacement: "states.inSync",
+    file: "replication/handlers.ts",
+    original: "votes, status: replicaStatus(context.placement, covered)",
+    replacement: "votes, status: replicaStatus(context.placement)",
     caughtBy: "in-sync-during-remote-vote",
   },
 
   // Registers
   "consensus: registers do not move with their partition": {
-    file: "replication/atomic/registers.ts",
+    file: "replication/replica/registers.ts",
     original: " || !(await isObsolete(map, entry))",
     replacement: "",
     caughtBy: "proposal-during-rebalancing",
   },
   "consensus: anti-entropy brings removed registers back": {
-    file: "replication/atomic/registers.ts",
+    file: "replication/replica/registers.ts",
     original: "!(await isObsolete(map, entry))",
     replacement: "true",
     caughtBy: "idle-registers",
@@ -310,7 +310,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "idle-registers",
   },
   "consensus: registers expire by an unconfirmed time": {
-    file: "replication/atomic/registers.ts",
+    file: "replication/replica/registers.ts",
     original: "clock.confirmed()",
     replacement: "clock.now()",
     caughtBy: "unconfirmed-sweep",
@@ -328,7 +328,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "invisible-registers",
   },
   "consensus: a list shows a ballot": {
-    file: "replication/coordinator/list.ts",
+    file: "replication/replica/list_page.ts",
     original: "...toClientEntry(entry)",
     replacement: "...entry",
     caughtBy: "invisible-registers",

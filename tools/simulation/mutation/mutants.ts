@@ -18,19 +18,19 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "all-disks-full",
   },
   "a replica with a full disk stays caught up": {
-    file: "replication/context.ts",
+    file: "replication/replica/write.ts",
     original: "placement.markMissed(refused);",
     replacement: "",
     caughtBy: "one-disk-full",
   },
   "a full disk's refusal counts as an acknowledgement": {
-    file: "replication/rpc/peer_channel.ts",
+    file: "replication/peers/peer_channel.ts",
     original: "refused.has(position)",
     replacement: "false",
     caughtBy: "all-disks-full",
   },
   "a full disk fails all writes of an RPC": {
-    file: "replication/rpc/peer_channel.ts",
+    file: "replication/peers/peer_channel.ts",
     original: "refused.has(position)",
     replacement: "refused.size > 0",
     caughtBy: "full-disk-mixed-batch",
@@ -206,8 +206,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "quorum-during-restart",
   },
   "a coordinator ignores routing table changes in responses": {
-    file: "replication/rpc/peer_channel.ts",
-    original: "status.routingDigest !== this.#placement.routingTable.digest",
+    file: "replication/peers/peer_channel.ts",
+    original: "status.routingDigest !== placement.routingTable.digest",
     replacement: "false",
     caughtBy: "seed 1",
   },
@@ -446,7 +446,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "stale-first-replica",
   },
   "a stale replica tells a coordinator that it has caught up": {
-    file: "replication/rpc/handlers.ts",
+    file: "replication/replica/replica.ts",
     original: "requireCaughtUp ? states.caughtUp : states.inSync",
     replacement: "states.inSync",
     caughtBy: "stale-first-replica",
@@ -526,7 +526,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "growth-with-slow-disks",
   },
   "a slow response to a probe does not close the circuit": {
-    file: "replication/rpc/peer_channel.ts",
+    file: "replication/peers/peer_channel.ts",
     original: "new Uint8Array(), RPC_TIMEOUT_MS",
     replacement: "new Uint8Array(), 2_000",
     caughtBy: "growth-with-slow-peer",
@@ -550,19 +550,19 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "write-during-handoff",
   },
   "an old replica does not forward writes during a handoff": {
-    file: "replication/rpc/handlers.ts",
+    file: "replication/replica/write.ts",
     original: "!placement.shouldReplicate(partitionOf(entry.key))",
     replacement: "false",
     caughtBy: "forwarding-during-handoff",
   },
   "a draining partition accepts writes": {
-    file: "replication/rpc/handlers.ts",
+    file: "replication/replica/write.ts",
     original: "!placement.states.isDraining(partitionOf(key))",
     replacement: "true",
     caughtBy: "decommission-under-load",
   },
   "a refused entry is acknowledged if its partition stops draining": {
-    file: "replication/rpc/handlers.ts",
+    file: "replication/replica/write.ts",
     original: "[...wereDraining, ...placement.states.draining]",
     replacement: "placement.states.draining",
     caughtBy: "refusal-while-draining",
@@ -652,19 +652,19 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Quarantine
   "a member merges its data however long it was absent": {
-    file: "replication/rebalance/quarantine.ts",
+    file: "replication/replica/quarantine.ts",
     original: "absentMs < TOMBSTONE_GRACE_MS - MERGE_MARGIN_MS",
     replacement: "true",
     caughtBy: "return-after-grace-period",
   },
   "a member quarantines its data however briefly it was absent": {
-    file: "replication/rebalance/quarantine.ts",
+    file: "replication/replica/quarantine.ts",
     original: "absentMs < TOMBSTONE_GRACE_MS - MERGE_MARGIN_MS",
     replacement: "false",
     caughtBy: "forgotten-replicas-return",
   },
   "the RPCs of a departed member are accepted": {
-    file: "replication/rebalance/quarantine.ts",
+    file: "replication/replica/quarantine.ts",
     original: "this.#options.hasDeparted?.(senderId) === true",
     replacement: "false",
     caughtBy: "return-after-grace-period",
@@ -740,37 +740,37 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "hints-after-restart",
   },
   "hints: a failed write leaves no hint": {
-    file: "replication/rpc/peer_channel.ts",
-    original: "=> this.#hints.add(this.#peer.id, key)",
+    file: "replication/peers/peer_channel.ts",
+    original: "=> this.#node.hints.add(this.#peer.id, key)",
     replacement: "=> key",
     caughtBy: "hints-after-failed-rpcs",
   },
   "hints: a failed vote leaves no hint": {
-    file: "replication/rpc/peer_channel.ts",
-    original: "this.#hints.add(this.#peer.id, registerKey(message));",
+    file: "replication/peers/peer_channel.ts",
+    original: "this.#node.hints.add(this.#peer.id, registerKey(message));",
     replacement: "",
     caughtBy: "hints-after-failed-rpcs",
   },
   "hints: a coordinator that is no replica reads its own store": {
-    file: "replication/hints/delivery.ts",
+    file: "replication/peers/hint_delivery.ts",
     original: "placement.states.isInSync(partition)",
     replacement: "true",
     caughtBy: "hints-after-restart",
   },
   "hints: anti-entropy scans while hints are on their way": {
-    file: "replication/hints/delivery.ts",
+    file: "replication/peers/hint_delivery.ts",
     original: "answers.includes(true)",
     replacement: "false",
     caughtBy: "hints-after-restart",
   },
   "hints: anti-entropy waits for a delivery that makes no progress": {
-    file: "replication/hints/delivery.ts",
+    file: "replication/peers/hint_delivery.ts",
     original: "now - wait.lastProgressAt < MAX_STALL_MS",
     replacement: "true",
     caughtBy: "undeliverable-hints",
   },
   "hints: the hints for a removed member are kept": {
-    file: "replication/hints/delivery.ts",
+    file: "replication/peers/hint_delivery.ts",
     original: "hints.dropObsolete();",
     replacement: "",
     caughtBy: "undeliverable-hints",
@@ -784,19 +784,19 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "scan-without-hints",
   },
   "heartbeats: a scan asks every member for hints": {
-    file: "replication/hints/delivery.ts",
+    file: "replication/peers/hint_delivery.ts",
     original: "this.#reports.mayHaveHints(member.id, memberIds)",
     replacement: "true",
     caughtBy: "scan-without-hints",
   },
   "heartbeats: a scan waits for no other member's hints": {
-    file: "replication/hints/delivery.ts",
+    file: "replication/peers/hint_delivery.ts",
     original: "this.#reports.mayHaveHints(member.id, memberIds)",
     replacement: "false",
     caughtBy: "hints-after-short-outage",
   },
   "a peer that reset a connection waits behind the probes of silent peers": {
-    file: "replication/rpc/circuit_breaker.ts",
+    file: "replication/peers/circuit_breaker.ts",
     original: "isSilent ? this.#limitProbes(probe)",
     replacement: "true ? this.#limitProbes(probe)",
     caughtBy: "recovery-beside-silent-peers",
@@ -834,13 +834,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   // Version paging
   "a page of versions has no size limit": {
-    file: "replication/anti_entropy/version_pages.ts",
+    file: "replication/replica/version_pages.ts",
     original: "versions.length === MAX_VERSIONS_PER_PAGE",
     replacement: "false",
     caughtBy: "paged-repair",
   },
   "the cursor of a page skips a version": {
-    file: "replication/anti_entropy/version_pages.ts",
+    file: "replication/replica/version_pages.ts",
     original: "versions.at(-1)?.key",
     replacement: "key",
     caughtBy: "paged-repair",

@@ -15,7 +15,7 @@ export const STORAGE_MUTANTS: Record<string, Mutant> = {
     caughtBy: "join-without-digests",
   },
   "a partition without a digest counts as empty": {
-    file: "replication/anti_entropy/digests.ts",
+    file: "replication/replica/digests.ts",
     original: "digests === undefined || digests.partitions",
     replacement: "digests !== undefined && digests.partitions",
     caughtBy: "fallback-without-digests",

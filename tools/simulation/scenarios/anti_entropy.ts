@@ -1,4 +1,4 @@
-// Paged anti-entropy. This scenario tests anti_entropy/version_pages.ts of @dnd/replication.
+// Paged anti-entropy. This scenario tests replica/version_pages.ts of @dnd/replication.
 import { decode, partitionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { invariant } from "../invariant_violation.ts";

@@ -1,4 +1,4 @@
-// The return of a forgotten member. These scenarios test rebalance/quarantine.ts of
+// The return of a forgotten member. These scenarios test replica/quarantine.ts of
 // @dnd/replication.
 import { VersionedMap } from "@dnd/store";
 import { invariant } from "../invariant_violation.ts";

@@ -1,6 +1,7 @@
-import type { Entry, EntryHeader } from "@dnd/protocol";
+import type { Entry, Messages, RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { MAX_MESSAGE_BYTES, MAX_MESSAGE_ENTRIES } from "./transport.ts";
+import { MAX_MESSAGE_BYTES, MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
+import { type ReplicaContext, replicaStatus, trackCoverage } from "./replica.ts";
 
 /** Value sizes are unknown before the first read, so it covers only a few keys. */
 const INITIAL_CONCURRENCY = 4;
@@ -43,11 +44,30 @@ export async function readBatch(map: VersionedMap, keys: readonly string[]): Pro
   return { entries, remainingKeys: keys.slice(limit) };
 }
 
-/** Reads the headers of the keys that the store has. Headers are small, so all fit one message. */
-export async function readHeaders(
-  map: VersionedMap,
-  keys: readonly string[],
-): Promise<{ headers: EntryHeader[] }> {
-  const headers = await map.reader.readAll(keys, "header");
-  return { headers: headers.filter((header) => header !== undefined) };
+export async function handleRead(
+  { map, placement }: ReplicaContext,
+  { keys, headerKeys, requireCaughtUp }: Messages["ReadRequest"],
+): Promise<RpcResponse<"Read">> {
+  const covered = trackCoverage(placement, { requireCaughtUp });
+  // Headers are small, so all of them fit into the response.
+  const [batch, found] = await Promise.all([
+    readBatch(map, keys),
+    map.reader.readAll(headerKeys, "header"),
+  ]);
+  const headers = found.filter((header) => header !== undefined);
+  return { status: replicaStatus(placement, covered()), headers, ...batch };
+}
+
+export async function handleFetchPartitions(
+  { map, placement }: ReplicaContext,
+  { partitions, after }: Messages["FetchPartitionsRequest"],
+): Promise<RpcResponse<"FetchPartitions">> {
+  // The extra key reveals whether there is another page.
+  const limit = MAX_MESSAGE_ENTRIES + 1;
+  const keys = await map.reader.keysInPartitions(partitions, limit, after);
+  const { entries, remainingKeys } = await readBatch(map, keys);
+
+  const lastKeyRead = keys[keys.length - remainingKeys.length - 1];
+  const nextCursor = remainingKeys.length > 0 ? lastKeyRead : undefined;
+  return { entries, nextCursor, status: replicaStatus(placement) };
 }

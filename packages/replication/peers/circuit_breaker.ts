@@ -9,7 +9,7 @@
 // Both stages depend on silence, not on latency. A busy peer is slow, but it keeps responding.
 import { hasCode } from "@dnd/api";
 import { resultWithin, sleep } from "@dnd/async";
-import { isRpcError, notDeliveredError } from "./transport.ts";
+import { isRpcError, notDeliveredError } from "../rpc/transport.ts";
 
 export const SILENCE_THRESHOLD_MS = 250;
 const PROBE_INTERVAL_MS = 250;

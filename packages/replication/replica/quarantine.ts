@@ -20,7 +20,7 @@ import { type Level, VersionedMap } from "@dnd/store";
 import { TOMBSTONE_GRACE_MS, versionTime } from "@dnd/store/replica";
 import type { ReplicationEmitter } from "../events.ts";
 import type { Peer } from "../peer.ts";
-import { readBatch } from "../rpc/read_batch.ts";
+import { readBatch } from "./read.ts";
 
 /** The end of the grace period is reserved for finishing the merge, and for clock skew. */
 const MERGE_MARGIN_MS = 3_600_000;

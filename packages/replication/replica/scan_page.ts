@@ -1,5 +1,5 @@
-// One replica's page of a scan (see scan.ts). The store has no rows that are ordered by both prefix
-// and position, so there are two ways to find the keys, which give the same result:
+// One replica's page of a scan (see coordinator/scan.ts). The store has no rows that are ordered by
+// both prefix and position, so there are two ways to find the keys, which give the same result:
 //
 // - Walk the index, which is in bucket order, and skip the keys with other prefixes. This reads no
 //   values, and suits a prefix that has a large share of the keys.
@@ -17,9 +17,9 @@ import {
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { isLive } from "@dnd/store/replica";
-import type { NodeContext } from "../context.ts";
 import type { PartitionSet } from "../placement/partition_set.ts";
-import { MAX_PAGE_ENTRIES, MAX_SCANNED_BYTES, MAX_SCANNED_ENTRIES } from "./list.ts";
+import { MAX_PAGE_ENTRIES, MAX_SCANNED_BYTES, MAX_SCANNED_ENTRIES } from "./list_page.ts";
+import { type ReplicaContext, trackCoverage } from "./replica.ts";
 
 const BUCKET_COUNT = PARTITION_COUNT * BUCKETS_PER_PARTITION;
 
@@ -110,16 +110,12 @@ export class PageBuilder {
 
 /** Returns this node's page. It is also the handler of the `Scan` RPC. */
 export async function scanLocal(
-  { map, placement }: NodeContext,
+  { map, placement }: ReplicaContext,
   request: ScanRequest & { requireCaughtUp: boolean },
 ): Promise<ReplicaPage> {
-  const { states } = placement;
-  const eligiblePartitions = () => (request.requireCaughtUp ? states.caughtUp : states.inSync);
-
-  // A partition counts only if it was eligible both before and after the scan.
-  const before = eligiblePartitions();
+  const covered = trackCoverage(placement, request);
   const range = await walkIndex(map, request);
-  return { ...range, covered: before.intersection(eligiblePartitions()) };
+  return { ...range, covered: covered() };
 }
 
 async function walkIndex(map: VersionedMap, request: ScanRequest): Promise<KeyRange> {

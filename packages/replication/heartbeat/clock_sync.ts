@@ -7,10 +7,9 @@
 import type { Issue } from "@dnd/api";
 import type { Clock } from "@dnd/store/replica";
 import pLimit from "p-limit";
-import type { HeartbeatResult } from "./heartbeat/heartbeats.ts";
-import type { Peer } from "./peer.ts";
-import type { Placement } from "./placement/placement.ts";
-import type { RpcClient } from "./rpc/client.ts";
+import type { Peer } from "../peer.ts";
+import type { NodeContext } from "../peers/context.ts";
+import type { HeartbeatResult } from "./heartbeats.ts";
 
 const SAMPLE_INTERVAL_MS = 1_000;
 
@@ -22,10 +21,7 @@ const MAX_CONCURRENT_REQUESTS = 4;
 
 const REMEDY = "Check the time synchronization (NTP) of all members";
 
-interface Components {
-  placement: Placement;
-  rpc: RpcClient;
-}
+type Components = Pick<NodeContext, "placement" | "rpc">;
 
 /** Takes the peers' times from heartbeats, and asks for them while the time is unconfirmed. */
 export class ClockSync {

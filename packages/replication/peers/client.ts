@@ -1,3 +1,4 @@
+import { type Entry, partitionOf } from "@dnd/protocol";
 import pLimit from "p-limit";
 import type { Peer } from "../peer.ts";
 import { type ChannelOptions, PeerChannel } from "./peer_channel.ts";
@@ -35,6 +36,12 @@ export class RpcClient {
   /** Returns the first responsive peer or, if there is none, the first peer. */
   preferredOf(peers: readonly Peer[]): Peer | undefined {
     return peers.find((peer) => this.to(peer).isResponsive) ?? peers[0];
+  }
+
+  /** Sends an entry to the live replicas. Failures are ignored, because they leave hints. */
+  replicateAsync(entry: Entry): void {
+    const peers = this.#options.placement.liveReplicas(partitionOf(entry.key));
+    void Promise.allSettled(peers.map((peer) => this.to(peer).replicate(entry)));
   }
 
   /** Updates the channels, and closes those of members that were removed or have moved. */

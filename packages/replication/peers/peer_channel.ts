@@ -10,7 +10,6 @@ import {
   decode,
   encode,
   type Entry,
-  type EntryHeader,
   partitionOf,
   type PaxosMessage,
   type ReplicaStatus,
@@ -21,15 +20,17 @@ import {
   type Vote,
 } from "@dnd/protocol";
 import { diskFullError, type RecordForm, type Records } from "@dnd/store/replica";
-import { registerKey } from "../atomic/registers.ts";
 import type { ReplicationEmitter } from "../events.ts";
-import type { HintStore } from "../hints/hint_store.ts";
 import { displayName, type Peer } from "../peer.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
-import type { Quarantine } from "../rebalance/quarantine.ts";
+import type { Quarantine } from "../replica/quarantine.ts";
+import { registerKey } from "../replica/registers.ts";
+import type { ReadResponse, ReplicaResponse, VoteResponse } from "../replica/replica.ts";
+import { drainingError } from "../replica/write.ts";
+import type { PeerTransport } from "../rpc/transport.ts";
 import { CircuitBreaker, type ProbeLimit } from "./circuit_breaker.ts";
-import { drainingError, type PeerTransport } from "./transport.ts";
+import type { HintStore } from "./hint_store.ts";
 
 export const RPC_TIMEOUT_MS = 5_000;
 
@@ -48,24 +49,6 @@ const FAST_RPCS: ReadonlySet<RpcName> = new Set(["Read", "Replicate", "Paxos", "
 
 /** The approximate memory use of an entry, apart from its key and value. */
 const ENTRY_OVERHEAD_BYTES = 200;
-
-/** One replica's response to a read or a write of a key. */
-export interface ReplicaResponse {
-  /**
-   * Only an in-sync replica counts in a quorum, or can confirm that a key is absent. For a read
-   * with `requireCaughtUp`, this is true only if the replica is also caught up.
-   */
-  isInSync: boolean;
-}
-
-export interface ReadResponse<T = Entry | EntryHeader> extends ReplicaResponse {
-  /** The replica's record of the key, if it has one. */
-  record: T | undefined;
-}
-
-export interface VoteResponse extends ReplicaResponse {
-  vote: Vote;
-}
 
 interface PendingWrite {
   entry: Entry;
@@ -106,11 +89,7 @@ export function inSyncPartitionsOf({ status }: { status?: ReplicaStatus }): Part
  */
 export class PeerChannel {
   #peer: Peer;
-  readonly #placement: Placement;
-  readonly #transport: PeerTransport;
-  readonly #events: ReplicationEmitter;
-  readonly #quarantine: Quarantine;
-  readonly #hints: HintStore;
+  readonly #node: ChannelOptions;
   readonly #breaker: CircuitBreaker;
   readonly #deadlines = new SharedDeadlines({ timeoutMs: RPC_TIMEOUT_MS, graceMs: 0 });
   readonly #enqueueWrite = batched((writes: PendingWrite[]) => this.#sendWrites(writes), {
@@ -136,18 +115,10 @@ export class PeerChannel {
   /** When gossip reported the peer as down. */
   #downAt: number | undefined;
 
-  constructor(
-    peer: Peer,
-    { placement, transport, events, quarantine, hints }: ChannelOptions,
-    limitProbes: ProbeLimit,
-  ) {
+  constructor(peer: Peer, node: ChannelOptions, limitProbes: ProbeLimit) {
     this.#breaker = new CircuitBreaker(() => this.#probe(), limitProbes);
     this.#peer = peer;
-    this.#placement = placement;
-    this.#transport = transport;
-    this.#events = events;
-    this.#quarantine = quarantine;
-    this.#hints = hints;
+    this.#node = node;
     this.update(peer);
   }
 
@@ -211,12 +182,10 @@ export class PeerChannel {
 
     const response = decode(`${name}Response`, body);
     const { status, table } = response as { status?: ReplicaStatus; table?: RoutingTableMessage };
+    const { placement } = this.#node;
     if (table !== undefined) {
-      await this.#placement.mergeRoutingTable(table);
-    } else if (
-      status !== undefined &&
-      status.routingDigest !== this.#placement.routingTable.digest
-    ) {
+      await placement.mergeRoutingTable(table);
+    } else if (status !== undefined && status.routingDigest !== placement.routingTable.digest) {
       await withTimeout(this.#enqueueTableSync(status.routingDigest, { signal }), { signal });
     }
     return response;
@@ -224,7 +193,7 @@ export class PeerChannel {
 
   /** Exchanges routing tables with the peer. Both sides save the merged table. */
   async syncRoutingTable(signal?: AbortSignal): Promise<void> {
-    const request = { table: this.#placement.routingTable.toMessage() };
+    const request = { table: this.#node.placement.routingTable.toMessage() };
     await this.call("SyncRoutingTable", request, signal);
   }
 
@@ -233,7 +202,7 @@ export class PeerChannel {
    * the tables have become equal in the meantime.
    */
   async #syncIfDifferent(peerDigests: number[]): Promise<void[]> {
-    if (peerDigests.some((digest) => digest !== this.#placement.routingTable.digest)) {
+    if (peerDigests.some((digest) => digest !== this.#node.placement.routingTable.digest)) {
       await this.syncRoutingTable();
     }
     return peerDigests.map(() => undefined);
@@ -253,8 +222,8 @@ export class PeerChannel {
    */
   replicate(entry: Entry): Promise<ReplicaResponse> {
     if (!this.hasRoomFor(entry)) {
-      this.#events.emit("rejection", "send-queue-full");
-      this.#hints.add(this.#peer.id, entry.key);
+      this.#node.events.emit("rejection", "send-queue-full");
+      this.#node.hints.add(this.#peer.id, entry.key);
       const message = `Cannot replicate to ${displayName(this.#peer)}: its send queue is full`;
       return Promise.reject(new Error(message));
     }
@@ -310,7 +279,7 @@ export class PeerChannel {
     try {
       return await this.#enqueuePaxos(message);
     } catch (error) {
-      this.#hints.add(this.#peer.id, registerKey(message));
+      this.#node.hints.add(this.#peer.id, registerKey(message));
       throw error;
     }
   }
@@ -321,7 +290,7 @@ export class PeerChannel {
     try {
       response = await this.call("Replicate", { update: { entries } });
     } catch (error) {
-      entries.forEach(({ key }) => this.#hints.add(this.#peer.id, key));
+      entries.forEach(({ key }) => this.#node.hints.add(this.#peer.id, key));
       throw error;
     } finally {
       writes.forEach((write) => this.#forget(write));
@@ -337,7 +306,7 @@ export class PeerChannel {
         return drainingError(partition);
       }
       if (refused.has(position)) {
-        this.#hints.add(this.#peer.id, key);
+        this.#node.hints.add(this.#peer.id, key);
         return diskFullError();
       }
       return { isInSync: inSync.has(partition) };
@@ -412,19 +381,20 @@ export class PeerChannel {
     timeoutMs: number,
     signal?: AbortSignal,
   ): Promise<Uint8Array> {
+    const { quarantine, transport, events } = this.#node;
     const peer = this.#peer;
     const startedAt = performance.now();
     let error: Error | undefined;
 
     try {
-      this.#quarantine.checkRpc(name);
-      const send = (timeout: AbortSignal) => this.#transport(peer, { name, body, signal: timeout });
+      quarantine.checkRpc(name);
+      const send = (timeout: AbortSignal) => transport(peer, { name, body, signal: timeout });
       return await this.#deadlines.run(send, { timeoutMs, signal });
     } catch (cause) {
       error = cause as Error;
       throw cause;
     } finally {
-      this.#events.emit("rpc", { name, peer, durationMs: performance.now() - startedAt, error });
+      events.emit("rpc", { name, peer, durationMs: performance.now() - startedAt, error });
     }
   }
 }

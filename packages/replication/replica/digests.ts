@@ -5,10 +5,11 @@
 // updates it in constant time on each write, and never has to rebuild a tree when members change.
 import { DndError } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
-import { PARTITION_COUNT } from "@dnd/protocol";
+import { type Messages, PARTITION_COUNT, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import type { CompleteDigests } from "@dnd/store/replica";
 import type { PartitionSet } from "../placement/partition_set.ts";
+import { type ReplicaContext, replicaStatus } from "./replica.ts";
 
 /** The digest of a partition or bucket that has neither entries nor tombstones. */
 export const EMPTY_DIGEST = 0n;
@@ -36,8 +37,31 @@ export function requireDigests({ digests }: VersionedMap): CompleteDigests {
   return digests;
 }
 
+export async function handleGetDigests(
+  { map, placement }: ReplicaContext,
+  { partitions, table }: Messages["GetDigestsRequest"],
+): Promise<RpcResponse<"GetDigests">> {
+  // Merge the caller's table before reading the digests. A bootstrapping caller then misses no
+  // write: either the write is in the digests, or its acknowledgement carries the new routing
+  // digest, which makes its coordinator learn of the caller and send it the write as well.
+  await placement.mergeRoutingTable(table);
+
+  await waitForDigests(map);
+  const local = requireDigests(map);
+  const digests =
+    partitions.length === 0
+      ? [local.partitions]
+      : partitions.map((partition) => local.bucketsOf(partition));
+  return {
+    digests: encodeDigests(digests),
+    status: replicaStatus(placement),
+    drainingPartitions: placement.states.draining,
+    table: table && placement.routingTable.toMessage(),
+  };
+}
+
 /** Concatenates digests as 8 bytes each. Every platform that LevelDB builds on is little-endian. */
-export function encodeDigests(digests: readonly BigUint64Array[]): Uint8Array {
+function encodeDigests(digests: readonly BigUint64Array[]): Uint8Array {
   const views = digests.map(
     ({ buffer, byteOffset, byteLength }) => new Uint8Array(buffer, byteOffset, byteLength),
   );

@@ -1,4 +1,4 @@
-// The acceptor of single-key Paxos. proposer.ts has the protocol, and the argument for it.
+// The acceptor of single-key Paxos. atomic/proposer.ts has the protocol, and the argument for it.
 //
 // An acceptor handles a Prepare and an Accept alike: it stores the message in its register, and
 // *then* reads the other one. Of a Prepare and an Accept that race, at least one therefore sees
@@ -8,7 +8,7 @@
 import { DndError } from "@dnd/api";
 import { type PaxosMessage, partitionOf, type Vote } from "@dnd/protocol";
 import { checkEntry, checkKey, versionTime } from "@dnd/store/replica";
-import type { NodeContext } from "../context.ts";
+import type { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import {
   BALLOT_LIFETIME_MS,
@@ -17,6 +17,7 @@ import {
   proposalKey,
   toRegister,
 } from "./registers.ts";
+import { type ReplicaContext, trackCoverage } from "./replica.ts";
 
 export const EMPTY_VOTE: Vote = { highestBallot: "", acceptedBallot: "", isDeferred: false };
 
@@ -26,16 +27,22 @@ export const EMPTY_VOTE: Vote = { highestBallot: "", acceptedBallot: "", isDefer
  *
  * @throws {DndError} if a message is invalid, or the store fails
  */
-export async function voteOnAll(context: NodeContext, messages: PaxosMessage[]): Promise<Vote[]> {
+export async function voteOnAll(
+  context: ReplicaContext,
+  messages: PaxosMessage[],
+): Promise<{ votes: Vote[]; covered: PartitionSet }> {
   messages.forEach(checkMessage);
 
+  const covered = trackCoverage(context.placement);
   const isDiskFull = (await context.map.disk.availableBytes({ allowsRecent: true })) === 0;
   const response = { bytes: 0 };
-  return Promise.all(messages.map((message) => vote(context, message, response, isDiskFull)));
+  const pending = messages.map((message) => vote(context, message, response, isDiskFull));
+  const votes = await Promise.all(pending);
+  return { votes, covered: covered() };
 }
 
 async function vote(
-  { map, placement }: NodeContext,
+  { map, placement }: ReplicaContext,
   message: PaxosMessage,
   response: { bytes: number },
   isDiskFull: boolean,

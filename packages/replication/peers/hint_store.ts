@@ -3,7 +3,7 @@
 // A hint is only a key. Unlike a stored copy of the write, it cannot become outdated, so it cannot
 // undo a later delete, and a key that is overwritten many times takes one hint. Hints are kept in
 // memory and may be dropped at any time, because anti-entropy finds the same differences, only at a
-// higher cost. delivery.ts sends them.
+// higher cost. hint_delivery.ts sends them.
 import { partitionOf } from "@dnd/protocol";
 import type { ReplicationEmitter } from "../events.ts";
 import type { Placement } from "../placement/placement.ts";

@@ -13,11 +13,11 @@
 import { hasCode } from "@dnd/api";
 import { resultWithin, sleep } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
-import type { NodeContext } from "../context.ts";
-import type { ReportTable } from "../heartbeat/report_table.ts";
 import type { Peer } from "../peer.ts";
-import { readBatch } from "../rpc/read_batch.ts";
+import { readBatch } from "../replica/read.ts";
 import { MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
+import type { NodeContext } from "./context.ts";
+import type { ReportTable } from "./report_table.ts";
 
 /** One batch is read while the peer stores another. */
 const CONCURRENCY = 2;

@@ -1,4 +1,4 @@
-// The limits on one RPC request, which "Limits" in the protocol's SPEC.md documents. A node never
+// The limits on the contents of an RPC request ("Limits" in the protocol's SPEC.md). A node never
 // exceeds them, so they only stop a faulty or hostile caller.
 import { DndError } from "@dnd/api";
 import {
@@ -10,74 +10,56 @@ import {
   PARTITION_COUNT,
   type RpcName,
 } from "@dnd/protocol";
-import { MAX_BUCKETS_PER_PAGE } from "../anti_entropy/version_pages.ts";
-import { END_POSITION } from "../coordinator/scan_page.ts";
-import { isRpcError, MAX_MESSAGE_ENTRIES } from "./transport.ts";
-
-const KIB = 1024;
-const MIB = 1024 * KIB;
+import { END_POSITION } from "./replica/scan_page.ts";
+import { MAX_BUCKETS_PER_PAGE } from "./replica/version_pages.ts";
+import { isRpcError, MAX_MESSAGE_ENTRIES } from "./rpc/transport.ts";
 
 /** Two bytes on the wire can decode to a whole object, so a limit in bytes is not enough. */
 const MAX_FIELDS = 100_000;
 
 interface RequestLimits<Name extends RpcName> {
-  maxBytes: number;
   /** The field numbers of the nested messages, whose own fields also count towards `MAX_FIELDS`. */
   shape?: MessageShape;
   check?(request: Messages[`${Name}Request`]): void;
 }
 
 const UPDATE_LIMITS: RequestLimits<"Replicate" | "Repair"> = {
-  maxBytes: 24 * MIB,
   shape: { 1: { 1: {} } },
   check: ({ update }) => checkCount(update?.entries ?? [], "entries"),
 };
 
 const PARTITIONS_LIMITS: RequestLimits<"FetchPartitions" | "GetDigests"> = {
-  maxBytes: 64 * KIB,
   check({ partitions }) {
     checkCount(partitions, "partitions", PARTITION_COUNT);
     checkRange(partitions, PARTITION_COUNT);
   },
 };
 
-const ROUTING_TABLE_BYTES = 4 * MIB;
-
 const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
-  SyncRoutingTable: { maxBytes: ROUTING_TABLE_BYTES, shape: { 1: { 1: {} } } },
+  SyncRoutingTable: { shape: { 1: { 1: {} } } },
   Replicate: UPDATE_LIMITS,
   Repair: UPDATE_LIMITS,
-  Read: {
-    maxBytes: MIB,
-    check: ({ keys, headerKeys }) => checkCount([...keys, ...headerKeys], "keys"),
-  },
+  Read: { check: ({ keys, headerKeys }) => checkCount([...keys, ...headerKeys], "keys") },
   FetchPartitions: PARTITIONS_LIMITS,
-  List: { maxBytes: 64 * KIB },
-  Scan: { maxBytes: 64 * KIB, check: ({ position }) => checkRange([position], END_POSITION) },
-  PollChanges: { maxBytes: 64 * KIB },
+  List: {},
+  Scan: { check: ({ position }) => checkRange([position], END_POSITION) },
+  PollChanges: {},
   Paxos: {
-    maxBytes: 24 * MIB,
     shape: { 1: { 3: { 1: {}, 2: {} } } },
     check: ({ messages }) => checkCount(messages, "messages"),
   },
-  GetDigests: { ...PARTITIONS_LIMITS, maxBytes: ROUTING_TABLE_BYTES, shape: { 2: { 1: {} } } },
+  GetDigests: { ...PARTITIONS_LIMITS, shape: { 2: { 1: {} } } },
   ListVersions: {
-    maxBytes: 64 * KIB,
     check({ buckets }) {
       checkCount(buckets, "buckets", MAX_BUCKETS_PER_PAGE);
       checkRange(buckets, PARTITION_COUNT * BUCKETS_PER_PARTITION);
     },
   },
-  AwaitHints: { maxBytes: 64 * KIB, check: ({ memberIds }) => checkCount(memberIds, "members", 2) },
-  GetStatus: { maxBytes: 64 * KIB },
-  GetTime: { maxBytes: 64 * KIB },
-  Heartbeat: { maxBytes: 64 * KIB },
+  AwaitHints: { check: ({ memberIds }) => checkCount(memberIds, "members", 2) },
+  GetStatus: {},
+  GetTime: {},
+  Heartbeat: {},
 };
-
-/** The size limit of an RPC's encoded request. The transport enforces it. */
-export function maxRequestBytes(name: RpcName): number {
-  return LIMITS[name].maxBytes;
-}
 
 /**
  * Decodes an untrusted request.

@@ -1,0 +1,120 @@
+// Dispatches the RPCs of peers. `peer.proto` in @dnd/protocol specifies each of them.
+import { DndError } from "@dnd/api";
+import {
+  encode,
+  type MessageInput,
+  type Messages,
+  type RpcName,
+  type RpcResponse,
+} from "@dnd/protocol";
+import type { ChangeFeed } from "./change_feed.ts";
+import type { Heartbeats } from "./heartbeat/heartbeats.ts";
+import type { HintDelivery } from "./peers/hint_delivery.ts";
+import { PartitionSet } from "./placement/partition_set.ts";
+import { voteOnAll } from "./replica/acceptor.ts";
+import { handleGetDigests } from "./replica/digests.ts";
+import { listLocal } from "./replica/list_page.ts";
+import type { Quarantine } from "./replica/quarantine.ts";
+import { handleFetchPartitions, handleRead } from "./replica/read.ts";
+import { type ReplicaContext, replicaStatus } from "./replica/replica.ts";
+import { scanLocal } from "./replica/scan_page.ts";
+import { listVersions } from "./replica/version_pages.ts";
+import { handleReplicate, mergeReplicated } from "./replica/write.ts";
+import { decodeRequest } from "./request_limits.ts";
+import { isOverload, type RpcHandler } from "./rpc/transport.ts";
+
+interface HandlerContext extends ReplicaContext {
+  readonly quarantine: Quarantine;
+  readonly changeFeed: ChangeFeed;
+  readonly hintDelivery: HintDelivery;
+  readonly heartbeats: Heartbeats;
+  localStatus(): Promise<RpcResponse<"GetStatus">>;
+}
+
+type Handlers = {
+  [Name in RpcName]: (
+    context: HandlerContext,
+    request: Messages[`${Name}Request`],
+  ) => Promise<MessageInput<`${Name}Response`>>;
+};
+
+const handlers: Handlers = {
+  Replicate: handleReplicate,
+  Read: handleRead,
+  FetchPartitions: handleFetchPartitions,
+  GetDigests: handleGetDigests,
+  PollChanges: ({ changeFeed }, request) => changeFeed.handlePoll(request),
+  GetStatus: (context) => context.localStatus(),
+
+  async SyncRoutingTable({ placement }, { table }) {
+    await placement.mergeRoutingTable(table);
+    return { table: placement.routingTable.toMessage() };
+  },
+
+  async Repair(context, { update }) {
+    const stored = await mergeReplicated(context, update?.entries ?? []);
+    return { storedCount: stored.length, status: replicaStatus(context.placement) };
+  },
+
+  async List(context, request) {
+    const partitions = PartitionSet.fromBytes(request.partitions);
+    const { entries, nextCursor, covered } = await listLocal(context, request, partitions);
+    return { entries, nextCursor, status: replicaStatus(context.placement, covered) };
+  },
+
+  async Scan(context, request) {
+    const { keys, end, covered } = await scanLocal(context, request);
+    return { keys, end, status: replicaStatus(context.placement, covered) };
+  },
+
+  async Paxos(context, { messages }) {
+    const { votes, covered } = await voteOnAll(context, messages);
+    return { votes, status: replicaStatus(context.placement, covered) };
+  },
+
+  async ListVersions({ map, placement }, request) {
+    const page = await listVersions(map, request);
+    return { ...page, status: replicaStatus(placement) };
+  },
+
+  async AwaitHints({ hintDelivery }, { memberIds }) {
+    return { isPending: await hintDelivery.awaitLocalHints(memberIds) };
+  },
+
+  async GetTime({ map }) {
+    return { timeMs: Math.max(0, Math.floor(map.clock.wallClock())) };
+  },
+
+  async Heartbeat({ heartbeats, placement }, request) {
+    return { ...heartbeats.respond(request), status: replicaStatus(placement) };
+  },
+};
+
+/**
+ * Returns the function that decodes a request, runs its handler and encodes the response.
+ *
+ * @throws {DndError} `invalid-request` if the body is malformed or exceeds a limit; `overloaded`
+ *   if a queue of the store is full; also whatever the handler throws
+ */
+export function createRpcHandler(context: HandlerContext): RpcHandler {
+  return async function handleRpc(name, body, senderId) {
+    context.quarantine.checkRpc(name, senderId);
+    // A provisional node must not tell a peer that it is in sync, and a peer's first RPC can arrive
+    // before gossip reports that peer.
+    context.placement.endProvisional();
+    const request = decodeRequest(name, body);
+
+    // TypeScript cannot tell that the request and the handler belong to the same RPC.
+    const handler = handlers[name] as (
+      context: HandlerContext,
+      request: unknown,
+    ) => Promise<RpcResponse<RpcName>>;
+    try {
+      return encode(`${name}Response`, await handler(context, request));
+    } catch (cause) {
+      throw isOverload(cause)
+        ? new DndError("overloaded", (cause as Error).message, { cause })
+        : cause;
+    }
+  };
+}

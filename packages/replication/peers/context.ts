@@ -1,0 +1,26 @@
+import type { ReplicationEmitter } from "../events.ts";
+import { LocalReplica } from "../replica/local_replica.ts";
+import type { ReplicaContext } from "../replica/replica.ts";
+import type { RpcClient } from "./client.ts";
+import type { HintStore } from "./hint_store.ts";
+import type { PeerChannel } from "./peer_channel.ts";
+
+/** This node's replica, and its means of reaching the others. The layers above build on both. */
+export interface NodeContext extends ReplicaContext {
+  readonly rpc: RpcClient;
+  readonly hints: HintStore;
+  readonly events: ReplicationEmitter;
+}
+
+/** What a coordinator can ask of a member. Every request is idempotent. */
+export type Replica = Pick<PeerChannel, "isResponsive" | "read" | "replicate" | "vote">;
+
+/** Returns the replica of this node or of a peer. Undefined if the peer is unknown or down. */
+export function replicaOf(context: NodeContext, memberId: string): Replica | undefined {
+  const { placement, rpc } = context;
+  if (memberId === placement.self.id) {
+    return new LocalReplica(context);
+  }
+  const peer = placement.findPeer(memberId);
+  return peer?.isAlive === true ? rpc.to(peer) : undefined;
+}

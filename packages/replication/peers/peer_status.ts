@@ -1,0 +1,72 @@
+import type { Issue, IssueCode } from "@dnd/api";
+import { withTimeout } from "@dnd/async";
+import type { RpcResponse } from "@dnd/protocol";
+import type { Peer } from "../peer.ts";
+import { PartitionSet } from "../placement/partition_set.ts";
+import type { NodeContext } from "./context.ts";
+
+/** One slow member must not hold up the status of the whole cluster. */
+export const STATUS_TIMEOUT_MS = 1_000;
+
+export type StatusResponse = RpcResponse<"GetStatus">;
+
+/** What a reachable member reports about its replicas. */
+export interface MemberReplicas {
+  inSync: PartitionSet;
+  /** False if the member's disk is full or stalled, so that it cannot acknowledge writes. */
+  isWritable: boolean;
+  /** The members that it cannot reach itself. */
+  unreachableIds: readonly string[];
+}
+
+const UNREACHABLE_CODES: readonly IssueCode[] = [
+  "peer-unreachable",
+  "peer-key-mismatch",
+  "peer-unknown",
+];
+
+/** Returns the ids of the members that a node cannot reach, according to its issues. */
+export function unreachableMembers(issues: readonly Issue[]): string[] {
+  return issues
+    .filter(({ code }) => UNREACHABLE_CODES.includes(code))
+    .flatMap(({ member }) => member ?? []);
+}
+
+/**
+ * Returns the partitions for which a peer's copy can be relied on when another copy is given up.
+ * Those are its in-sync partitions. There are none if the peer does not respond, or if its disk is
+ * full or stalled, because it then cannot store the writes that it has missed.
+ */
+export async function fetchReliablePartitions(
+  context: NodeContext,
+  peer: Peer,
+  options: { timeoutMs?: number } = {},
+): Promise<PartitionSet> {
+  const status = await fetchStatus(context, peer, options);
+  const replicas = status && toMemberReplicas(status);
+  return replicas?.isWritable === true ? replicas.inSync : PartitionSet.of([]);
+}
+
+/** Returns undefined if the peer does not respond in time. */
+export async function fetchStatus(
+  { rpc }: NodeContext,
+  peer: Peer,
+  { timeoutMs = STATUS_TIMEOUT_MS }: { timeoutMs?: number } = {},
+): Promise<StatusResponse | undefined> {
+  try {
+    return await withTimeout((signal) => rpc.to(peer).call("GetStatus", {}, signal), {
+      timeoutMs,
+    });
+  } catch {
+    // Callers show the peer as unreachable, or assume that it has no data.
+    return undefined;
+  }
+}
+
+export function toMemberReplicas({ inSyncPartitions, issues }: StatusResponse): MemberReplicas {
+  return {
+    inSync: PartitionSet.fromBytes(inSyncPartitions),
+    isWritable: !issues.some(({ code }) => code === "disk-full" || code === "disk-stalled"),
+    unreachableIds: unreachableMembers(issues as Issue[]),
+  };
+}

@@ -1,0 +1,97 @@
+// One replica's page of a list (see coordinator/list.ts).
+import { type ListedEntry, partitionOf } from "@dnd/protocol";
+import type { PartitionSet } from "../placement/partition_set.ts";
+import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
+import { type ReplicaContext, toClientEntry, trackCoverage } from "./replica.ts";
+
+export const MAX_PAGE_ENTRIES = 1000;
+
+/** Limits the bytes that a page reads from disk, including the values that it does not return. */
+export const MAX_SCANNED_BYTES: number = 64 * 1024 * 1024;
+
+/** Limits the keys that a page examines. It skips other partitions, and might never fill up. */
+export const MAX_SCANNED_ENTRIES = 50_000;
+
+/** The range and size of one page of `Replicator.list`. */
+export interface ListRequest {
+  /** Only keys with this prefix. */
+  prefix: string;
+  /** Only keys after this one. Empty for the first page. */
+  after: string;
+  /** The maximum number of entries. */
+  limit: number;
+  /** If false, each entry has only the `size` of its value. */
+  includeValues: boolean;
+  /** Only keys up to and including this one. Default: no upper bound. */
+  upTo?: string | undefined;
+  /** How many replicas of each partition must respond. Default: `one`. */
+  r?: "one" | "quorum" | undefined;
+}
+
+/** One page of live entries, sorted by the UTF-8 bytes of their keys. */
+export interface ListResult {
+  entries: ListedEntry[];
+  /** The `after` of the next page. Absent on the last page. */
+  nextCursor?: string | undefined;
+}
+
+/** One node's page, and the partitions for which it is complete. */
+export interface PartialList extends ListResult {
+  covered: PartitionSet;
+}
+
+/** Lists the local entries of those of the given partitions that this node can serve. */
+export async function listLocal(
+  { map, placement }: ReplicaContext,
+  request: ListRequest & { allowStale?: boolean | undefined },
+  requested: PartitionSet,
+): Promise<PartialList> {
+  const { prefix, after, includeValues, upTo } = request;
+  const { inSync, caughtUp } = placement.states;
+  const partitions = requested.intersection(request.allowStale === true ? inSync : caughtUp);
+  const maxEntries = Math.min(request.limit, MAX_PAGE_ENTRIES);
+  const maxBytes = includeValues ? MAX_MESSAGE_BYTES : Infinity;
+  if (partitions.size === 0) {
+    return { entries: [], covered: partitions };
+  }
+
+  const stillInSync = trackCoverage(placement);
+  const entries: ListedEntry[] = [];
+  const scanned = { entries: 0, bytes: 0, lastKey: after };
+  let bytes = 0;
+  let nextCursor: string | undefined;
+
+  for await (const entry of map.entries({ prefix, after, snapshot: false })) {
+    if (upTo !== undefined && compareKeys(entry.key, upTo) > 0) {
+      break;
+    }
+    if (scanned.entries >= MAX_SCANNED_ENTRIES || scanned.bytes > MAX_SCANNED_BYTES) {
+      nextCursor = scanned.lastKey;
+      break;
+    }
+    scanned.entries++;
+    scanned.bytes += entry.value.length;
+    scanned.lastKey = entry.key;
+
+    if (!partitions.has(partitionOf(entry.key))) {
+      continue;
+    }
+    if (entries.length >= maxEntries || bytes > maxBytes) {
+      nextCursor = entries.at(-1)?.key;
+      break;
+    }
+
+    const size = entry.value.length;
+    entries.push({ ...toClientEntry(entry), size, value: includeValues ? entry.value : undefined });
+    bytes += size;
+  }
+
+  const covered = partitions.intersection(stillInSync());
+  const coveredEntries = entries.filter(({ key }) => covered.has(partitionOf(key)));
+  return { entries: coveredEntries, nextCursor, covered };
+}
+
+/** Keys sort by their UTF-8 bytes. JavaScript's string order differs from that above U+FFFF. */
+export function compareKeys(a: string, b: string): number {
+  return Buffer.compare(Buffer.from(a), Buffer.from(b));
+}

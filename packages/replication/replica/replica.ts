@@ -1,0 +1,61 @@
+// What all responses of a replica have in common, whether the coordinator is this node or a peer.
+import type { Entry, EntryHeader, ReplicaStatus, Vote } from "@dnd/protocol";
+import type { VersionedMap } from "@dnd/store";
+import { withoutBallot } from "@dnd/store/replica";
+import type { PartitionSet } from "../placement/partition_set.ts";
+import type { Placement } from "../placement/placement.ts";
+
+export interface ReplicaContext {
+  /** The local store. */
+  readonly map: VersionedMap;
+  readonly placement: Placement;
+  /** Tells watchers of the client writes that this node has stored. */
+  readonly publish: (entries: readonly Entry[]) => void;
+  /** Passes a stored entry on to the live replicas of its partition, without waiting. */
+  readonly forward: (entry: Entry) => void;
+}
+
+/** One replica's response to a read or a write of a key. */
+export interface ReplicaResponse {
+  /**
+   * Only an in-sync replica counts in a quorum, or can confirm that a key is absent. For a read
+   * with `requireCaughtUp`, this is true only if the replica is also caught up.
+   */
+  isInSync: boolean;
+}
+
+export interface ReadResponse<T = Entry | EntryHeader> extends ReplicaResponse {
+  /** The replica's record of the key, if it has one. */
+  record: T | undefined;
+}
+
+export interface VoteResponse extends ReplicaResponse {
+  vote: Vote;
+}
+
+/**
+ * Call this before a read or a vote, and the returned function afterwards. A response *covers* only
+ * the partitions that were in sync both times: a bootstrap that finishes meanwhile may bring a
+ * write that the read missed, and the read may detect corruption.
+ */
+export function trackCoverage(
+  { states }: Placement,
+  { requireCaughtUp = false }: { requireCaughtUp?: boolean } = {},
+): () => PartitionSet {
+  const eligible = () => (requireCaughtUp ? states.caughtUp : states.inSync);
+  const before = eligible();
+  return () => before.intersection(eligible());
+}
+
+export function replicaStatus(
+  { states, routingTable }: Placement,
+  inSync: PartitionSet = states.inSync,
+): ReplicaStatus {
+  return { inSyncPartitions: inSync.toBytes(), routingDigest: routingTable.digest };
+}
+
+/** Returns a record as clients see it. Every record that leaves the replicator passes here. */
+export function toClientEntry<T extends { version: string }>(record: T): T {
+  const version = withoutBallot(record.version);
+  return version === record.version ? record : { ...record, version };
+}

@@ -1,0 +1,90 @@
+import { DndError, hasCode } from "@dnd/api";
+import {
+  type Entry,
+  isInternalKey,
+  type Messages,
+  partitionOf,
+  type RpcResponse,
+} from "@dnd/protocol";
+import { diskFullError } from "@dnd/store/replica";
+import { withoutObsoleteRegisters } from "./registers.ts";
+import { type ReplicaContext, replicaStatus } from "./replica.ts";
+
+/**
+ * Stores entries from a coordinator or another replica. If the disk refuses some of them, their
+ * partitions become stale, because other replicas may have stored them.
+ *
+ * @param origin unlike a `repair`, a `write` is published, and dropped by a draining partition
+ * @returns the entries that were newer than the local ones, by whether the disk had space for them
+ * @throws {DndError} if the entries are invalid, or the store fails
+ */
+export async function mergeWhatFits(
+  { map, placement, publish }: ReplicaContext,
+  received: readonly Entry[],
+  origin: "write" | "repair" = "repair",
+): Promise<{ stored: Entry[]; refused: Entry[]; hasDropped: boolean }> {
+  const isAccepted = ({ key }: Entry) => !placement.states.isDraining(partitionOf(key));
+  const entries = origin === "write" ? received.filter(isAccepted) : received;
+  const refused: Entry[] = [];
+  try {
+    const hasRegisters = entries.some(({ key }) => isInternalKey(key));
+    const needed = hasRegisters ? await withoutObsoleteRegisters(map, entries) : entries;
+    const stored = await map.merge(needed, { onRefused: (entry) => refused.push(entry) });
+    placement.markMissed(refused);
+    if (origin === "write") {
+      publish(stored);
+    }
+    return { stored, refused, hasDropped: entries.length < received.length };
+  } catch (error) {
+    if (isDiskError(error)) {
+      placement.markMissed(entries);
+    }
+    throw error;
+  }
+}
+
+/** Like {@linkcode mergeWhatFits}, but fails with `storage-full` unless all entries fit. */
+export async function mergeReplicated(
+  context: ReplicaContext,
+  entries: readonly Entry[],
+): Promise<Entry[]> {
+  const { stored, refused } = await mergeWhatFits(context, entries);
+  if (refused.length > 0) {
+    throw diskFullError();
+  }
+  return stored;
+}
+
+export async function handleReplicate(
+  context: ReplicaContext,
+  { update }: Messages["ReplicateRequest"],
+): Promise<RpcResponse<"Replicate">> {
+  const { placement } = context;
+  const entries = update?.entries ?? [];
+  // The response must list the partitions whose entries were dropped, even if they stop draining
+  // before it is sent, or the coordinator would count an acknowledgement.
+  const wereDraining = placement.states.draining;
+  const { stored, refused } = await mergeWhatFits(context, entries, "write");
+
+  for (const entry of stored) {
+    // This node is handing the partition off, so it forwards the entry. The coordinator may not
+    // know the new replicas yet.
+    if (!placement.shouldReplicate(partitionOf(entry.key))) {
+      context.forward(entry);
+    }
+  }
+
+  const drainingPartitions = [...new Set([...wereDraining, ...placement.states.draining])];
+  const refusedEntries = refused.map((entry) => entries.indexOf(entry));
+  return { drainingPartitions, refusedEntries, status: replicaStatus(placement) };
+}
+
+/** The error for a write that a replica refuses because it is handing the partition off. */
+export function drainingError(partition: number): DndError {
+  return new DndError("unavailable", `Partition ${partition} is draining`);
+}
+
+/** Whether the local disk is full or has failed. */
+export function isDiskError(error: unknown): boolean {
+  return hasCode(error, "storage-full", "storage-failed");
+}
