@@ -28,6 +28,30 @@ const ALLOWED_IMPORTS = {
   ],
 };
 
+/**
+ * The folders and top-level files of a package, from top to bottom. Each may import only from the
+ * lines below its own, so those that share a line are independent. Tests and scripts are exempt.
+ */
+const FOLDER_LAYERS = {
+  replication: [
+    ["mod.ts"],
+    ["replicator.ts"],
+    ["maintenance.ts", "handlers.ts", "diagnostics.ts"],
+    ["change_feed.ts", "request_limits.ts", "health.ts", "disk_sampler.ts"],
+    ["rebalance/"],
+    ["anti_entropy/"],
+    ["heartbeat/"],
+    ["atomic/"],
+    ["coordinator/"],
+    ["peers/"],
+    ["replica/"],
+    ["placement/"],
+    ["rpc/"],
+    ["events.ts"],
+    ["peer.ts"],
+  ],
+};
+
 /** Tests and scripts, which may use the root's development dependencies. */
 const DEVELOPMENT_CODE = ["_test[.]ts$", "/_test_[^/]*$", "/(scripts|testing)/"];
 
@@ -41,8 +65,41 @@ const layerRules = Object.entries(ALLOWED_IMPORTS).map(([name, allowed]) => ({
   },
 }));
 
+const folderRules = Object.entries(FOLDER_LAYERS).flatMap(([name, lines]) => {
+  const root = `^packages/${name}/`;
+  const patternOf = (part) => root + part.replaceAll(".", "[.]") + (part.endsWith("/") ? "" : "$");
+
+  const orderRules = lines.flatMap((line, index) =>
+    line.map((part) => ({
+      name: `${name}-layers`,
+      comment: "Import only from lower lines of FOLDER_LAYERS. Move the code down, or pass it in.",
+      from: { path: patternOf(part), pathNot: DEVELOPMENT_CODE },
+      to: {
+        path: lines
+          .slice(0, index + 1)
+          .flat()
+          .map(patternOf),
+        pathNot: patternOf(part),
+      },
+    })),
+  );
+  const unlistedRule = {
+    name: `${name}-unlisted-layer`,
+    comment: "Add the folder or file to FOLDER_LAYERS in tools/dependency_cruiser.config.mjs.",
+    from: {},
+    // A rule about modules also finds a file without imports. It needs a limit, which all meet.
+    module: {
+      path: `${root}.*[.]tsx?$`,
+      pathNot: [...lines.flat().map(patternOf), "/node_modules/", ...DEVELOPMENT_CODE],
+      numberOfDependentsLessThan: 100,
+    },
+  };
+  return [...orderRules, unlistedRule];
+});
+
 const rules = [
   ...layerRules,
+  ...folderRules,
   {
     name: "unlisted-package",
     comment: "Add the new package to ALLOWED_IMPORTS in tools/dependency_cruiser.config.mjs.",
