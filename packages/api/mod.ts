@@ -85,7 +85,7 @@ export {
 } from "./errors.ts";
 export { BulkWrite } from "./bulk_write.ts";
 export { addImportFailure } from "./import_failures.ts";
-export { MAX_KEY_BYTES } from "./limits.ts";
+export { DEFAULT_TIMEOUT_MS, MAX_KEY_BYTES } from "./limits.ts";
 export {
   checkAmount,
   checkIncrementOptions,

@@ -3,7 +3,7 @@
 import { isIP } from "node:net";
 import { parseDuration } from "@dnd/api";
 import { z } from "zod";
-import { bracketIpv6, toBindAddress } from "./node/addresses.ts";
+import { bracketIpv6, toBindAddress } from "./addresses.ts";
 
 const HOST_PATTERN = String.raw`(\[[\da-fA-F:.]+\]|\w([\w.-]*\w)?)`;
 

@@ -1,14 +1,13 @@
 import {
   checkLevel,
   type ConsistencyLevel,
+  DEFAULT_TIMEOUT_MS,
   formatDuration,
   type ReadOptions,
   type WriteOptions,
 } from "@dnd/api";
 import type { Query } from "./paths.ts";
 
-/** The timeout that a node applies to a request without the `timeout` parameter. */
-const NODE_DEFAULT_TIMEOUT_MS = 10_000;
 const MAX_NODE_TIMEOUT_MS = 86_400_000;
 
 /** The coordinator times out before the client, so that it can still report a write's outcome. */
@@ -26,7 +25,7 @@ export function consistencyQuery(options: ConsistencyOptions, defaultTimeoutMs: 
   // A custom timeout matters even for one replica: a starting node queues requests, and must not
   // execute one that the client has abandoned.
   const needsTimeout =
-    needsSeveralReplicas(r) || needsSeveralReplicas(w) || timeoutMs !== NODE_DEFAULT_TIMEOUT_MS;
+    needsSeveralReplicas(r) || needsSeveralReplicas(w) || timeoutMs !== DEFAULT_TIMEOUT_MS;
   if (!needsTimeout) {
     return { w, r };
   }

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { type ConsistencyLevel, parseDuration } from "@dnd/api";
 import { type Client, createClient } from "@dnd/client";
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { bracketIpv6, loopbackAddress } from "../node/addresses.ts";
+import { bracketIpv6, loopbackAddress } from "../addresses.ts";
 
 const DEFAULT_URLS = [`http://${bracketIpv6(loopbackAddress())}:6080`];
 

@@ -1,7 +1,7 @@
 // Runs a node as the whole process: logging, signal handling, the ready line and the exit code.
 import process from "node:process";
 import type { DestinationStream } from "pino";
-import { reachableAddress } from "../node/addresses.ts";
+import { reachableAddress } from "../addresses.ts";
 import type { DndNode } from "../node/dnd_node.ts";
 import type { Logger, NodeSettings } from "../options.ts";
 import { ExitCode } from "./exit_code.ts";

@@ -1,7 +1,7 @@
 import type { RemovalResult } from "@dnd/api";
-import type { Core } from "../node/core.ts";
-import type { ChangeLog } from "../services/watch/change_log.ts";
+import type { Core } from "../core/core.ts";
 import type { Metrics } from "../metrics/metrics.ts";
+import type { ChangeLog } from "../services/watch/change_log.ts";
 import type { ResourceLimits } from "./limits/resource_limits.ts";
 import type { AccessControl } from "./middleware/auth.ts";
 

@@ -1,7 +1,6 @@
 // One counter for the bytes that a node holds for its clients: requests that are arriving or
 // waiting, and responses that have not been read. The last part of the budget is headroom, which
 // only small requests may use, so that large ones cannot lock them out.
-import type { MemoryLease } from "@dnd/resp";
 
 const MIB = 1024 * 1024;
 
@@ -23,11 +22,12 @@ export class ByteBudget {
 
   /** Opens an empty lease, which may use the headroom for as long as it is within `smallBytes`. */
   lease(smallBytes: number = BUDGET_LIMITS.smallLeaseBytes): MemoryLease {
-    return new BudgetLease(this, smallBytes);
+    return new MemoryLease(this, smallBytes);
   }
 }
 
-class BudgetLease implements MemoryLease {
+/** A share of the budget. Shrinking always succeeds, and a released lease is never charged. */
+export class MemoryLease {
   bytes = 0;
   readonly #budget: ByteBudget;
   readonly #smallBytes: number;

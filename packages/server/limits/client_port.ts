@@ -1,9 +1,8 @@
 // What all ports for clients have in common, whichever protocol they serve.
 import type { AddressInfo, Server } from "node:net";
 import type { Duplex } from "node:stream";
-import { DndError, type DndErrorCode } from "@dnd/api";
+import { DEFAULT_TIMEOUT_MS, DndError, type DndErrorCode } from "@dnd/api";
 import { formatHostPort } from "@dnd/gossip";
-import { DEFAULT_TIMEOUT_MS } from "../services/execute.ts";
 
 const MAX_CONNECTIONS = 16_384;
 

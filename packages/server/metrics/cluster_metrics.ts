@@ -1,8 +1,9 @@
 // The members and the health of the cluster, as this node sees them.
 import type { Health } from "@dnd/api";
 import { Gauge, type Registry } from "prom-client";
-import type { Core } from "../node/core.ts";
-import { createSampler, registerGauge } from "./instruments.ts";
+import type { Core } from "../core/core.ts";
+import { createSampler } from "../core/sampler.ts";
+import { registerGauge } from "./instruments.ts";
 
 const HEALTH_STATES: readonly Health[] = ["healthy", "degraded", "unavailable"];
 

@@ -1,6 +1,6 @@
 // The keys and the certificate that this node has loaded.
 import { Gauge, type Registry } from "prom-client";
-import type { Core } from "../node/core.ts";
+import type { Core } from "../core/core.ts";
 import { registerGauge } from "./instruments.ts";
 
 export function registerCredentialMetrics(registry: Registry, { credentials }: Core): void {

@@ -1,11 +1,7 @@
 // Building blocks for metrics whose values are read during a scrape.
-import { withTimeout } from "@dnd/async";
 import { Counter, type CounterConfiguration, Gauge, type Registry } from "prom-client";
 
 export const LATENCY_BUCKETS_SECONDS = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10];
-
-/** A disk that takes longer is stalled, and the scrape goes on without its figures. */
-const SAMPLE_TIMEOUT_MS = 1_500;
 
 interface GaugeDefinition {
   name: string;
@@ -47,23 +43,4 @@ export function registerLabelledCounter<Label extends string>(
     counter.labels(value).inc(0);
   }
   return counter;
-}
-
-/**
- * Wraps a measurement that depends on the disk, so that it cannot block or fail a
- * scrape. Callers share the measurement in progress, so calls do not pile up on a stalled disk.
- *
- * @returns a function that resolves to undefined if the measurement fails or takes too long
- */
-export function createSampler<T>(measure: () => Promise<T>): () => Promise<T | undefined> {
-  let inProgress: Promise<T> | undefined;
-
-  return async () => {
-    inProgress ??= measure().finally(() => {
-      inProgress = undefined;
-    });
-    // Ignore a failure, because the other metrics are needed most during a fault. `dnd_ready` and
-    // the failure counters report the fault itself.
-    return withTimeout(inProgress, { timeoutMs: SAMPLE_TIMEOUT_MS }).catch(() => undefined);
-  };
 }

@@ -1,5 +1,5 @@
 import { Histogram, Registry } from "prom-client";
-import type { Core } from "../node/core.ts";
+import type { Core } from "../core/core.ts";
 import { registerClusterMetrics } from "./cluster_metrics.ts";
 import { registerCredentialMetrics } from "./credential_metrics.ts";
 import { LATENCY_BUCKETS_SECONDS } from "./instruments.ts";

@@ -1,7 +1,8 @@
 // The state of this node and of its store.
 import { Counter, Histogram, type Registry } from "prom-client";
-import type { Core } from "../node/core.ts";
-import { createSampler, LATENCY_BUCKETS_SECONDS, registerGauge } from "./instruments.ts";
+import type { Core } from "../core/core.ts";
+import { createSampler } from "../core/sampler.ts";
+import { LATENCY_BUCKETS_SECONDS, registerGauge } from "./instruments.ts";
 
 export function registerNodeMetrics(
   registry: Registry,

@@ -1,7 +1,7 @@
 // RPCs, quorums, read repair, hinted handoff, anti-entropy and rebalancing.
 import { REJECTION_REASONS } from "@dnd/replication";
 import { Counter, Histogram, type Registry } from "prom-client";
-import type { Core } from "../node/core.ts";
+import type { Core } from "../core/core.ts";
 import { LATENCY_BUCKETS_SECONDS, registerGauge, registerLabelledCounter } from "./instruments.ts";
 
 export function registerReplicationMetrics(registry: Registry, core: Core): void {

@@ -1,17 +1,17 @@
 import { Credentials } from "../access/credentials.ts";
-import { findLocalExposure } from "../access/local_exposure.ts";
+import { reachableAddress } from "../addresses.ts";
+import type { Core } from "../core/core.ts";
+import { checkSeeds } from "../core/membership/check_seeds.ts";
+import { startCore } from "../core/startup/start_core.ts";
 import { HttpApi } from "../http/http_api.ts";
 import { ResourceLimits } from "../http/limits/resource_limits.ts";
+import { Metrics } from "../metrics/metrics.ts";
 import { type Logger, type NodeOptions, resolveNodeOptions } from "../options.ts";
 import { RedisServer } from "../redis/server.ts";
 import { leaveCluster } from "../services/cluster.ts";
 import { ChangeLog } from "../services/watch/change_log.ts";
-import { Metrics } from "../metrics/metrics.ts";
-import { reachableAddress } from "./addresses.ts";
-import type { Core } from "./core.ts";
 import { DndNode } from "./dnd_node.ts";
-import { checkSeeds } from "./membership/check_seeds.ts";
-import { startCore } from "./startup/start_core.ts";
+import { findLocalExposure } from "./local_exposure.ts";
 
 /** How long a node has to contact its cluster before it logs likely configuration mistakes. */
 const CONFIGURATION_CHECK_DELAY_MS = 5_000;

@@ -1,23 +1,32 @@
 import type { RequestListener } from "node:http";
 import type * as client from "@dnd/api";
-import { checkIncrementOptions, hasCode, DndError, encodePatch, encodeValue } from "@dnd/api";
+import {
+  checkIncrementOptions,
+  DEFAULT_TIMEOUT_MS,
+  DndError,
+  encodePatch,
+  encodeValue,
+  hasCode,
+} from "@dnd/api";
 import { acquireLock, runUpdate } from "@dnd/concurrency";
 import type { WriteAck } from "@dnd/replication";
 import pLimit from "p-limit";
 import type { Credentials } from "../access/credentials.ts";
+import type { Core } from "../core/core.ts";
+import { waitUntilReady } from "../core/readiness.ts";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
+import type { Metrics } from "../metrics/metrics.ts";
 import type { RedisServer } from "../redis/server.ts";
 import { exportLines, importLines } from "../services/backup.ts";
 import { runBatch } from "../services/batch.ts";
-import type { ChangeLog } from "../services/watch/change_log.ts";
 import { describeCluster, forgetMember, joinCluster, leaveCluster } from "../services/cluster.ts";
-import { DEFAULT_TIMEOUT_MS, execute, withDeadline } from "../services/execute.ts";
+import { execute, withDeadline } from "../services/execute.ts";
 import { explainKey } from "../services/explain.ts";
 import { describeHistory } from "../services/history.ts";
 import { toDecodedItem } from "../services/item.ts";
 import { deletePrefix, listPage, scanEntries } from "../services/list.ts";
-import type { Metrics } from "../metrics/metrics.ts";
 import { describeRing, updateRing } from "../services/ring.ts";
+import type { ChangeLog } from "../services/watch/change_log.ts";
 import { watchEvents } from "../services/watch/watch.ts";
 import {
   toBatchResult,
@@ -28,8 +37,6 @@ import {
   toUpdateResult,
   toWriteResult,
 } from "./client_conversions.ts";
-import type { Core } from "./core.ts";
-import { waitUntilReady } from "./readiness.ts";
 
 interface NodeComponents {
   core: Core;

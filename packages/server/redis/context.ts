@@ -1,8 +1,8 @@
+import type { Core } from "../core/core.ts";
 import type { Admission } from "../limits/admission.ts";
 import type { ByteBudget } from "../limits/byte_budget.ts";
 import type { RedisMetrics } from "../metrics/redis_metrics.ts";
 import type { TrafficHistory } from "../metrics/traffic_history.ts";
-import type { Core } from "../node/core.ts";
 
 /** The parts of a running node that the Redis port depends on. */
 export interface RedisContext {

@@ -5,12 +5,18 @@
 // FLUSHDB can have any number of them. Unlike HTTP requests, operations are not shed on arrival:
 // Redis clients do not retry, and the window of each connection already slows its client down. An
 // operation is rejected only when it has waited too long.
-import { type BatchOptions, type ChangeFunction, MAX_KEY_BYTES, type StoredValue } from "@dnd/api";
+import {
+  type BatchOptions,
+  type ChangeFunction,
+  DEFAULT_TIMEOUT_MS,
+  MAX_KEY_BYTES,
+  type StoredValue,
+} from "@dnd/api";
 import { kindOf, type Operation, type ResultOf } from "@dnd/replication";
 import type { Keyspace, KeyScan, ScanPage } from "@dnd/resp";
 import { queueFor, type QueueName, REJECTIONS } from "../limits/admission.ts";
 import { toDndError } from "../services/errors.ts";
-import { DEFAULT_TIMEOUT_MS, execute, withDeadline } from "../services/execute.ts";
+import { execute, withDeadline } from "../services/execute.ts";
 import type { RedisContext } from "./context.ts";
 
 /** The keyspace that all connections of a node share. */

@@ -17,7 +17,7 @@ import {
 import type { ListedEntry } from "@dnd/protocol";
 import type { Operation } from "@dnd/replication";
 import { z } from "zod";
-import type { Core } from "../node/core.ts";
+import type { Core } from "../core/core.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
 import { toDndError } from "./errors.ts";
 import { exportEntrySchema, parseImportLine } from "./import_line.ts";

@@ -4,15 +4,21 @@
 // invites a retry, the later operations on its key do not start, so that the retry keeps their
 // order.
 import { setImmediate } from "node:timers/promises";
-import { type BatchOptions, checkLevel, DndError, invalidArgument } from "@dnd/api";
+import {
+  type BatchOptions,
+  checkLevel,
+  DEFAULT_TIMEOUT_MS,
+  DndError,
+  invalidArgument,
+} from "@dnd/api";
 import { Deadline } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import { checkOperation, kindOf, type Operation, type WriteAck } from "@dnd/replication";
 import pLimit, { type LimitFunction } from "p-limit";
+import type { Core } from "../core/core.ts";
 import { type Admission, queueFor, REJECTIONS, SLOTS_PER_QUEUE } from "../limits/admission.ts";
-import type { Core } from "../node/core.ts";
 import { keyNotFoundError, toDndError } from "./errors.ts";
-import { DEFAULT_TIMEOUT_MS, GRACE_MS } from "./execute.ts";
+import { GRACE_MS } from "./execute.ts";
 
 export const MAX_OPERATIONS = 1000;
 

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
 import { type BatchOperation, DndError } from "@dnd/api";
 import type { Operation } from "@dnd/replication";
+import type { Core } from "../core/core.ts";
 import { Admission } from "../limits/admission.ts";
-import type { Core } from "../node/core.ts";
 import { createNode } from "../node/create_node.ts";
 import { runBatch } from "./batch.ts";
 

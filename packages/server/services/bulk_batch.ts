@@ -1,7 +1,7 @@
 import type { BatchOptions } from "@dnd/api";
 import { Backoff, sleep } from "@dnd/async";
 import type { Operation } from "@dnd/replication";
-import type { Core } from "../node/core.ts";
+import type { Core } from "../core/core.ts";
 import { type OperationResult, runBatch } from "./batch.ts";
 
 /** By default, an overloaded node may reject every operation for this long. */

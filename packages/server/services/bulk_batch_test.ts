@@ -1,6 +1,6 @@
 import { DndError } from "@dnd/api";
 import { expect } from "chai";
-import type { Core } from "../node/core.ts";
+import type { Core } from "../core/core.ts";
 import { importLines } from "./backup.ts";
 
 describe("an import on an overloaded node", () => {

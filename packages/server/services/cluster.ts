@@ -11,9 +11,9 @@ import { resultWithin } from "@dnd/async";
 import type { GossipMember } from "@dnd/gossip";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import type { Core } from "../node/core.ts";
-import { checkSeeds } from "../node/membership/check_seeds.ts";
-import { readMetadata } from "../node/membership/metadata.ts";
+import type { Core } from "../core/core.ts";
+import { checkSeeds } from "../core/membership/check_seeds.ts";
+import { readMetadata } from "../core/membership/metadata.ts";
 import { VERSION } from "../version.ts";
 import { removeMember } from "./removal.ts";
 

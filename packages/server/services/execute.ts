@@ -1,12 +1,10 @@
 // Where the front ends meet. The HTTP routes, the embedded node and the Redis port parse, authorize
 // and format, and leave the rest of an operation to the replicator, under one deadline.
-import { type BatchOptions, type CallOptions, DndError } from "@dnd/api";
+import { type BatchOptions, type CallOptions, DEFAULT_TIMEOUT_MS, DndError } from "@dnd/api";
 import { SharedDeadlines } from "@dnd/async";
 import { type Operation, type ResultOf, soleResult } from "@dnd/replication";
-import type { Core } from "../node/core.ts";
+import type { Core } from "../core/core.ts";
 import { toDndError } from "./errors.ts";
-
-export const DEFAULT_TIMEOUT_MS = 10_000;
 
 /**
  * Time for an aborted operation to fail with its own, more precise error, such as one that says

@@ -14,7 +14,7 @@ import {
   MAX_KEY_BYTES,
 } from "@dnd/api";
 import type { ListedEntry, Operation } from "@dnd/replication";
-import type { Core } from "../node/core.ts";
+import type { Core } from "../core/core.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
 import { withDeadline } from "./execute.ts";
 import { valueSize } from "./item.ts";

@@ -5,8 +5,8 @@ import type { GossipMember } from "@dnd/gossip";
 import { type Messages, PARTITION_COUNT } from "@dnd/protocol";
 import type { MemberStatus } from "@dnd/replication";
 import { z } from "zod";
-import type { Core } from "../node/core.ts";
-import { readMetadata } from "../node/membership/metadata.ts";
+import type { Core } from "../core/core.ts";
+import { readMetadata } from "../core/membership/metadata.ts";
 import { replicationFactorSchema } from "../options_schema.ts";
 import { validate } from "./validation.ts";
 

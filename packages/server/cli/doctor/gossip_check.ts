@@ -1,7 +1,7 @@
 // Checks a node's peer port, and its clock, with a SWIM ping.
 import type { HostPort } from "@dnd/gossip";
 import { DatagramError } from "@dnd/protocol";
-import { ping } from "../../node/membership/ping.ts";
+import { ping } from "../../core/membership/ping.ts";
 import {
   CHECK_TIMEOUT_MS,
   type CheckOptions,

@@ -4,7 +4,7 @@
 // HTTP API. The second step is the probe with which a node checks its peers' keys.
 import { get, type IncomingMessage } from "node:http";
 import type { DndError } from "@dnd/api";
-import { type KeyMismatch, probePeerPort } from "../../node/membership/probe_peer_port.ts";
+import { type KeyMismatch, probePeerPort } from "../../core/membership/probe_peer_port.ts";
 import {
   CHECK_TIMEOUT_MS,
   type CheckOptions,

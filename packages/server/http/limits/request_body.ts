@@ -2,7 +2,7 @@
 // for byte, so the routes need the raw body rather than the output of a body parser.
 import { isUtf8 } from "node:buffer";
 import { DndError, isJsonType } from "@dnd/api";
-import type { MemoryLease } from "@dnd/resp";
+import type { MemoryLease } from "../../limits/byte_budget.ts";
 import { parseBoundedJson, validate } from "../../services/validation.ts";
 import type { RequestContext } from "../request_context.ts";
 import { bodyContentType, type Route } from "../route.ts";

@@ -13,8 +13,7 @@
 //
 // A public route reads no body and sends small or shared responses, so it takes neither bytes nor
 // a slot. A client without a token therefore cannot cause a 429 for others.
-import type { BatchOptions } from "@dnd/api";
-import type { MemoryLease } from "@dnd/resp";
+import { type BatchOptions, DEFAULT_TIMEOUT_MS } from "@dnd/api";
 import {
   Admission,
   LARGE_REQUEST_BYTES,
@@ -22,9 +21,8 @@ import {
   type QueueName,
   REJECTIONS,
 } from "../../limits/admission.ts";
-import { ByteBudget } from "../../limits/byte_budget.ts";
+import { ByteBudget, type MemoryLease } from "../../limits/byte_budget.ts";
 import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
-import { DEFAULT_TIMEOUT_MS } from "../../services/execute.ts";
 import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";
 import type { RequestContext } from "../request_context.ts";
 import { parseHead, type Route } from "../route.ts";

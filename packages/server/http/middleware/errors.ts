@@ -1,4 +1,4 @@
-import type { Core } from "../../node/core.ts";
+import type { Core } from "../../core/core.ts";
 import { toDndError } from "../../services/errors.ts";
 import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";
 import type { RequestContext } from "../request_context.ts";

@@ -2,7 +2,7 @@
 import { DndError, encodePatch, isJsonType } from "@dnd/api";
 import type { WriteAck } from "@dnd/replication";
 import { z } from "zod";
-import type { Core } from "../../node/core.ts";
+import type { Core } from "../../core/core.ts";
 import { execute } from "../../services/execute.ts";
 import { asBuffer } from "../../services/item.ts";
 import type { ApiContext } from "../api_context.ts";

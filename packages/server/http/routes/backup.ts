@@ -1,7 +1,7 @@
 // `/export` and `/import`: streaming backup and restore, as newline-delimited JSON.
 import { BINARY_TYPE, type ImportResult, serializeExport } from "@dnd/api";
 import { z } from "zod";
-import type { Core } from "../../node/core.ts";
+import type { Core } from "../../core/core.ts";
 import { exportLines, exportLineSchema, importLines } from "../../services/backup.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";

@@ -10,9 +10,9 @@ import {
 } from "@dnd/api";
 import { checkValueSize, type Operation } from "@dnd/replication";
 import { z } from "zod";
+import type { Core } from "../../core/core.ts";
 import { REJECTIONS } from "../../limits/admission.ts";
 import { isServerFailure } from "../../metrics/traffic_history.ts";
-import type { Core } from "../../node/core.ts";
 import { MAX_OPERATIONS, type OperationResult, runBatch } from "../../services/batch.ts";
 import { asBuffer, decodeBytes, toItem, toWireItem, toWireValue } from "../../services/item.ts";
 import type { ApiContext } from "../api_context.ts";

@@ -4,7 +4,7 @@ import type { ClusterEvent, IssueCode } from "@dnd/api";
 import type { GossipNode } from "@dnd/gossip";
 import type { Replicator } from "@dnd/replication";
 import type { Clock } from "@dnd/store/replica";
-import { createSampler } from "../metrics/instruments.ts";
+import { createSampler } from "./sampler.ts";
 import type { Lifecycle } from "./startup/lifecycle.ts";
 
 const MAX_EVENTS = 100;

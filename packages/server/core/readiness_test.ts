@@ -2,8 +2,8 @@ import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { expect } from "chai";
 import { eventually } from "../_test_utils.ts";
-import { createNode } from "./create_node.ts";
-import type { DndNode } from "./dnd_node.ts";
+import { createNode } from "../node/create_node.ts";
+import type { DndNode } from "../node/dnd_node.ts";
 
 describe("readiness of a new node whose seeds do not respond", () => {
   let silentSeed: Socket;

@@ -10,9 +10,9 @@ import { parseHostPort } from "@dnd/gossip";
 import { encodeDatagram, Keyring, PacketCipher } from "@dnd/protocol";
 import { expect } from "chai";
 import { eventually, GENEROUS_TIMEOUT, TEST_TIMEOUT_MS } from "../../_test_utils.ts";
+import { createNode } from "../../node/create_node.ts";
+import type { DndNode } from "../../node/dnd_node.ts";
 import type { NodeOptions } from "../../options.ts";
-import { createNode } from "../create_node.ts";
-import type { DndNode } from "../dnd_node.ts";
 import { probePeerPort } from "./probe_peer_port.ts";
 
 const KEY = randomBytes(32).toString("base64");

@@ -2,8 +2,8 @@ import { chmod, mkdir, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "chai";
 import { useTemporaryDirectory } from "../cli/_test_utils.ts";
-import { createNode } from "../node/create_node.ts";
 import { type NodeOptions, resolveNodeOptions } from "../options.ts";
+import { createNode } from "./create_node.ts";
 import { findLocalExposure } from "./local_exposure.ts";
 
 describe("findLocalExposure", () => {

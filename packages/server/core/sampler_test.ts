@@ -1,5 +1,5 @@
 import { expect } from "chai";
-import { createSampler } from "./instruments.ts";
+import { createSampler } from "./sampler.ts";
 
 describe("createSampler", () => {
   it("gives up on a measurement that hangs, and does not start another", async () => {

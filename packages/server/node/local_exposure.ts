@@ -2,7 +2,7 @@
 // to the data. A container often has no other users, so these are warnings and not errors.
 import { constants, stat } from "node:fs/promises";
 import process from "node:process";
-import { storePath } from "../node/data_directory.ts";
+import { storePath } from "../core/data_directory.ts";
 import type { NodeSettings } from "../options.ts";
 
 /** Returns a warning for each way in which a local user could avoid authentication. */

@@ -1,8 +1,8 @@
 import { Clock } from "@dnd/store/replica";
 import { expect } from "chai";
 import { TEST_TIMEOUT_MS, waitUntil } from "../_test_utils.ts";
+import type { DndNode } from "../node/dnd_node.ts";
 import { createTestCluster } from "../testing.ts";
-import type { DndNode } from "./dnd_node.ts";
 import { EventLog } from "./event_log.ts";
 
 describe("EventLog", () => {

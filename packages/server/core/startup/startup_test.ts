@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createNode } from "../../node/create_node.ts";
+import type { DndNode } from "../../node/dnd_node.ts";
 import { createTestCluster } from "../../testing.ts";
-import { createNode } from "../create_node.ts";
-import type { DndNode } from "../dnd_node.ts";
 
 const LONG_TIMEOUT = { timeoutMs: 60_000 };
 const UNREACHABLE_SEEDS = ["127.0.0.1:1"];

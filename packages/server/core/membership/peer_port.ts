@@ -3,7 +3,7 @@
 import { DndError, type DndErrorCode, invalidArgument } from "@dnd/api";
 import { GossipNode, type GossipOptions } from "@dnd/gossip";
 import type { PeerClient, PeerServer } from "@dnd/replication";
-import { defaultNodeName } from "../addresses.ts";
+import { defaultNodeName } from "../../addresses.ts";
 import type { NodeState } from "../node_state.ts";
 
 const MAX_BIND_ATTEMPTS = 10;

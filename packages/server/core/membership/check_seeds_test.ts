@@ -1,5 +1,5 @@
 import { rejects } from "node:assert/strict";
-import { createNode } from "../create_node.ts";
+import { createNode } from "../../node/create_node.ts";
 import { checkSeeds } from "./check_seeds.ts";
 
 const REMOTE_SEED_ERROR = { code: "invalid-argument", message: /another machine.*loopback/ };

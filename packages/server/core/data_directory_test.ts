@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promis
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "chai";
-import { createNode } from "./create_node.ts";
+import { createNode } from "../node/create_node.ts";
 import { DataDirectory } from "./data_directory.ts";
 
 describe("DataDirectory", () => {
