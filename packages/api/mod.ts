@@ -83,6 +83,13 @@ export {
   invalidArgument,
   type WriteOutcome,
 } from "./errors.ts";
+export {
+  kindOf,
+  type OperationKind,
+  type OperationName,
+  OPERATIONS,
+  type OperationWith,
+} from "./operations.ts";
 export { BulkWrite } from "./bulk_write.ts";
 export { addImportFailure } from "./import_failures.ts";
 export { DEFAULT_TIMEOUT_MS, MAX_KEY_BYTES } from "./limits.ts";

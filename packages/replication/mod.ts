@@ -69,11 +69,10 @@ export {
   checkOperation,
   checkValueSize,
   type ExecuteOptions,
-  kindOf,
   type Operation,
-  type OperationKind,
   type ResultOf,
   soleResult,
+  valueBytesOf,
   type WriteAck,
   type WriteOperation,
 } from "./coordinator/operation.ts";

@@ -1,5 +1,12 @@
 import { EventEmitter } from "node:events";
-import { checkLevel, DndError, invalidArgument, type Issue } from "@dnd/api";
+import {
+  checkLevel,
+  DndError,
+  invalidArgument,
+  type Issue,
+  kindOf,
+  type OperationWith,
+} from "@dnd/api";
 import { MAX_QUEUED_ITEMS, SharedDeadlines } from "@dnd/async";
 import { type Entry, type Messages, partitionOf, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
@@ -10,7 +17,6 @@ import { list } from "./coordinator/list.ts";
 import {
   checkOperation,
   type ExecuteOptions,
-  kindOf,
   type Operation,
   type ResultOf,
   soleResult,
@@ -20,7 +26,7 @@ import { listQuorum } from "./coordinator/quorum_list.ts";
 import { type CoordinatorReadOptions, read } from "./coordinator/read.ts";
 import { scan, type ScanResult } from "./coordinator/scan.ts";
 import { StartupGate } from "./coordinator/startup_gate.ts";
-import { type PlainWrite, write } from "./coordinator/write.ts";
+import { write } from "./coordinator/write.ts";
 import {
   type ClusterStatus,
   collectClusterStatus,
@@ -287,6 +293,7 @@ export class Replicator {
       return run.map(() => ({ status: "fulfilled", value: entry as ResultOf<T> }));
     }
 
+    type PlainWrite = WriteOperation & { op: OperationWith<{ kind: "write" }> };
     const writes = run as readonly WriteOperation[];
     const results = await this.#coordinate(
       (signal) =>

@@ -1,6 +1,7 @@
 // The JSON that the HTTP API uses for lists, watches and batches. It differs from the public types
 // in following HTTP conventions: versions are entity tags, and times are RFC 3339 strings.
 import { DndError, type DndErrorCode, type WriteOutcome } from "../errors.ts";
+import type { OperationName } from "../operations.ts";
 
 /** How `value` is represented: as the JSON value itself, as UTF-8 text, or in base64. */
 export type WireEncoding = "json" | "utf8" | "base64";
@@ -21,7 +22,7 @@ export interface WireItem {
 
 /** One operation in the body of `POST /batch`. */
 export interface WireOperation {
-  op: "put" | "get" | "delete" | "touch" | "increment" | "patch";
+  op: OperationName;
   key: string;
   by?: number;
   value?: unknown;

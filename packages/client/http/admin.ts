@@ -16,7 +16,10 @@ const READINESS_POLL_INTERVAL_MS = 100;
 
 /** Implements {@linkcode AdminApi} over HTTP. */
 export function createAdminApi(transport: Transport): AdminApi {
-  async function sendJson(request: ApiRequest, body: object): Promise<RemovalResult> {
+  async function sendJson(
+    request: Omit<ApiRequest, "isWrite">,
+    body: object,
+  ): Promise<RemovalResult> {
     const response = await transport.send({
       ...request,
       headers: { "content-type": "application/json" },
@@ -42,8 +45,8 @@ export function createAdminApi(transport: Transport): AdminApi {
     },
 
     async metrics(options) {
-      const request = { action: "read metrics", method: "GET", path: "/metrics", ...options };
-      const response = await transport.send(request);
+      const request = { action: "read metrics", method: "GET", path: "/metrics", isWrite: false };
+      const response = await transport.send({ ...request, ...options });
       return new TextDecoder().decode(response.body);
     },
 
@@ -116,6 +119,6 @@ async function getJson<T>(
   { path, fields }: { path: string; fields: string[] },
   options?: CallOptions & Pick<ApiRequest, "acceptedStatus">,
 ): Promise<T> {
-  const request = { action: `read ${path}`, method: "GET", path, ...options };
+  const request = { action: `read ${path}`, method: "GET", isWrite: false, path, ...options };
   return decodeObject<T>(await transport.send(request), ...fields);
 }

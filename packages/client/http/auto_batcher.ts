@@ -163,12 +163,12 @@ export class AutoBatcher {
     }
   }
 
-  #windowOf({ level, request, isUpdate = false }: KeyCall<unknown>): Window {
+  #windowOf({ level, request, isUpdate }: KeyCall<unknown>): Window {
     // An explicit `one` is the default for a read or a plain write, so it is dropped to let those
     // calls share batches. An update keeps it, because the default for an update is a majority.
     const sentLevel = level === "one" && !isUpdate ? undefined : level;
     const group = sentLevel === undefined ? `default ${isUpdate}` : `level ${sentLevel}`;
-    const name = `${request.isWrite === true ? "write" : "read"} ${group}`;
+    const name = `${request.isWrite ? "write" : "read"} ${group}`;
     const window = this.#windows.get(name) ?? {
       group,
       level: sentLevel,
@@ -266,7 +266,7 @@ export class AutoBatcher {
 
     for (const queued of queue) {
       const { call, window, unsent } = queued;
-      const isWrite = call.request.isWrite === true;
+      const isWrite = call.request.isWrite;
       const isReady = unsent !== undefined && isWorthSending(unsent, now);
       if (isWrite && (followsRead || !isReady)) {
         return;
@@ -312,7 +312,7 @@ export class AutoBatcher {
     let awaitedCount = members.length;
     for (const { queued, attempt } of members) {
       attempt.url = transport.currentUrl;
-      queued.mayStillRun = queued.call.request.isWrite === true;
+      queued.mayStillRun = queued.call.request.isWrite;
       queued.leaveBatch = () => {
         queued.leaveBatch = undefined;
         if (--awaitedCount === 0) {
@@ -383,7 +383,7 @@ export class AutoBatcher {
     const { request } = member.queued.call;
     const error = errorFor(request, cause);
     const isRefused = error.status < 500 && error.status !== 429;
-    const hadNoEffect = request.isWrite !== true || error.outcome === "not-applied";
+    const hadNoEffect = !request.isWrite || error.outcome === "not-applied";
     const isRefusedByProxy = error.code === "invalid-response" && PROXY_REFUSALS.has(error.status);
     if (isRefusedByProxy || (isRefused && hadNoEffect)) {
       this.#resendAlone(member);
@@ -420,7 +420,7 @@ function addWeight({ weights }: Window, url: string, weight: number): void {
 
 function isWorthSending({ queued, attempt, endsAt }: PendingAttempt, now: number): boolean {
   const { signal, isWrite } = queued.call.request;
-  const isTooLate = isWrite === true && endsAt - now < attempt.timeoutMs * MIN_REMAINING_SHARE;
+  const isTooLate = isWrite && endsAt - now < attempt.timeoutMs * MIN_REMAINING_SHARE;
   return signal?.aborted !== true && !attempt.deadline.hasExpired && !isTooLate;
 }
 

@@ -40,6 +40,7 @@ export async function* exportEntries(
   const request = {
     action: "export",
     method: "GET",
+    isWrite: false,
     path,
     signal,
     timeoutMs,

@@ -1,5 +1,6 @@
 import {
   type BatchOperation,
+  type BatchOptions,
   bytesToText,
   checkAmount,
   checkKeyText,
@@ -8,7 +9,7 @@ import {
   encodePatch,
   encodeValue,
   formatDuration,
-  type BatchOptions,
+  kindOf,
   type WireOperation,
   type WireResult,
 } from "@dnd/api";
@@ -83,7 +84,7 @@ function toFailedResult(op: WireOperation["op"], error: unknown): WireResult {
   }
 
   const { status, code, message: detail, outcome } = error;
-  return op === "get" ? { status, code, detail } : { status, code, detail, outcome };
+  return kindOf({ op }) === "read" ? { status, code, detail } : { status, code, detail, outcome };
 }
 
 async function postBatch(
@@ -107,7 +108,7 @@ export function batchRequest(
     path: withQuery("/batch", consistencyQuery(options, defaultTimeoutMs)),
     headers: { "content-type": "application/json" },
     body: JSON.stringify({ ops: operations }),
-    isWrite: operations.some(({ op }) => op !== "get"),
+    isWrite: operations.some((operation) => kindOf(operation) !== "read"),
     signal: options.signal,
     timeoutMs: options.timeoutMs,
     overloadTimeoutMs: options.overloadTimeoutMs,
@@ -150,5 +151,6 @@ export function encodeOperation(operation: BatchOperation): WireOperation {
     const { value: bytes, contentType } = encodeValue(operation.value, operation.contentType);
     return { ...write, contentType, ...bytesToText(bytes) };
   }
+  operation.op satisfies "delete" | "touch";
   return write;
 }

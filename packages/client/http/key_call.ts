@@ -15,6 +15,9 @@ import {
   type IncrementOptions,
   isFormType,
   type Item,
+  kindOf,
+  OPERATIONS,
+  type OperationWith,
   type PatchOptions,
   type PutOptions,
   type ReadOptions,
@@ -35,7 +38,7 @@ import {
   parseWriteHeaders,
   type WireWriteResult,
 } from "./decode.ts";
-import { isUnsafeInPath, keyPath, withQuery } from "./paths.ts";
+import { isUnsafeInPath, keyPath, type Query, withQuery } from "./paths.ts";
 import type { ApiRequest, ApiResponse } from "./request.ts";
 import { resultError } from "./request_errors.ts";
 import type { RequestAttempt, Transport } from "./transport.ts";
@@ -71,8 +74,7 @@ export interface KeyCall<T> {
   /** Encodes the call for a batch. Undefined if it must not share one. */
   toOperation: (() => WireOperation) | undefined;
   /** Whether the call is a write that depends on the stored value. */
-  isUpdate?: boolean;
-
+  isUpdate: boolean;
   decodeResult(result: WireResult): T;
 }
 
@@ -108,18 +110,13 @@ export function getCall<T>(key: string, options: Options): KeyCall<Item<T>> {
     return operationCall(toOperation(), options, decodeResult);
   }
 
-  const request = keyRequest("GET", key, options);
-  const { r, w, ttlMs } = options;
-  return {
-    key,
-    level: r,
-    sizeBytes: key.length,
-    request,
+  const { w, ttlMs } = options;
+  return routeCall("get", key, options, {
     decodeResponse: (response) => decodeEntry<T>(response, { key, raw }),
     // The route rejects the options of a write, which a batch would ignore.
     toOperation: w === undefined && ttlMs === undefined ? toOperation : undefined,
     decodeResult,
-  };
+  });
 }
 
 export function putCall(key: string, value: unknown, options: Options): KeyCall<WireWriteResult> {
@@ -135,19 +132,12 @@ export function putCall(key: string, value: unknown, options: Options): KeyCall<
     return operationCall(toOperation(), options, (result) => result);
   }
 
-  const request = keyRequest("PUT", key, options);
-  request.headers["content-type"] = contentType;
-  request.body = bytes;
-  return {
-    key,
-    level: options.w,
-    sizeBytes: key.length + bytes.length,
-    request,
+  return routeCall("put", key, options, {
+    body: { bytes, contentType },
     decodeResponse: parseWriteHeaders,
-    isUpdate: isConditional(options),
     toOperation: hasBatchableOptions(options) ? toOperation : undefined,
     decodeResult: (result) => result,
-  };
+  });
 }
 
 export function deleteCall(key: string, options: Options): KeyCall<WireWriteResult> {
@@ -159,19 +149,13 @@ export function deleteCall(key: string, options: Options): KeyCall<WireWriteResu
     );
   }
 
-  const request = keyRequest("DELETE", key, options);
-  const { w, ttlMs, ifMatch, ifNoneMatch } = options;
+  const { ttlMs, ifMatch, ifNoneMatch } = options;
   const toOperation = (): WireOperation => ({ op: "delete", key, ifMatch, ifNoneMatch });
-  return {
-    key,
-    level: w,
-    sizeBytes: key.length,
-    request,
+  return routeCall("delete", key, options, {
     decodeResponse: parseWriteHeaders,
-    isUpdate: isConditional(options),
     toOperation: hasBatchableOptions(options) && ttlMs === undefined ? toOperation : undefined,
     decodeResult: (result) => result,
-  };
+  });
 }
 
 export function incrementCall(
@@ -184,16 +168,12 @@ export function incrementCall(
     return operationCall(operation, options, decodeResult);
   }
 
-  return {
-    key,
-    level: options.w,
-    sizeBytes: key.length,
-    request: keyRequest("POST", key, options),
+  return routeCall("increment", key, options, {
+    query: { by: options.by },
     decodeResponse: (response) => decodeUpdateResponse(response),
-    isUpdate: true,
     toOperation: hasBatchableOptions(options) ? () => operation : undefined,
     decodeResult,
-  };
+  });
 }
 
 export function patchCall<T>(
@@ -208,23 +188,14 @@ export function patchCall<T>(
     return { ...operationCall(operation, options, decodeResult), toOperation: undefined };
   }
 
-  const request = keyRequest("PATCH", key, options);
-  request.headers["content-type"] = "application/merge-patch+json";
-  const bytes = encodePatch(patch);
-  request.body = bytes;
-
-  return {
-    key,
-    level: options.w,
-    sizeBytes: key.length + bytes.length,
-    request,
+  return routeCall("patch", key, options, {
+    body: { bytes: encodePatch(patch), contentType: "application/merge-patch+json" },
     decodeResponse: (response) => decodeUpdateResponse<T>(response, { raw }),
-    isUpdate: true,
     // A patch never shares a batch, because a batch omits the patched document from the result if
     // its response is full.
     toOperation: undefined,
     decodeResult,
-  };
+  });
 }
 
 /** Describes a call whose own request is a batch of one. */
@@ -239,9 +210,9 @@ export function operationCall<T>(
 
   return {
     key: operation.key,
-    level: operation.op === "get" ? r : w,
+    level: kindOf(operation) === "read" ? r : w,
     sizeBytes: request.body.length,
-    isUpdate: isUpdate(operation),
+    isUpdate: kindOf(operation) === "update",
     request,
     decodeResponse(response) {
       const [result] = decodeResults(response);
@@ -264,12 +235,13 @@ export function batchCall(
   options: BatchOptions & { timeoutMs: number },
 ): KeyCall<WireResult[]> {
   const request = batchRequest(operations, options, options.timeoutMs);
+  const kinds = operations.map(kindOf);
 
   return {
     key: "",
-    level: strictestOf(operations.map(({ op }) => (op === "get" ? options.r : options.w))),
+    level: strictestOf(kinds.map((kind) => (kind === "read" ? options.r : options.w))),
     sizeBytes: request.body.length + operations.length * BATCHED_OPERATION_BYTES,
-    isUpdate: operations.some(isUpdate),
+    isUpdate: kinds.includes("update"),
     request,
     decodeResponse: decodeResults,
     toOperation: undefined,
@@ -277,30 +249,39 @@ export function batchCall(
   };
 }
 
-function isUpdate(operation: WireOperation): boolean {
-  return isConditional(operation) || !["get", "put", "delete"].includes(operation.op);
-}
-
-/** Describes a request for a key in the path. `POST` stands for an increment. */
-function keyRequest(
-  method: "GET" | "PUT" | "PATCH" | "DELETE" | "POST",
+/** Describes a call whose own request goes to the route of its operation. */
+function routeCall<T>(
+  op: OperationWith<{ route: object }>,
   key: string,
-  options: Options & IncrementOptions,
-): ApiRequest & { headers: Record<string, string> } {
-  const { signal, timeoutMs } = options;
-  const isIncrement = method === "POST";
-  const by = isIncrement ? options.by : undefined;
-  const query = { by, ttl: formatTtl(options), ...consistencyQuery(options, timeoutMs) };
+  options: Options,
+  parts: Pick<KeyCall<T>, "decodeResponse" | "toOperation" | "decodeResult"> & {
+    query?: Query;
+    body?: { bytes: Uint8Array<ArrayBuffer>; contentType: string };
+  },
+): KeyCall<T> {
+  const { r, w, ifMatch, ifNoneMatch, signal, timeoutMs } = options;
+  const { query, body, decodeResponse, toOperation, decodeResult } = parts;
+  const [method, route] = OPERATIONS[op].route;
+  const kind = kindOf({ op, ifMatch, ifNoneMatch });
+  const isWrite = kind !== "read";
+
+  const action = `${method === "POST" ? op : method} ${JSON.stringify(key)}`;
+  const parameters = { ...query, ttl: formatTtl(options), ...consistencyQuery(options, timeoutMs) };
+  const path = withQuery(keyPath(route, key), parameters);
+  const headers = preconditionHeaders(options);
+  if (body !== undefined) {
+    headers["content-type"] = body.contentType;
+  }
 
   return {
-    action: `${isIncrement ? "increment" : method} ${JSON.stringify(key)}`,
-    method,
-    path: withQuery(keyPath(isIncrement ? "/increment" : "/kv", key), query),
-    headers: preconditionHeaders(options),
-    body: undefined,
-    isWrite: method !== "GET",
-    signal,
-    timeoutMs,
+    key,
+    level: isWrite ? w : r,
+    sizeBytes: key.length + (body?.bytes.length ?? 0),
+    isUpdate: kind === "update",
+    request: { action, method, path, headers, body: body?.bytes, isWrite, signal, timeoutMs },
+    decodeResponse,
+    toOperation,
+    decodeResult,
   };
 }
 
@@ -319,10 +300,6 @@ function preconditionHeaders({ ifMatch, ifNoneMatch }: WriteOptions): Record<str
   }
 
   return headers;
-}
-
-function isConditional({ ifMatch, ifNoneMatch }: WriteOptions): boolean {
-  return ifMatch !== undefined || ifNoneMatch !== undefined;
 }
 
 /** Whether a batch interprets the options of a write as `/kv/{key}` does. */

@@ -31,6 +31,7 @@ export async function listPage<T>(
   const response = await transport.send({
     action: "list keys",
     method: "GET",
+    isWrite: false,
     path: withQuery("/kv", { prefix, limit, cursor, values, delimiter, watch, timeout }),
     signal,
     timeoutMs,

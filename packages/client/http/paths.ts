@@ -4,7 +4,7 @@ import { checkKeyText, invalidArgument } from "@dnd/api";
 export type Query = Record<string, string | number | boolean | undefined>;
 
 /** Builds the path for a key, percent-encoding everything except its slashes. */
-export function keyPath(route: "/kv" | "/increment" | "/explain", key: string): string {
+export function keyPath(route: string, key: string): string {
   // A proxy or an embedding server would refuse a very long URL with an error of its own.
   checkKeyText(key);
   if (isUnsafeInPath(key)) {

@@ -10,7 +10,7 @@ export interface ApiRequest extends CallOptions {
   headers?: Record<string, string>;
   body?: Uint8Array<ArrayBuffer> | string | undefined;
   /** A write is retried only if it is known not to have been applied. */
-  isWrite?: boolean;
+  isWrite: boolean;
   /**
    * Retries 429 for at least this long, in milliseconds. `timeoutMs` then starts again after every
    * wait. By default, all retries share `timeoutMs`.

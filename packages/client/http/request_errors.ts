@@ -43,7 +43,7 @@ interface Failure {
 export function requestError(request: ApiRequest, failure: Failure): DndError {
   return new DndError(failure.code, `Cannot ${request.action}: ${failure.reason}`, {
     status: 0,
-    outcome: request.isWrite === true ? failure.outcome : undefined,
+    outcome: request.isWrite ? failure.outcome : undefined,
     cause: failure.cause,
   });
 }
@@ -79,7 +79,7 @@ export async function responseError(
   const problem = parseProblem(body);
   const details = {
     status,
-    outcome: request.isWrite === true ? outcomeOf(status, problem) : undefined,
+    outcome: request.isWrite ? outcomeOf(status, problem) : undefined,
     requestId: headers.get("x-request-id") ?? undefined,
     retryAfterMs: parseRetryAfter(headers.get("retry-after")),
   };
@@ -110,7 +110,7 @@ export function resultError(result: WireResult, headers: HttpResponse["headers"]
 /** Copies the error of a whole batch for one of its calls. A read has no outcome. */
 export function errorFor({ isWrite }: ApiRequest, error: DndError): DndError {
   const { code, message, status, requestId, retryAfterMs } = error;
-  const outcome = isWrite === true ? (error.outcome ?? "unknown") : undefined;
+  const outcome = isWrite ? (error.outcome ?? "unknown") : undefined;
   return new DndError(code, message, { status, outcome, requestId, retryAfterMs });
 }
 

@@ -140,7 +140,7 @@ export class Transport {
     let rejection: DndError | undefined;
     // A read keeps half of its time for another node, in case this one hangs. A write that timed
     // out cannot be retried, so it gets all the time.
-    const reservesTimeForFailover = request.isWrite !== true && urlCount > 1;
+    const reservesTimeForFailover = !request.isWrite && urlCount > 1;
 
     for (let attemptCount = 1; ; attemptCount++) {
       request.signal?.throwIfAborted();
@@ -167,7 +167,7 @@ export class Transport {
         }
         this.#failOver(attempt);
 
-        const isSafeToRetry = request.isWrite !== true || error.outcome === "not-applied";
+        const isSafeToRetry = !request.isWrite || error.outcome === "not-applied";
         const isOutOfTime = deadline.hasExpired && !reservesTimeForFailover;
         if (!isSafeToRetry || (isOutOfTime && attempt.url === undefined)) {
           throw error;

@@ -87,7 +87,7 @@ function watchRequest(options: WatchOptions, lastEventId: string): ApiRequest {
     headers["last-event-id"] = lastEventId;
   }
 
-  return { action: "watch", method: "GET", path, headers, signal };
+  return { action: "watch", method: "GET", isWrite: false, path, headers, signal };
 }
 
 function isTransient(error: unknown): boolean {

@@ -1,17 +1,18 @@
 // The updates of the key-value API, as change functions.
 import {
   applyMergePatch,
+  type ChangeFunction,
   contentTypeOf,
   decodeUtf8,
   DndError,
   type DndErrorCode,
   hasInexactNumber,
   isJsonType,
+  OPERATIONS,
   type Preconditions,
-  type ChangeFunction,
   type StoredValue,
 } from "@dnd/api";
-import type { WriteOperation } from "../coordinator/operation.ts";
+import { valueBytesOf, type WriteOperation } from "../coordinator/operation.ts";
 import type { UpdateRequest } from "./change.ts";
 
 /** A JSON number (RFC 8259, section 6), with optional whitespace around it. */
@@ -27,6 +28,7 @@ export function toUpdateRequest(operation: WriteOperation, maxValueBytes: number
   }
 
   const { op, key, ttlMs } = operation;
+  const buildsDocument = OPERATIONS[op].returns === "document";
 
   const change: ChangeFunction<boolean> = (current, now) => {
     if (op === "touch" && current === undefined) {
@@ -38,7 +40,7 @@ export function toUpdateRequest(operation: WriteOperation, maxValueBytes: number
 
     const expiresAt = ttlMs === undefined ? undefined : now + Math.ceil(ttlMs);
     const next = nextValue(operation, current, expiresAt);
-    if (op === "patch" && (next?.value.length ?? 0) > maxValueBytes) {
+    if (buildsDocument && (next?.value.length ?? 0) > maxValueBytes) {
       throw refusal(
         "value-too-large",
         key,
@@ -48,8 +50,7 @@ export function toUpdateRequest(operation: WriteOperation, maxValueBytes: number
     return { next, result: current !== undefined };
   };
 
-  const inputBytes = op === "put" || op === "patch" ? operation.value.length : 0;
-  return { key, change, inputBytes, parsesValue: op === "patch" };
+  return { key, change, inputBytes: valueBytesOf(operation), parsesValue: buildsDocument };
 }
 
 /** Evaluates `If-Match` and `If-None-Match` (RFC 9110, section 13.1). */
@@ -87,7 +88,7 @@ function nextValue(
     return { ...current, value, expiresAt: expiresAt ?? current?.expiresAt };
   }
 
-  const { value, contentType, keepTtl } = operation;
+  const { value, contentType, keepTtl } = operation satisfies { op: "put" };
   const keptExpiry = keepTtl === true ? current?.expiresAt : undefined;
   return { value, contentType, expiresAt: expiresAt ?? keptExpiry };
 }

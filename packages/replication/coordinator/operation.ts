@@ -7,6 +7,9 @@ import {
   type ConsistencyLevel,
   DndError,
   invalidArgument,
+  kindOf,
+  OPERATIONS,
+  type OperationWith,
   type Preconditions,
   type StoredValue,
 } from "@dnd/api";
@@ -46,9 +49,6 @@ export type WriteOperation =
 /** A read or a write of one key. */
 export type Operation = { op: "get"; key: string } | WriteOperation;
 
-/** An `update` depends on the current value, and a plain `write` does not. */
-export type OperationKind = "read" | "write" | "update";
-
 /** Options of `Replicator.execute`. */
 export interface ExecuteOptions {
   /** How many replicas must respond to a read. Default: `one`. */
@@ -76,19 +76,15 @@ export interface WriteAck {
 }
 
 /** A get returns the live entry, if any, and a modify the result of its function. */
-export type ResultOf<T extends Operation> = T extends { op: "get" }
+export type ResultOf<T extends Operation> = T extends { op: OperationWith<{ kind: "read" }> }
   ? Entry | undefined
   : T extends { change: ChangeFunction<infer Result> }
     ? Result
     : WriteAck;
 
-/** Returns the protocol that an operation needs. */
-export function kindOf(operation: Operation): OperationKind {
-  if (operation.op === "put" || operation.op === "delete") {
-    const isPlain = operation.ifMatch === undefined && operation.ifNoneMatch === undefined;
-    return isPlain ? "write" : "update";
-  }
-  return operation.op === "get" ? "read" : "update";
+/** Returns the size of the value that an operation carries, or 0. */
+export function valueBytesOf(operation: Operation & { value?: Uint8Array }): number {
+  return operation.value?.length ?? 0;
 }
 
 /** Returns the result of a run of one operation, or throws its error. */
@@ -123,10 +119,9 @@ export function checkOperation(operation: Operation, maxValueBytes: number = Inf
     case "touch":
       break;
     default: {
-      const name = JSON.stringify((operation as Operation).op);
-      throw invalidArgument(
-        `Unknown operation ${name}: expected get, put, delete, touch, increment or patch`,
-      );
+      const name = JSON.stringify((operation satisfies never as Operation).op);
+      const known = Object.keys(OPERATIONS).filter((op) => op !== "modify");
+      throw invalidArgument(`Unknown operation ${name}: expected one of ${known.join(", ")}`);
     }
   }
 

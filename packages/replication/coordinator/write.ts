@@ -21,7 +21,7 @@ import { queryOne, queryQuorum } from "./read.ts";
 import { commitToQuorum } from "./replicate.ts";
 import { sloppyWrite } from "./sloppy_write.ts";
 
-export type PlainWrite = WriteOperation & { op: "put" | "delete" };
+type PlainWrite = WriteOperation & { op: "put" | "delete" };
 
 /** Coordinates a run of plain writes of one key. They share both phases, and their outcome. */
 export async function write(

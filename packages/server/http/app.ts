@@ -7,7 +7,7 @@
 // The API runs either as a standalone Koa app or mounted in the app of a program that embeds the
 // node. A mounted API must leave that program's requests alone, so it runs the first stage per
 // route instead of for the whole app.
-import { DndError } from "@dnd/api";
+import { DndError, type OperationWith } from "@dnd/api";
 import Router from "@koa/router";
 import Koa from "koa";
 import type { ApiContext } from "./api_context.ts";
@@ -18,12 +18,12 @@ import { identifyRequest, recordRequest } from "./middleware/observability.ts";
 import { openApiRoute } from "./openapi.ts";
 import type { Middleware, RequestContext, RequestState } from "./request_context.ts";
 import type { Route } from "./route.ts";
-import { atomicRoutes } from "./routes/atomic.ts";
+import { incrementRoute, patchRoute } from "./routes/atomic.ts";
 import { backupRoutes } from "./routes/backup.ts";
 import { batchRoute } from "./routes/batch.ts";
 import { clusterRoutes } from "./routes/cluster.ts";
 import { healthRoutes } from "./routes/health.ts";
-import { kvRoutes } from "./routes/kv.ts";
+import { deleteRoute, getRoute, putRoute } from "./routes/kv.ts";
 import { listRoutes } from "./routes/list.ts";
 import { ringRoutes } from "./routes/ring.ts";
 import { dashboardRoutes, docsRoutes } from "./routes/static.ts";
@@ -33,10 +33,11 @@ import { watchRoute } from "./routes/watch.ts";
 export function createApp(api: ApiContext): Koa<RequestState> {
   const { logger } = api.core;
   const { keyRoutes, otherRoutes } = createRoutes(api);
+  const routes = [...keyRoutes, ...otherRoutes];
   const app = new Koa<RequestState>();
 
   app.use((ctx, next) =>
-    handleRequest(api, ctx as RequestContext, ctx.url.split("?", 1)[0] ?? "", next),
+    handleRequest(api, ctx as RequestContext, () => peekRoute(routes, ctx), next),
   );
 
   // A router tests every one of its routes against each request. Most requests address a single
@@ -57,16 +58,21 @@ export function createMountableApi(api: ApiContext): Middleware {
   return createRouter(api, [...keyRoutes, ...otherRoutes], { isMounted: true }).routes();
 }
 
-/**
- * What happens to every request, before and after its route.
- *
- * @param path the path within the API, or its template
- */
+/** Finds the route of a request at far less cost than the router, so that a refusal is cheap. */
+function peekRoute(routes: Route[], request: { method: string; url: string }): Route | undefined {
+  const method = request.method === "HEAD" ? "get" : request.method.toLowerCase();
+  const [path = ""] = request.url.split("?", 1);
+  const matches = (template: string) =>
+    template.endsWith("{key}") ? path.startsWith(template.replace("{key}", "")) : path === template;
+  return routes.find((route) => route.method === method && matches(route.path));
+}
+
+/** What happens to every request, before and after its route. */
 async function handleRequest(
   api: ApiContext,
   ctx: RequestContext,
-  path: string,
-  serve: () => unknown,
+  findRoute: () => Route | undefined,
+  serve: (ctx: RequestContext) => unknown,
 ): Promise<void> {
   const { core, limits, access, metrics } = api;
   const { req, res } = ctx;
@@ -91,14 +97,14 @@ async function handleRequest(
   const startedAt = performance.now();
   try {
     checkRequestTarget(ctx);
-    if (limits.refuseIfOverloaded(ctx, path)) {
+    if (limits.refuseIfOverloaded(ctx, findRoute)) {
       // Add the CORS headers. Without them, a browser would hide the 429 from the page, which could
       // then not know that it may retry.
       checkOrigin(core.settings, ctx);
       metrics.traffic.record({ requests: 1, errors: 1 });
       return;
     }
-    await serve();
+    await serve(ctx);
   } catch (error) {
     respondWithError(core, ctx, error);
   } finally {
@@ -109,7 +115,13 @@ async function handleRequest(
 }
 
 function createRoutes(api: ApiContext): { keyRoutes: Route[]; otherRoutes: Route[] } {
-  const keyRoutes = [...kvRoutes(api), ...atomicRoutes(api)];
+  const keyRoutes = Object.values({
+    put: [putRoute(api.core, "put"), putRoute(api.core, "post")],
+    get: getRoute(api.core),
+    delete: deleteRoute(api.core),
+    increment: incrementRoute(api.core),
+    patch: patchRoute(api.core),
+  } satisfies Record<OperationWith<{ route: object }>, Route | Route[]>).flat();
   const otherRoutes = [
     ...listRoutes(api),
     batchRoute(api),
@@ -136,8 +148,8 @@ function createRouter(
     checkHostOf(ctx);
     checkOrigin(settings, ctx);
   };
-  const toMiddleware = (path: string, serve: (ctx: RequestContext) => unknown): Middleware =>
-    isMounted ? (ctx) => handleRequest(api, ctx, path, () => serve(ctx)) : serve;
+  const toMiddleware = (serve: (ctx: RequestContext) => unknown, route?: Route): Middleware =>
+    isMounted ? (ctx) => handleRequest(api, ctx, () => route, serve) : serve;
 
   // By default, the router would treat `/KV/a` as `/kv/a`, and `/kv/` (an empty key) as `/kv`.
   const router = new Router<RequestState>({ sensitive: true, strict: true });
@@ -150,7 +162,7 @@ function createRouter(
       }
       return api.limits.serve(route, ctx);
     };
-    router[route.method](toRouterPath(route), toMiddleware(route.path, serveRoute));
+    router[route.method](toRouterPath(route), toMiddleware(serveRoute, route));
   }
 
   // `router.allowedMethods()` would answer a CORS preflight without checking its origin.
@@ -159,7 +171,7 @@ function createRouter(
       checkBrowser(ctx);
       respondToOptions(ctx);
     };
-    router.options(path, toMiddleware(path, serveOptions));
+    router.options(path, toMiddleware(serveOptions));
   }
 
   return router;

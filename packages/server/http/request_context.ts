@@ -1,5 +1,6 @@
 import type { RouterContext, RouterMiddleware } from "@koa/router";
 import type { Grants, Role } from "../access/grants.ts";
+import type { RouteOperation } from "./operations.ts";
 
 /** Per-request data that the middleware stores in Koa's `ctx.state`. */
 export interface RequestState {
@@ -15,6 +16,7 @@ export interface RequestState {
   revocation: AbortController;
   /** The path template of the route that handles the request, such as `/kv/{key}`. */
   routePath?: string;
+  op?: RouteOperation;
   /** The operations of a batch that have a result, and those of them that the node has failed. */
   batch?: { requests: number; errors: number };
 }

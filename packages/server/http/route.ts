@@ -1,14 +1,19 @@
 // A route is declared as data: its schemas validate requests here, and generate the OpenAPI
 // document in openapi.ts, so the documentation cannot disagree with the implementation.
 import querystring from "node:querystring";
-import { DndError, isFormType } from "@dnd/api";
+import { DndError, isFormType, kindOf, OPERATIONS, type OperationWith } from "@dnd/api";
 import { z } from "zod";
 import { validate } from "../services/validation.ts";
+import type { RouteOperation } from "./operations.ts";
 import type { RequestContext } from "./request_context.ts";
 import type { Role } from "../access/grants.ts";
 
-/** One operation of the HTTP API. */
-export interface Route<Query = unknown, Headers = unknown, Body = unknown> {
+/** One endpoint of the HTTP API. A `public` one skips access control, and is never queued. */
+export type Route<Query = unknown, Headers = unknown, Body = unknown> =
+  | (Endpoint<Query, Headers, Body> & { role: Role; scope: Scope<Query>; op: RouteOperation })
+  | (Endpoint<Query, Headers, Body> & { role: "public"; scope?: never; op?: never });
+
+interface Endpoint<Query, Headers, Body> {
   /** A verb and a noun in camel case. It names the method in generated clients: keep it stable. */
   operationId: string;
   method: "get" | "put" | "post" | "patch" | "delete";
@@ -18,12 +23,8 @@ export interface Route<Query = unknown, Headers = unknown, Body = unknown> {
   summary: string;
   /** Details, in full sentences. */
   description?: string;
-  /** The minimum role of the client. A `public` route skips all access control. */
-  role: Role | "public";
-  /** The keys for which the client needs that role. Only a `public` route may leave it out. */
-  scope?: Scope<Query>;
-  /** How many slots of its queue a request takes. With `none` it is never queued. Default: 1. */
-  slots?: number | "none";
+  /** How many slots of its queue a request takes. Default: 1. */
+  slots?: number;
   /** The meaning of `{key}`, if it is not a key of the store. */
   pathParameterDescription?: string;
   /** The query parameters. By default, the route accepts none. */
@@ -91,10 +92,16 @@ const NO_QUERY = z.strictObject({});
 const DOT_SEGMENT = /(^|\/)\.\.?(\/|$)/;
 
 /** Returns `route` unchanged. Calling it infers the handler's input types from the schemas. */
-export function defineRoute<Query, Headers, Body>(
-  route: Route<Query, Headers, Body> & ({ role: "public" } | { scope: unknown }),
-): Route {
+export function defineRoute<Query, Headers, Body>(route: Route<Query, Headers, Body>): Route {
   return route;
+}
+
+/** Returns the fields of a route that follow from its operation on a key. */
+export function keyRoute(op: OperationWith<{ route: object }>) {
+  const [verb, prefix] = OPERATIONS[op].route;
+  const method = verb.toLowerCase() as Lowercase<typeof verb>;
+  const role = kindOf({ op }) === "read" ? "read" : "write";
+  return { op, method, path: `${prefix}/{key}`, role, scope: "path" } as const;
 }
 
 /** Describes a response with a JSON body. */

@@ -8,8 +8,8 @@
 //
 // Length alone cannot distinguish a burst, which should be absorbed, from overload. As in CoDel
 // (Nichols and Jacobson, "Controlling Queue Delay", 2012), the queue must also have a delay.
-import { type BatchOptions, DndError } from "@dnd/api";
-import { needsQuorum, type OperationKind } from "@dnd/replication";
+import { type BatchOptions, DndError, type OperationKind } from "@dnd/api";
+import { needsQuorum } from "@dnd/replication";
 
 export const SLOTS_PER_QUEUE = 128;
 

@@ -45,7 +45,7 @@ export function toOperation(operation: client.BatchOperation): Operation {
     return { ...operation, value: encodePatch(operation.value) };
   }
   if (operation.op !== "put") {
-    return operation;
+    return operation satisfies { op: "get" | "delete" | "touch" | "increment" };
   }
 
   const { value, contentType } = operation;

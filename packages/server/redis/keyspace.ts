@@ -9,10 +9,11 @@ import {
   type BatchOptions,
   type ChangeFunction,
   DEFAULT_TIMEOUT_MS,
+  kindOf,
   MAX_KEY_BYTES,
   type StoredValue,
 } from "@dnd/api";
-import { kindOf, type Operation, type ResultOf } from "@dnd/replication";
+import { type Operation, type ResultOf, valueBytesOf } from "@dnd/replication";
 import type { Keyspace, KeyScan, ScanPage } from "@dnd/resp";
 import { queueFor, type QueueName, REJECTIONS } from "../limits/admission.ts";
 import { toDndError } from "../services/errors.ts";
@@ -43,7 +44,7 @@ export class ReplicatedKeyspace implements Keyspace {
   }
 
   async put(key: string, { value, contentType }: StoredValue, ttlMs?: number): Promise<void> {
-    await this.#execute({ op: "put", key, value, contentType, ttlMs }, value.length);
+    await this.#execute({ op: "put", key, value, contentType, ttlMs });
   }
 
   async delete(key: string): Promise<void> {
@@ -61,9 +62,9 @@ export class ReplicatedKeyspace implements Keyspace {
     );
   }
 
-  #execute<T extends Operation>(operation: T, bytes = 0): Promise<ResultOf<T>> {
+  #execute<T extends Operation>(operation: T): Promise<ResultOf<T>> {
     const levels: BatchOptions = { r: this.#level, w: this.#level };
-    return this.#admit(queueFor(kindOf(operation), levels, bytes), (timeoutMs) =>
+    return this.#admit(queueFor(kindOf(operation), levels, valueBytesOf(operation)), (timeoutMs) =>
       execute(this.#context.core, operation, { timeoutMs, ...levels }),
     );
   }

@@ -10,10 +10,12 @@ import {
   DEFAULT_TIMEOUT_MS,
   DndError,
   invalidArgument,
+  kindOf,
+  OPERATIONS,
 } from "@dnd/api";
 import { Deadline } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
-import { checkOperation, kindOf, type Operation, type WriteAck } from "@dnd/replication";
+import { checkOperation, type Operation, valueBytesOf, type WriteAck } from "@dnd/replication";
 import pLimit, { type LimitFunction } from "p-limit";
 import type { Core } from "../core/core.ts";
 import { type Admission, queueFor, REJECTIONS, SLOTS_PER_QUEUE } from "../limits/admission.ts";
@@ -84,7 +86,7 @@ interface Step {
  * @throws {DndError} `too-many-requests` if an operation needs a queue that is overloaded
  * @throws the reason of the caller's signal, if that signal aborts
  */
-export async function runBatch<Input extends { op: string }>(
+export async function runBatch<Input extends Pick<Operation, "op">>(
   core: Core,
   inputs: readonly Input[],
   parse: (input: Input, index: number) => Operation,
@@ -213,8 +215,8 @@ class Batch {
 
     const kind = kindOf(run[0] as Operation);
     const bytes = run.reduce((sum, each) => sum + valueBytesOf(each), 0);
-    const patchCount = run.filter(({ op }) => op === "patch").length;
-    const slots = Math.max(run.length * SLOTS_PER_OPERATION, kind === "write" ? 0 : 1, patchCount);
+    const documents = run.filter(returnsDocument).length;
+    const slots = Math.max(run.length * SLOTS_PER_OPERATION, kind === "write" ? 0 : 1, documents);
 
     return limits.admission.run(() => this.#execute(run), {
       queue: queueFor(kind, this.#options, bytes),
@@ -235,7 +237,8 @@ class Batch {
       const message = "The batch timed out before this operation started";
       throw new DndError("timeout", message, { outcome: "not-applied" });
     }
-    if (run[0]?.op === "get" && this.#responseBytes > MAX_RESPONSE_BYTES) {
+    const isRead = kindOf(run[0] as Operation) === "read";
+    if (isRead && this.#responseBytes > MAX_RESPONSE_BYTES) {
       throw responseFullError();
     }
 
@@ -247,7 +250,7 @@ class Batch {
       if (outcome.status === "rejected") {
         return toFailedResult(operation, toDndError(outcome.reason));
       }
-      return operation.op === "get"
+      return isRead
         ? this.#toReadResult(operation, outcome.value as Entry | undefined)
         : this.#toWriteResult(operation, outcome.value as WriteAck);
     });
@@ -260,12 +263,15 @@ class Batch {
 
   #toWriteResult({ op }: Operation, write: WriteAck): OperationResult {
     const { entry } = write;
+    const { returns } = OPERATIONS[op];
     // A patch has been applied by now, so a full response drops the document instead of failing.
     const returnsValue =
-      op === "increment" ||
-      (op === "patch" && entry.value !== undefined && this.#keep(entry.value) === undefined);
+      returns === "number" ||
+      (returns === "document" &&
+        entry.value !== undefined &&
+        this.#keep(entry.value) === undefined);
     return {
-      status: op === "delete" ? 204 : 200,
+      status: returns === "existed" ? 204 : 200,
       write: returnsValue ? write : { ...write, entry: { ...entry, value: undefined } },
     };
   }
@@ -286,22 +292,22 @@ class Batch {
 }
 
 /** Removes the next run. Each patch yields a whole document, so a run has only a few of them. */
-function takeRun(steps: Step[], maxPatches: number): Step[] {
+function takeRun(steps: Step[], maxDocuments: number): Step[] {
   const kind = kindOf((steps[0] as Step).operation);
   let length = 0;
-  let patchCount = 0;
+  let documents = 0;
   for (const { operation } of steps) {
-    if (kindOf(operation) !== kind || patchCount >= maxPatches) {
+    if (kindOf(operation) !== kind || documents >= maxDocuments) {
       break;
     }
     length++;
-    patchCount += Number(operation.op === "patch");
+    documents += Number(returnsDocument(operation));
   }
   return steps.splice(0, length);
 }
 
-function valueBytesOf(operation: Operation): number {
-  return "value" in operation ? operation.value.length : 0;
+function returnsDocument({ op }: Operation): boolean {
+  return OPERATIONS[op].returns === "document";
 }
 
 function responseFullError(): DndError {
@@ -309,10 +315,10 @@ function responseFullError(): DndError {
   return new DndError("body-too-large", message);
 }
 
-function toFailedResult({ op }: { op: string }, error: DndError): OperationResult {
+function toFailedResult({ op }: Pick<Operation, "op">, error: DndError): OperationResult {
   const { code, message, status, retryAfterMs, cause } = error;
 
-  if (op === "get") {
+  if (kindOf({ op }) === "read") {
     // `outcome` says whether a write was applied, so the error of a read is rebuilt without it.
     return { status, error: new DndError(code, message, { status, retryAfterMs, cause }) };
   }

@@ -13,7 +13,7 @@
 //
 // A public route reads no body and sends small or shared responses, so it takes neither bytes nor
 // a slot. A client without a token therefore cannot cause a 429 for others.
-import { type BatchOptions, DEFAULT_TIMEOUT_MS } from "@dnd/api";
+import { type BatchOptions, DEFAULT_TIMEOUT_MS, kindOf, OPERATIONS } from "@dnd/api";
 import {
   Admission,
   LARGE_REQUEST_BYTES,
@@ -23,6 +23,7 @@ import {
 } from "../../limits/admission.ts";
 import { ByteBudget, type MemoryLease } from "../../limits/byte_budget.ts";
 import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
+import { isKeyOperation, OTHER_OPERATIONS, type RouteOperation } from "../operations.ts";
 import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";
 import type { RequestContext } from "../request_context.ts";
 import { parseHead, type Route } from "../route.ts";
@@ -56,12 +57,18 @@ export class ResourceLimits {
   }
 
   /** Responds with 429 if the queue of a request is overloaded, and returns whether it did. */
-  refuseIfOverloaded(ctx: RequestContext, path: string): boolean {
+  refuseIfOverloaded(ctx: RequestContext, findRoute: () => Route | undefined): boolean {
     if (!this.admission.hasBacklog) {
       return false;
     }
-    const queue = dataQueueOf(ctx, path, peekLevels(ctx.querystring), ctx.request.length ?? 0);
-    if (queue === undefined || !this.admission.isOverloaded(queue)) {
+    const op = findRoute()?.op;
+    const levels = peekLevels(ctx.querystring);
+    // Before a batch is parsed, the best guess is that its operations are small plain writes.
+    const queue =
+      op === "batch"
+        ? queueFor("write", { w: levels.w ?? levels.r }, 0)
+        : queueOf(op, ctx, levels, ctx.request.length ?? 0);
+    if (queue === undefined || queue === "cluster" || !this.admission.isOverloaded(queue)) {
       return false;
     }
 
@@ -74,10 +81,12 @@ export class ResourceLimits {
 
   /** Reads a request, and calls the route's handler when it may run. */
   async serve(route: Route, ctx: RequestContext): Promise<void> {
+    const { op } = route;
+    ctx.state.op = op;
     ctx.state.routePath = route.path;
     const head = parseHead(route, ctx);
     const query = head.query as BatchOptions & { timeout?: number };
-    const isSmallBatch = route.path === "/batch" && ctx.request.length <= LARGE_REQUEST_BYTES;
+    const isSmallBatch = op === "batch" && ctx.request.length <= LARGE_REQUEST_BYTES;
     const lease = this.budget.lease(isSmallBatch ? SMALL_BATCH_LEASE_BYTES : undefined);
 
     try {
@@ -88,7 +97,11 @@ export class ResourceLimits {
       const handle = async (timeoutMs: number) => {
         // A small patch can return a large document, and the response to a write is never dropped.
         // Once such responses have overdrawn the budget, refuse further patches before they apply.
-        if (route.method === "patch" && this.budget.isOverdrawn) {
+        if (
+          isKeyOperation(op) &&
+          OPERATIONS[op].returns === "document" &&
+          this.budget.isOverdrawn
+        ) {
           throw REJECTIONS.memory;
         }
 
@@ -108,12 +121,13 @@ export class ResourceLimits {
       const elapsedMs = performance.now() - ctx.state.arrivedAt;
       const timeoutMs =
         query.timeout === undefined ? DEFAULT_TIMEOUT_MS : query.timeout - elapsedMs;
-      if (route.role === "public" || route.slots === "none") {
+      const queue = queueOf(op, ctx, query, bytes.length);
+      if (queue === undefined) {
         await handle(timeoutMs);
         return;
       }
       await this.admission.run(handle, {
-        queue: dataQueueOf(ctx, route.path, query, bytes.length) ?? "cluster",
+        queue,
         slots: route.slots,
         timeoutMs,
         isAbandoned: () => !ctx.response.writable,
@@ -135,40 +149,18 @@ export class ResourceLimits {
   }
 }
 
-/** Returns the queue of a request for data. It needs no router, only the head of the request. */
-function dataQueueOf(
-  { req: { method, headers } }: RequestContext,
-  path: string,
+/** Returns the queue in which a request waits, if any. */
+function queueOf(
+  op: RouteOperation | undefined,
+  { req: { headers } }: RequestContext,
   levels: BatchOptions,
   bodyBytes: number,
 ): QueueName | undefined {
-  const isRead = method === "GET" || method === "HEAD";
-  if (method === "OPTIONS") {
-    return undefined;
+  if (!isKeyOperation(op)) {
+    return op && OTHER_OPERATIONS[op].queue;
   }
-  if (path.startsWith("/kv/")) {
-    const isUpdate = method === "PATCH" || "if-match" in headers || "if-none-match" in headers;
-    const writeKind = isUpdate ? "update" : "write";
-    return queueFor(isRead ? "read" : writeKind, levels, bodyBytes);
-  }
-  if (path.startsWith("/increment/")) {
-    return queueFor("update", levels, bodyBytes);
-  }
-
-  switch (path) {
-    case "/batch":
-      // The operations of a batch are admitted later, in runs (services/batch.ts). Before the body
-      // is parsed, the best guess is that they are small and use the level in the query.
-      return queueFor("write", { w: levels.w ?? levels.r }, 0);
-    case "/kv":
-      return isRead ? "list" : "bulk";
-    case "/export":
-      return "export";
-    case "/import":
-      return "bulk";
-    default:
-      return undefined;
-  }
+  const kind = kindOf({ op, ifMatch: headers["if-match"], ifNoneMatch: headers["if-none-match"] });
+  return queueFor(kind, levels, bodyBytes);
 }
 
 /** Reads the levels from a query that has not been validated. A malformed one counts as `all`. */

@@ -40,9 +40,10 @@ describe("ResourceLimits", () => {
           path: "/kv/{key}",
           summary: "",
           role: "write",
+          op: "put",
           responses: {},
           ...route,
-        },
+        } as Route,
         ctx as RequestContext,
       ),
     );
@@ -82,7 +83,7 @@ describe("ResourceLimits", () => {
   it("serves large plain writes while lists are stuck", async () => {
     const gate = new EventEmitter().setMaxListeners(0);
     const handle = async () => void (await once(gate, "open"));
-    const send = await serve({ method: "get", path: "/kv", slots: SLOTS_PER_QUEUE, handle });
+    const send = await serve({ method: "get", op: "list", slots: SLOTS_PER_QUEUE, handle });
     void Promise.allSettled([send(), send()]);
     await eventually(() => expect(limits.admission.queuedCount).to.equal(1));
 
@@ -97,7 +98,7 @@ describe("ResourceLimits", () => {
   });
 
   it("starts no patch while unread responses overdraw the budget", async () => {
-    const send = await serve({ method: "patch", handle: respondBeyondBudget });
+    const send = await serve({ method: "patch", op: "patch", handle: respondBeyondBudget });
     const unread = await send();
 
     expect([(await send()).status, unread.status]).to.deep.equal([429, 200]);

@@ -4,7 +4,7 @@
 // may start, and is applied again to every request in progress whenever its answer may have
 // changed: after a reload, and as certificates expire.
 import type { Socket } from "node:net";
-import { DndError } from "@dnd/api";
+import { DndError, kindOf } from "@dnd/api";
 import { InFlightMap } from "@dnd/async";
 import type { Operation } from "@dnd/replication";
 import { type Credentials, EXPIRY_CHECK_INTERVAL_MS } from "../../access/credentials.ts";
@@ -84,7 +84,7 @@ export class AccessControl {
     const { grants } = ctx.state;
 
     return ({ op, key }) => {
-      const role = op === "get" ? "read" : "write";
+      const role = kindOf({ op }) === "read" ? "read" : "write";
       if (!covers(grants, role, key)) {
         throw outOfScopeError(grants, role, "this key");
       }

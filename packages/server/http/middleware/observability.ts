@@ -2,13 +2,11 @@
 import { randomBytes } from "node:crypto";
 import { isServerFailure } from "../../metrics/traffic_history.ts";
 import type { ApiContext } from "../api_context.ts";
+import { isKeyOperation, OTHER_OPERATIONS } from "../operations.ts";
 import type { RequestContext } from "../request_context.ts";
 
 /** Client-supplied ids that are safe to copy into headers and logs. */
 const VALID_REQUEST_ID = /^[\w.-]{1,64}$/;
-
-/** The routes in the traffic history. Monitoring and long-running streams would distort it. */
-const TRAFFIC_ROUTES = new Set(["/kv/{key}", "/kv", "/increment/{key}", "/batch"]);
 
 // A random prefix and a counter are unique enough, and cheaper than a UUID per request.
 const ID_PREFIX = randomBytes(4).toString("hex");
@@ -37,13 +35,13 @@ export function recordRequest(
 ): void {
   const { method, url } = ctx.req;
   const status = ctx.res.statusCode;
-  const { requestId, routePath = "" } = ctx.state;
+  const { requestId, op, routePath = "" } = ctx.state;
 
   // A watch lasts until the client disconnects, so its duration says nothing about latency.
-  if (routePath !== "/watch") {
+  if (op !== "watch") {
     metrics.requestDuration.observe({ method, status, route: routePath }, durationMs / 1000);
   }
-  if (TRAFFIC_ROUTES.has(routePath)) {
+  if (op !== undefined && (isKeyOperation(op) || OTHER_OPERATIONS[op].isTraffic)) {
     const counts = ctx.state.batch ?? { requests: 1, errors: Number(isServerFailure(status)) };
     metrics.traffic.record({ ...counts, durationMs });
   }

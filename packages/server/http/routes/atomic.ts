@@ -5,9 +5,15 @@ import { z } from "zod";
 import type { Core } from "../../core/core.ts";
 import { execute } from "../../services/execute.ts";
 import { asBuffer } from "../../services/item.ts";
-import type { ApiContext } from "../api_context.ts";
 import type { RequestContext } from "../request_context.ts";
-import { bodyContentType, defineRoute, jsonResponse, keyFromPath, type Route } from "../route.ts";
+import {
+  bodyContentType,
+  defineRoute,
+  jsonResponse,
+  keyFromPath,
+  keyRoute,
+  type Route,
+} from "../route.ts";
 import { amountField, timeoutParam, ttlParam, writeConsistencyParam } from "../schemas.ts";
 import {
   preconditionsSchema,
@@ -33,22 +39,15 @@ const amountParam = z.preprocess(
   amountField,
 );
 
-export function atomicRoutes({ core }: ApiContext): Route[] {
-  return [incrementRoute(core), patchRoute(core)];
-}
-
-function incrementRoute(core: Core): Route {
+export function incrementRoute(core: Core): Route {
   return defineRoute({
+    ...keyRoute("increment"),
     operationId: "incrementValue",
-    method: "post",
-    path: "/increment/{key}",
     summary: "Increment a counter",
     description:
       "Atomically adds to a JSON integer. An absent key starts at 0. Any other value results in " +
       "409 `wrong-type`, and a number beyond the safe integers in 409 `overflow`. Do not resend " +
       "a request that failed, unless its `outcome` is `not-applied`.",
-    role: "write",
-    scope: "path",
     maxValueBytes: core.settings.maxValueBytes,
     query: z.strictObject({
       by: amountParam.optional().describe("The amount to add, which may be negative. Default: 1"),
@@ -75,18 +74,15 @@ function incrementRoute(core: Core): Route {
   });
 }
 
-function patchRoute(core: Core): Route {
+export function patchRoute(core: Core): Route {
   return defineRoute({
+    ...keyRoute("patch"),
     operationId: "patchValue",
-    method: "patch",
-    path: "/kv/{key}",
     summary: "Patch a JSON value",
     description:
       "Atomically applies a JSON Merge Patch (RFC 7396), and keeps all numbers exactly. Creates " +
       "an absent key, unless `If-Match` is given. A stored value that is not JSON results in 409 " +
       "`wrong-type`, and a result above the size limit in 413.",
-    role: "write",
-    scope: "path",
     maxValueBytes: core.settings.maxValueBytes,
     query: z.strictObject({
       ttl: ttlParam.describe("A new time to live. Default: the key keeps its expiry time"),

@@ -50,6 +50,7 @@ function exportRoute(core: Core): Route {
       "Streams a header line, one line per entry in key order, and a trailer line with the " +
       "number of entries. An export is not a snapshot: it may include concurrent writes. " +
       "An export that fails midway has no trailer.",
+    op: "export",
     role: "read",
     scope: { keysOf: ({ prefix }) => prefix },
     query: z.strictObject({
@@ -85,6 +86,7 @@ function importRoute({ core, access }: ApiContext): Route {
     description:
       "Stores each entry of an export as a new write. Invalid lines are skipped and listed in " +
       "`failed`. A truncated export results in 400, but earlier lines may already be stored.",
+    op: "import",
     role: "write",
     scope: "operations",
     query: z.strictObject({

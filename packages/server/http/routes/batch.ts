@@ -4,6 +4,8 @@ import {
   type DndErrorCode,
   encodeValue,
   isJsonType,
+  kindOf,
+  type OperationName,
   type StoredValue,
   type WireResult,
   writeEtag,
@@ -111,6 +113,9 @@ const operationSchema = z.discriminatedUnion("op", [
 
 type WireOperation = z.output<typeof operationSchema>;
 
+// This fails to compile if an operation is missing from the schema.
+true satisfies OperationName extends WireOperation["op"] ? true : false;
+
 const batchSchema = z.strictObject({
   // Truncate the array first. zod checks its length only after it has validated every element,
   // which would be expensive for a huge array.
@@ -165,9 +170,9 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       "If an operation fails with status 429 or 5xx, the later ones on its key that have not " +
       "started fail as `not-applied`, so that a retry keeps their order. Operations that have " +
       "not started when the client disconnects are skipped.",
+    op: "batch",
     role: "read",
     scope: "operations",
-    slots: "none",
     maxBodyBytes: MAX_BODY_BYTES,
     query: z.strictObject({
       w: writeConsistencyParam,
@@ -182,7 +187,7 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       ),
     },
     async handle(ctx, { query: { r, w }, body: { ops }, bytes, tryReserve, timeoutMs }) {
-      const isReadOnly = ops.every(({ op }) => op === "get");
+      const isReadOnly = ops.every((operation) => kindOf(operation) === "read");
       const authorize = access.authorizeOperations(ctx, isReadOnly ? "read" : "write");
 
       const sourceTexts = ops.some(embedsJson) ? findInexactValues(bytes.toString()) : undefined;

@@ -117,6 +117,7 @@ export function clusterRoutes({ core, metrics, leave }: ApiContext): Route[] {
       path: "/cluster",
       summary: "Get the cluster status",
       description: "Describes the node that handles the request, and its view of the membership.",
+      op: "administration",
       role: "read",
       scope: "cluster",
       responses: { 200: jsonResponse("Cluster status", clusterInfoSchema) },
@@ -133,6 +134,7 @@ export function clusterRoutes({ core, metrics, leave }: ApiContext): Route[] {
       description:
         "Reports the requests that this node has answered, and the changes in the cluster that " +
         "it has noticed. The history is kept in memory, and begins when the node starts.",
+      op: "administration",
       role: "read",
       scope: "cluster",
       responses: { 200: jsonResponse("Recent history", historySchema) },
@@ -150,6 +152,7 @@ export function clusterRoutes({ core, metrics, leave }: ApiContext): Route[] {
         "Makes this node contact additional seed nodes. The request fails with 409 " +
         "`foreign-cluster` if this node and a seed are already in different clusters. A seed that " +
         "does not respond is retried; check `GET /cluster` to see whether it has been reached.",
+      op: "administration",
       role: "admin",
       scope: "cluster",
       body: joinSchema,
@@ -168,6 +171,7 @@ export function clusterRoutes({ core, metrics, leave }: ApiContext): Route[] {
       description:
         "Removes the member and reassigns its partitions. Unless `force` is set, the request " +
         "fails with 409 `last-replica` if the member may be the last replica of a partition.",
+      op: "administration",
       role: "admin",
       scope: "cluster",
       body: forgetSchema,
@@ -185,6 +189,7 @@ export function clusterRoutes({ core, metrics, leave }: ApiContext): Route[] {
       description:
         "The node hands off its partitions, leaves the cluster and shuts down. It responds when " +
         "the handoff is complete.",
+      op: "administration",
       role: "admin",
       scope: "cluster",
       body: z.strictObject({}).optional(),

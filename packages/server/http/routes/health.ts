@@ -70,6 +70,7 @@ export function healthRoutes({ core, metrics }: ApiContext): Route[] {
       method: "get",
       path: "/metrics",
       summary: "Get Prometheus metrics",
+      op: "administration",
       role: "read",
       scope: "cluster",
       responses: {

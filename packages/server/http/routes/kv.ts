@@ -8,9 +8,8 @@ import type { Core } from "../../core/core.ts";
 import { keyNotFoundError } from "../../services/errors.ts";
 import { execute } from "../../services/execute.ts";
 import { asBuffer, toItem } from "../../services/item.ts";
-import type { ApiContext } from "../api_context.ts";
 import type { RequestContext } from "../request_context.ts";
-import { bodyContentType, defineRoute, keyFromPath, type Route } from "../route.ts";
+import { bodyContentType, defineRoute, keyFromPath, keyRoute, type Route } from "../route.ts";
 import {
   preconditionHeader,
   readConsistencyParam,
@@ -44,24 +43,18 @@ const PUT_VARIANTS = {
   post: { operationId: "putBytes", contentType: "application/octet-stream" },
 };
 
-export function kvRoutes({ core }: ApiContext): Route[] {
-  return [putRoute(core, "put"), putRoute(core, "post"), getRoute(core), deleteRoute(core)];
-}
-
-function putRoute(core: Core, method: keyof typeof PUT_VARIANTS): Route {
+export function putRoute(core: Core, method: keyof typeof PUT_VARIANTS): Route {
   const { operationId, contentType } = PUT_VARIANTS[method];
 
   return defineRoute({
+    ...keyRoute("put"),
     operationId,
     method,
-    path: "/kv/{key}",
     summary: "Write a value",
     description:
       "Stores the request body byte for byte, with its `Content-Type`, and replaces any previous " +
       "value and TTL. PUT and POST are equivalent, and both accept any media type. A failed " +
       "precondition results in 412.",
-    role: "write",
-    scope: "path",
     maxValueBytes: core.settings.maxValueBytes,
     query: z.strictObject({ ttl: ttlParam, w: writeConsistencyParam, timeout: timeoutParam }),
     headers: preconditionsSchema,
@@ -94,17 +87,14 @@ function putRoute(core: Core, method: keyof typeof PUT_VARIANTS): Route {
   });
 }
 
-function getRoute(core: Core): Route {
+export function getRoute(core: Core): Route {
   return defineRoute({
+    ...keyRoute("get"),
     operationId: "getValue",
-    method: "get",
-    path: "/kv/{key}",
     summary: "Read a value",
     description:
       "Returns the newest version among the replicas that respond, or 404 if the key is absent, " +
       "deleted or expired. Supports `HEAD` and `If-None-Match`.",
-    role: "read",
-    scope: "path",
     query: z.strictObject({ r: readConsistencyParam, timeout: timeoutParam }),
     responses: {
       200: {
@@ -142,16 +132,13 @@ function getRoute(core: Core): Route {
   });
 }
 
-function deleteRoute(core: Core): Route {
+export function deleteRoute(core: Core): Route {
   return defineRoute({
+    ...keyRoute("delete"),
     operationId: "deleteValue",
-    method: "delete",
-    path: "/kv/{key}",
     summary: "Delete a key",
     description:
       "Writes a tombstone, whether or not the key exists. A failed precondition results in 412.",
-    role: "write",
-    scope: "path",
     query: z.strictObject({ w: writeConsistencyParam, timeout: timeoutParam }),
     headers: preconditionsSchema,
     responses: {

@@ -67,6 +67,7 @@ function listRoute({ core, changes }: ApiContext): Route {
     description:
       "Returns one page of keys, in UTF-8 byte order. Pages are also limited in bytes, so only a " +
       "missing `cursor` marks the last page.",
+    op: "list",
     role: "read",
     scope: { keysOf: ({ prefix }) => prefix },
     // A page of values is in memory several times: from each replica, and as the response.
@@ -110,6 +111,7 @@ function deletePrefixRoute({ core }: ApiContext): Route {
     description:
       "Deletes the keys in batches, with `timeout` applying to each batch. The operation is not " +
       "atomic: after an error, some of the keys may already be deleted.",
+    op: "deletePrefix",
     role: "write",
     scope: { keysOf: ({ prefix }) => prefix },
     query: deleteQuerySchema,

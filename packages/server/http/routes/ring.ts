@@ -105,6 +105,7 @@ export function ringRoutes({ core }: ApiContext): Route[] {
         "Reports the health of the cluster, and each member's partitions, load and rebalancing " +
         "progress. `inSync`, `keys`, the disk figures and the request rates are null for a " +
         "member that does not respond.",
+      op: "administration",
       role: "read",
       scope: "cluster",
       responses: { 200: jsonResponse("Placement status", ringSchema) },
@@ -121,6 +122,7 @@ export function ringRoutes({ core }: ApiContext): Route[] {
       description:
         "The cluster rebalances in the background and keeps serving requests. It has finished " +
         "when `pendingPartitions` in `GET /ring` returns to 0.",
+      op: "administration",
       role: "admin",
       scope: "cluster",
       body: ringUpdateSchema,
@@ -137,6 +139,7 @@ export function ringRoutes({ core }: ApiContext): Route[] {
       path: "/explain/{key}",
       summary: "Inspect the replicas of a key",
       description: "Reports the version of the key on each replica, and which version wins.",
+      op: "administration",
       role: "read",
       scope: "path",
       responses: { 200: jsonResponse("Key diagnostics", keyDiagnosticsSchema) },
@@ -154,6 +157,7 @@ export function ringRoutes({ core }: ApiContext): Route[] {
       description:
         "Equivalent to `GET /explain/{key}`, for keys that a URL path cannot carry, such as " +
         "`a/../b`.",
+      op: "administration",
       role: "read",
       scope: { keysOf: ({ key }) => key },
       query: explainQuerySchema,

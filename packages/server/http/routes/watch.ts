@@ -42,9 +42,9 @@ export function watchRoute(api: ApiContext): Route {
       "`GET /kv`; the other two carry `key` and `etag`. A `reset` event, which carries a " +
       "`reason`, means that changes may have been missed: the client should list the keys again. " +
       "A client that reads too slowly is disconnected, and can resume after its last event.",
+    op: "watch",
     role: "read",
     scope: { keysOf: ({ key, prefix }) => key ?? prefix },
-    slots: "none",
     query: watchQuerySchema,
     headers: watchHeadersSchema,
     responses: {

@@ -1,0 +1,24 @@
+// How the HTTP port treats each operation. Every route that is not public names one.
+import { type OperationName, OPERATIONS } from "@dnd/api";
+import type { QueueName } from "../limits/admission.ts";
+
+/**
+ * The operations that do not address a single key. `isTraffic` puts one into the traffic history,
+ * which monitoring and long-running streams would distort.
+ */
+export const OTHER_OPERATIONS = {
+  /** Its operations are admitted later, in runs (services/batch.ts). */
+  batch: { queue: undefined, isTraffic: true },
+  list: { queue: "list", isTraffic: true },
+  deletePrefix: { queue: "bulk", isTraffic: true },
+  import: { queue: "bulk", isTraffic: false },
+  export: { queue: "export", isTraffic: false },
+  watch: { queue: undefined, isTraffic: false },
+  administration: { queue: "cluster", isTraffic: false },
+} as const satisfies Record<string, { queue: QueueName | undefined; isTraffic: boolean }>;
+
+export type RouteOperation = OperationName | keyof typeof OTHER_OPERATIONS;
+
+export function isKeyOperation(op: RouteOperation | undefined): op is OperationName {
+  return op !== undefined && op in OPERATIONS;
+}
