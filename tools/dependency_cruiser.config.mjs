@@ -50,6 +50,27 @@ const FOLDER_LAYERS = {
     ["events.ts"],
     ["peer.ts"],
   ],
+  server: [
+    ["main.ts", "mod.ts", "testing.ts"],
+    ["cli/"],
+    ["node/"],
+    ["http/", "redis/"],
+    ["services/"],
+    ["limits/", "metrics/"],
+    ["core/"],
+    ["access/"],
+    ["options.ts"],
+    ["options_schema.ts"],
+    ["addresses.ts", "version.ts"],
+  ],
+  store: [
+    ["mod.ts", "replica.ts"],
+    ["versioned_map.ts"],
+    ["storage/", "leveldb/", "map_options.ts"],
+    ["database.ts", "directory/"],
+    ["model/"],
+    ["checksum.ts", "store_error.ts"],
+  ],
 };
 
 /** Tests and scripts, which may use the root's development dependencies. */
@@ -114,6 +135,15 @@ const rules = [
       pathNot: ["^packages/server/cli/", ...DEVELOPMENT_CODE],
     },
     to: { path: "^node_modules/@dnd/client/" },
+  },
+  {
+    name: "leveldb-is-private",
+    comment: "Use the interface in packages/store/database.ts.",
+    from: { path: "^packages/", pathNot: ["^packages/store/leveldb/", ...DEVELOPMENT_CODE] },
+    to: {
+      path: ["^node_modules/classic-level/", "^packages/store/leveldb/"],
+      pathNot: "/open_database[.]ts$",
+    },
   },
   {
     name: "no-cycles",

@@ -54,9 +54,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "full-disk-bootstrap",
   },
   "a handoff relies on a partner with a full disk": {
-    file: "replication/rebalance/attempt.ts",
-    original: 'outcome.status === "refused"',
-    replacement: "false",
+    file: "replication/anti_entropy/sync.ts",
+    original: "session.isPeerFull = true; entries.forEach(",
+    replacement: "[].forEach(",
     caughtBy: "full-disk-handoff",
   },
 
