@@ -170,7 +170,7 @@ export interface RingMember {
   inSync: number | null;
   /** The number of keys that the member stores, excluding tombstones. */
   keys: number | null;
-  /** The size of the member's store, including its 40 MiB reserve. Also null if not measured. */
+  /** The size of the member's store, including its reserve file. Also null if not measured. */
   diskUsedBytes: number | null;
   /** The free disk space for new values. Also null if it could not be measured. */
   diskAvailableBytes: number | null;

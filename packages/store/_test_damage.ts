@@ -1,11 +1,13 @@
 import { randomBytes } from "node:crypto";
 import { cpSync, readdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { mock } from "node:test";
 import type { Entry } from "@dnd/protocol";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { createDirectory, numberedKeys } from "./_test_utils.ts";
-import { RESERVE_BYTES } from "./leveldb/disk_space.ts";
+import { MIN_RESERVE_BYTES } from "./leveldb/disk_space.ts";
+import { PointReader } from "./leveldb/point_reader.ts";
 import type { LiveEntry } from "./model/entry.ts";
 import { VersionedMap } from "./versioned_map.ts";
 
@@ -39,7 +41,7 @@ export function copyStore(directory: string): string {
   const copy = createDirectory();
   cpSync(directory, copy, { recursive: true, filter: (file) => !file.endsWith("reserve") });
   writeFileSync(join(copy, "reserve"), "");
-  truncateSync(join(copy, "reserve"), RESERVE_BYTES);
+  truncateSync(join(copy, "reserve"), MIN_RESERVE_BYTES);
   return copy;
 }
 
@@ -87,4 +89,14 @@ export async function expectRestoredByMerge(map: VersionedMap, entries: Entry[])
   for (const { key, value } of entries) {
     expect(map.get(key)).to.deep.equal(value);
   }
+}
+
+/** Defines a suite twice: for the read path of a small store, and for that of a large one. */
+export function describeWithBothReadPaths(title: string, define: () => void): void {
+  describe(title, define);
+  describe(`${title} (read through iterators)`, () => {
+    before(() => void mock.getter(PointReader.prototype, "isLarge", () => true));
+    after(() => mock.reset());
+    define();
+  });
 }

@@ -31,6 +31,8 @@ export interface SnapshotOptions {
 
 export interface Database {
   readonly recovery: Recovery;
+  /** Where the caller may keep small files of its own. Only a persistent store has one. */
+  readonly path: string | undefined;
   readonly witness: {
     /**
      * Identifies the current contents. A claim about them that is stored elsewhere holds only while
@@ -49,12 +51,10 @@ export interface Database {
   readonly checkpoint: Uint8Array | undefined;
   /** Reads one row, blocking the event loop while it does. */
   getSync(rowName: string): Buffer | undefined;
-  /**
-   * Reads rows from one snapshot, without blocking the event loop.
-   *
-   * @param options.fillCache false for rows that are unlikely to be read again soon
-   */
-  getMany(rowNames: string[], options?: { fillCache?: boolean }): Promise<(Buffer | undefined)[]>;
+  /** Reads rows without blocking the event loop. Each may be from a different moment. */
+  getEach(rowNames: string[]): Promise<(Buffer | undefined)[]>;
+  /** Reads rows from one snapshot. Like `getSync`, it may cause writes if it is used often. */
+  getTogether(rowNames: string[]): Promise<(Buffer | undefined)[]>;
   /** Yields the rows of a range in pages. A write during the scan may or may not be seen. */
   scan(range: RowRange & { values?: false }): AsyncGenerator<Row[]>;
   /** Yields the rows of a range in pages, from a snapshot taken by the first `next()` call. */

@@ -52,7 +52,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   /** Reads entries and headers as they are stored, including tombstones and expired values. */
   readonly reader: Pick<
     RecordReader,
-    "read" | "readAll" | "peek" | "scanHeaders" | "keysInPartitions" | "scanInternalKeys"
+    "read" | "readAll" | "peek" | "scanHeaders" | "keysInPartitions" | "scanInternalEntries"
   >;
   /** The state of the write queue. */
   readonly writer: Pick<GroupCommit, "isStalled" | "hasRoomFor" | "flush">;

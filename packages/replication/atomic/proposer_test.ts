@@ -49,8 +49,8 @@ function quorumRead(node: TestNode): Promise<Entry | undefined> {
 
 async function registersOf({ map }: TestNode): Promise<string[]> {
   const keys: string[] = [];
-  for await (const page of map.reader.scanInternalKeys()) {
-    keys.push(...page);
+  for await (const page of map.reader.scanInternalEntries()) {
+    keys.push(...page.map(({ key }) => key));
   }
   return keys;
 }

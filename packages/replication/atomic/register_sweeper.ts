@@ -11,7 +11,7 @@ import { RPC_TIMEOUT_MS } from "../peers/peer_channel.ts";
 import { expiryHorizon, hasExpired, isObsolete } from "../replica/registers.ts";
 import { propose } from "./proposer.ts";
 
-/** Limits the proposals that a sweep holds in memory. */
+/** Limits the reads and the rounds that a sweep has in flight. */
 const CONCURRENCY = 16;
 
 export class RegisterSweeper {
@@ -42,8 +42,9 @@ export class RegisterSweeper {
     const limit = pLimit(CONCURRENCY);
 
     try {
-      for await (const keys of map.reader.scanInternalKeys()) {
-        const obsolete = await limit.map(keys, (key) => this.#inspect(key, signal));
+      for await (const registers of map.reader.scanInternalEntries()) {
+        const expired = registers.filter(({ version }) => hasExpired(map, version));
+        const obsolete = await limit.map(expired, (register) => this.#inspect(register, signal));
         await map.purge(obsolete.flat());
         if (signal.aborted) {
           return;
@@ -54,17 +55,14 @@ export class RegisterSweeper {
     }
   }
 
-  /** Returns the register if it can be removed, and nothing otherwise. */
-  async #inspect(key: string, signal: AbortSignal): Promise<Pick<Entry, "key" | "version">[]> {
-    const { map } = this.#context;
-    const header = await map.reader.read(key, "header");
-    const register =
-      header && hasExpired(map, header.version) && (await map.reader.read(key, "entry"));
-    if (!register || !hasExpired(map, register.version) || signal.aborted) {
+  /** Returns an expired register if it can be removed, and nothing otherwise. */
+  async #inspect(register: Entry, signal: AbortSignal): Promise<Entry[]> {
+    const { key } = register;
+    if (signal.aborted) {
       return [];
     }
-    if (await isObsolete(map, register)) {
-      return [{ key, version: register.version }];
+    if (await isObsolete(this.#context.map, register)) {
+      return [register];
     }
 
     const finish = (deadline: AbortSignal) => propose(this.#context, ownerOf(key), [], deadline);

@@ -4,6 +4,7 @@
 //     dnd.lock    the lock against a second open      directory_lock.ts
 //     witness     the store's id and last commit      ../leveldb/recovery/witness.ts
 //     checkpoint  the digests, while it is closed     checkpoint.ts
+//     scrub       the progress of the scrub           ../storage/scrubber.ts
 //     reserve     space to give up on a full disk     ../leveldb/disk_space.ts
 //     *.log.held  the logs, while it is being opened  ../leveldb/recovery/held_logs.ts
 //     lost/       the originals of damaged files      ../leveldb/recovery/file_check.ts

@@ -37,7 +37,7 @@ const MAX_PAUSE_MS = 60_000;
 /** A failure makes the database reopen and rebuild its digests, so it must not repeat quickly. */
 const PAUSE_AFTER_FAILURE_MS = 10_000;
 
-interface CompactableDatabase extends Pick<Database, "getMany" | "recovery" | "isFull"> {
+interface CompactableDatabase extends Pick<Database, "getEach" | "recovery" | "isFull"> {
   dataBytes(): Promise<number>;
   compact(options: { rewriteAll: boolean }): Promise<boolean>;
 }
@@ -74,7 +74,7 @@ export class CompactionScheduler {
   async load(): Promise<void> {
     // Ignoring a failure is safe: the database has scheduled a repair for any corruption, and a
     // lost count only delays a compaction.
-    const [content] = await this.#database.getMany([GARBAGE_ROW]).catch(() => []);
+    const [content] = await this.#database.getEach([GARBAGE_ROW]).catch(() => []);
     this.#garbageBytes = decodeCounter(content) ?? 0;
     this.#savedGarbageBytes = this.#garbageBytes;
   }

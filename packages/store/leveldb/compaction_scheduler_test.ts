@@ -12,9 +12,10 @@ import { directorySize } from "../directory/directory_size.ts";
 import { type MapEvents, type SetOptions, VersionedMap } from "../mod.ts";
 import { CompactionScheduler } from "./compaction_scheduler.ts";
 import { compact } from "./compactor.ts";
-import { RESERVE_BYTES } from "./disk_space.ts";
+import { MIN_RESERVE_BYTES } from "./disk_space.ts";
 import type { LevelDatabase } from "./level_database.ts";
 import { openDatabase } from "./open_database.ts";
+import { MIB, sizesFor } from "./sizes.ts";
 
 const KEYS = numberedKeys(300);
 const VALUE_BYTES = 100_000;
@@ -29,7 +30,7 @@ async function deleteAll(map: VersionedMap): Promise<void> {
 }
 
 /** Waits until less than a fifth of the values' space is in use, besides the reserve file. */
-function waitUntilReclaimed(map: VersionedMap, reserveBytes = RESERVE_BYTES): Promise<void> {
+function waitUntilReclaimed(map: VersionedMap, reserveBytes = MIN_RESERVE_BYTES): Promise<void> {
   return waitUntilBelow(map, reserveBytes + (KEYS.length * VALUE_BYTES) / 5);
 }
 
@@ -88,7 +89,8 @@ describe("Background compaction", () => {
 
     await Promise.all(keys.slice(400).map((key) => map.delete(key)));
 
-    await waitUntilBelow(map, RESERVE_BYTES + 410 * VALUE_BYTES);
+    // The reserve covers the remaining 40 MiB of data.
+    await waitUntilBelow(map, MIN_RESERVE_BYTES + 40 * MIB + 410 * VALUE_BYTES);
   });
 
   it("reclaims values that were deleted before a restart", async () => {
@@ -119,6 +121,7 @@ describe("Background compaction", () => {
 
     await compact(level, {
       rewriteAll: true,
+      sizes: sizesFor(0),
       mayContinue: () => Promise.resolve(true),
       waitForOpenScans: () => Promise.resolve(),
     });

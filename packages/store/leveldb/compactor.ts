@@ -5,14 +5,14 @@
 // space as the live data that it rewrites. The key space is therefore compacted in small chunks.
 // Their boundaries come from LevelDB's list of tables, because a scan cannot see deleted rows.
 import type { ClassicLevel } from "classic-level";
-import { RESERVE_BYTES } from "./disk_space.ts";
 import { AFTER_ALL_ROWS, BEFORE_ALL_ROWS } from "./level.ts";
+import type { Sizes } from "./sizes.ts";
 
 /**
  * On a full disk, compacting one chunk must fit into the space that the reserve file frees. A chunk
- * is only a fifth of that size, because LevelDB may also rewrite tables that overlap it.
+ * is only a part of that size, because LevelDB may also rewrite tables that overlap it.
  */
-const CHUNK_BYTES = RESERVE_BYTES / 5;
+const TABLES_PER_CHUNK = 4;
 
 /** A line of the `leveldb.sstables` property: ` 17:2048['first' @ 5 : 1 .. 'last' @ 9 : 1]`. */
 const TABLE_PATTERN = /^ \d+:(?<bytes>\d+)\['(?<firstName>.*?)' @ \d+ : \d+ \.\. '/gm;
@@ -29,6 +29,7 @@ export interface CompactionOptions {
    * copied into the last level because an open snapshot still needed them.
    */
   rewriteAll: boolean;
+  sizes: Sizes;
   /** Called before each chunk. The compaction stops if it resolves to false. */
   mayContinue: () => Promise<boolean>;
   /** Resolves when the scans that are open at the time of the call have ended. */
@@ -53,7 +54,7 @@ interface Chunk {
  * @returns false if `mayContinue` stopped the compaction
  */
 export async function compact(level: ClassicLevel, options: CompactionOptions): Promise<boolean> {
-  const { rewriteAll, mayContinue, waitForOpenScans } = options;
+  const { rewriteAll, sizes, mayContinue, waitForOpenScans } = options;
 
   // An open scan keeps the replaced tables on disk, so compacting now would only take more space.
   await waitForOpenScans();
@@ -62,7 +63,7 @@ export async function compact(level: ClassicLevel, options: CompactionOptions): 
   }
   await flushWriteBuffer(level);
 
-  for (const { start, end, tables } of splitIntoChunks(listTables(level))) {
+  for (const { start, end, tables } of splitIntoChunks(listTables(level), sizes)) {
     if (rewriteAll) {
       await markForRewrite(level, tables);
     }
@@ -122,13 +123,13 @@ function unescapeName(escaped: string): Buffer {
   return Buffer.from(escaped.replace(/\\x([0-9a-f]{2})/g, toCharacter), "latin1");
 }
 
-function* splitIntoChunks(sortedTables: Table[]): Generator<Chunk> {
+function* splitIntoChunks(sortedTables: Table[], { tableBytes }: Sizes): Generator<Chunk> {
   let start: Buffer = Buffer.from(BEFORE_ALL_ROWS);
   let tables: Table[] = [];
   let chunkBytes = 0;
 
   for (const table of sortedTables) {
-    if (chunkBytes >= CHUNK_BYTES) {
+    if (chunkBytes >= TABLES_PER_CHUNK * tableBytes) {
       yield { start, end: table.firstName, tables };
       start = table.firstName;
       tables = [];

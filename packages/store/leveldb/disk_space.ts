@@ -4,32 +4,27 @@
 //
 // - Headroom. Values are rejected while there is still enough space for a compaction.
 // - A reserve file of random bytes, in case another program fills the disk. Deleting it frees
-//   enough space to reopen the database, to delete keys and to compact.
+//   enough space to reopen the database, to delete keys and to compact. No compaction needs more
+//   space than there is data, so the reserve grows with the data, up to the limit in sizes.ts.
 //
 // LevelDB's own compactions cannot be postponed, and a backlog or very large values can exceed the
 // reserve. A compaction that runs out of space leaves its output behind. LevelDB deletes those
 // *unused tables* only at the end of the next open, which needs space, so they are deleted here.
 import { randomBytes } from "node:crypto";
-import { readdir, rm, stat, statfs, writeFile } from "node:fs/promises";
+import { readdir, rm, stat, statfs, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { diskFullError } from "../store_error.ts";
-import { readManifest } from "./format/manifest.ts";
+import { listByNumber, readManifest } from "./format/manifest.ts";
+import { MIB, type Sizes } from "./sizes.ts";
 
-const MIB = 1024 * 1024;
 const RESERVE_FILE = "reserve";
 
-/** LevelDB's default. Opening the database writes the log to a table of up to this size. */
-const WRITE_BUFFER_BYTES = 4 * MIB;
+/** The reserve of an empty store. It is also the most that one commit waits for it to grow. */
+export const MIN_RESERVE_BYTES: number = 16 * MIB;
+const RESERVE_STEP_BYTES = 4 * MIB;
 
-/**
- * Opening the database writes one table, which may start a compaction of four such tables with the
- * 10 MiB of level 1. The rest is a margin, because tables and levels overshoot their sizes. A
- * larger write buffer would need a larger reserve.
- */
-export const RESERVE_BYTES: number = 40 * MIB;
-
-/** How much data LevelDB rewrites at once under a heavy write load. */
-const COMPACTION_HEADROOM_BYTES = 256 * MIB;
+/** Even with an empty log, an open writes a manifest, and deletes should fit afterwards. */
+const MIN_OPEN_BYTES = 4 * MIB;
 
 /**
  * Measuring the free space for every commit is slow. A commit reuses a measurement that showed more
@@ -50,11 +45,17 @@ export class DiskSpace {
   readonly #directory: string;
   readonly #reserveFile: string;
   readonly #isDatabaseClosed: () => boolean;
-  #hasReserve = false;
-  #removal: Promise<void> | undefined;
+  readonly #sizes: Sizes;
+  #peakDataBytes = 0;
+  /** The last measured size of the data, plus what has been written since. */
+  #estimatedDataBytes = 0;
+  /** The size of the reserve file. Undefined if it is unknown. */
+  #reserveBytes: number | undefined;
+  #lastResize = Promise.resolve();
   #lastAmple: { availableBytes: number; measuredAt: number } | undefined;
 
-  constructor(directory: string, isDatabaseClosed: () => boolean) {
+  constructor(directory: string, sizes: Sizes, isDatabaseClosed: () => boolean) {
+    this.#sizes = sizes;
     this.#isDatabaseClosed = isDatabaseClosed;
     this.#directory = directory;
     this.#reserveFile = join(directory, RESERVE_FILE);
@@ -75,6 +76,19 @@ export class DiskSpace {
     );
   }
 
+  recordWrite(bytes: number): void {
+    this.#estimatedDataBytes += bytes;
+  }
+
+  /** The size goes up and down with every log, so the reserve follows its peak by default. */
+  recordDataSize(bytes: number, { mayShrink }: { mayShrink: boolean }): void {
+    this.#estimatedDataBytes = bytes;
+    if (mayShrink) {
+      this.#peakDataBytes = bytes;
+      this.#lastAmple = undefined;
+    }
+  }
+
   /**
    * Returns the free space beyond the headroom. At 0, only deletes are accepted. Also writes the
    * reserve file, unless that would take the space that a compaction needs.
@@ -82,16 +96,15 @@ export class DiskSpace {
   async measure(): Promise<number> {
     const { freeBytes, reserveBytes, headroomBytes } = await this.#statFileSystem();
 
-    if (!this.#hasReserve && freeBytes > 2 * reserveBytes) {
-      if ((await this.reserveFileBytes()) !== reserveBytes) {
-        // The content is random, because some file systems allocate no space for zeros.
-        await writeFile(this.#reserveFile, randomChunks(reserveBytes));
-      }
-      this.#hasReserve = true;
-      return this.measure();
+    const currentBytes = (this.#reserveBytes ??= await this.reserveFileBytes());
+    const targetBytes = Math.min(reserveBytes, currentBytes + MIN_RESERVE_BYTES);
+    const hasRoom = targetBytes < currentBytes || freeBytes + currentBytes > 2 * reserveBytes;
+    const growthBytes = hasRoom ? targetBytes - currentBytes : 0;
+    if (growthBytes !== 0) {
+      await this.#resizeReserve(targetBytes);
     }
 
-    const availableBytes = Math.max(freeBytes - headroomBytes, 0);
+    const availableBytes = Math.max(freeBytes - growthBytes - headroomBytes, 0);
     this.#lastAmple =
       availableBytes > AMPLE_BYTES ? { availableBytes, measuredAt: performance.now() } : undefined;
     return availableBytes;
@@ -125,39 +138,73 @@ export class DiskSpace {
       await Promise.all(tables.map((file) => rm(file, { force: true })));
     }
 
-    const sizes = await Promise.all(tables.map(fileBytes));
-    if (!(await this.#hasSpaceForLog(sizes.reduce((sum, bytes) => sum + bytes, 0)))) {
+    if (!(await this.#hasSpaceForLog(await totalBytes(tables)))) {
       throw diskFullError();
     }
   }
 
   /** Returns whether there is now enough space to write the log to a table. */
   async #releaseReserve(): Promise<boolean> {
-    // Concurrent callers wait for the same removal, because the file's name disappears before its
-    // space is free. Otherwise, a commit that raced with a compaction would find no file to delete,
-    // measure too early, and report a full disk.
-    this.#removal ??= rm(this.#reserveFile, { force: true }).finally(
-      () => (this.#removal = undefined),
-    );
-    await this.#removal;
-    this.#hasReserve = false;
+    await this.#resizeReserve(0);
     return this.#hasSpaceForLog();
   }
 
+  /**
+   * Changes run one at a time, because a file's name disappears before its space is free. A commit
+   * that raced with a compaction would find no file, measure too early, and report a full disk.
+   */
+  #resizeReserve(bytes: number): Promise<void> {
+    const resize = async () => {
+      try {
+        await resizeFile(this.#reserveFile, bytes);
+      } catch (error) {
+        // A reserve that cannot grow, for lack of space or file descriptors, must not fail the
+        // commit that measured the disk. The next measurement tries again.
+        if (bytes === 0) {
+          throw error;
+        }
+      } finally {
+        this.#reserveBytes = undefined;
+      }
+    };
+    this.#lastResize = this.#lastResize.then(resize, resize);
+    return this.#lastResize;
+  }
+
   async #hasSpaceForLog(reclaimableBytes = 0): Promise<boolean> {
-    const { freeBytes, reserveBytes } = await this.#statFileSystem();
-    return freeBytes + reclaimableBytes > Math.min(WRITE_BUFFER_BYTES, reserveBytes / 4);
+    const { freeBytes, maxReserveBytes } = await this.#statFileSystem();
+    const logs = await listByNumber(this.#directory, ".log");
+    const logBytes = await totalBytes(logs.map((name) => join(this.#directory, name)));
+    const neededBytes = Math.min(Math.max(logBytes, MIN_OPEN_BYTES), maxReserveBytes / 4);
+    return freeBytes + reclaimableBytes > neededBytes;
   }
 
   /** A small disk gets a smaller reserve and less headroom, so that it can still store values. */
-  async #statFileSystem(): Promise<Record<"freeBytes" | "reserveBytes" | "headroomBytes", number>> {
+  async #statFileSystem() {
     const { bavail, blocks, bsize } = await statfs(this.#directory);
-    const totalBytes = blocks * bsize;
+    const volumeBytes = blocks * bsize;
+    const maxReserveBytes = Math.min(this.#sizes.maxReserveBytes, Math.floor(volumeBytes / 4));
+
+    this.#peakDataBytes = Math.max(this.#peakDataBytes, this.#estimatedDataBytes);
+    const steps = Math.round(this.#peakDataBytes / RESERVE_STEP_BYTES);
     return {
       freeBytes: bavail * bsize,
-      reserveBytes: Math.min(RESERVE_BYTES, Math.floor(totalBytes / 4)),
-      headroomBytes: Math.min(COMPACTION_HEADROOM_BYTES, totalBytes / 2),
+      maxReserveBytes,
+      reserveBytes: Math.min(MIN_RESERVE_BYTES + steps * RESERVE_STEP_BYTES, maxReserveBytes),
+      headroomBytes: Math.min(this.#sizes.headroomBytes, volumeBytes / 2),
     };
+  }
+}
+
+async function resizeFile(file: string, bytes: number): Promise<void> {
+  const currentBytes = await fileBytes(file);
+  if (bytes === 0) {
+    await rm(file, { force: true });
+  } else if (bytes < currentBytes) {
+    await truncate(file, bytes);
+  } else {
+    // The content is random, because some file systems allocate no space for zeros.
+    await writeFile(file, randomChunks(bytes - currentBytes), { flag: "a" });
   }
 }
 
@@ -181,9 +228,9 @@ async function listUnusedTables(directory: string): Promise<string[]> {
 }
 
 /** Generating the whole reserve at once would block the event loop. */
-function* randomChunks(totalBytes: number): Generator<Buffer> {
-  for (let offset = 0; offset < totalBytes; offset += MIB) {
-    yield randomBytes(Math.min(MIB, totalBytes - offset));
+function* randomChunks(bytes: number): Generator<Buffer> {
+  for (let offset = 0; offset < bytes; offset += MIB) {
+    yield randomBytes(Math.min(MIB, bytes - offset));
   }
 }
 
@@ -191,4 +238,9 @@ function* randomChunks(totalBytes: number): Generator<Buffer> {
 async function fileBytes(file: string): Promise<number> {
   const stats = await stat(file).catch(() => undefined);
   return stats?.size ?? 0;
+}
+
+async function totalBytes(files: string[]): Promise<number> {
+  const sizes = await Promise.all(files.map(fileBytes));
+  return sizes.reduce((sum, bytes) => sum + bytes, 0);
 }

@@ -19,10 +19,12 @@ import { setTimeout } from "node:timers/promises";
 import { DndError } from "@dnd/api";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
+import { describeWithBothReadPaths } from "../_test_damage.ts";
 import { collectKeys, createDirectory, numberedKeys } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
-import { DiskSpace, RESERVE_BYTES } from "./disk_space.ts";
+import { DiskSpace, MIN_RESERVE_BYTES } from "./disk_space.ts";
 import { AFTER_ALL_ROWS, BEFORE_ALL_ROWS } from "./level.ts";
+import { MIB, sizesFor } from "./sizes.ts";
 
 const LARGE_VALUE_BYTES = 100_000;
 
@@ -67,7 +69,7 @@ function exhaustDisk(file: string): void {
   }
 }
 
-describe("A map on a full disk @slow", () => {
+describeWithBothReadPaths("A map on a full disk @slow", () => {
   let mountPoint: string;
   let mapDirectory: string;
   /** Stands in for the files of another program on the same disk. */
@@ -179,7 +181,7 @@ describe("A map on a full disk @slow", () => {
     // The first delete may hit the full disk, and is then repeated in the space of the reserve.
     await Promise.all(keys.map((key) => map.delete(key)));
 
-    await waitUntil(async () => (await map.disk.diskUsage()) < RESERVE_BYTES + 13e6);
+    await waitUntil(async () => (await map.disk.diskUsage()) < MIN_RESERVE_BYTES + 13e6);
   });
 
   for (const [count, valueBytes] of [
@@ -199,6 +201,32 @@ describe("A map on a full disk @slow", () => {
       }
 
       await waitUntil(async () => (await freeBytes()) > (count * valueBytes) / 2);
+    });
+  }
+
+  for (const megabytes of [2048, 4096, 8192]) {
+    const { writeBufferBytes } = sizesFor(megabytes * MIB);
+
+    it(`reads, deletes and reopens with a nearly full buffer of ${writeBufferBytes / MIB} MiB`, async () => {
+      resize(megabytes);
+      const map = await VersionedMap.open(mapDirectory);
+      const keys = numberedKeys(Math.floor((5.8 * writeBufferBytes) / LARGE_VALUE_BYTES));
+      const value = randomBytes(LARGE_VALUE_BYTES);
+      for (const key of keys) {
+        await map.set(key, value);
+      }
+
+      // Filling the disk at its full size would take too much memory.
+      resize(Math.ceil((await map.disk.diskUsage()) / MIB) * 2);
+      exhaustDisk(foreignFile);
+      for (const key of keys.slice(0, 200)) {
+        await map.delete(key);
+      }
+      expect(await map.reader.read("key200", "entry")).to.deep.include({ value });
+      await map.close();
+
+      await using reopened = await VersionedMap.open(mapDirectory);
+      expect(reopened.size).to.equal(keys.length - 200);
     });
   }
 
@@ -234,7 +262,7 @@ describe("A map on a full disk @slow", () => {
       await using map = await VersionedMap.open(mapDirectory);
       abandonTable();
 
-      await waitUntil(async () => (await freeBytes()) > RESERVE_BYTES / 2);
+      await waitUntil(async () => (await freeBytes()) > MIN_RESERVE_BYTES / 2);
       expect(map.get("user1")).to.equal("Jack");
     });
 
@@ -251,7 +279,7 @@ describe("A map on a full disk @slow", () => {
       await createClosedMap();
       const table = abandonTable();
 
-      await new DiskSpace(mapDirectory, () => false).freeSpaceForOpen();
+      await new DiskSpace(mapDirectory, sizesFor(0), () => false).freeSpaceForOpen();
 
       expect(existsSync(table)).to.equal(true);
     });
@@ -265,7 +293,7 @@ describe("A map on a full disk @slow", () => {
       abandonTable();
       const names = readdirSync(mapDirectory);
       const manifest = join(mapDirectory, names.find((name) => name.startsWith("MANIFEST")) ?? "");
-      const diskSpace = new DiskSpace(mapDirectory, () => true);
+      const diskSpace = new DiskSpace(mapDirectory, sizesFor(0), () => true);
 
       for (let bytes = statSync(manifest).size - 1; bytes >= 0; bytes--) {
         truncateSync(manifest, bytes);
@@ -346,7 +374,7 @@ describe("A map on a full disk @slow", () => {
 
   it("frees its reserve for a commit while a compaction is doing the same", async () => {
     for (let round = 0; round < 20; round++) {
-      const diskSpace = new DiskSpace(mountPoint, () => false);
+      const diskSpace = new DiskSpace(mountPoint, sizesFor(0), () => false);
       await diskSpace.measure();
       exhaustDisk(foreignFile);
 

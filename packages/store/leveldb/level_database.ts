@@ -19,12 +19,21 @@ import { closedError } from "../store_error.ts";
 import { CompactionScheduler } from "./compaction_scheduler.ts";
 import { assertWritable, compact, type CompactionOptions, flushWriteBuffer } from "./compactor.ts";
 import { DiskSpace } from "./disk_space.ts";
-import { isCorruptionError, type Level, ROW_ENCODING, writeBatch } from "./level.ts";
+import {
+  AFTER_ALL_ROWS,
+  BEFORE_ALL_ROWS,
+  isCorruptionError,
+  type Level,
+  ROW_ENCODING,
+  writeBatch,
+} from "./level.ts";
 import { LogTracker } from "./log_tracker.ts";
+import { PointReader } from "./point_reader.ts";
 import { DatabaseRecovery } from "./recovery/database_recovery.ts";
 import { verifyTables } from "./recovery/file_check.ts";
 import { Witness } from "./recovery/witness.ts";
 import { scanPages, scanSnapshot } from "./scan.ts";
+import type { Sizes } from "./sizes.ts";
 
 /** classic-level 3.0.0 truncates a non-ASCII string key in `getSync`, so names go in as bytes. */
 const GET_SYNC_ENCODING = { keyEncoding: "buffer", valueEncoding: "buffer" } as const;
@@ -39,6 +48,7 @@ export interface DatabaseOptions {
   location: DatabaseLocation;
   /** Whether to fsync every write. */
   sync: boolean;
+  sizes: Sizes;
 }
 
 /** A LevelDB database that survives a full disk and corrupted files. See `openDatabase`. */
@@ -51,22 +61,31 @@ export class LevelDatabase implements Database {
   readonly #level: Level;
   readonly #location: DatabaseLocation;
   readonly #sync: boolean;
+  readonly #sizes: Sizes;
+  readonly #pointReader: PointReader;
   readonly #directory: StoreDirectory | undefined;
   readonly #diskSpace: DiskSpace | undefined;
   readonly #logTracker: LogTracker | undefined;
   /** Each promise resolves when its scan has released the tables that it reads. */
   readonly #openScans = new Set<Promise<void>>();
+  #isMeasuring = false;
   #isClosed = false;
 
-  constructor(level: Level, { location, sync }: DatabaseOptions) {
+  constructor(level: Level, { location, sync, sizes }: DatabaseOptions) {
     this.#level = level;
     this.#location = location;
     this.#sync = sync;
+    this.#sizes = sizes;
+    this.#pointReader = new PointReader(level);
 
     if (location.type === "directory" && level instanceof ClassicLevel) {
       this.#directory = location.directory;
-      this.#diskSpace = new DiskSpace(location.directory.path, () => level.status === "closed");
-      this.#logTracker = new LogTracker(location.directory, async () => {
+      this.#diskSpace = new DiskSpace(
+        location.directory.path,
+        sizes,
+        () => level.status === "closed",
+      );
+      this.#logTracker = new LogTracker(location.directory, sizes, async () => {
         // The tracker flushes when a cleanup job has deleted the log. Such jobs tend to run when
         // the disk is full, so make room for the new table first.
         await this.#diskSpace?.freeSpaceForCompaction();
@@ -85,10 +104,15 @@ export class LevelDatabase implements Database {
     });
   }
 
+  get path(): string | undefined {
+    return this.#directory?.path;
+  }
+
   /** Checks the database, repairs it if necessary, and opens it. */
   async open(): Promise<void> {
     await this.recovery.open();
     await this.#compactions.load();
+    await this.#measureData({ mayShrink: true });
     if (this.#directory !== undefined) {
       this.checkpoint = await consumeCheckpoint(this.#directory.path, this.witness.position);
     }
@@ -102,16 +126,12 @@ export class LevelDatabase implements Database {
     }
   }
 
-  async getMany(
-    rowNames: string[],
-    { fillCache = true }: { fillCache?: boolean } = {},
-  ): Promise<(Buffer | undefined)[]> {
-    try {
-      const contents = await this.#level.getMany(rowNames, { fillCache, ...ROW_ENCODING });
-      return contents as (Buffer | undefined)[];
-    } catch (error) {
-      this.#fail(error);
-    }
+  getEach(rowNames: string[]): Promise<(Buffer | undefined)[]> {
+    return this.#pointReader.read(rowNames).catch((error: unknown) => this.#fail(error));
+  }
+
+  getTogether(rowNames: string[]): Promise<(Buffer | undefined)[]> {
+    return this.#pointReader.readTogether(rowNames).catch((error: unknown) => this.#fail(error));
   }
 
   async *scan(range: RowRange & { values?: false }): AsyncGenerator<Row[]> {
@@ -139,6 +159,7 @@ export class LevelDatabase implements Database {
 
   async write(rowWrites: RowWrite[], sizes: WriteSizes): Promise<void> {
     const counterRows = this.#compactions.recordWrite(sizes);
+    this.#diskSpace?.recordWrite(sizes.addedBytes);
     // Per-row encodings are slow, and only a caller's database can have different defaults.
     const rowOptions = this.#location.type === "caller-supplied" ? ROW_ENCODING : undefined;
 
@@ -208,6 +229,7 @@ export class LevelDatabase implements Database {
   }
 
   reclaimSpace(): Promise<void> {
+    void this.#measureData({ mayShrink: false });
     return this.#compactions.runIfDue();
   }
 
@@ -230,11 +252,15 @@ export class LevelDatabase implements Database {
     }
 
     try {
-      return await compact(level as ClassicLevel, {
+      const isComplete = await compact(level as ClassicLevel, {
         rewriteAll,
+        sizes: this.#sizes,
         mayContinue: () => this.#canCompact(level as ClassicLevel),
         waitForOpenScans: () => Promise.all(this.#openScans),
       });
+      // A complete compaction has emptied the log.
+      await this.#measureData({ mayShrink: isComplete });
+      return isComplete;
     } catch (error) {
       // Closing or reopening the database interrupts a step, which is not a new failure.
       if (this.#isClosed || this.recovery.isNeeded) {
@@ -291,6 +317,27 @@ export class LevelDatabase implements Database {
     if (this.#directory !== undefined && checkpoint !== undefined) {
       const { position } = this.witness;
       await saveCheckpoint(this.#directory.path, position, checkpoint);
+    }
+  }
+
+  /** Updates what depends on the amount of data: the read path and the reserve. Never rejects. */
+  async #measureData({ mayShrink }: { mayShrink: boolean }): Promise<void> {
+    const level = this.#level;
+    // Periodic measurements must not pile up on a stalled disk.
+    if (!(level instanceof ClassicLevel) || (this.#isMeasuring && !mayShrink)) {
+      return;
+    }
+
+    this.#isMeasuring = true;
+    try {
+      const tableBytes = await level.approximateSize(BEFORE_ALL_ROWS, AFTER_ALL_ROWS, ROW_ENCODING);
+      const logBytes = mayShrink ? 0 : (this.#logTracker?.logBytes ?? 0);
+      this.#pointReader.tableBytes = tableBytes;
+      this.#diskSpace?.recordDataSize(tableBytes + logBytes, { mayShrink });
+    } catch {
+      // The database is being closed or reopened, and the last measurement stays in use.
+    } finally {
+      this.#isMeasuring = false;
     }
   }
 

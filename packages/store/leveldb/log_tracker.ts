@@ -15,12 +15,13 @@ import type { RowWrite } from "../database.ts";
 import { syncDirectory, syncFile } from "../directory/durable_files.ts";
 import type { StoreDirectory } from "../directory/store_directory.ts";
 import { listByNumber } from "./format/manifest.ts";
+import type { Sizes } from "./sizes.ts";
 
 /** A log starts with the header of a record, whose last byte is a type other than 0. */
 const RECORD_TYPE_OFFSET = 6;
 
-/** LevelDB starts a new log once its write buffer takes 4 MiB, of which a quarter may be unused. */
-const NEARLY_FULL_BUFFER_BYTES = 3 * 1024 * 1024;
+/** LevelDB starts a new log once its write buffer is full, of which a quarter may be unused. */
+const NEARLY_FULL = 3 / 4;
 
 /** An upper bound on the extra bytes that a row takes in the write buffer, compared to the log. */
 const BUFFER_OVERHEAD_BYTES_PER_ROW = 48;
@@ -36,14 +37,21 @@ interface Log {
 /** Keeps the logs of a database durable, without a second flush for most commits. */
 export class LogTracker {
   readonly #directory: StoreDirectory;
+  readonly #writeBufferBytes: number;
   readonly #flush: () => Promise<void>;
   /** The newest log at the time when the directory was last flushed. */
   #knownLog: Log | undefined;
 
   /** @param flush moves the rows of the write buffer to a table */
-  constructor(directory: StoreDirectory, flush: () => Promise<void>) {
+  constructor(directory: StoreDirectory, sizes: Sizes, flush: () => Promise<void>) {
     this.#directory = directory;
+    this.#writeBufferBytes = sizes.writeBufferBytes;
     this.#flush = flush;
+  }
+
+  /** The size of the log after the last commit. */
+  get logBytes(): number {
+    return this.#knownLog?.bytes ?? 0;
   }
 
   /** Whether LevelDB's write buffer may be full, in which case the next write creates a file. */
@@ -51,7 +59,8 @@ export class LogTracker {
     const log = this.#knownLog;
     return (
       log === undefined ||
-      log.bytes + log.rowCount * BUFFER_OVERHEAD_BYTES_PER_ROW > NEARLY_FULL_BUFFER_BYTES
+      log.bytes + log.rowCount * BUFFER_OVERHEAD_BYTES_PER_ROW >
+        NEARLY_FULL * this.#writeBufferBytes
     );
   }
 

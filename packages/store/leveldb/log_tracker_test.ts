@@ -23,7 +23,7 @@ describe("The system calls of a new store", () => {
 
       const map = await VersionedMap.open(${JSON.stringify(directory)});
       for (let commit = 0; commit < ${COMMIT_COUNT}; commit++) {
-        await map.set("key" + commit, new Uint8Array(250_000));
+        await map.set("key" + commit, new Uint8Array(2_000_000));
         writeSync(1, "acknowledged");
       }
       await map.close();`;
@@ -70,9 +70,9 @@ describe("A store whose write buffer fills up", () => {
         valueBytes === undefined ? map.delete(key) : map.set(key, new Uint8Array(valueBytes));
 
       let commitCount = 0;
-      for (let logCount = 0; logCount < 2 && commitCount < 1_000; commitCount++) {
+      for (let logCount = 0; logCount < 1 && commitCount < 1_000; commitCount++) {
         const [logBefore, touchesBefore] = [newestLog(), touch.mock.callCount()];
-        await Promise.all(Array.from({ length: 200 }, (_, key) => write(`${commitCount}/${key}`)));
+        await Promise.all(Array.from({ length: 500 }, (_, key) => write(`${commitCount}/${key}`)));
 
         if (newestLog() !== logBefore) {
           logCount++;

@@ -1,3 +1,4 @@
+import { statfs } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { DndError } from "@dnd/api";
 import { ClassicLevel } from "classic-level";
@@ -11,6 +12,7 @@ import type { WitnessStorage } from "../model/position.ts";
 import { inUseError, openFailedError } from "../store_error.ts";
 import { type Level, rootCause, ROW_ENCODING } from "./level.ts";
 import { type DatabaseOptions, LevelDatabase } from "./level_database.ts";
+import { type Sizes, sizesFor } from "./sizes.ts";
 
 export type { Level };
 
@@ -31,21 +33,38 @@ export async function openDatabase(
   if (location === undefined) {
     await removeAbandonedDirectories(tmpdir());
     const directory = await TemporaryDirectory.create(tmpdir());
-    const level = new ClassicLevel(directory.path, ROW_ENCODING);
+    const { level, sizes } = await createLevel(directory.path);
     // Temporary data does not outlive the process, so fsync would gain nothing.
-    return openOrCleanUp(level, { location: { type: "temporary", directory }, sync: false });
+    return openOrCleanUp(level, { location: { type: "temporary", directory }, sync: false, sizes });
   }
 
   if (typeof location !== "string") {
-    return openOrCleanUp(location, { location: { type: "caller-supplied", witness }, sync });
+    return openOrCleanUp(location, {
+      location: { type: "caller-supplied", witness },
+      sync,
+      sizes: sizesFor(0),
+    });
   }
 
   const directory = await StoreDirectory.open(location);
-  const level = new ClassicLevel(directory.path, ROW_ENCODING);
+  const { level, sizes } = await createLevel(directory.path);
+  return openOrCleanUp(level, { location: { type: "directory", directory }, sync, sizes });
+}
+
+async function createLevel(path: string): Promise<{ level: Level; sizes: Sizes }> {
+  // If the volume cannot be measured, the smallest sizes are safe.
+  const { blocks, bsize } = await statfs(path).catch(() => ({ blocks: 0, bsize: 0 }));
+  const sizes = sizesFor(blocks * bsize);
+  const level = new ClassicLevel(path, {
+    ...ROW_ENCODING,
+    writeBufferSize: sizes.writeBufferBytes,
+    maxFileSize: sizes.tableBytes,
+  });
+
   // A new ClassicLevel opens itself unless it is closed at once. Opening damaged files can destroy
   // data, so `recovery/file_check.ts` must check them first.
   await level.close();
-  return openOrCleanUp(level, { location: { type: "directory", directory }, sync });
+  return { level, sizes };
 }
 
 /** Unlike later errors, those of the first open go to the operator, so they include the path. */

@@ -54,8 +54,12 @@ export function isLive(record: Entry | EntryHeader | undefined, now: number): bo
 
 /** Whether a value was discarded before its time, by a replica whose confirmed time was wrong. */
 export function hasExpiredEarly(record: Entry | EntryHeader, clock: Clock): boolean {
-  const { expiresAt = 0 } = record;
-  return !hasValue(record) && expiresAt > clock.now() + AGREEMENT_MS && clock.isConfirmed;
+  return !hasValue(record) && isClearlyAhead(record.expiresAt ?? 0, clock);
+}
+
+/** Whether a time is known to lie in the future, beyond any disagreement between good clocks. */
+export function isClearlyAhead(time: number, clock: Clock): boolean {
+  return time > clock.now() + AGREEMENT_MS && clock.isConfirmed;
 }
 
 /**

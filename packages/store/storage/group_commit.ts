@@ -48,6 +48,8 @@ export interface GroupCommitOptions {
   keyCounter: KeyCounter;
   digestTracker: DigestTracker;
   clock: Clock;
+  /** Receives the changes of each write that has succeeded at its first attempt. */
+  onWritten: (changes: KeyChange[]) => void;
   /** Receives the entries that a group accepted, once they are durable. */
   onChange: (entries: Entry[]) => void;
   /** Called when a group that changed something is durable. */
@@ -201,7 +203,9 @@ export class GroupCommit {
 
     const headers = new Map<string, EntryHeader>();
     const uncachedKeys: string[] = [];
-    for (const key of new Set(mutations.map(({ key }) => key))) {
+    const keys = new Set(mutations.map(({ key }) => key));
+    keys.delete(BARRIER.key);
+    for (const key of keys) {
       const hit = cache.get(key, "header");
       if (hit === undefined) {
         uncachedKeys.push(key);
@@ -211,7 +215,7 @@ export class GroupCommit {
     }
 
     const contents =
-      uncachedKeys.length === 0 ? [] : await this.#database.getMany(uncachedKeys.map(indexRow));
+      uncachedKeys.length === 0 ? [] : await this.#database.getEach(uncachedKeys.map(indexRow));
     for (const [position, key] of uncachedKeys.entries()) {
       const content = contents[position];
       const header = decodeIndexRow(content, key);
@@ -230,7 +234,7 @@ export class GroupCommit {
    */
   async #restoreIndexRows(group: WriteGroup): Promise<void> {
     for (const key of this.#corruptedKeys) {
-      const [content] = await this.#database.getMany([valueRow(key)]);
+      const [content] = await this.#database.getEach([valueRow(key)]);
       const entry = decodeValueRow(content, key);
       const decision: Decision = entry ? { action: "restore", entry } : { action: "purge" };
       group.apply({ key, decide: () => decision });
@@ -261,6 +265,7 @@ export class GroupCommit {
 
     keyCounter.count += sizeDelta;
     digestTracker.recordChanges(changes);
+    this.#options.onWritten(changes);
   }
 
   /** Reloads the cache, the key count and the digests, which may not match a reopened database. */

@@ -17,7 +17,7 @@ export class KeyCounter {
   /** Reads the stored count, or counts the values if it is unreliable. No write may be running. */
   async load(): Promise<void> {
     try {
-      const [content] = await this.#database.getMany([SIZE_ROW]);
+      const [content] = await this.#database.getEach([SIZE_ROW]);
       const storedCount = decodeCounter(content);
 
       // A repair may have dropped rows that the stored count includes.

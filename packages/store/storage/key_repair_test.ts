@@ -4,6 +4,7 @@ import { expect } from "chai";
 import {
   corruptManifestPointer,
   createPopulatedStore,
+  describeWithBothReadPaths,
   editFile,
   expectRestoredByMerge,
   finishScrub,
@@ -16,7 +17,7 @@ import { indexRow, valueRange, valueRow } from "./row_layout.ts";
 
 const GARBAGE = Buffer.from("corrupted");
 
-describe("Key repair", () => {
+describeWithBothReadPaths("Key repair", () => {
   it("drops values with a flipped bit, so that another replica can restore them", async () => {
     const { directory, entries, tableFile } = await createPopulatedStore();
     await using map = await VersionedMap.open(openRawLevel(directory));

@@ -5,7 +5,7 @@
 // A key is therefore hidden while it is being written and updated afterwards, and a read that
 // overlaps a write of its key does not fill the cache.
 import { InFlightMap } from "@dnd/async";
-import type { Entry, EntryHeader } from "@dnd/protocol";
+import { type Entry, type EntryHeader, isInternalKey } from "@dnd/protocol";
 import { LRUCache } from "lru-cache";
 import { headerOf, type RecordForm, type Records } from "../model/header.ts";
 import type { KeyChange } from "./row_layout.ts";
@@ -120,7 +120,9 @@ export class RecordCache {
 
     const addsKeys = changes.length <= MAX_ADDED_KEYS_PER_WRITE;
     for (const { key, after } of changes) {
-      if (addsKeys || this.#headers.has(key)) {
+      // An acceptor reads a register right after it has written it.
+      const isRegister = after !== undefined && isInternalKey(key);
+      if (addsKeys || isRegister || this.#headers.has(key)) {
         this.#setters.header(key, after && headerOf(after));
       }
       // Update a value only if it is already cached. Otherwise, values that are never read would

@@ -193,9 +193,9 @@ export class RecordReader {
     return keys;
   }
 
-  /** Yields the internal keys that have a value, in pages. */
-  scanInternalKeys(): AsyncGenerator<string[]> {
-    return this.scanKeys(INTERNAL_VALUE_RANGE);
+  /** Yields the entries of the internal keys, in pages. */
+  scanInternalEntries(): AsyncGenerator<Entry[]> {
+    return this.scanEntries(INTERNAL_VALUE_RANGE, { snapshot: false });
   }
 
   /** Yields the entries in a range of value rows, in pages. */
@@ -222,7 +222,7 @@ export class RecordReader {
           headers.push(header);
         } else {
           keysAffectedBy(rowName, header).forEach(onSkip);
-          repairs.push(this.#repairRow(rowName, header));
+          repairs.push(this.repairRow(rowName, header));
         }
       }
 
@@ -250,7 +250,7 @@ export class RecordReader {
       for (const [rowName, content] of rows) {
         let record = decode(content);
         if (record === undefined || nameOf(record.key) !== rowName) {
-          await this.#repairRow(rowName, record);
+          await this.repairRow(rowName, record);
           record = decode(await this.#readRow(rowName));
         }
         if (record !== undefined && nameOf(record.key) === rowName) {
@@ -282,7 +282,7 @@ export class RecordReader {
   }
 
   async #readRows(rowNames: string[]): Promise<ItemResult<Buffer | undefined>[]> {
-    const rows = await this.#database.getMany(rowNames.slice(0, this.#rowsPerTrip));
+    const rows = await this.#database.getEach(rowNames.slice(0, this.#rowsPerTrip));
 
     const bytes = rows.reduce((sum, row) => sum + (row?.length ?? 0), 0);
     const expectedToFit = Math.ceil((rows.length * TARGET_BYTES_PER_TRIP) / bytes);
@@ -293,12 +293,12 @@ export class RecordReader {
 
   /** Reads both rows atomically, so that a concurrent delete yields its tombstone, not nothing. */
   async #readBothRows(key: string): Promise<Partial<Records> | undefined> {
-    const [value, index] = await this.#database.getMany([valueRow(key), indexRow(key)]);
+    const [value, index] = await this.#database.getTogether([valueRow(key), indexRow(key)]);
     return decodeRows(key, value, index);
   }
 
-  /** @param record the content of the row, if only its name is corrupted */
-  async #repairRow(rowName: string, record: { key: string } | undefined): Promise<void> {
+  /** Repairs a row that a scan has rejected. It has a `record` if only its name is corrupted. */
+  async repairRow(rowName: string, record: { key: string } | undefined): Promise<void> {
     const evidence = { hasMisnamedRow: record !== undefined };
     await Promise.all(keysAffectedBy(rowName, record).map((key) => this.#repairKey(key, evidence)));
   }

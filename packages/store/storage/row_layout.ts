@@ -73,6 +73,10 @@ export function indexRow(key: string): string {
   return bucketPrefix(bucketOf(key)) + key;
 }
 
+export function isIndexRow(rowName: string): boolean {
+  return rowName.startsWith(INDEX_PREFIX);
+}
+
 /** Extracts the map's key from the name of a value, index or GC row. */
 export function keyOfRow(rowName: string): string {
   return rowName.slice(KEY_OFFSETS[rowName.charAt(0)]);

@@ -1,29 +1,66 @@
 // Searches for corruption in keys that are never read. Anti-entropy cannot find it, because the
-// digests in memory still match those of the other replicas. A scrub verifies every table, and then
-// compares the value row and the index row of every key. One starts when the store is opened, and
-// then once a day.
+// digests in memory still match those of the other replicas. A daily scrub verifies every file and
+// every row, and compares the values with the index (row_comparison.ts).
 //
 // A value that a wrong clock has expired too early is hidden from anti-entropy in the same way, as
-// its tombstone has the same version. A scrub therefore also starts when the time has jumped.
-import type { EntryHeader } from "@dnd/protocol";
-import type { Database } from "../database.ts";
-import type { Clock } from "../model/clock.ts";
+// its tombstone has the same version. A scrub therefore also starts when the latest expiry of any
+// tombstone turns out to lie in the future.
+//
+// A large store remembers its last scrub across restarts, and resumes one after a clean shutdown.
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { bucketOf, type Entry, type EntryHeader } from "@dnd/protocol";
+import { prependChecksum, verifyChecksum } from "../checksum.ts";
+import { type Database, type Row, successorOf } from "../database.ts";
+import { AGREEMENT_MS, type Clock } from "../model/clock.ts";
 import { hasValue } from "../model/header.ts";
-import { hasExpiredEarly, HOUR_MS } from "../model/tombstone.ts";
+import type { StorePosition } from "../model/position.ts";
+import { hasExpiredEarly, HOUR_MS, isClearlyAhead } from "../model/tombstone.ts";
 import type { GroupCommit } from "./group_commit.ts";
+import type { KeyCounter } from "./key_counter.ts";
 import { repairKey } from "./key_repair.ts";
-import { decodeRows, indexRow, keyOfRow, VALUE_AND_INDEX_RANGE, valueRow } from "./row_layout.ts";
+import type { RecordReader } from "./record_reader.ts";
+import { type DecodedRow, RowComparison, type SavedComparison } from "./row_comparison.ts";
+import {
+  decodeIndexRow,
+  decodeRows,
+  decodeValueRow,
+  indexRow,
+  isIndexRow,
+  type KeyChange,
+  keyOfRow,
+  VALUE_AND_INDEX_RANGE,
+  valueRow,
+} from "./row_layout.ts";
 import type { Decision } from "./write_group.ts";
 
 const SCRUB_INTERVAL_MS = 24 * HOUR_MS;
 /** How long one maintenance run spends on the scrub. */
 const SLICE_MS = 50;
 
-/** A scrub in progress. A step checks one table or row, and leaves no iterator open. */
-type ScrubPass = AsyncGenerator<void>;
+const PROGRESS_FILE = "scrub";
+
+/** A smaller store is scrubbed within seconds, so it starts over whenever it is opened. */
+const MIN_LARGE_KEYS = 10_000;
+
+/** A step checks one file or one page of rows, and leaves no iterator open. */
+type Steps = AsyncGenerator<void>;
+
+interface Progress {
+  /** When the last scrub ended, in milliseconds since the Unix epoch. Absent if one is needed. */
+  endedAt?: number | undefined;
+  /** The latest expiry time of any tombstone. */
+  latestExpiry: number;
+}
+
+interface SavedProgress extends Progress, StorePosition {
+  comparison?: SavedComparison | undefined;
+}
 
 export interface ScrubberOptions {
+  reader: RecordReader;
   writer: GroupCommit;
+  keyCounter: KeyCounter;
   clock: Clock;
   /** Called during the commit that removes a key whose value was expired too early. */
   onEarlyExpiry: (key: string) => void;
@@ -33,86 +70,207 @@ export interface ScrubberOptions {
 export class Scrubber {
   readonly #database: Database;
   readonly #options: ScrubberOptions;
-  #pausedPass: ScrubPass | undefined;
-  #nextScrubAt = 0;
-  #clockSettledAt: number | undefined;
+  #progress: Progress = { latestExpiry: 0 };
+  #savedProgress: Progress = { latestExpiry: 0 };
+  #lastSave = Promise.resolve();
+  /** The periodic scrub, while one is running. */
+  #steps: Steps | undefined;
+  #periodicComparison: RowComparison | undefined;
+  #immediateComparison: RowComparison | undefined;
 
   constructor(database: Database, options: ScrubberOptions) {
     this.#database = database;
     this.#options = options;
   }
 
-  /** Checks every key without pauses, independently of the periodic scrub. */
+  /** Continues from the previous run. No commit may have happened yet. */
+  async load(): Promise<void> {
+    // A missing or damaged file only costs a scrub.
+    const file = this.#progressFile;
+    const content = file === undefined ? undefined : await readFile(file).catch(() => undefined);
+    const payload = content && verifyChecksum(content);
+    const saved = payload && (JSON.parse(payload.toString()) as SavedProgress);
+
+    const { id, commit } = this.#database.witness.position;
+    if (saved?.id === id && saved.commit <= commit) {
+      this.#progress = { endedAt: saved.endedAt, latestExpiry: saved.latestExpiry };
+      this.#savedProgress = { ...this.#progress };
+      if (saved.comparison !== undefined && saved.commit === commit) {
+        this.#periodicComparison = new RowComparison(saved.comparison);
+      }
+    }
+  }
+
+  /** Saves the progress, after the last commit. Never rejects. */
+  close(): Promise<void> {
+    return this.#save(this.#periodicComparison?.save());
+  }
+
+  recordChanges(changes: readonly KeyChange[]): void {
+    for (const change of changes) {
+      this.#periodicComparison?.recordChange(change);
+      this.#immediateComparison?.recordChange(change);
+      this.#recordExpiry(change.after);
+    }
+  }
+
+  /** Checks every key without pauses, beside the periodic scrub. Calls must not overlap. */
   async scrubAll(): Promise<void> {
-    const pass = this.#checkRows();
-    let step = await pass.next();
-    while (!step.done) {
-      step = await pass.next();
+    // If this is interrupted, the next run must scrub the store.
+    this.#progress.endedAt = undefined;
+    this.#immediateComparison = new RowComparison();
+    try {
+      const steps = this.#checkRows(this.#immediateComparison);
+      let step = await steps.next();
+      while (!step.done) {
+        step = await steps.next();
+      }
+    } finally {
+      this.#immediateComparison = undefined;
     }
   }
 
   /** Advances the periodic scrub by one time slice. Calls must not overlap. */
   async runSliceIfDue(): Promise<void> {
-    const { clock } = this.#options;
-    if (clock.settledAt !== this.#clockSettledAt) {
-      this.#clockSettledAt = clock.settledAt;
-      this.#pausedPass = undefined;
-      this.#nextScrubAt = 0;
-    }
-    if (clock.now() < this.#nextScrubAt || this.#database.recovery.isUnrecoverable) {
-      return;
+    const { clock, writer } = this.#options;
+    if (isClearlyAhead(this.#progress.latestExpiry, clock)) {
+      this.#progress = { latestExpiry: 0 };
+      this.#steps = undefined;
+      this.#periodicComparison = undefined;
     }
 
-    // The pass is put back only if this slice succeeds, so a failed pass restarts.
-    const pass = this.#pausedPass ?? this.#createPass();
-    this.#pausedPass = undefined;
+    const isDue = Math.abs(clock.now() - (this.#progress.endedAt ?? Infinity)) >= SCRUB_INTERVAL_MS;
+    if (isDue && !this.#database.recovery.isUnrecoverable) {
+      await this.#runSlice();
+    }
+
+    const { endedAt, latestExpiry } = this.#progress;
+    const saved = this.#savedProgress;
+    const hasChanged =
+      endedAt !== saved.endedAt || latestExpiry > saved.latestExpiry + AGREEMENT_MS;
+    if (hasChanged && !writer.isClosed) {
+      await this.#save();
+    }
+  }
+
+  async #runSlice(): Promise<void> {
+    // The steps are put back only if this slice succeeds. New ones continue from the cursor.
+    const steps = this.#steps ?? this.#scrub();
+    this.#steps = undefined;
 
     const deadline = performance.now() + SLICE_MS;
     while (performance.now() < deadline) {
-      const step = await pass.next();
-      if (step.done) {
-        this.#nextScrubAt = clock.now() + SCRUB_INTERVAL_MS;
+      if ((await steps.next()).done) {
         return;
       }
     }
-    this.#pausedPass = pass;
+    this.#steps = steps;
   }
 
-  async *#createPass(): ScrubPass {
-    yield* this.#database.verifyFiles();
-    // If a table is damaged, the flush runs the pending repair before the rows are read.
-    await this.#options.writer.flush();
-    yield* this.#checkRows();
+  async *#scrub(): Steps {
+    this.#progress.endedAt = undefined;
+    if (this.#periodicComparison === undefined) {
+      yield* this.#database.verifyFiles();
+      // If a file is damaged, the flush runs the pending repair before the rows are read.
+      await this.#options.writer.flush();
+      this.#periodicComparison = new RowComparison();
+    }
+
+    yield* this.#checkRows(this.#periodicComparison);
+    this.#periodicComparison = undefined;
+    this.#progress.endedAt = this.#options.clock.now();
   }
 
-  async *#checkRows(): ScrubPass {
-    // Only the names are read, because a page of values may not fit in memory.
-    for await (const rows of this.#database.scan({ ...VALUE_AND_INDEX_RANGE, values: false })) {
-      const repairs: (() => Promise<void>)[] = [];
-      for (const key of new Set(rows.map(([rowName]) => keyOfRow(rowName)))) {
-        repairs.push(...(await this.#checkKey(key)));
-        yield;
+  async *#checkRows(comparison: RowComparison): Steps {
+    const { lt } = VALUE_AND_INDEX_RANGE;
+    const addPage = (rows: DecodedRow[], end: string) =>
+      this.#options.writer.betweenCommits(async () => comparison.addPage(rows, end));
+
+    for await (const rows of this.#database.scan({ gte: comparison.cursor, lt })) {
+      const [lastName] = rows.at(-1) as Row;
+      await addPage(await this.#verifyPage(rows), successorOf(lastName));
+      yield;
+    }
+    await addPage([], lt);
+
+    const buckets = comparison.unbalancedBuckets;
+    if (buckets.size > 0) {
+      yield* this.#checkBuckets(buckets);
+    }
+  }
+
+  /** Returns the intact rows, once the others have been repaired. */
+  async #verifyPage(rows: Row[]): Promise<DecodedRow[]> {
+    const { reader, clock } = this.#options;
+    const intact: DecodedRow[] = [];
+    const repairs: Promise<void>[] = [];
+
+    for (const [name, content] of rows) {
+      const isIndex = isIndexRow(name);
+      const record = isIndex ? decodeIndexRow(content) : decodeValueRow(content);
+      if (record === undefined || name !== (isIndex ? indexRow : valueRow)(record.key)) {
+        repairs.push(reader.repairRow(name, record));
+      } else if (hasExpiredEarly(record, clock)) {
+        repairs.push(this.#purgeEarlyTombstone(record));
+      } else {
+        this.#recordExpiry(record);
+        intact.push([name, record]);
       }
-      await Promise.all(repairs.map((repair) => repair()));
     }
+
+    await Promise.all(repairs);
+    return intact;
   }
 
-  /** Returns the repair that a key needs, if any, so that many of them can share a commit. */
-  async #checkKey(key: string): Promise<(() => Promise<void>)[]> {
+  /** Checks each key of some buckets. Only a scan of all names finds a value without index row. */
+  async *#checkBuckets(buckets: ReadonlySet<number>): Steps {
     const database = this.#database;
-    const { writer, clock } = this.#options;
-    const contents = await database.getMany([valueRow(key), indexRow(key)], { fillCache: false });
-    const records = decodeRows(key, contents[0], contents[1]);
-    if (records === undefined) {
-      return [() => repairKey(key, { database, writer })];
-    }
+    const { writer } = this.#options;
 
-    const { header } = records;
-    const isEarly = header !== undefined && hasExpiredEarly(header, clock);
-    return isEarly ? [() => this.#purgeEarlyTombstone(header)] : [];
+    for await (const rows of database.scan({ ...VALUE_AND_INDEX_RANGE, values: false })) {
+      const keys = rows.map(([name]) => keyOfRow(name)).filter((key) => buckets.has(bucketOf(key)));
+      const damagedKeys: string[] = [];
+      for (const key of keys) {
+        // A write between the two reads raises a false alarm, which the repair recognizes.
+        const [value, index] = await database.getEach([valueRow(key), indexRow(key)]);
+        if (decodeRows(key, value, index) === undefined) {
+          damagedKeys.push(key);
+        }
+      }
+      await Promise.all(damagedKeys.map((key) => repairKey(key, { database, writer })));
+      yield;
+    }
   }
 
-  async #purgeEarlyTombstone({ key, version }: EntryHeader): Promise<void> {
+  #recordExpiry(record: Entry | EntryHeader | undefined): void {
+    if (record?.expiresAt !== undefined && !hasValue(record)) {
+      this.#progress.latestExpiry = Math.max(this.#progress.latestExpiry, record.expiresAt);
+    }
+  }
+
+  get #progressFile(): string | undefined {
+    const { path } = this.#database;
+    const isLarge = this.#options.keyCounter.count >= MIN_LARGE_KEYS;
+    return path !== undefined && isLarge ? join(path, PROGRESS_FILE) : undefined;
+  }
+
+  #save(comparison?: SavedComparison): Promise<void> {
+    const file = this.#progressFile;
+    if (file !== undefined) {
+      this.#savedProgress = { ...this.#progress };
+      const saved: SavedProgress = {
+        ...this.#progress,
+        ...this.#database.witness.position,
+        comparison,
+      };
+      const content = prependChecksum(Buffer.from(JSON.stringify(saved)));
+      // The disk may be full. A torn file only costs a scrub.
+      this.#lastSave = this.#lastSave.then(() => writeFile(file, content)).catch(() => undefined);
+    }
+    return this.#lastSave;
+  }
+
+  async #purgeEarlyTombstone({ key, version }: Entry | EntryHeader): Promise<void> {
     const { writer, onEarlyExpiry } = this.#options;
 
     function decide(current: EntryHeader | undefined): Decision {

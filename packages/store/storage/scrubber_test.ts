@@ -1,10 +1,13 @@
 import { randomBytes } from "node:crypto";
+import { mock } from "node:test";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
-import { expectRestoredByMerge, finishScrub } from "../_test_damage.ts";
-import { createDirectory, DAY_MS } from "../_test_utils.ts";
+import { copyStore, expectRestoredByMerge, finishScrub } from "../_test_damage.ts";
+import { createDirectory, DAY_MS, HOUR_MS, numberedKeys } from "../_test_utils.ts";
+import { LevelDatabase } from "../leveldb/level_database.ts";
 import type { LiveEntry } from "../model/entry.ts";
 import { VersionedMap } from "../versioned_map.ts";
+import { RowComparison } from "./row_comparison.ts";
 import { indexRow, valueRow } from "./row_layout.ts";
 
 describe("Scrubber", () => {
@@ -30,6 +33,17 @@ describe("Scrubber", () => {
     await expectRestoredByMerge(map, [entry]);
   });
 
+  it("finds an intact value that is older than the index says", async () => {
+    const encoding = { valueEncoding: "buffer" };
+    const olderRow = await level.get(valueRow("user1"), encoding);
+    const newer = await map.set("user1", randomBytes(9));
+    await level.put(valueRow("user1"), olderRow, encoding);
+
+    await finishScrub(map);
+
+    await expectRestoredByMerge(map, [newer]);
+  });
+
   it("runs again after a day, and reports a vanished row as unrecoverable", async () => {
     await finishScrub(map);
     // A corrupted name has this effect: LevelDB silently skips a row that is out of order.
@@ -39,5 +53,95 @@ describe("Scrubber", () => {
     await finishScrub(map);
 
     expect(map.isUnrecoverable).to.equal(true);
+  });
+});
+
+describe("The scrub of a large store", () => {
+  const keys = numberedKeys(12_000);
+  let now: number;
+  let directory: string;
+  let map: VersionedMap;
+  let countPages: () => number;
+  let countRows: () => number;
+
+  const open = (path: string) => VersionedMap.open(path, { now: () => now, sync: false });
+
+  async function runUntilIdle(): Promise<void> {
+    for (let idleRuns = 0; idleRuns < 5;) {
+      const pageCount = countPages();
+      await map.collectGarbage();
+      idleRuns = countPages() === pageCount ? idleRuns + 1 : 0;
+    }
+  }
+
+  beforeEach(async () => {
+    now = Date.UTC(2026, 0, 1);
+    directory = createDirectory();
+    map = await open(directory);
+    await finishScrub(map);
+    await Promise.all(keys.map((key) => map.set(key, "value")));
+    await map.collectGarbage();
+
+    const addPage = mock.method(RowComparison.prototype, "addPage").mock;
+    countPages = () => addPage.callCount();
+    countRows = () => addPage.calls.flatMap((call) => call.arguments[0]).length;
+  });
+
+  afterEach(async () => {
+    mock.reset();
+    await map.close();
+  });
+
+  it("looks up no value, although keys are written, added and deleted meanwhile", async () => {
+    const getEach = mock.method(LevelDatabase.prototype, "getEach").mock;
+    now += DAY_MS;
+
+    let isDone = false;
+    const scrub = runUntilIdle().finally(() => (isDone = true));
+    for (let round = 0; !isDone; round++) {
+      const some = keys.filter((_, index) => index % 300 === round % 300);
+      await Promise.all(some.flatMap((key) => [map.set(`${key}+`, round), map.delete(key)]));
+    }
+    await scrub;
+
+    const lookups = getEach.calls.flatMap((call) => call.arguments[0]);
+    expect(countRows()).to.be.above(keys.length);
+    expect(lookups.filter((name) => name.startsWith(valueRow("")))).to.deep.equal([]);
+  });
+
+  it("does not start again after a crash", async () => {
+    await using restarted = await open(copyStore(directory));
+
+    await finishScrub(restarted);
+
+    expect(countPages()).to.equal(0);
+  });
+
+  it("continues after a clean shutdown", async () => {
+    now += DAY_MS;
+    const realNow = performance.now.bind(performance);
+    mock.method(performance, "now", () => realNow() + 20 * countPages());
+    await map.collectGarbage();
+    await map.close();
+    expect(countRows()).to.be.below(keys.length);
+
+    map = await open(directory);
+    await runUntilIdle();
+
+    expect(countRows()).to.equal(2 * keys.length);
+  });
+
+  it("starts after a crash if a wrong clock had expired a value", async () => {
+    await map.set("session", "value", { ttlMs: HOUR_MS });
+    now += 2 * HOUR_MS;
+    await map.collectGarbage();
+    const crashed = copyStore(directory);
+    await map.close();
+    now -= 2 * HOUR_MS;
+
+    map = await open(crashed);
+    await runUntilIdle();
+
+    expect(await map.reader.read("session", "header")).to.equal(undefined);
   });
 });

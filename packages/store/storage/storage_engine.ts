@@ -63,6 +63,7 @@ export class StorageEngine {
       keyCounter: this.keyCounter,
       digestTracker: this.digestTracker,
       clock,
+      onWritten: (changes) => this.#scrubber.recordChanges(changes),
       onChange: (entries) => events.emit("change", entries),
       onCommit: (commit) => {
         this.#garbageCollector.recordCommit();
@@ -84,7 +85,9 @@ export class StorageEngine {
       isDiskFull: () => database.isFull(),
     });
     this.#scrubber = new Scrubber(database, {
+      reader: this.reader,
       writer: this.writer,
+      keyCounter: this.keyCounter,
       clock,
       onEarlyExpiry: (key) => {
         this.digestTracker.recordLoss(key, { isIndexRowLost: false });
@@ -95,9 +98,11 @@ export class StorageEngine {
 
   /** Loads the size, restores the digests or starts rebuilding them, and schedules maintenance. */
   async start(): Promise<void> {
+    await this.keyCounter.load();
+    await this.#scrubber.load();
+
     const { checkpoint } = this.database;
     if (checkpoint === undefined) {
-      await this.keyCounter.load();
       this.digestTracker.clear({ mayHaveLostRows: this.database.recovery.mayHaveLostRows });
     } else {
       this.digestTracker.restoreCheckpoint(checkpoint);
@@ -176,6 +181,7 @@ export class StorageEngine {
   async #close(): Promise<void> {
     clearInterval(this.#maintenanceTimer);
     await this.writer.close();
+    await this.#scrubber.close();
     this.#cache.clear();
 
     // Only now, after the last commit, do the digests describe the final contents of the database.

@@ -26,7 +26,7 @@ import { recordWarnings } from "../support/log_recorder.ts";
 import { generateKeys, scrapeMetrics } from "../support/steps.ts";
 
 const KEYS = generateKeys(20);
-const RESERVE_BYTES = 40 * 1024 * 1024;
+const RESERVE_BYTES = 16 * 1024 * 1024;
 const STOPS = ["clean stop", "crash"] as const;
 
 const FILES = [

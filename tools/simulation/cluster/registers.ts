@@ -19,10 +19,10 @@ export function assertFitForClients<T extends KeyVersion>(record: T): T {
 
 export async function registersOf({ map }: SimulatedNode): Promise<KeyVersion[]> {
   const registers = [];
-  for await (const keys of map.reader.scanInternalKeys()) {
-    registers.push(...(await Promise.all(keys.map((key) => map.reader.read(key, "header")))));
+  for await (const page of map.reader.scanInternalEntries()) {
+    registers.push(...page);
   }
-  return registers.filter((register) => register !== undefined);
+  return registers;
 }
 
 /** Lets the current registers expire, and gives the nodes time to notice and to sweep. */

@@ -113,7 +113,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a scrub does not start after a jump in time": {
     file: "store/storage/scrubber.ts",
-    original: "clock.settledAt !== this.#clockSettledAt",
+    original: "isClearlyAhead(this.#progress.latestExpiry, clock)",
     replacement: "false",
     caughtBy: "early-expiry",
   },

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import type { Entry } from "@dnd/protocol";
 import { expect } from "chai";
-import { copyStore, watchCorruption } from "../../_test_damage.ts";
+import { copyStore, describeWithBothReadPaths, watchCorruption } from "../../_test_damage.ts";
 import { createDirectory, numberedKeys, type Random, withRandom } from "../../_test_utils.ts";
 import { VersionedMap } from "../../versioned_map.ts";
 
@@ -98,7 +98,7 @@ async function openAndRestore(directory: string, entries: Entry[]): Promise<bool
   return hasReported;
 }
 
-describe("A store with one damaged file @slow", () => {
+describeWithBothReadPaths("A store with one damaged file @slow", () => {
   let fixture: Fixture;
   before(async () => {
     fixture = await createFixture();

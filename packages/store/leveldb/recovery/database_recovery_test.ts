@@ -7,6 +7,7 @@ import { expect } from "chai";
 import {
   corruptManifestPointer,
   createPopulatedStore,
+  describeWithBothReadPaths,
   editFile,
   expectRestoredByMerge,
   openRawLevel,
@@ -17,7 +18,7 @@ import { collectKeys } from "../../_test_utils.ts";
 import { indexRow, valueRow } from "../../storage/row_layout.ts";
 import { VersionedMap } from "../../versioned_map.ts";
 
-describe("Database recovery", () => {
+describeWithBothReadPaths("Database recovery", () => {
   let store: PopulatedStore;
 
   beforeEach(async () => {

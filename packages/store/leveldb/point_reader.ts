@@ -1,0 +1,134 @@
+// Reads single rows without making LevelDB write.
+//
+// LevelDB charges a table for each `get` that passes through it, and compacts the table after one
+// such read per 16 kB. That *seek compaction* was meant for spinning disks, cannot be turned off,
+// and makes a large database rewrite itself all the time. Reads through an iterator are not
+// charged. They take more time, so a small database, which has little to rewrite, keeps `getMany`.
+//
+// An iterator is slow in a *gap*, a long run of deleted rows, because it steps over all of them to
+// find the next row. Reads in a known gap use `getMany` too. Using it for all reads after a slow
+// one would be simpler, but on a busy machine or a cold disk that would be most of the time.
+import type { Row } from "../database.ts";
+import { AFTER_ALL_ROWS, BEFORE_ALL_ROWS, type Level, ROW_ENCODING } from "./level.ts";
+import { openIterator } from "./open_iterator.ts";
+import { MIB } from "./sizes.ts";
+
+const MIN_LARGE_BYTES = 128 * MIB;
+
+/**
+ * A closed iterator keeps a copy of the last row until a full garbage collection. A row beyond this
+ * size takes another trip to the thread pool instead, which frees the copy.
+ */
+const MAX_RETAINED_BYTES = 4096;
+
+/** A large batch must neither block the event loop, nor queue up ahead of a commit. */
+const CONCURRENCY = 16;
+
+const SLOW_SEEK_MS = 5;
+const MAX_GAPS = 256;
+
+/** New rows and compactions close a gap. One that is still open is then found again. */
+const GAP_LIFETIME_MS = 60_000;
+
+/** The names between two adjacent rows. It only chooses how to read, so it may be inexact. */
+interface Gap {
+  from: string;
+  to: string;
+  expiresAt: number;
+}
+
+export class PointReader {
+  /** The size of the database's tables, which the owner keeps up to date. */
+  tableBytes = 0;
+  readonly #level: Level;
+  /** The oldest comes first. */
+  readonly #gaps: Gap[] = [];
+  #isMeasuringGap = false;
+
+  constructor(level: Level) {
+    this.#level = level;
+  }
+
+  get isLarge(): boolean {
+    return this.tableBytes >= MIN_LARGE_BYTES;
+  }
+
+  /** Reads rows, not necessarily from one snapshot. */
+  read(names: string[]): Promise<(Buffer | undefined)[]> {
+    return this.isLarge ? this.#seekAll(names) : this.readTogether(names);
+  }
+
+  readTogether(names: string[]): Promise<(Buffer | undefined)[]> {
+    return this.#level.getMany(names, ROW_ENCODING) as Promise<(Buffer | undefined)[]>;
+  }
+
+  async #seekAll(names: string[]): Promise<(Buffer | undefined)[]> {
+    const contents: (Buffer | undefined)[] = [];
+    for (let start = 0; start < names.length; start += CONCURRENCY) {
+      const chunk = names.slice(start, start + CONCURRENCY);
+      contents.push(...(await Promise.all(chunk.map((name) => this.#seek(name)))));
+    }
+    return contents;
+  }
+
+  async #seek(name: string): Promise<Buffer | undefined> {
+    const startedAt = performance.now();
+    if (this.#isInGap(name, startedAt)) {
+      return (await this.readTogether([name]))[0];
+    }
+
+    const iterator = openIterator(this.#level, {
+      gte: name,
+      lte: name,
+      keys: false,
+      fillCache: true,
+      highWaterMarkBytes: MAX_RETAINED_BYTES,
+      ...ROW_ENCODING,
+    });
+    try {
+      const [row] = (await iterator.nextv(2)) as Row[];
+      if (row !== undefined) {
+        // Until the iterator has reported its end, this may be an overwritten row (see scan.ts).
+        await iterator.nextv(1);
+      } else if (performance.now() - startedAt > SLOW_SEEK_MS && !this.#isMeasuringGap) {
+        void this.#measureGap(name);
+      }
+      return row?.[1];
+    } finally {
+      await iterator.close();
+    }
+  }
+
+  #isInGap(name: string, now: number): boolean {
+    while (this.#gaps.length > MAX_GAPS || (this.#gaps[0]?.expiresAt ?? Infinity) < now) {
+      this.#gaps.shift();
+    }
+    return this.#gaps.some(({ from, to }) => from <= name && name < to);
+  }
+
+  /** Records the gap around a missing row, if its seek is slow a second time. Never rejects. */
+  async #measureGap(name: string): Promise<void> {
+    this.#isMeasuringGap = true;
+    try {
+      const startedAt = performance.now();
+      const to = (await this.#firstName({ gt: name })) ?? AFTER_ALL_ROWS;
+      if (performance.now() - startedAt > SLOW_SEEK_MS) {
+        const from = (await this.#firstName({ lt: name, reverse: true })) ?? BEFORE_ALL_ROWS;
+        this.#gaps.push({ from, to, expiresAt: performance.now() + GAP_LIFETIME_MS });
+      }
+    } catch {
+      // The database is closed or failing, which the reads themselves report.
+    } finally {
+      this.#isMeasuringGap = false;
+    }
+  }
+
+  async #firstName(range: object): Promise<string | undefined> {
+    const iterator = openIterator(this.#level, { ...range, ...ROW_ENCODING, values: false });
+    try {
+      return ((await iterator.nextv(1)) as Row[])[0]?.[0];
+    } finally {
+      await iterator.close();
+    }
+  }
+}
