@@ -21,6 +21,15 @@ export function cpuTimeMs(pid: number): number {
   return (Number(user) + Number(system)) * MS_PER_CLOCK_TICK;
 }
 
+/** Returns the disk traffic that a process has caused. Reads from the page cache do not count. */
+export function diskBytes(pid: number): { readBytes: number; writtenBytes: number } {
+  const io = readFileSync(`/proc/${pid}/io`, "utf8");
+  return {
+    readBytes: Number(/^read_bytes: (\d+)/m.exec(io)?.[1]),
+    writtenBytes: Number(/^write_bytes: (\d+)/m.exec(io)?.[1]),
+  };
+}
+
 /**
  * Returns the client ports of the connections that the server on `serverPort` holds. A client that
  * never reads cannot tell by itself, because the FIN waits behind the unread data.

@@ -7,16 +7,11 @@
 import { parseArgs } from "node:util";
 import { Cluster, parsePositive, runProgram, select } from "@dnd/harness";
 import { measureClusterSize } from "./cluster_size.ts";
-import { measureBootstrap, measureDecommission, measureQuarantine } from "./membership.ts";
+import { measureQuarantine } from "./quarantine.ts";
 import { measureRepair } from "./repair.ts";
-import { measureExport, measureStartup } from "./single_node.ts";
 
 const BENCHMARKS = [
   { name: "repair", measure: measureRepair },
-  { name: "startup", measure: measureStartup },
-  { name: "export", measure: measureExport },
-  { name: "bootstrap", measure: measureBootstrap },
-  { name: "decommission", measure: measureDecommission },
   { name: "quarantine", measure: measureQuarantine },
   { name: "size", measure: measureClusterSize },
 ];

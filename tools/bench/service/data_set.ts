@@ -1,0 +1,50 @@
+// The keys and values of a session store. A value names its key and its write, and has a checksum,
+// so a reply can be checked without a copy of the data.
+import { hash, randomFillSync, randomInt } from "node:crypto";
+import { crc32 } from "node:zlib";
+
+const VALUE_BYTES = 1000;
+const OFFSETS = { checksum: 0, index: 4, writeId: 8 };
+
+/** INCR needs keys that hold numbers, so the data set also has counters. */
+export const SESSIONS_PER_COUNTER = 100;
+
+/** No session expires sooner, so a missing one is always an error. */
+export const MIN_TTL_SECONDS = 30 * 24 * 3600;
+
+export function sessionKey(index: number): string {
+  return `${hash("md5", `session ${index}`)}:session`;
+}
+
+export function counterKey(index: number): string {
+  return `${hash("md5", `counter ${index}`)}:counter`;
+}
+
+export function countCounters(sessionCount: number): number {
+  return Math.ceil(sessionCount / SESSIONS_PER_COUNTER);
+}
+
+export function randomTtlSeconds(): number {
+  return randomInt(MIN_TTL_SECONDS, 2 * MIN_TTL_SECONDS);
+}
+
+/** Returns an incompressible value for a session. */
+export function createValue(index: number, writeId = 0): Buffer {
+  const value = randomFillSync(Buffer.allocUnsafe(VALUE_BYTES));
+  value.writeUInt32BE(index, OFFSETS.index);
+  value.writeDoubleBE(writeId, OFFSETS.writeId);
+  value.writeUInt32BE(checksumOf(value), OFFSETS.checksum);
+  return value;
+}
+
+/** Returns undefined if the value is damaged. */
+export function parseValue(value: Buffer): { index: number; writeId: number } | undefined {
+  if (value.length !== VALUE_BYTES || value.readUInt32BE(OFFSETS.checksum) !== checksumOf(value)) {
+    return undefined;
+  }
+  return { index: value.readUInt32BE(OFFSETS.index), writeId: value.readDoubleBE(OFFSETS.writeId) };
+}
+
+function checksumOf(value: Buffer): number {
+  return crc32(value.subarray(OFFSETS.index));
+}

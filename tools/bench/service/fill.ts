@@ -1,0 +1,126 @@
+// Bulk writes. An import makes the same quorum writes as SET, but in batches.
+import { setTimeout } from "node:timers/promises";
+import type { NodeProcess } from "@dnd/harness";
+import {
+  counterKey,
+  createValue,
+  randomTtlSeconds,
+  sessionKey,
+  SESSIONS_PER_COUNTER,
+} from "./data_set.ts";
+import type { Deployment } from "./deployment.ts";
+
+/** With their counters, these fit in one of an import's batches. */
+const BATCH_SESSIONS = 490;
+const CONCURRENT_BATCHES = 3;
+const MAX_ATTEMPTS = 10;
+const RETRY_DELAY_MS = 1000;
+
+/** An interrupted fill repeats at most this many sessions. */
+const CHECKPOINT_SESSIONS = 20_000;
+
+const SAMPLE_TTL_MS = 120_000;
+const MIN_LEAD_MS = 300;
+
+export const DATA_PREFIX = "redis/0/";
+/** In a database of their own, the leftovers of an interrupted run do not upset the counts. */
+export const EXPIRING_PREFIX = "redis/1/";
+
+/** Adds the sessions and counters that the directories lack. */
+export async function fill(
+  deployment: Deployment,
+  sessionCount: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const { manifest, members } = deployment;
+
+  while (manifest.filled < sessionCount) {
+    const startedAt = performance.now();
+    const start = manifest.filled;
+    const end = Math.min(start + CHECKPOINT_SESSIONS, sessionCount);
+
+    deployment.save({ attempted: Math.max(end, manifest.attempted) });
+    await importRange(members, dataLines, { start, end, signal });
+    deployment.save({ filled: end });
+
+    const rate = (1000 * (end - start)) / (performance.now() - startedAt);
+    console.error(`  filled ${end} of ${sessionCount}, ${rate.toFixed()} a second`);
+  }
+}
+
+/** Writes further sessions that share an expiry time, and returns that time before it has come. */
+export async function writeExpiring(
+  { members }: Deployment,
+  count: number,
+  signal: AbortSignal,
+): Promise<number> {
+  const timeWrites = async (end: number, expiresAt: number) => {
+    const startedAt = performance.now();
+    const linesOf = (index: number) => [sessionLine(EXPIRING_PREFIX, index, expiresAt)];
+    await importRange(members, linesOf, { start: 0, end, signal });
+    return performance.now() - startedAt;
+  };
+
+  // The time has to be chosen before the first write, so estimate the duration from a sample.
+  const sampleCount = Math.min(count, CHECKPOINT_SESSIONS);
+  const sampleMs = await timeWrites(sampleCount, Date.now() + SAMPLE_TTL_MS);
+
+  for (let leadMs = (1.5 * sampleMs * count) / sampleCount + MIN_LEAD_MS; ; leadMs *= 2) {
+    const expiresAt = Math.ceil(Date.now() + leadMs);
+    await timeWrites(count, expiresAt);
+    if (Date.now() < expiresAt) {
+      return expiresAt;
+    }
+  }
+}
+
+function dataLines(index: number): string[] {
+  const lines = [sessionLine(DATA_PREFIX, index, Date.now() + 1000 * randomTtlSeconds())];
+  if (index % SESSIONS_PER_COUNTER === 0) {
+    const key = DATA_PREFIX + counterKey(index / SESSIONS_PER_COUNTER);
+    lines.push(JSON.stringify({ key, contentType: "text/plain", value: "0" }));
+  }
+  return lines;
+}
+
+/** Nothing here needs escaping, and `JSON.stringify()` would inspect every character. */
+function sessionLine(prefix: string, index: number, expiresAt: number): string {
+  return (
+    `{"key":"${prefix}${sessionKey(index)}","contentType":"application/octet-stream",` +
+    `"expiresAt":${expiresAt},"encoding":"base64","value":"${createValue(index).toString("base64")}"}`
+  );
+}
+
+async function importRange(
+  nodes: readonly NodeProcess[],
+  linesOf: (index: number) => string[],
+  { start, end, signal }: { start: number; end: number; signal: AbortSignal },
+): Promise<void> {
+  let next = start;
+  const runWorker = async (_: unknown, worker: number) => {
+    while (next < end) {
+      const length = Math.min(BATCH_SESSIONS, end - next);
+      const lines = Array.from({ length }, () => linesOf(next++)).flat();
+      await importBatch(nodes[worker % nodes.length] as NodeProcess, lines, signal);
+    }
+  };
+  await Promise.all(Array.from({ length: CONCURRENT_BATCHES }, runWorker));
+}
+
+async function importBatch(
+  { client }: NodeProcess,
+  lines: string[],
+  signal: AbortSignal,
+): Promise<void> {
+  for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
+    const problem = await client
+      .import(lines, { signal })
+      .then(({ failed }) => failed[0]?.detail, String);
+    if (problem === undefined) {
+      return;
+    }
+    await setTimeout(RETRY_DELAY_MS, undefined, { signal });
+    console.error(`  a batch has failed: ${problem}`);
+  }
+  throw new Error(`Cannot import a batch in ${MAX_ATTEMPTS} attempts`);
+}

@@ -1,0 +1,74 @@
+// Runs a cluster as a session store under a fixed load, through the events of its life. Linux only.
+// It exits with 1 after a wrong reply, or a phase that has failed or has not ended.
+//
+//     npx nx run bench:service -- --memory-mib 1024 --phases steady,restart
+//
+//     --keys 2000000        sessions of 1 kB; a smaller fill in the directory is grown
+//     --rate 500            commands a second
+//     --nodes 3             not counting the one that joins
+//     --phases <list>       some of PHASES, run as listed; `steady,steady` gives a warm-up
+//     --steady-seconds 60   the length of the steady phase
+//     --limit-seconds 900   for each phase, except the fill and the steady one
+//     --expiring-keys <n>   default: a tenth of --keys
+//     --data-dir <path>     the data and logs, which are kept; default: in the temporary directory
+//     --memory-mib <n>      a cgroup for each node, which needs root; the Helm chart allows 1024
+//     --open-files <n>      `ulimit -n` for each node
+//     --report <file>       default: .reports/service/<time>.json, see `report.ts`
+import { runProgram, select } from "@dnd/harness";
+import { Deployment, poll } from "./deployment.ts";
+import { fill } from "./fill.ts";
+import { Load } from "./load.ts";
+import { parseOptions } from "./options.ts";
+import { type Bench, PHASES } from "./phases.ts";
+import { Recorder } from "./recorder.ts";
+import { HEADER } from "./report.ts";
+
+await runProgram(async () => {
+  const options = parseOptions();
+  const phases = select(PHASES, options.phases);
+  await using deployment = new Deployment(options);
+  const recorder = new Recorder(deployment, options);
+  const load = new Load(options.keys);
+  const bench = { deployment, recorder, load, options };
+  console.log(`Data and logs: ${options.dataDir}\nReport: ${options.report}\n\n${HEADER}`);
+
+  if (await prepare(bench)) {
+    deployment.members.forEach((node) => load.add(node));
+    load.start(options.rate, recorder.record);
+    for (const { run } of phases) {
+      await restoreMembers(bench);
+      await run(bench);
+    }
+    await load.stop();
+  }
+
+  const report = await recorder.finish();
+  const haveAllEnded = report.phases.every(({ result }) => result === "ended");
+  return haveAllEnded && load.wrongReplyCount === 0 ? 0 : 1;
+});
+
+/** Starts and fills the cluster. Returns whether it can take the load. */
+async function prepare({ deployment, recorder, options }: Bench): Promise<boolean> {
+  const isSettled = await recorder.measure("start", ({ signal }) => deployment.start(signal));
+  if (deployment.manifest.filled === options.keys) {
+    return deployment.members.every((node) => node.isRunning && node.redisPort !== 0);
+  }
+  return (
+    isSettled &&
+    recorder.measure("fill", ({ signal }) => fill(deployment, options.keys, signal), {
+      hasTimeLimit: false,
+    })
+  );
+}
+
+/** Restarts the members that have crashed, as at their memory limit, and sends commands to all. */
+async function restoreMembers({ deployment, recorder, load }: Bench): Promise<void> {
+  const crashed = deployment.members.filter((node) => !node.isRunning);
+  if (crashed.length > 0) {
+    await recorder.measure("recover", async ({ signal }) => {
+      await Promise.all(crashed.map((node) => node.start()));
+      await poll(signal, () => deployment.isSettled());
+    });
+  }
+  deployment.members.forEach((node) => load.add(node));
+}

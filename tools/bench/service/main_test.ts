@@ -1,0 +1,61 @@
+import { execFile } from "node:child_process";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import process from "node:process";
+import { TEST_TIMEOUT_MS } from "@dnd/harness";
+import { expect } from "chai";
+import type { Report } from "./report.ts";
+
+/** Starting processes takes most of the time, and one node is enough for every phase. */
+const SMALL_RUN = [
+  "--nodes=1",
+  "--keys=100",
+  "--rate=20",
+  "--steady-seconds=1",
+  "--limit-seconds=120",
+];
+
+describe("bench:service", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+  let directory: string;
+
+  before(function () {
+    if (process.platform !== "linux") {
+      this.skip();
+    }
+  });
+  beforeEach(async () => {
+    directory = await mkdtemp(join(tmpdir(), "dnd-"));
+  });
+  afterEach(() => rm(directory, { recursive: true, force: true }));
+
+  async function run(...flags: string[]): Promise<Report> {
+    const report = join(directory, "report.json");
+    const args = [
+      join(import.meta.dirname, "main.js"),
+      ...SMALL_RUN,
+      `--data-dir=${directory}`,
+      `--report=${report}`,
+      ...flags,
+    ];
+    await new Promise<void>((resolve, reject) => {
+      execFile(process.execPath, args, { timeout: TEST_TIMEOUT_MS }, (error, stdout) =>
+        error === null ? resolve() : reject(new Error(error.message + stdout)),
+      );
+    });
+    return JSON.parse(await readFile(report, "utf8")) as Report;
+  }
+
+  // Commands may time out on a busy machine, so only some have to succeed.
+  it("ends every phase without a wrong reply", async () => {
+    const { phases, seconds } = await run();
+
+    expect(phases.map(({ name }) => name).join(" ")).to.equal(
+      "start fill steady dbsize export restart join leave pre-expire expire",
+    );
+    const sum = (counts: number[]) => counts.reduce((total, count) => total + count, 0);
+    const errorCount = sum(seconds.flatMap(({ errors }) => Object.values(errors)));
+    expect(errorCount).to.be.below(sum(seconds.map(({ commands }) => commands)));
+  });
+});

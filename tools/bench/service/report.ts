@@ -1,0 +1,97 @@
+// The JSON report, and its rows on the terminal. A command belongs to the phase and the second in
+// which it was due. Latencies include those of failed commands, and are null without commands.
+import type { Outcome } from "./load.ts";
+import type { Options } from "./options.ts";
+import type { Usage } from "./usage.ts";
+
+export interface Summary {
+  commands: number;
+  /** The number of failed commands, by the kind of error. */
+  errors: Record<string, number>;
+  p50Ms: number;
+  p99Ms: number;
+  p999Ms: number;
+  maxMs: number;
+}
+
+export interface PhaseReport extends Summary {
+  name: string;
+  result: "ended" | "did not end" | `failed: ${string}`;
+  /** On the time axis of {@linkcode Report.seconds}. */
+  startSecond: number;
+  durationSeconds: number;
+  /** Milestones, in seconds since the start of the phase. */
+  marks: Record<string, number>;
+  byCommand: Record<string, Summary>;
+  nodes: Record<string, Usage>;
+  generatorCpuMs: number;
+}
+
+export interface Report {
+  options: Options;
+  phases: PhaseReport[];
+  /** A second in which the phase changes has an entry for each phase. */
+  seconds: (Summary & { second: number; phase: string })[];
+}
+
+export function summarize(outcomes: readonly Outcome[]): Summary {
+  const errors: Summary["errors"] = {};
+  for (const { error } of outcomes) {
+    if (error !== undefined) {
+      errors[error] = (errors[error] ?? 0) + 1;
+    }
+  }
+
+  // A typed array sorts much faster, which matters because the load shares this thread.
+  const sorted = new Float64Array(outcomes.map(({ latencyMs }) => latencyMs)).sort();
+  const at = (fraction: number) => sorted[Math.ceil(sorted.length * fraction) - 1] ?? NaN;
+  return {
+    commands: outcomes.length,
+    errors,
+    p50Ms: at(0.5),
+    p99Ms: at(0.99),
+    p999Ms: at(0.999),
+    maxMs: at(1),
+  };
+}
+
+const NAME_WIDTH = 10;
+const MIN_COLUMN_WIDTH = 7;
+const COLUMNS: [title: string, digits: number, valueOf: (phase: PhaseReport) => number][] = [
+  ["seconds", 1, (phase) => phase.durationSeconds],
+  ["commands", 0, (phase) => phase.commands],
+  ["errors", 0, (phase) => Object.values(phase.errors).reduce((sum, count) => sum + count, 0)],
+  ["p50 ms", 1, (phase) => phase.p50Ms],
+  ["p99 ms", 0, (phase) => phase.p99Ms],
+  ["p99.9 ms", 0, (phase) => phase.p999Ms],
+  ["read MB", 1, (phase) => total(phase, "readBytes") / 1e6],
+  ["written MB", 1, (phase) => total(phase, "writtenBytes") / 1e6],
+  ["CPU s", 1, (phase) => total(phase, "cpuMs") / 1000],
+  ["generator s", 1, (phase) => phase.generatorCpuMs / 1000],
+];
+
+export const HEADER = [
+  "phase".padEnd(NAME_WIDTH),
+  ...COLUMNS.map(([title]) => title.padStart(MIN_COLUMN_WIDTH)),
+  "peak private MB",
+].join("  ");
+
+export function formatRow(phase: PhaseReport): string {
+  const cells = COLUMNS.map(([title, digits, valueOf]) => {
+    const value = valueOf(phase);
+    const text = Number.isNaN(value) ? "-" : value.toFixed(digits);
+    return text.padStart(Math.max(title.length, MIN_COLUMN_WIDTH));
+  });
+  const peaks = Object.values(phase.nodes).map((node) => node.peakPrivateMegabytes.toFixed());
+
+  return [
+    [phase.name.padEnd(NAME_WIDTH), ...cells, peaks.join(" ")].join("  "),
+    ...(phase.result === "ended" ? [] : [phase.result]),
+    ...Object.entries(phase.marks).map(([name, seconds]) => `${name} at ${seconds.toFixed(1)} s`),
+    ...Object.entries(phase.errors).map(([kind, count]) => `${count} × ${kind}`),
+  ].join("\n  ");
+}
+
+function total({ nodes }: PhaseReport, counter: keyof Usage): number {
+  return Object.values(nodes).reduce((sum, usage) => sum + usage[counter], 0);
+}
