@@ -34,3 +34,4 @@ export {
 } from "./deadline.ts";
 export { resultWithin, sleep } from "./delay.ts";
 export { InFlightMap } from "./in_flight.ts";
+export { Semaphore } from "./semaphore.ts";

@@ -1,0 +1,72 @@
+import { offAbort, onAbort } from "./abort.ts";
+
+interface Waiter {
+  weight: number;
+  signal: AbortSignal | undefined;
+  start(): void;
+}
+
+/** Limits the total weight of concurrent tasks, such as their bytes. Tasks start in order. */
+export class Semaphore {
+  readonly #capacity: number;
+  readonly #waiters: Waiter[] = [];
+  #used = 0;
+
+  constructor(capacity: number) {
+    this.#capacity = capacity;
+  }
+
+  /**
+   * Runs a task once there is room for it. One that exceeds the capacity runs alone.
+   *
+   * @throws the reason of the signal, if it aborts while the task is waiting
+   */
+  async run<T>(weight: number, task: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+    signal?.throwIfAborted();
+    if (this.#waiters.length === 0 && this.#hasRoomFor(weight)) {
+      this.#used += weight;
+    } else if (!(await this.#acquire(weight, signal))) {
+      throw signal?.reason;
+    }
+
+    try {
+      return await task();
+    } finally {
+      this.#used -= weight;
+      this.#startWaiters();
+    }
+  }
+
+  /** Resolves to false if the signal aborts first. */
+  #acquire(weight: number, signal: AbortSignal | undefined): Promise<boolean> {
+    return new Promise((resolve) => {
+      const giveUp = () => {
+        resolve(false);
+        this.#startWaiters();
+      };
+      const start = () => {
+        offAbort(signal, giveUp);
+        this.#used += weight;
+        resolve(true);
+      };
+      onAbort(signal, giveUp);
+      this.#waiters.push({ weight, signal, start });
+    });
+  }
+
+  #startWaiters(): void {
+    for (let next = this.#waiters[0]; next !== undefined; next = this.#waiters[0]) {
+      if (next.signal?.aborted !== true) {
+        if (!this.#hasRoomFor(next.weight)) {
+          return;
+        }
+        next.start();
+      }
+      this.#waiters.shift();
+    }
+  }
+
+  #hasRoomFor(weight: number): boolean {
+    return this.#used === 0 || this.#used + weight <= this.#capacity;
+  }
+}
