@@ -25,6 +25,7 @@ import type { NodeContext } from "../peers/context.ts";
 import type { UpdateRequest } from "./change.ts";
 import type { PendingUpdate, CommandResult, Decided } from "./evaluate.ts";
 import { propose } from "./proposer.ts";
+import { RoundBudget } from "./round_budget.ts";
 import { sloppyUpdate } from "./sloppy_update.ts";
 
 /** The result of one update, and the commit that it was part of. */
@@ -61,11 +62,13 @@ type RunBatch = (
 /** The updates that this node coordinates. */
 export class UpdateQueue {
   readonly #context: NodeContext;
-  readonly #rounds = new KeyQueues((...batch) => this.#runRound(...batch));
-  readonly #sloppy = new KeyQueues((...batch) => sloppyUpdate(this.#context, ...batch));
+  readonly #rounds: KeyQueues;
+  readonly #sloppy: KeyQueues;
 
   constructor(context: NodeContext) {
     this.#context = context;
+    this.#rounds = new KeyQueues(context, (...batch) => this.#runRound(...batch));
+    this.#sloppy = new KeyQueues(context, (...batch) => sloppyUpdate(context, ...batch));
   }
 
   /** @throws {DndError} with the outcome `unknown` if the update may still take effect */
@@ -144,10 +147,12 @@ export class UpdateQueue {
 /** One queue for each key that has updates in progress. */
 class KeyQueues {
   readonly #run: RunBatch;
+  readonly #budget = new RoundBudget();
   readonly #queues = new InFlightMap<string, KeyQueue>();
 
-  constructor(run: RunBatch) {
-    this.#run = run;
+  constructor(context: NodeContext, run: RunBatch) {
+    this.#run = (key, commands, signal) =>
+      this.#budget.run(context, key, signal, () => run(key, commands, signal));
   }
 
   pendingOf(key: string): ReadonlyMap<QueuedCommand, Promise<CommittedResult>> {

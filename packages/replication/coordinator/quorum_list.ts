@@ -168,7 +168,7 @@ function compareListings(
     if (upTo !== undefined && compareKeys(key, upTo) > 0) {
       break;
     }
-    if (candidates.length >= limit || (includeValues && bytes > MAX_MESSAGE_BYTES)) {
+    if (candidates.length >= limit || bytes > MAX_MESSAGE_BYTES) {
       return { candidates, nextCursor: candidates.at(-1)?.key };
     }
 
@@ -178,7 +178,10 @@ function compareListings(
     const isUnanimous =
       copies.length === replicaCount && copies.every(({ version }) => version === entry?.version);
     candidates.push({ key, partition, agreed: isUnanimous ? entry : undefined });
-    bytes += Math.max(...copies.map(({ size }) => size));
+    // Deciding a disputed key loads its value, even for a page without values.
+    if (includeValues || !isUnanimous) {
+      bytes += Math.max(...copies.map(({ size }) => size));
+    }
   }
   return { candidates, nextCursor: upTo };
 }

@@ -14,8 +14,8 @@ interface Batch {
 }
 
 /**
- * Reads the entries and tombstones of as many keys as fit into one RPC message, and always of at
- * least one. Keys that the store does not have are skipped.
+ * Reads the entries and tombstones of as many keys as are likely to fit into one RPC message, and
+ * always of at least one. Keys that the store does not have are skipped.
  */
 export async function readBatch(map: VersionedMap, keys: readonly string[]): Promise<Batch> {
   const limit = Math.min(keys.length, MAX_MESSAGE_ENTRIES);
@@ -23,11 +23,14 @@ export async function readBatch(map: VersionedMap, keys: readonly string[]): Pro
   let keysRead = 0;
   let bytes = 0;
   let concurrency = INITIAL_CONCURRENCY;
+  let expectedBytes = 1;
 
-  while (keysRead < limit) {
+  while (keysRead < limit && concurrency > 0) {
     const chunk = keys.slice(keysRead, Math.min(keysRead + concurrency, limit));
     for (const entry of await map.reader.readAll(chunk, "entry")) {
-      bytes += entry?.value?.length ?? 0;
+      const size = entry?.value?.length ?? 0;
+      bytes += size;
+      expectedBytes = Math.max(expectedBytes, size);
       if (bytes > MAX_MESSAGE_BYTES && entries.length > 0) {
         return { entries, remainingKeys: keys.slice(keysRead) };
       }
@@ -37,11 +40,13 @@ export async function readBatch(map: VersionedMap, keys: readonly string[]): Pro
       keysRead++;
     }
 
-    const averageBytes = bytes / keysRead;
-    const expectedToFit = Math.floor(MAX_MESSAGE_BYTES / averageBytes) - keysRead;
-    concurrency = Math.max(1, Math.min(MAX_CONCURRENCY, expectedToFit));
+    // A value that does not fit is read in vain. Go by the largest recent one, because an average
+    // would hide it among the small ones before it.
+    const expectedToFit = Math.floor((MAX_MESSAGE_BYTES - bytes) / expectedBytes);
+    concurrency = Math.min(MAX_CONCURRENCY, expectedToFit);
+    expectedBytes = Math.ceil(expectedBytes / 2);
   }
-  return { entries, remainingKeys: keys.slice(limit) };
+  return { entries, remainingKeys: keys.slice(keysRead) };
 }
 
 export async function handleRead(

@@ -19,11 +19,11 @@ import {
   valueRow,
 } from "./row_layout.ts";
 
-// The size of a row is unknown until it is read, so reading many at once could exhaust memory. A
-// burst of reads starts with a few rows per trip to the thread pool, and the number doubles for as
-// long as a trip stays within its target size.
-const INITIAL_ROWS_PER_TRIP = 64;
-const TARGET_BYTES_PER_TRIP = 32 * 1024 * 1024;
+// The size of a value is unknown until it is read, and small values may be followed by large ones,
+// so a trip to the thread pool has a limited number of them. That number falls when a trip exceeds
+// its target size, and doubles otherwise. Index rows are always small, and do not count.
+const MAX_VALUES_PER_TRIP = 16;
+const TARGET_BYTES_PER_TRIP = 2 * 1024 * 1024;
 
 /** The row that holds each form of a record. */
 const ROWS: { [F in RecordForm]: RowCodec<Records[F]> } = {
@@ -55,7 +55,7 @@ export class RecordReader {
     name: "the read queue",
     sizeOf: (rowName) => rowName.length,
   });
-  #rowsPerTrip = INITIAL_ROWS_PER_TRIP;
+  #valuesPerTrip = MAX_VALUES_PER_TRIP;
 
   constructor(database: Database, { cache, repairKey }: RecordReaderOptions) {
     this.#cache = cache;
@@ -282,11 +282,24 @@ export class RecordReader {
   }
 
   async #readRows(rowNames: string[]): Promise<ItemResult<Buffer | undefined>[]> {
-    const rows = await this.#database.getEach(rowNames.slice(0, this.#rowsPerTrip));
+    let rowCount = 0;
+    let valueCount = 0;
+    for (const rowName of rowNames) {
+      if (rowName === valueRow(keyOfRow(rowName))) {
+        if (valueCount === this.#valuesPerTrip) {
+          break;
+        }
+        valueCount++;
+      }
+      rowCount++;
+    }
+    const rows = await this.#database.getMany(rowNames.slice(0, rowCount));
 
-    const bytes = rows.reduce((sum, row) => sum + (row?.length ?? 0), 0);
-    const expectedToFit = Math.ceil((rows.length * TARGET_BYTES_PER_TRIP) / bytes);
-    this.#rowsPerTrip = Math.min(expectedToFit, Math.max(INITIAL_ROWS_PER_TRIP, 2 * rows.length));
+    if (valueCount > 0) {
+      const bytes = rows.reduce((sum, row) => sum + (row?.length ?? 0), 0);
+      const expectedToFit = Math.ceil((valueCount * TARGET_BYTES_PER_TRIP) / bytes);
+      this.#valuesPerTrip = Math.min(expectedToFit, 2 * this.#valuesPerTrip, MAX_VALUES_PER_TRIP);
+    }
 
     return rowNames.map((_, position) => (position < rows.length ? rows[position] : DEFERRED));
   }

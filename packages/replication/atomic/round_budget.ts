@@ -1,0 +1,50 @@
+// A round holds about ten copies of its key's value, in votes, proposals, messages and commits,
+// however small its request is. Rounds on large values therefore take turns.
+//
+// The size comes from the key's header. A replica needs that row for the round anyway, and then
+// finds it in its cache, so the lookup adds no read of the disk.
+import { DndError } from "@dnd/api";
+import { Semaphore } from "@dnd/async";
+import { queryOne } from "../coordinator/read.ts";
+import type { NodeContext } from "../peers/context.ts";
+
+const MAX_TOTAL_VALUE_BYTES = 8 * 1024 * 1024;
+
+/** A round on a value up to this size never waits for its turn. */
+const SMALL_VALUE_BYTES = 16 * 1024;
+
+/** This many rounds may run without a lookup, so that it adds no latency under a light load. */
+const MAX_UNMEASURED_ROUNDS = 4;
+
+/** Limits the total size of the values that are being updated. */
+export class RoundBudget {
+  readonly #bytes = new Semaphore(MAX_TOTAL_VALUE_BYTES);
+  #unmeasuredCount = 0;
+
+  /** @throws {DndError} `timeout` if the signal aborts while the round is waiting for its turn */
+  async run<T>(
+    context: NodeContext,
+    key: string,
+    signal: AbortSignal,
+    round: () => Promise<T>,
+  ): Promise<T> {
+    if (this.#unmeasuredCount < MAX_UNMEASURED_ROUNDS) {
+      this.#unmeasuredCount++;
+      return round().finally(() => this.#unmeasuredCount--);
+    }
+
+    // Ignoring a failure is safe, because the round asks the same replicas and reports its own.
+    const size = await queryOne(context, key, "header", { signal, isBestEffort: true }).then(
+      ({ record }) => record?.size ?? 0,
+      () => 0,
+    );
+    try {
+      return await (size <= SMALL_VALUE_BYTES ? round() : this.#bytes.run(size, round, signal));
+    } catch (error) {
+      if (signal.aborted && error === signal.reason) {
+        throw new DndError("timeout", `Cannot update ${JSON.stringify(key)}: timed out`);
+      }
+      throw error;
+    }
+  }
+}

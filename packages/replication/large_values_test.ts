@@ -1,0 +1,101 @@
+import { mock } from "node:test";
+import { sleep } from "@dnd/async";
+import { expect } from "chai";
+import { MemoryLevel } from "memory-level";
+import { applyOperation, fill, patiently, put, StaticCluster } from "./_test_utils.ts";
+import { listQuorum } from "./coordinator/quorum_list.ts";
+import { readBatch } from "./replica/read.ts";
+
+const value = new Uint8Array(1_000_000);
+
+function largeKeys(count: number): string[] {
+  return Array.from({ length: count }, (_, index) => `large/${index}`);
+}
+
+/** Returns a function that counts the large rows in each trip to any store from now on. */
+function watchTrips(): () => Promise<number[]> {
+  const spy = mock.method(MemoryLevel.prototype, "getMany");
+  // The scrubber reads in the background, and bypasses the cache.
+  const isForRequest = (call: { arguments: unknown[] }) =>
+    (call.arguments[1] as { fillCache?: boolean }).fillCache !== false;
+  return () =>
+    Promise.all(
+      spy.mock.calls.filter(isForRequest).map(async ({ result }) => {
+        const rows = (await result) as (Uint8Array | undefined)[];
+        return rows.filter((row) => (row?.length ?? 0) >= value.length).length;
+      }),
+    );
+}
+
+function sum(counts: number[]): number {
+  return counts.reduce((a, b) => a + b, 0);
+}
+
+describe("Reads of large values", function () {
+  this.timeout(30_000);
+  afterEach(() => mock.reset());
+
+  it("take few rows per trip, even after many small ones", async () => {
+    await using cluster = await StaticCluster.create(1);
+    const node = cluster.node(0);
+    const small = await fill(node.map, 448);
+    await put(node, { key: "large", value }, patiently());
+    const trips = watchTrips();
+
+    await node.map.reader.readAll([...small, ...Array<string>(100).fill("large")], "entry");
+
+    const [first, ...later] = (await trips()).filter((count) => count > 0);
+    expect(first).to.be.at.most(16);
+    expect(Math.max(...later)).to.be.at.most(5);
+  });
+
+  it("stop at the last value that fits into a message", async () => {
+    await using cluster = await StaticCluster.create(1);
+    const node = cluster.node(0);
+    await put(node, { key: "large", value }, patiently());
+    const trips = watchTrips();
+
+    const { entries } = await readBatch(node.map, Array<string>(100).fill("large"));
+
+    expect(sum(await trips())).to.equal(entries.length);
+  });
+
+  it("are few for a quorum list of keys on which the replicas disagree", async () => {
+    await using cluster = await StaticCluster.create(2);
+    const node = cluster.node(0);
+    await Promise.all(largeKeys(12).map((key) => node.map.set(key, "x".repeat(value.length))));
+    const trips = watchTrips();
+
+    const request = { prefix: "", after: "", limit: 100, includeValues: false };
+    await listQuorum(node, request, patiently().signal);
+
+    expect(sum(await trips())).to.be.within(1, 5);
+  });
+
+  it("wait for earlier updates, whether or not the coordinator is a replica", async () => {
+    await using cluster = await StaticCluster.create(2, 1);
+    const node = cluster.node(0);
+    const keys = largeKeys(30);
+    for (const key of keys) {
+      await put(node, { key, value }, { w: "all", ...patiently() });
+    }
+    // Large writes stall, so each round that has loaded its value stays in progress.
+    const stall = sleep(2_000);
+    for (const { map } of cluster.nodes) {
+      const merge = map.merge.bind(map);
+      map.merge = async (entries, ...rest) => {
+        if ([...entries].some((entry) => (entry.value?.length ?? 0) >= value.length)) {
+          await stall;
+        }
+        return merge(entries, ...rest);
+      };
+    }
+    const trips = watchTrips();
+
+    const touches = keys.map((key) => applyOperation(node, { op: "touch", key }, patiently()));
+    await sleep(1_000);
+
+    expect(sum(await trips())).to.be.within(1, 12);
+    await Promise.all(touches);
+  });
+});
