@@ -27,7 +27,8 @@ export interface Keyspace {
   readonly maxValueBytes: number;
   /** The time by which values expire, in Unix milliseconds. */
   now(): number;
-  get(key: string): Promise<StoredValue | undefined>;
+  /** A read that has had to wait may be skipped if `isNeeded` returns false. It finds nothing. */
+  get(key: string, isNeeded?: () => boolean): Promise<StoredValue | undefined>;
   /** Stores a value without reading the key. Without `ttlMs`, the value never expires. */
   put(key: string, content: Omit<StoredValue, "expiresAt">, ttlMs?: number): Promise<void>;
   /** Deletes a key without reading it. */

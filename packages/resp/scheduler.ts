@@ -44,6 +44,8 @@ export const OUT_OF_MEMORY: DndError = new DndError(
 /** The steps that are submitted with the same object become part of the same operation. */
 interface Transaction {
   reserve: Reserve;
+  /** Set by the scheduler. The reply is then an error, so the remaining reads are skipped. */
+  isOutOfMemory?: boolean;
 }
 
 interface Submitted {
@@ -193,7 +195,9 @@ async function runSteps(keyspace: Keyspace, key: string, steps: Submitted[]): Pr
   let replies: Reply[] | undefined;
 
   if (steps.every(({ step }) => step.kind === "read")) {
-    replies = change(await keyspace.get(key), keyspace.now()).result;
+    const isNeeded = () => steps.some(({ transaction }) => transaction.isOutOfMemory !== true);
+    const current = isNeeded() ? await keyspace.get(key, isNeeded) : undefined;
+    replies = isNeeded() ? change(current, keyspace.now()).result : undefined;
   } else if (steps.every(({ step }) => step.kind === "write")) {
     // `put` takes a time to live. These steps have only relative expiry times, so evaluating them
     // at time 0 makes `expiresAt` equal to the time to live.
@@ -207,6 +211,7 @@ async function runSteps(keyspace: Keyspace, key: string, steps: Submitted[]): Pr
   }
 
   if (replies === undefined) {
+    steps.forEach(({ transaction }) => (transaction.isOutOfMemory = true));
     throw OUT_OF_MEMORY;
   }
   return replies;

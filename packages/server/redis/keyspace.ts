@@ -38,9 +38,14 @@ export class ReplicatedKeyspace implements Keyspace {
     return this.#context.core.map.clock.now();
   }
 
-  get(key: string): Promise<StoredValue | undefined> {
+  get(key: string, isNeeded?: () => boolean): Promise<StoredValue | undefined> {
+    const r = this.#level;
+    const read = (timeoutMs: number) =>
+      isNeeded?.() === false
+        ? Promise.resolve(undefined)
+        : execute(this.#context.core, { op: "get", key }, { timeoutMs, r });
     // A read returns no tombstones, so its entry has a value.
-    return this.#execute({ op: "get", key }) as Promise<StoredValue | undefined>;
+    return this.#admit(queueFor("read", { r }, 0), read) as Promise<StoredValue | undefined>;
   }
 
   async put(key: string, { value, contentType }: StoredValue, ttlMs?: number): Promise<void> {
