@@ -45,8 +45,10 @@ interface Endpoint<Query, Headers, Body> {
   handle(
     ctx: RequestContext,
     input: RouteInput<Query, Headers, Body>,
-  ): void | Promise<void> | AsyncGenerator<string | Buffer, void>;
+  ): void | Chunks | Promise<void | Chunks>;
 }
+
+type Chunks = AsyncGenerator<string | Buffer, void>;
 
 /**
  * What a request can reach or reveal, which decides whether a token with a prefix may send it:

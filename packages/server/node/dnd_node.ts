@@ -18,7 +18,7 @@ import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
 import type { Metrics } from "../metrics/metrics.ts";
 import type { RedisServer } from "../redis/server.ts";
 import { exportLines, importLines } from "../services/backup.ts";
-import { runBatch } from "../services/batch.ts";
+import { createSharedLoading, runBatch } from "../services/batch.ts";
 import { describeCluster, forgetMember, joinCluster, leaveCluster } from "../services/cluster.ts";
 import { execute, withDeadline } from "../services/execute.ts";
 import { explainKey } from "../services/explain.ts";
@@ -81,6 +81,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
    * credentials that a later one has revoked.
    */
   readonly #reloadQueue = pLimit(1);
+  readonly #sharedLoading = createSharedLoading();
   /** Aborts when the node starts to close, which ends its locks. */
   readonly #shutdown = new AbortController();
   #closing: Promise<void> | undefined;
@@ -220,7 +221,10 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     operations: readonly client.BatchOperation[],
     options?: client.BatchOptions,
   ): Promise<client.BatchResult<T>[]> {
-    const results = await runBatch(this.#core, operations, toOperation, options);
+    const results = await runBatch(this.#core, operations, toOperation, {
+      ...options,
+      sharedLoading: this.#sharedLoading,
+    });
     return results.map(toBatchResult<T>);
   }
 

@@ -13,12 +13,17 @@ import {
   kindOf,
   OPERATIONS,
 } from "@dnd/api";
-import { Deadline } from "@dnd/async";
+import { Deadline, Semaphore } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import { checkOperation, type Operation, valueBytesOf, type WriteAck } from "@dnd/replication";
-import pLimit, { type LimitFunction } from "p-limit";
 import type { Core } from "../core/core.ts";
-import { type Admission, queueFor, REJECTIONS, SLOTS_PER_QUEUE } from "../limits/admission.ts";
+import {
+  type Admission,
+  queueFor,
+  type QueueName,
+  REJECTIONS,
+  SLOTS_PER_QUEUE,
+} from "../limits/admission.ts";
 import { keyNotFoundError, toDndError } from "./errors.ts";
 import { GRACE_MS } from "./execute.ts";
 
@@ -69,7 +74,18 @@ interface ClientLimits {
   onFailure?: (error: unknown) => void;
 }
 
-type Options = BatchOptions & { limits?: ClientLimits };
+/** Limits on the values that several batches load together, by the replicas that they wait for. */
+type SharedLoading = Partial<Record<QueueName, Semaphore>>;
+
+type Options = BatchOptions & { limits?: ClientLimits; sharedLoading?: SharedLoading };
+
+/**
+ * Creates the limits for batches that bypass admission control. Only reads of several replicas need
+ * one, because they hold the first response while they wait for the others.
+ */
+export function createSharedLoading(): SharedLoading {
+  return { quorum: new Semaphore(MAX_LOADING_BYTES), all: new Semaphore(MAX_LOADING_BYTES) };
+}
 
 /** An operation and its position in the batch. */
 interface Step {
@@ -137,8 +153,9 @@ class Batch {
   readonly #results: OperationResult[];
   readonly #deadline: Deadline;
   readonly #endsAt: number;
-  /** Undefined if the batch has too few keys to exceed the limit. */
-  #limitLoading: LimitFunction | undefined;
+  /** Also ends once a value does not fit, which drops the reads that wait for a disk or a peer. */
+  readonly #readDeadline: Deadline;
+  readonly #loading = new Semaphore(MAX_LOADING_BYTES);
   #responseBytes = 0;
 
   constructor(core: Core, options: Options, results: OperationResult[]) {
@@ -147,15 +164,11 @@ class Batch {
     this.#options = options;
     this.#results = results;
     this.#deadline = new Deadline({ timeoutMs, signal, graceMs: GRACE_MS });
+    this.#readDeadline = new Deadline({ timeoutMs, signal, graceMs: GRACE_MS });
     this.#endsAt = performance.now() + timeoutMs;
   }
 
   async run(keys: Step[][]): Promise<void> {
-    const maxLoading = Math.ceil(MAX_LOADING_BYTES / this.#core.settings.maxValueBytes);
-    if (keys.length > maxLoading) {
-      this.#limitLoading = pLimit(maxLoading);
-    }
-
     const running: Promise<void>[] = [];
     for (const steps of keys) {
       running.push(this.#runKey(steps));
@@ -164,7 +177,10 @@ class Batch {
         await setImmediate();
       }
     }
-    await Promise.all(running).finally(() => this.#deadline.release());
+    await Promise.all(running).finally(() => {
+      this.#deadline.release();
+      this.#readDeadline.release();
+    });
   }
 
   async #runKey(steps: Step[]): Promise<void> {
@@ -173,10 +189,7 @@ class Batch {
       const operations = run.map(({ operation }) => operation);
       let results: OperationResult[];
       try {
-        const loadsValue = kindOf(operations[0] as Operation) !== "write";
-        results = await (loadsValue && this.#limitLoading !== undefined
-          ? this.#limitLoading(() => this.#admit(operations))
-          : this.#admit(operations));
+        results = await this.#limitLoading(operations);
       } catch (error) {
         this.#options.limits?.onFailure?.(error);
         results = operations.map((operation) => toFailedResult(operation, toDndError(error)));
@@ -207,6 +220,22 @@ class Batch {
     }
   }
 
+  #limitLoading(run: Operation[]): Promise<OperationResult[]> {
+    const { maxValueBytes } = this.#core.settings;
+    const admit = () => this.#admit(run);
+
+    switch (kindOf(run[0] as Operation)) {
+      case "write":
+        return admit();
+      case "update":
+        return this.#loading.run(maxValueBytes, admit);
+      case "read": {
+        const shared = this.#options.sharedLoading?.[queueFor("read", this.#options, 0)];
+        return (shared ?? this.#loading).run(maxValueBytes, admit, this.#readDeadline.signal);
+      }
+    }
+  }
+
   #admit(run: Operation[]): Promise<OperationResult[]> {
     const { limits } = this.#options;
     if (limits === undefined) {
@@ -232,17 +261,18 @@ class Batch {
       settings: { maxValueBytes },
     } = this.#core;
     const { r, w, limits } = this.#options;
-    const { signal } = this.#deadline;
+    const isRead = kindOf(run[0] as Operation) === "read";
+    const deadline = isRead ? this.#readDeadline : this.#deadline;
+    const { signal } = deadline;
+    if (isRead) {
+      signal.throwIfAborted();
+    }
     if (signal.aborted || performance.now() >= this.#endsAt || limits?.isAbandoned() === true) {
       const message = "The batch timed out before this operation started";
       throw new DndError("timeout", message, { outcome: "not-applied" });
     }
-    const isRead = kindOf(run[0] as Operation) === "read";
-    if (isRead && this.#responseBytes > MAX_RESPONSE_BYTES) {
-      throw responseFullError();
-    }
 
-    const outcomes = await this.#deadline.wait(
+    const outcomes = await deadline.wait(
       replicator.executeRun(run, { r, w, maxValueBytes, signal }),
     );
     return outcomes.map((outcome, position) => {
@@ -280,14 +310,21 @@ class Batch {
   #keep({ length }: Uint8Array): DndError | undefined {
     this.#responseBytes += length;
     if (this.#responseBytes > MAX_RESPONSE_BYTES) {
-      return responseFullError();
+      return this.#stopReading(responseFullError());
     }
     const { limits } = this.#options;
     if (limits?.tryReserve(length) === false) {
       limits.onFailure?.(REJECTIONS.memory);
-      return REJECTIONS.memory;
+      return this.#stopReading(REJECTIONS.memory);
     }
     return undefined;
+  }
+
+  #stopReading(reason: DndError): DndError {
+    if (!this.#readDeadline.signal.aborted) {
+      this.#readDeadline.abort(reason);
+    }
+    return reason;
   }
 }
 

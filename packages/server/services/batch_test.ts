@@ -5,7 +5,7 @@ import type { Operation } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { Admission } from "../limits/admission.ts";
 import { createNode } from "../node/create_node.ts";
-import { runBatch } from "./batch.ts";
+import { createSharedLoading, runBatch } from "./batch.ts";
 
 describe("runBatch", () => {
   const value = new Uint8Array(1024 * 1024);
@@ -13,14 +13,14 @@ describe("runBatch", () => {
   /** Runs operations such as "get a" over a scripted replicator, and lists the runs that it got. */
   async function run(
     script: string[],
-    onRun: (run: string) => unknown,
+    onRun: (run: string, signal: AbortSignal) => unknown,
     options?: Parameters<typeof runBatch>[3],
   ) {
     const runs: string[] = [];
-    const executeRun = async (operations: Operation[]) => {
+    const executeRun = async (operations: Operation[], { signal }: { signal: AbortSignal }) => {
       const text = operations.map(({ op, key }) => `${op} ${key}`).join(", ");
       runs.push(text);
-      await onRun(text);
+      await onRun(text, signal);
       return operations.map(() => ({ status: "fulfilled", value: { value, entry: {} } }));
     };
     const core = {
@@ -82,6 +82,32 @@ describe("runBatch", () => {
 
     assert.deepEqual(results.slice(2, 5), [200, 429, 429]);
     assert.ok(runs.length < 200);
+  });
+
+  it("withdraws its queued reads once the response is full, but not its writes", async () => {
+    let disk = Promise.resolve();
+    let servedCount = 0;
+    const serve = async (_: string, signal: AbortSignal) => {
+      await (disk = disk.then(() => setImmediate()));
+      signal.throwIfAborted();
+      servedCount++;
+    };
+    const gets = Array.from({ length: 500 }, (_, key) => `get ${key}`);
+
+    const { results } = await run([...gets, "delete 50"], serve);
+
+    assert.deepEqual([results[15], results[16], results[50], results[500]], [200, 413, 413, 204]);
+    assert.equal(servedCount, 18);
+  });
+
+  it("limits the quorum reads of all embedded batches together", async () => {
+    const options = { r: "quorum", timeoutMs: 100, sharedLoading: createSharedLoading() } as const;
+    const gets = Array.from({ length: 100 }, (_, key) => `get ${key}`);
+    const hang = () => new Promise(() => {});
+
+    const batches = await Promise.all([1, 2, 3].map(() => run(gets, hang, options)));
+
+    assert.ok(batches.flatMap(({ runs }) => runs).length <= 128);
   });
 
   it("refuses a whole batch if the queue of any of its operations is overloaded", async () => {

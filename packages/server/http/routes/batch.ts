@@ -1,4 +1,5 @@
 // `POST /batch`: many independent operations in one request.
+import { setImmediate } from "node:timers/promises";
 import {
   DndError,
   type DndErrorCode,
@@ -13,7 +14,7 @@ import {
 import { checkValueSize, type Operation } from "@dnd/replication";
 import { z } from "zod";
 import type { Core } from "../../core/core.ts";
-import { REJECTIONS } from "../../limits/admission.ts";
+import { LARGE_REQUEST_BYTES, REJECTIONS } from "../../limits/admission.ts";
 import { isServerFailure } from "../../metrics/traffic_history.ts";
 import { MAX_OPERATIONS, type OperationResult, runBatch } from "../../services/batch.ts";
 import { asBuffer, decodeBytes, toItem, toWireItem, toWireValue } from "../../services/item.ts";
@@ -40,6 +41,9 @@ const MAX_BODY_BYTES = 16 * 1024 * 1024;
 /** The approximate memory use of a batch that waits for its turn, apart from its values. */
 const WAITING_KEY_BYTES = 3 * 1024;
 const WAITING_OPERATION_BYTES = 512;
+
+/** A response with more is streamed, because building it whole takes two further copies. */
+const MAX_BUFFERED_VALUE_BYTES = 4 * 1024 * 1024;
 
 const DEFAULT_CONTENT_TYPE = {
   json: "application/json",
@@ -213,7 +217,12 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       const errors = results.filter(({ status }) => isServerFailure(status)).length;
       ctx.state.batch = { requests: results.length, errors };
       ctx.type = "json";
-      ctx.body = serializeResults(results, ops);
+      const chunks = serializeResults(results, ops);
+      if (returnedBytes(results) > MAX_BUFFERED_VALUE_BYTES) {
+        return inTurns(chunks);
+      }
+      ctx.body = Buffer.concat([...chunks]);
+      return undefined;
     },
   });
 }
@@ -276,12 +285,33 @@ function encodePutValue(
 }
 
 /** Serializes one result at a time, because a parsed JSON value can take twenty times its size. */
-function serializeResults(results: OperationResult[], operations: WireOperation[]): Buffer {
-  const elements = results.map((result, index) => {
+function* serializeResults(
+  results: OperationResult[],
+  operations: WireOperation[],
+): Generator<Buffer, void> {
+  yield Buffer.from('{"results":[');
+  for (const [index, result] of results.entries()) {
     const json = JSON.stringify(toWireResult(result, operations[index]));
-    return Buffer.from(index === 0 ? json : `,${json}`);
-  });
-  return Buffer.concat([Buffer.from('{"results":['), ...elements, Buffer.from("]}")]);
+    yield Buffer.from(index === 0 ? json : `,${json}`);
+  }
+  yield Buffer.from("]}");
+}
+
+function returnedBytes(results: OperationResult[]): number {
+  return results.reduce(
+    (sum, { entry, write }) => sum + ((entry ?? write?.entry)?.value?.length ?? 0),
+    0,
+  );
+}
+
+/** Lets other requests run after each large chunk, even if the client takes it at once. */
+async function* inTurns(chunks: Iterable<Buffer>): AsyncGenerator<Buffer, void> {
+  for (const chunk of chunks) {
+    yield chunk;
+    if (chunk.length > LARGE_REQUEST_BYTES) {
+      await setImmediate();
+    }
+  }
 }
 
 function toWireResult(result: OperationResult, operation?: WireOperation): WireResult {

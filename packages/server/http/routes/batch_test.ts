@@ -16,6 +16,19 @@ describe("POST /batch", () => {
     expect(result).to.include({ status: 200, acked: 1, required: 1, replicas: 1 });
   });
 
+  it("streams a response with many large values", async () => {
+    const value = "x".repeat(1_000_000);
+    await postBatch([{ op: "put", key: "large", value }]);
+    const ops = Array<object>(5).fill({ op: "get", key: "large" });
+
+    const { headers, body } = await api.request("POST /batch", { body: JSON.stringify({ ops }) });
+
+    const withoutChunkSizes = body.replace(/(^|\r\n)[\da-f]+\r\n/g, "");
+    const { results } = JSON.parse(withoutChunkSizes) as { results: WireResult[] };
+    expect(headers["transfer-encoding"]).to.equal("chunked");
+    expect(results.filter((result) => result.value === value)).to.have.length(5);
+  });
+
   const encodedValues = [
     { encoding: "json", value: { a: 1 } },
     { encoding: "utf8", value: "text" },
