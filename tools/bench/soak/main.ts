@@ -9,6 +9,7 @@ import { parseArgs } from "node:util";
 import { parsePositive, runProgram, select } from "@dnd/harness";
 import { CONNECTION_ROWS } from "./connection_rows.ts";
 import { CPU_ROWS } from "./cpu_rows.ts";
+import { LARGE_VALUE_ROWS } from "./large_value_rows.ts";
 import { LOAD_ROWS, overloadRow } from "./load_rows.ts";
 import { REQUEST_ROWS } from "./request_rows.ts";
 import { RESPONSE_ROWS } from "./response_rows.ts";
@@ -21,6 +22,7 @@ await runProgram(async () => {
 
   const allRows = Object.entries({
     ...RESPONSE_ROWS,
+    ...LARGE_VALUE_ROWS,
     ...REQUEST_ROWS,
     ...CONNECTION_ROWS,
     ...CPU_ROWS,

@@ -38,12 +38,16 @@ export async function statusOf(
   }
 }
 
-/** Stores 1 MB under each of the keys `large/0`, `large/1` and so on. */
-export async function putLargeValues({ url }: NodeProcess, count: number): Promise<void> {
+/** Stores 1 MB under each of the keys `<prefix>0`, `<prefix>1` and so on. */
+export async function putLargeValues(
+  { url }: NodeProcess,
+  count: number,
+  prefix = "large/",
+): Promise<void> {
   // Unlike the node's own client, this one gives up after the default timeout.
   const client = createClient({ urls: [url], token: WRITE_TOKEN });
   for (let index = 0; index < count; index++) {
-    await client.put(`large/${index}`, MEGABYTE_VALUE);
+    await client.put(`${prefix}${index}`, MEGABYTE_VALUE);
   }
 }
 

@@ -110,7 +110,12 @@ async function startNodes(
 
   const flags = [`--token-file=${tokenFile}`, ...(encrypted ? [`--key-file=${keyFile}`] : [])];
   const nodes = Array.from({ length: nodeCount }, (_, index) =>
-    cluster.define(`node${index + 1}`, { flags, token: WRITE_TOKEN, logFile: devNull }),
+    cluster.define(`node${index + 1}`, {
+      flags,
+      redis: true,
+      token: WRITE_TOKEN,
+      logFile: devNull,
+    }),
   );
   await startCluster(nodes);
   return nodes as [NodeProcess, ...NodeProcess[]];

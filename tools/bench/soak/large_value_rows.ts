@@ -1,0 +1,53 @@
+// Requests that make a node load many different large values at once.
+import { openClients } from "./raw_sockets.ts";
+import { batchRequest, putLargeValues, statusOf, WRITE_TOKEN } from "./requests.ts";
+import { hold, type Row, tally } from "./row.ts";
+
+const CLIENT_COUNT = 8;
+const REDIS_PREFIX = "redis/0/";
+
+function keysOf(prefix: string, count: number): string[] {
+  return Array.from({ length: count }, (_, index) => `${prefix}${index}`);
+}
+
+function batches(op: string, query: string, count: number, nodeCount: number): Row {
+  return {
+    description: `8 batches (${op}, ${query}) of ${count} values of 1 MB, then after small ones`,
+    nodeCount,
+    async run({ node, expect }) {
+      await putLargeValues(node, count);
+
+      for (const smallCount of [0, 300]) {
+        const keys = [...keysOf("absent/", smallCount), ...keysOf("large/", count)];
+        const batch = batchRequest(keys.map((key) => ({ op, key })));
+        const statuses = await Promise.all(
+          Array.from({ length: CLIENT_COUNT }, () => statusOf(node, `/batch?${query}`, batch)),
+        );
+        const areAnswered = statuses.every((status) => status !== "failed" && status < 500);
+        expect(areAnswered, `responses: ${tally(statuses)}`);
+      }
+    },
+  };
+}
+
+export const LARGE_VALUE_ROWS: Record<string, Row> = {
+  "large-gets": batches("get", "r=one", 500, 1),
+  "large-quorum-gets": batches("get", "r=quorum", 150, 3),
+  // At quorum, these would fill the admission queue in which the well-behaved client waits.
+  "large-updates": batches("touch", "w=all", 150, 1),
+
+  "large-redis-gets": {
+    description: "8 Redis clients that read 200 values of 1 MB by MGET, MULTI and a pipeline",
+    async run(context) {
+      const { node } = context;
+      const keys = keysOf("", 200);
+      await putLargeValues(node, keys.length, REDIS_PREFIX);
+
+      const gets = keys.map((key) => `GET ${key}`);
+      const commands = [`AUTH ${WRITE_TOKEN}`, `MGET ${keys.join(" ")}`, "MULTI", ...gets, "EXEC"];
+      const send = [[...commands, ...gets, ""].join("\r\n")];
+      await openClients(context, { count: CLIENT_COUNT, send, reads: true, port: node.redisPort });
+      await hold(context);
+    },
+  },
+};
