@@ -281,24 +281,27 @@ export class RecordReader {
     return hasValue(indexed) ? undefined : { record: indexed && tombstoneOf(indexed) };
   }
 
+  /** Defers the rest after large values, whose readers may then have no use for more. */
   async #readRows(rowNames: string[]): Promise<ItemResult<Buffer | undefined>[]> {
-    let rowCount = 0;
-    let valueCount = 0;
-    for (const rowName of rowNames) {
-      if (rowName === valueRow(keyOfRow(rowName))) {
-        if (valueCount === this.#valuesPerTrip) {
-          break;
-        }
-        valueCount++;
-      }
-      rowCount++;
-    }
-    const rows = await this.#database.getMany(rowNames.slice(0, rowCount));
+    const rows: (Buffer | undefined)[] = [];
+    let totalBytes = 0;
 
-    if (valueCount > 0) {
-      const bytes = rows.reduce((sum, row) => sum + (row?.length ?? 0), 0);
-      const expectedToFit = Math.ceil((valueCount * TARGET_BYTES_PER_TRIP) / bytes);
-      this.#valuesPerTrip = Math.min(expectedToFit, 2 * this.#valuesPerTrip, MAX_VALUES_PER_TRIP);
+    while (rows.length < rowNames.length && totalBytes < TARGET_BYTES_PER_TRIP) {
+      let end = rows.length;
+      let valueCount = 0;
+      while (end < rowNames.length && valueCount < this.#valuesPerTrip) {
+        const rowName = rowNames[end++] as string;
+        valueCount += Number(rowName === valueRow(keyOfRow(rowName)));
+      }
+
+      const trip = await this.#database.getMany(rowNames.slice(rows.length, end));
+      const bytes = trip.reduce((sum, row) => sum + (row?.length ?? 0), 0);
+      rows.push(...trip);
+      totalBytes += bytes;
+      if (valueCount > 0) {
+        const expectedToFit = Math.ceil((valueCount * TARGET_BYTES_PER_TRIP) / bytes);
+        this.#valuesPerTrip = Math.min(expectedToFit, 2 * this.#valuesPerTrip, MAX_VALUES_PER_TRIP);
+      }
     }
 
     return rowNames.map((_, position) => (position < rows.length ? rows[position] : DEFERRED));
