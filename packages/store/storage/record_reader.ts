@@ -22,7 +22,7 @@ import {
 // The size of a value is unknown until it is read, and small values may be followed by large ones,
 // so a trip to the thread pool has a limited number of them. That number falls when a trip exceeds
 // its target size, and doubles otherwise. Index rows are always small, and do not count.
-const MAX_VALUES_PER_TRIP = 16;
+const MAX_VALUES_PER_TRIP = 32;
 const TARGET_BYTES_PER_TRIP = 2 * 1024 * 1024;
 
 /** The row that holds each form of a record. */
@@ -294,7 +294,7 @@ export class RecordReader {
         valueCount += Number(rowName === valueRow(keyOfRow(rowName)));
       }
 
-      const trip = await this.#database.getMany(rowNames.slice(rows.length, end));
+      const trip = await this.#database.getEach(rowNames.slice(rows.length, end));
       const bytes = trip.reduce((sum, row) => sum + (row?.length ?? 0), 0);
       rows.push(...trip);
       totalBytes += bytes;
