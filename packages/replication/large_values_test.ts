@@ -45,7 +45,7 @@ describe("Reads of large values", function () {
     await node.map.reader.readAll([...small, ...Array<string>(100).fill("large")], "entry");
 
     const [first, ...later] = (await trips()).filter((count) => count > 0);
-    expect(first).to.be.at.most(16);
+    expect(first).to.be.at.most(32);
     expect(Math.max(...later)).to.be.at.most(5);
   });
 

@@ -62,7 +62,8 @@ export interface Database {
   /** Writes an atomic batch. After a failure, `recoverIfNeeded()` must precede the next write. */
   write(rowWrites: RowWrite[], sizes: WriteSizes): Promise<void>;
   /**
-   * Reopens, repairs or resets the database if that is pending. No write may be in flight.
+   * Reopens, repairs or resets the database if that is pending, and saves the engine's own
+   * counters. No write may be in flight.
    *
    * @returns whether the database was reopened
    * @throws {DndError} `storage-full` if there is no space to reopen it; `storage-failed`
@@ -102,6 +103,8 @@ export interface Recovery {
   readonly mayHaveLostRows: boolean;
   /** Whether the files have corruption that only a reset removes. */
   readonly isUnrecoverable: boolean;
+  /** Whether the open ran out of time, and has left some files to `verifyFiles`. */
+  readonly hasUncheckedFiles: boolean;
   markUnrecoverable(): void;
   scheduleReset(): void;
 }

@@ -137,13 +137,18 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     return this.#engine.digestTracker.ready;
   }
 
-  /** Returns a key's value, decoded according to its content type, or undefined if it has none. */
+  /**
+   * Returns a key's value, decoded according to its content type, or undefined if it has none.
+   * In a store of gigabytes, prefer `reader.read`: many synchronous reads cause compactions.
+   *
+   * @throws {DndError} `storage-failed` if the value is corrupted or cannot be read
+   */
   get<T = unknown>(key: string): T | undefined {
     const entry = this.entry(key);
     return entry && (decodeValue(entry.value, contentTypeOf(entry)) as T);
   }
 
-  /** Returns a key's encoded value and its metadata, or undefined if it has no value. */
+  /** Like {@linkcode get}, but returns the encoded value and its metadata. */
   entry(key: string): LiveEntry | undefined {
     // UTF-8 encodes a lone surrogate as U+FFFD, which would address another key's row.
     if (!isWellFormed(key) || isInternalKey(key)) {

@@ -80,10 +80,11 @@ export class DiskSpace {
     this.#estimatedDataBytes += bytes;
   }
 
-  /** The size goes up and down with every log, so the reserve follows its peak by default. */
-  recordDataSize(bytes: number, { mayShrink }: { mayShrink: boolean }): void {
-    this.#estimatedDataBytes = bytes;
-    if (mayShrink) {
+  /** Compactions make the size go up and down, so the reserve shrinks only with an empty log. */
+  recordTableSize(bytes: number, { isLogEmpty }: { isLogEmpty: boolean }): void {
+    const maxBytes = bytes + (isLogEmpty ? 0 : this.#sizes.writeBufferBytes);
+    this.#estimatedDataBytes = Math.min(Math.max(this.#estimatedDataBytes, bytes), maxBytes);
+    if (isLogEmpty) {
       this.#peakDataBytes = bytes;
       this.#lastAmple = undefined;
     }
@@ -98,7 +99,8 @@ export class DiskSpace {
 
     const currentBytes = (this.#reserveBytes ??= await this.reserveFileBytes());
     const targetBytes = Math.min(reserveBytes, currentBytes + MIN_RESERVE_BYTES);
-    const hasRoom = targetBytes < currentBytes || freeBytes + currentBytes > 2 * reserveBytes;
+    const hasRoom =
+      targetBytes < currentBytes || freeBytes + currentBytes > targetBytes + reserveBytes;
     const growthBytes = hasRoom ? targetBytes - currentBytes : 0;
     if (growthBytes !== 0) {
       await this.#resizeReserve(targetBytes);

@@ -263,6 +263,7 @@ describeWithBothReadPaths("A map on a full disk @slow", () => {
       abandonTable();
 
       await waitUntil(async () => (await freeBytes()) > MIN_RESERVE_BYTES / 2);
+      await map.writer.flush();
       expect(map.get("user1")).to.equal("Jack");
     });
 
@@ -370,6 +371,17 @@ describeWithBothReadPaths("A map on a full disk @slow", () => {
     rmSync(foreignFile);
     await using map = await VersionedMap.open(mapDirectory);
     expect(map.size).to.equal(0);
+  });
+
+  it("has a reserve whenever it accepts values", async () => {
+    const sizes = { ...sizesFor(0), maxReserveBytes: 60 * MIB, headroomBytes: 90 * MIB };
+    const space = new DiskSpace(mountPoint, sizes, () => false);
+    space.recordTableSize(1000 * MIB, { isLogEmpty: true });
+    appendFileSync(foreignFile, Buffer.alloc(140 * MIB));
+
+    expect(await space.measure()).to.be.above(0);
+    expect(await space.reserveFileBytes()).to.be.at.least(MIN_RESERVE_BYTES);
+    await space.freeSpaceForOpen();
   });
 
   it("frees its reserve for a commit while a compaction is doing the same", async () => {

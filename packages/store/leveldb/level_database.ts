@@ -112,7 +112,7 @@ export class LevelDatabase implements Database {
   async open(): Promise<void> {
     await this.recovery.open();
     await this.#compactions.load();
-    await this.#measureData({ mayShrink: true });
+    await this.#measureData({ isLogEmpty: true });
     if (this.#directory !== undefined) {
       this.checkpoint = await consumeCheckpoint(this.#directory.path, this.witness.position);
     }
@@ -229,7 +229,7 @@ export class LevelDatabase implements Database {
   }
 
   reclaimSpace(): Promise<void> {
-    void this.#measureData({ mayShrink: false });
+    void this.#measureData({ isLogEmpty: false });
     return this.#compactions.runIfDue();
   }
 
@@ -258,8 +258,7 @@ export class LevelDatabase implements Database {
         mayContinue: () => this.#canCompact(level as ClassicLevel),
         waitForOpenScans: () => Promise.all(this.#openScans),
       });
-      // A complete compaction has emptied the log.
-      await this.#measureData({ mayShrink: isComplete });
+      await this.#measureData({ isLogEmpty: isComplete });
       return isComplete;
     } catch (error) {
       // Closing or reopening the database interrupts a step, which is not a new failure.
@@ -321,19 +320,18 @@ export class LevelDatabase implements Database {
   }
 
   /** Updates what depends on the amount of data: the read path and the reserve. Never rejects. */
-  async #measureData({ mayShrink }: { mayShrink: boolean }): Promise<void> {
+  async #measureData({ isLogEmpty }: { isLogEmpty: boolean }): Promise<void> {
     const level = this.#level;
     // Periodic measurements must not pile up on a stalled disk.
-    if (!(level instanceof ClassicLevel) || (this.#isMeasuring && !mayShrink)) {
+    if (!(level instanceof ClassicLevel) || (this.#isMeasuring && !isLogEmpty)) {
       return;
     }
 
     this.#isMeasuring = true;
     try {
       const tableBytes = await level.approximateSize(BEFORE_ALL_ROWS, AFTER_ALL_ROWS, ROW_ENCODING);
-      const logBytes = mayShrink ? 0 : (this.#logTracker?.logBytes ?? 0);
       this.#pointReader.tableBytes = tableBytes;
-      this.#diskSpace?.recordDataSize(tableBytes + logBytes, { mayShrink });
+      this.#diskSpace?.recordTableSize(tableBytes, { isLogEmpty });
     } catch {
       // The database is being closed or reopened, and the last measurement stays in use.
     } finally {

@@ -49,11 +49,6 @@ export class LogTracker {
     this.#flush = flush;
   }
 
-  /** The size of the log after the last commit. */
-  get logBytes(): number {
-    return this.#knownLog?.bytes ?? 0;
-  }
-
   /** Whether LevelDB's write buffer may be full, in which case the next write creates a file. */
   get mayStartNewLog(): boolean {
     const log = this.#knownLog;

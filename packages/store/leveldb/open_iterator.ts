@@ -11,7 +11,7 @@ import { ClassicLevel } from "classic-level";
 import type { Level } from "./level.ts";
 
 /** abstract-level refuses to advance an iterator if it cannot reference the iterator's snapshot. */
-const WITHOUT_REFERENCE_COUNTING = { ref: { value: () => {} }, unref: { value: () => {} } };
+const WITHOUT_REFERENCE_COUNTING = { ref() {}, unref() {} };
 
 /** Opens an iterator over the current contents of a database, without keeping a snapshot open. */
 export function openIterator(level: Level, options: object): ReturnType<Level["iterator"]> {
@@ -20,10 +20,9 @@ export function openIterator(level: Level, options: object): ReturnType<Level["i
     return level.iterator(options);
   }
 
-  const snapshot = level.snapshot();
+  const snapshot = Object.assign(level.snapshot(), WITHOUT_REFERENCE_COUNTING);
   try {
-    const uncounted = Object.create(snapshot, WITHOUT_REFERENCE_COUNTING) as typeof snapshot;
-    return level.iterator({ ...options, snapshot: uncounted });
+    return level.iterator({ snapshot, ...options });
   } finally {
     // Nothing references the snapshot, so this releases it synchronously and cannot fail.
     void snapshot.close();

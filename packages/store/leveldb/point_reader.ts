@@ -2,8 +2,8 @@
 //
 // LevelDB charges a table for each `get` that passes through it, and compacts the table after one
 // such read per 16 kB. That *seek compaction* was meant for spinning disks, cannot be turned off,
-// and makes a large database rewrite itself all the time. Reads through an iterator are not
-// charged. They take more time, so a small database, which has little to rewrite, keeps `getMany`.
+// and makes a large database rewrite itself all the time. Reads through an iterator are charged only
+// once per MiB. They take more time, so a small database, with little to rewrite, keeps `getMany`.
 //
 // An iterator is slow in a *gap*, a long run of deleted rows, because it steps over all of them to
 // find the next row. Reads in a known gap use `getMany` too. Using it for all reads after a slow
@@ -90,7 +90,8 @@ export class PointReader {
       if (row !== undefined) {
         // Until the iterator has reported its end, this may be an overwritten row (see scan.ts).
         await iterator.nextv(1);
-      } else if (performance.now() - startedAt > SLOW_SEEK_MS && !this.#isMeasuringGap) {
+      }
+      if (performance.now() - startedAt > SLOW_SEEK_MS && !this.#isMeasuringGap) {
         void this.#measureGap(name);
       }
       return row?.[1];
@@ -106,14 +107,14 @@ export class PointReader {
     return this.#gaps.some(({ from, to }) => from <= name && name < to);
   }
 
-  /** Records the gap around a missing row, if its seek is slow a second time. Never rejects. */
+  /** Records the gap at a name, if its seek is slow a second time. Never rejects. */
   async #measureGap(name: string): Promise<void> {
     this.#isMeasuringGap = true;
     try {
       const startedAt = performance.now();
       const to = (await this.#firstName({ gt: name })) ?? AFTER_ALL_ROWS;
       if (performance.now() - startedAt > SLOW_SEEK_MS) {
-        const from = (await this.#firstName({ lt: name, reverse: true })) ?? BEFORE_ALL_ROWS;
+        const from = (await this.#firstName({ lte: name, reverse: true })) ?? BEFORE_ALL_ROWS;
         this.#gaps.push({ from, to, expiresAt: performance.now() + GAP_LIFETIME_MS });
       }
     } catch {

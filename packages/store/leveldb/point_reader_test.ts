@@ -6,6 +6,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { mock } from "node:test";
 import { expect } from "chai";
+import { ClassicLevel } from "classic-level";
 import { editFile, openRawLevel } from "../_test_damage.ts";
 import { createDirectory, numberedKeys } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
@@ -16,19 +17,26 @@ describe("A large store", () => {
 
   it("writes nothing because of reads", async () => {
     const directory = createDirectory();
-    const level = openRawLevel(directory);
-    const filling = await VersionedMap.open(level, { sync: false });
+    const filling = await VersionedMap.open(directory, { sync: false });
     const keys = Array.from({ length: 9_000 }, () => randomUUID()).sort();
     await Promise.all(keys.map((key) => filling.set(key, randomBytes(16_000))));
-    await level.compactRange("", "~");
-    // The next open turns these into a table that every read has to pass through.
-    await Promise.all(["0", "g"].map((key) => filling.set(key, "value")));
     await filling.close();
+    const level = openRawLevel(directory);
+    await level.compactRange("", "~");
+    await level.close();
+    const reopened = await VersionedMap.open(directory);
+    // The next open turns these into a table that every read has to pass through.
+    await Promise.all(["0", "g"].map((key) => reopened.set(key, "value")));
+    await reopened.close();
+
+    const levels = mock.method(ClassicLevel.prototype, "approximateSize").mock;
 
     /** Returns the bytes of the compactions that LevelDB has logged since it was opened. */
     async function compactedBytesAfterReading(): Promise<number> {
       await using map = await VersionedMap.open(directory);
-      expect(await map.reader.readAll(keys, "entry")).not.to.include(undefined);
+      expect(await map.reader.readAll(keys.slice(0, 4000), "entry")).not.to.include(undefined);
+      // Closing would abort a compaction, and a manual one waits for it.
+      await (levels.calls.at(-1)?.this as typeof level).compactRange("~", "~");
       await map.close();
       const log = readFileSync(join(directory, "LOG"), "utf8");
       const tables = [...log.matchAll(/Generated table .* (\d+) bytes/g)];

@@ -259,7 +259,8 @@ export class GroupCommit {
       // The failed batch may or may not be on disk. Writing it again is idempotent and removes the
       // doubt. If that fails too, the callers get the error and the next commit recovers again.
       await this.#database.recoverIfNeeded().catch(rethrowAsUncertain);
-      await this.#database.write(rowWrites, sizes).finally(() => this.#reloadState());
+      const alreadyCounted = { addedBytes: 0, obsoleteBytes: 0 };
+      await this.#database.write(rowWrites, alreadyCounted).finally(() => this.#reloadState());
       return;
     }
 

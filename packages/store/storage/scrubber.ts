@@ -98,6 +98,9 @@ export class Scrubber {
       if (saved.comparison !== undefined && saved.commit === commit) {
         this.#periodicComparison = new RowComparison(saved.comparison);
       }
+      if (this.#database.recovery.hasUncheckedFiles) {
+        this.#steps = this.#database.verifyFiles();
+      }
     }
   }
 
@@ -140,7 +143,7 @@ export class Scrubber {
     }
 
     const isDue = Math.abs(clock.now() - (this.#progress.endedAt ?? Infinity)) >= SCRUB_INTERVAL_MS;
-    if (isDue && !this.#database.recovery.isUnrecoverable) {
+    if ((isDue || this.#steps !== undefined) && !this.#database.recovery.isUnrecoverable) {
       await this.#runSlice();
     }
 

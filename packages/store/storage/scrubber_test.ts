@@ -64,7 +64,7 @@ describe("The scrub of a large store", () => {
   let countPages: () => number;
   let countRows: () => number;
 
-  const open = (path: string) => VersionedMap.open(path, { now: () => now, sync: false });
+  const open = (path: string) => VersionedMap.open(path, { now: () => now });
 
   async function runUntilIdle(): Promise<void> {
     for (let idleRuns = 0; idleRuns < 5;) {
@@ -115,6 +115,19 @@ describe("The scrub of a large store", () => {
     await finishScrub(restarted);
 
     expect(countPages()).to.equal(0);
+  });
+
+  it("verifies the files that the open had no time for", async () => {
+    await map.close();
+    const verifyFiles = mock.method(LevelDatabase.prototype, "verifyFiles").mock;
+    let elapsedMs = 0;
+    const slowOpen = mock.method(performance, "now", () => (elapsedMs += 10_000)).mock;
+    map = await open(directory);
+    slowOpen.restore();
+
+    await finishScrub(map);
+
+    expect([verifyFiles.callCount(), countPages()]).to.deep.equal([1, 0]);
   });
 
   it("continues after a clean shutdown", async () => {

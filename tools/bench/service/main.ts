@@ -1,19 +1,6 @@
 // Runs a cluster as a session store under a fixed load, through the events of its life. Linux only.
 // It exits with 1 after a wrong reply, or a phase that has failed or has not ended.
-//
-//     npx nx run bench:service -- --memory-mib 1024 --phases steady,restart
-//
-//     --keys 2000000        sessions of 1 kB; a smaller fill in the directory is grown
-//     --rate 500            commands a second
-//     --nodes 3             not counting the one that joins
-//     --phases <list>       some of PHASES, run as listed; `steady,steady` gives a warm-up
-//     --steady-seconds 60   the length of the steady phase
-//     --limit-seconds 900   for each phase, except the fill and the steady one
-//     --expiring-keys <n>   default: a tenth of --keys
-//     --data-dir <path>     the data and logs, which are kept; default: in the temporary directory
-//     --memory-mib <n>      a cgroup for each node, which needs root; the Helm chart allows 1024
-//     --open-files <n>      `ulimit -n` for each node
-//     --report <file>       default: .reports/service/<time>.json, see `report.ts`
+// options.ts has the flags.
 import { runProgram, select } from "@dnd/harness";
 import { Deployment, poll } from "./deployment.ts";
 import { fill } from "./fill.ts";

@@ -5,7 +5,20 @@ import { parsePositive } from "@dnd/harness";
 
 export type Options = ReturnType<typeof parseOptions>;
 
-/** Parses the flags, which `main.ts` describes. */
+const USAGE = `npx nx run bench:service -- --memory-mib 1024 --phases steady,restart
+
+--keys 2000000        sessions of 1 kB; a smaller fill in the directory is grown
+--rate 500            commands a second
+--nodes 3             not counting the one that joins
+--phases <list>       any of steady,dbsize,export,restart,join,leave,expire; they may repeat
+--steady-seconds 60   the length of the steady phase
+--limit-seconds 900   for each phase, except the fill and the steady one
+--expiring-keys <n>   default: a tenth of --keys
+--data-dir <path>     the data and logs, which are kept; default: in the temporary directory
+--memory-mib <n>      a cgroup for each node, which needs root; the Helm chart allows 1024
+--open-files <n>      "ulimit -n" for each node
+--report <file>       default: .reports/service/<time>.json, see "report.ts"`;
+
 export function parseOptions() {
   const text = { type: "string" } as const;
   const { values } = parseArgs({
@@ -21,9 +34,13 @@ export function parseOptions() {
       "memory-mib": text,
       "open-files": text,
       report: text,
+      help: { type: "boolean" },
     },
   });
-  const integer = (flag: keyof typeof values) => {
+  if (values.help === true) {
+    throw new RangeError(USAGE);
+  }
+  const integer = (flag: Exclude<keyof typeof values, "help">) => {
     const value = values[flag];
     return value === undefined ? undefined : Math.ceil(parsePositive(`--${flag}`, value));
   };

@@ -57,6 +57,7 @@ export class DatabaseRecovery implements Recovery {
   dataLoss: DataLoss | undefined;
   mayHaveLostRows = false;
   isUnrecoverable = false;
+  hasUncheckedFiles = false;
 
   constructor(level: Level, options: DatabaseRecoveryOptions) {
     this.#level = level;
@@ -99,7 +100,10 @@ export class DatabaseRecovery implements Recovery {
     }
 
     await witness.load();
-    await this.#open(await this.#findFileDamage(TABLE_CHECK_TIME_LIMIT_MS));
+    const startedAt = performance.now();
+    const damage = await this.#findFileDamage(TABLE_CHECK_TIME_LIMIT_MS);
+    this.hasUncheckedFiles = performance.now() - startedAt >= TABLE_CHECK_TIME_LIMIT_MS;
+    await this.#open(damage);
   }
 
   /**
