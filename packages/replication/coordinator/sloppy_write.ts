@@ -11,6 +11,7 @@ import { type Entry, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../peers/context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
 import { LocalReplica } from "../replica/local_replica.ts";
+import { isWritable } from "../replica/replica.ts";
 import { isDiskError } from "../replica/write.ts";
 import { HEDGE_DELAY_MS } from "./read.ts";
 
@@ -117,7 +118,7 @@ async function writeToFallback(
       if (acks.length > 0) {
         return;
       }
-    } else if (!placement.states.isDraining(partition)) {
+    } else if (isWritable(placement, entry.key)) {
       try {
         await new LocalReplica(context).replicate(entry);
         return;

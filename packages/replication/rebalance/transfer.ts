@@ -71,10 +71,12 @@ export function decideTransfer(transfer: Transfer): TransferDecision {
  * remain, and a majority of them must have its writes. In addition, one replica must be sure to
  * stay, because the previous replicas may be releasing the partition at this moment: either an
  * assigned member keeps a copy, or one is down, so that a previous replica postpones its handoff.
+ *
+ * @param latePartnerCount those that registered during the push, and are probably bootstrapping
  */
-export function canUndoBootstrap(transfer: Transfer): boolean {
+export function canUndoBootstrap(transfer: Transfer, latePartnerCount = 0): boolean {
   const { peers, assigned, partners } = transfer;
-  const hasEnoughReplicas = countPossiblyInSync(transfer) >= assigned.length;
+  const hasEnoughReplicas = countPossiblyInSync(transfer) - latePartnerCount >= assigned.length;
   const isDown = (id: string) => peers.some((peer) => peer.id === id && !peer.isAlive);
   const hasPermanentReplica = assigned.some((id) => partners.get(id) === "synced" || isDown(id));
   return hasEnoughReplicas && hasPermanentReplica && hasDeliveredToMajority(transfer);

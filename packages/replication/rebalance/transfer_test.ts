@@ -81,6 +81,11 @@ describe("decideTransfer", () => {
 });
 
 describe("canUndoBootstrap", () => {
+  it("does not count on a partner that has only just registered", () => {
+    expect(canUndoBootstrap(parse("*++|?"))).to.equal(true);
+    expect(canUndoBootstrap(parse("*++|?"), 1)).to.equal(false);
+  });
+
   for (const [members, expected] of WITHDRAWALS) {
     it(`is ${expected} for ${members}`, () => {
       expect(canUndoBootstrap(parse(members))).to.equal(expected);

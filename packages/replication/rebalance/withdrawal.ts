@@ -51,11 +51,15 @@ export async function withdraw(
   ]);
   const evidence = { stateOf: statesIn(context, sessions), hasHeardFromAllPeers: false };
 
-  // No quorum has counted on a bootstrapping replica, so one in-sync peer is enough to give it up.
-  const isDispensable = (attempt: Attempt) =>
-    states.isInSync(attempt.partition)
-      ? canUndoBootstrap(assess(context, attempt, evidence))
-      : peersInSync.some((inSync) => inSync.has(attempt.partition));
+  const isDispensable = (attempt: Attempt) => {
+    if (!states.isInSync(attempt.partition)) {
+      // No quorum has counted on a bootstrapping replica, so one in-sync peer is enough.
+      return peersInSync.some((inSync) => inSync.has(attempt.partition));
+    }
+    const transfer = assess(context, attempt, evidence);
+    const lateIds = [...transfer.partners.keys()].filter((id) => !attempt.partnerIds.includes(id));
+    return canUndoBootstrap(transfer, lateIds.length);
+  };
   const withdrawn = attempts.filter(isDispensable).map(({ partition }) => partition);
 
   if (placement.transition("release", withdrawn)) {

@@ -6,7 +6,7 @@
 // after a higher promise is stored all the same. That is harmless, because a stored proposal is not
 // a vote: the response shows the higher ballot, and the proposer counts it as a refusal.
 import { DndError } from "@dnd/api";
-import { type PaxosMessage, partitionOf, type Vote } from "@dnd/protocol";
+import type { PaxosMessage, Vote } from "@dnd/protocol";
 import { checkEntry, checkKey, versionTime } from "@dnd/store/replica";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
@@ -17,7 +17,7 @@ import {
   proposalKey,
   toRegister,
 } from "./registers.ts";
-import { type ReplicaContext, trackCoverage } from "./replica.ts";
+import { isWritable, type ReplicaContext, trackCoverage } from "./replica.ts";
 
 export const EMPTY_VOTE: Vote = { highestBallot: "", acceptedBallot: "", isDeferred: false };
 
@@ -53,7 +53,7 @@ async function vote(
   if (needsSpace && isDiskFull) {
     return { ...EMPTY_VOTE, isDiskFull };
   }
-  if (placement.states.isDraining(partitionOf(key))) {
+  if (!isWritable(placement, key)) {
     return { ...EMPTY_VOTE, abstention: "the partition is draining" };
   }
 

@@ -3,6 +3,7 @@ import { type Entry, partitionOf, type PaxosMessage, type Vote } from "@dnd/prot
 import { diskFullError, type RecordForm, type Records } from "@dnd/store/replica";
 import { voteOnAll } from "./acceptor.ts";
 import {
+  isWritable,
   type ReadResponse,
   type ReplicaContext,
   type ReplicaResponse,
@@ -37,10 +38,10 @@ export class LocalReplica {
   async replicate(entry: Entry): Promise<ReplicaResponse> {
     const { placement } = this.#context;
     const partition = partitionOf(entry.key);
-    const { refused, hasDropped } = await mergeWhatFits(this.#context, [entry], "write");
-    if (hasDropped) {
+    if (!isWritable(placement, entry.key)) {
       throw drainingError(partition);
     }
+    const { refused } = await mergeWhatFits(this.#context, [entry], "write");
     if (refused.length > 0) {
       throw diskFullError();
     }

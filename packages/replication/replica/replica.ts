@@ -1,5 +1,11 @@
 // What all responses of a replica have in common, whether the coordinator is this node or a peer.
-import type { Entry, EntryHeader, ReplicaStatus, Vote } from "@dnd/protocol";
+import {
+  type Entry,
+  type EntryHeader,
+  partitionOf,
+  type ReplicaStatus,
+  type Vote,
+} from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { withoutBallot } from "@dnd/store/replica";
 import type { PartitionSet } from "../placement/partition_set.ts";
@@ -45,6 +51,11 @@ export function trackCoverage(
   const eligible = () => (requireCaughtUp ? states.caughtUp : states.inSync);
   const before = eligible();
   return () => before.intersection(eligible());
+}
+
+/** A draining partition takes no write and no vote, because its handoff could miss them. */
+export function isWritable({ states }: Placement, key: string): boolean {
+  return !states.isDraining(partitionOf(key));
 }
 
 export function replicaStatus(

@@ -8,7 +8,7 @@ import {
 } from "@dnd/protocol";
 import { diskFullError } from "@dnd/store/replica";
 import { withoutObsoleteRegisters } from "./registers.ts";
-import { type ReplicaContext, replicaStatus } from "./replica.ts";
+import { isWritable, type ReplicaContext, replicaStatus } from "./replica.ts";
 
 /**
  * Stores entries from a coordinator or another replica. If the disk refuses some of them, their
@@ -22,8 +22,8 @@ export async function mergeWhatFits(
   { map, placement, publish }: ReplicaContext,
   received: readonly Entry[],
   origin: "write" | "repair" = "repair",
-): Promise<{ stored: Entry[]; refused: Entry[]; hasDropped: boolean }> {
-  const isAccepted = ({ key }: Entry) => !placement.states.isDraining(partitionOf(key));
+): Promise<{ stored: Entry[]; refused: Entry[] }> {
+  const isAccepted = ({ key }: Entry) => isWritable(placement, key);
   const entries = origin === "write" ? received.filter(isAccepted) : received;
   const refused: Entry[] = [];
   try {
@@ -34,7 +34,7 @@ export async function mergeWhatFits(
     if (origin === "write") {
       publish(stored);
     }
-    return { stored, refused, hasDropped: entries.length < received.length };
+    return { stored, refused };
   } catch (error) {
     if (isDiskError(error)) {
       placement.markMissed(entries);

@@ -255,7 +255,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a draining partition votes": {
     file: "replication/replica/acceptor.ts",
-    original: "placement.states.isDraining(partitionOf(key))",
+    original: "!isWritable(placement, key)",
     replacement: "false",
     caughtBy: "votes-while-draining",
   },

@@ -556,8 +556,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "forwarding-during-handoff",
   },
   "a draining partition accepts writes": {
-    file: "replication/replica/write.ts",
-    original: "!placement.states.isDraining(partitionOf(key))",
+    file: "replication/replica/replica.ts",
+    original: "!states.isDraining(partitionOf(key))",
     replacement: "true",
     caughtBy: "decommission-under-load",
   },

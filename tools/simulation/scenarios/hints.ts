@@ -1,4 +1,4 @@
-// Hinted handoff. These scenarios test the folder hints/ of @dnd/replication.
+// Hinted handoff. These scenarios test peers/hint_delivery.ts of @dnd/replication.
 import { PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
