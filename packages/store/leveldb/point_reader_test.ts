@@ -26,7 +26,8 @@ describe("A large store", () => {
     await level.close();
     const reopened = await VersionedMap.open(directory);
     // The next open turns these into a table that every read has to pass through.
-    await Promise.all(["0", "g"].map((key) => reopened.set(key, "value")));
+    const spreadKeys = keys.filter((_, index) => index % 50 === 0);
+    await Promise.all(spreadKeys.map((key) => reopened.set(key, "value")));
     await reopened.close();
 
     const levels = mock.method(ClassicLevel.prototype, "approximateSize").mock;
