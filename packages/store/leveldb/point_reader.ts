@@ -2,7 +2,7 @@
 //
 // LevelDB charges a table for each `get` that passes through it, and compacts the table after one
 // such read per 16 kB. That *seek compaction* was meant for spinning disks, cannot be turned off,
-// and makes a large database rewrite itself all the time. Reads through an iterator are charged only
+// and makes a large database rewrite itself all the time. Iterators are charged only about
 // once per MiB. They take more time, so a small database, with little to rewrite, keeps `getMany`.
 //
 // An iterator is slow in a *gap*, a long run of deleted rows, because it steps over all of them to
