@@ -65,7 +65,9 @@ export class RegisterSweeper {
       return [register];
     }
 
-    const finish = (deadline: AbortSignal) => propose(this.#context, ownerOf(key), [], deadline);
+    // A quorum without this replica might not see the proposal, and would leave it in place.
+    const finish = (deadline: AbortSignal) =>
+      propose(this.#context, ownerOf(key), [], deadline, { awaitsAllReplicas: true });
     // Without a quorum, the proposal stays until the next sweep.
     await withTimeout(finish, { timeoutMs: RPC_TIMEOUT_MS, signal }).catch(() => undefined);
     return [];

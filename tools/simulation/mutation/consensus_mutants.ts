@@ -305,7 +305,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a sweep does not finish an abandoned proposal": {
     file: "replication/atomic/register_sweeper.ts",
-    original: "propose(this.#context, ownerOf(key), [], deadline)",
+    original: "propose(this.#context, ownerOf(key), [], deadline, { awaitsAllReplicas: true })",
     replacement: "Promise.resolve()",
     caughtBy: "idle-registers",
   },
