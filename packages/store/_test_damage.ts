@@ -2,10 +2,12 @@ import { randomBytes } from "node:crypto";
 import { cpSync, readdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { mock } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import type { Entry } from "@dnd/protocol";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { createDirectory, numberedKeys } from "./_test_utils.ts";
+import { WITNESS_FILE } from "./directory/witness_file.ts";
 import { MIN_RESERVE_BYTES } from "./leveldb/disk_space.ts";
 import { PointReader } from "./leveldb/point_reader.ts";
 import type { LiveEntry } from "./model/entry.ts";
@@ -43,6 +45,16 @@ export function copyStore(directory: string): string {
   writeFileSync(join(copy, "reserve"), "");
   truncateSync(join(copy, "reserve"), MIN_RESERVE_BYTES);
   return copy;
+}
+
+/** Waits until the witness on disk has the last commit, whose loss is detected from then on. */
+export async function untilWitnessed(map: VersionedMap, directory: string): Promise<void> {
+  const deadline = Date.now() + 5_000;
+  const file = join(directory, WITNESS_FILE);
+  while (!readFileSync(file).includes(`"commit":${map.witness.position.commit},`)) {
+    expect(Date.now(), "the time for the witness to catch up").to.be.below(deadline);
+    await setTimeout(10);
+  }
 }
 
 /** Opens a directory with plain LevelDB, for reading and writing rows directly. */

@@ -62,6 +62,11 @@ export interface Database {
   /** Writes an atomic batch. After a failure, `recoverIfNeeded()` must precede the next write. */
   write(rowWrites: RowWrite[], sizes: WriteSizes): Promise<void>;
   /**
+   * Looks for damage that a write has no time to look for. If the result is false, the next
+   * `recoverIfNeeded()` stores the affected writes again. Never rejects.
+   */
+  areRecentWritesIntact(): Promise<boolean>;
+  /**
    * Reopens, repairs or resets the database if that is pending, and saves the engine's own
    * counters. No write may be in flight.
    *

@@ -5,7 +5,7 @@ import { readIfExists } from "./durable_files.ts";
 
 export const WITNESS_FILE = "witness";
 
-/** The witness lags behind the commits by at most this long after a power failure. */
+/** The witness lags behind the commits by about this long after a power failure. */
 const FLUSH_DELAY_MS = 1_000;
 
 /** Stores the record of the witness. Overwriting it in place works on a full disk. */

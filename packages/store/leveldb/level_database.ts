@@ -38,6 +38,9 @@ import type { Sizes } from "./sizes.ts";
 /** classic-level 3.0.0 truncates a non-ASCII string key in `getSync`, so names go in as bytes. */
 const GET_SYNC_ENCODING = { keyEncoding: "buffer", valueEncoding: "buffer" } as const;
 
+/** For this long after a commit, the disk needs no other test to show that it is not stalled. */
+const RECENT_COMMIT_MS = 5;
+
 /** Where the data lives. Free space is managed only for a `directory`. */
 export type DatabaseLocation =
   | { type: "directory"; directory: StoreDirectory }
@@ -68,6 +71,7 @@ export class LevelDatabase implements Database {
   readonly #logTracker: LogTracker | undefined;
   /** Each promise resolves when its scan has released the tables that it reads. */
   readonly #openScans = new Set<Promise<void>>();
+  #lastCommitAt = -Infinity;
   #isMeasuring = false;
   #isClosed = false;
 
@@ -167,29 +171,30 @@ export class LevelDatabase implements Database {
       // LevelDB holds its mutex while it creates a new log. If the disk stalled at that moment,
       // synchronous reads would wait for the mutex and freeze the event loop. Write the witness
       // first, so that a stalled disk blocks this call instead.
-      if (this.#logTracker?.mayStartNewLog === true) {
+      const wasIdle = performance.now() - this.#lastCommitAt > RECENT_COMMIT_MS;
+      if (wasIdle && this.#logTracker?.mayStartNewLog === true) {
         await this.witness.touch();
       }
 
       const rows = [...rowWrites, ...counterRows, ...this.witness.nextCommitRows()];
       await writeBatch(this.#level, rows, { sync: this.#sync, rowOptions });
       await this.#logTracker?.verify(rows);
-      await this.witness.recordCommit();
+      this.witness.recordCommit();
+      this.#lastCommitAt = performance.now();
     } catch (error) {
       this.recovery.recordWriteFailure();
       this.#fail(error);
     }
   }
 
+  async areRecentWritesIntact(): Promise<boolean> {
+    return (await this.#logTracker?.isIntact()) ?? true;
+  }
+
   async recoverIfNeeded(): Promise<boolean> {
     this.#assertOpen();
     if (!this.recovery.isNeeded) {
-      // If another program has changed the log since the last commit, it may have damaged other
-      // files too. Reopen the database, which checks them.
-      await this.#logTracker?.verify([]).catch((cause: unknown) => {
-        this.recovery.recordWriteFailure();
-        this.#report(cause);
-      });
+      await this.#verifyLog();
     }
     if (!this.recovery.isNeeded && this.#compactions.hasUnsavedCount) {
       // A failure has been reported, and makes the database reopen below.
@@ -199,7 +204,7 @@ export class LevelDatabase implements Database {
       return false;
     }
 
-    await this.#logTracker?.release();
+    await this.#releaseLog();
     await this.recovery.recover().catch((error: unknown) => this.#fail(error));
     return true;
   }
@@ -291,16 +296,35 @@ export class LevelDatabase implements Database {
       return;
     }
 
-    const isHealthy = !this.recovery.isNeeded && !this.recovery.isUnrecoverable;
     this.#isClosed = true;
+    await this.#releaseLog();
+    const isHealthy = !this.recovery.isNeeded && !this.recovery.isUnrecoverable;
     await this.#level.close();
-    await this.#logTracker?.release();
 
     await this.#recordCleanShutdown(isHealthy ? checkpoint : undefined);
     await this.#directory?.close();
     if (this.#location.type === "temporary") {
       await this.#location.directory.remove();
     }
+  }
+
+  /**
+   * Saves the commits of a log that another program has changed. That program may have damaged
+   * other files too, so the database is then due to be reopened, which checks them.
+   */
+  async #verifyLog(): Promise<void> {
+    await this.#logTracker?.verify([]).catch((cause: unknown) => {
+      this.recovery.recordWriteFailure();
+      this.#report(cause);
+    });
+  }
+
+  /** Closing LevelDB discards its write buffer, which has the only copy of a damaged log's rows. */
+  async #releaseLog(): Promise<void> {
+    if (!(await this.areRecentWritesIntact())) {
+      await this.#verifyLog();
+    }
+    await this.#logTracker?.release();
   }
 
   /** Flushes the logs, then saves the witness and the checkpoint. Never rejects. */

@@ -7,7 +7,8 @@
 //
 // The tracker detects both cases by checking that the log it knows has grown with each commit. A
 // log that was truncated just before a commit does grow, because LevelDB writes at its old offset.
-// That leaves zeros at the start of the file, so the tracker checks for those as well.
+// That leaves zeros at the start of the file, which only a read reveals. A read takes a trip to the
+// thread pool, so commits do not wait for one: see `isIntact`.
 import { statSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { join } from "node:path";
@@ -32,6 +33,8 @@ interface Log {
   /** The size after the last commit. */
   bytes: number;
   rowCount: number;
+  /** Whether a read has failed to find its first record. */
+  isDamaged: boolean;
 }
 
 /** Keeps the logs of a database durable, without a second flush for most commits. */
@@ -60,13 +63,14 @@ export class LogTracker {
   }
 
   /**
-   * Ensures that the next open finds all commits so far. No write may be in flight.
+   * Ensures that the next open finds all commits so far, as far as the log's size and the last
+   * `isIntact()` can tell. No write may be in flight.
    *
    * @param rows what has been written since the last call
    * @throws {Error} after saving the commits, if another program has interfered with the log
    */
   async verify(rows: readonly RowWrite[]): Promise<void> {
-    if (this.#knownLog !== undefined && (await hasGrown(this.#knownLog, rows))) {
+    if (this.#knownLog !== undefined && hasGrown(this.#knownLog, rows)) {
       return;
     }
 
@@ -78,6 +82,24 @@ export class LogTracker {
       }
     });
     await syncDirectory(this.#directory.handle);
+  }
+
+  /** Reads the log, even during a write. If this returns false, call `verify`. Never rejects. */
+  async isIntact(): Promise<boolean> {
+    const log = this.#knownLog;
+    if (log === undefined || log.bytes === 0) {
+      return true;
+    }
+
+    try {
+      const { buffer } = await log.handle.read(Buffer.alloc(1), 0, 1, RECORD_TYPE_OFFSET);
+      log.isDamaged ||= buffer[0] === 0;
+      return !log.isDamaged && (sizeOf(log) ?? 0) >= log.bytes;
+    } catch {
+      // The next open might not be able to read the log either.
+      log.isDamaged = true;
+      return false;
+    }
   }
 
   /** Lets go of the known log. Call this when the database is closed or reopened. */
@@ -111,8 +133,8 @@ export class LogTracker {
       // A compaction may have replaced the log again since it was listed.
       return error.code === "ENOENT" ? undefined : Promise.reject(error);
     });
-    this.#knownLog = handle && { file, handle, bytes: 0, rowCount: 0 };
-    if (this.#knownLog === undefined || !(await hasGrown(this.#knownLog, rows))) {
+    this.#knownLog = handle && { file, handle, bytes: 0, rowCount: 0, isDamaged: false };
+    if (this.#knownLog === undefined || !hasGrown(this.#knownLog, rows)) {
       // The newest log does not contain the commit. Either a compaction has started a new log
       // since, or another program has replaced the file. Flushing saves the commit in both cases.
       await this.#flush();
@@ -127,22 +149,22 @@ export class LogTracker {
 }
 
 /** Returns whether a log has kept its contents and gained the rows, and records its size. */
-async function hasGrown(log: Log, rows: readonly RowWrite[]): Promise<boolean> {
+function hasGrown(log: Log, rows: readonly RowWrite[]): boolean {
   // Growth alone proves nothing: a compaction may have appended a few bytes to this log and then
   // started a new one, which received the commit. Require room for the row names at least.
   const minBytes = rows.reduce((sum, { name }) => sum + name.length, 0);
 
-  // LevelDB has the file open, so its size is in memory and this does not wait for the disk.
-  const bytes = statSync(log.file, { throwIfNoEntry: false })?.size;
-  if (bytes === undefined || bytes < log.bytes + minBytes) {
+  const bytes = sizeOf(log);
+  if (log.isDamaged || bytes === undefined || bytes < log.bytes + minBytes) {
     return false;
-  }
-  if (bytes === log.bytes) {
-    return true;
   }
 
   log.bytes = bytes;
   log.rowCount += rows.length;
-  const { buffer } = await log.handle.read(Buffer.alloc(1), 0, 1, RECORD_TYPE_OFFSET);
-  return buffer[0] !== 0;
+  return true;
+}
+
+/** LevelDB has the file open, so its size is in memory and this does not wait for the disk. */
+function sizeOf({ file }: Log): number | undefined {
+  return statSync(file, { throwIfNoEntry: false })?.size;
 }

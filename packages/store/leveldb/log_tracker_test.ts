@@ -1,12 +1,16 @@
 import { rejects } from "node:assert/strict";
+import { createHook } from "node:async_hooks";
 import { spawnSync } from "node:child_process";
 import { cpSync, readdirSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { mock } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
 import { createDirectory, MODULE_URL } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
+import { DiskSpace } from "./disk_space.ts";
+import { LogTracker } from "./log_tracker.ts";
 import type { Witness } from "./recovery/witness.ts";
 
 const COMMIT_COUNT = 40;
@@ -58,6 +62,33 @@ describe("The system calls of a new store", () => {
   });
 });
 
+describe("A commit", () => {
+  afterEach(() => mock.reset());
+
+  for (const mayStartNewLog of [false, true]) {
+    it(`makes no file request besides its batch (nearly full log: ${mayStartNewLog})`, async () => {
+      // The passing of time must not make a test of the disk or of its free space due.
+      mock.method(performance, "now", () => 0);
+      mock.getter(DiskSpace.prototype, "recentAmpleBytes", () => Infinity);
+      mock.getter(LogTracker.prototype, "mayStartNewLog", () => mayStartNewLog);
+      await using map = await VersionedMap.open(createDirectory(), { sync: false });
+      await map.set("key", 0);
+
+      let requestCount = 0;
+      const hook = createHook({
+        init: (_id, type) => void (requestCount += Number(type.startsWith("FSREQ"))),
+      }).enable();
+      for (let commit = 0; commit < 200; commit++) {
+        await map.set("key", commit);
+      }
+      hook.disable();
+
+      // Background tasks make a few.
+      expect(requestCount).to.be.below(100);
+    });
+  }
+});
+
 describe("A store whose write buffer fills up", () => {
   // Tombstones have the smallest rows, which take the most space in the buffer relative to the log.
   for (const valueBytes of [undefined, 800]) {
@@ -65,19 +96,23 @@ describe("A store whose write buffer fills up", () => {
       const directory = createDirectory();
       await using map = await VersionedMap.open(directory);
       const newestLog = () => readdirSync(directory).findLast((name) => name.endsWith(".log"));
-      const touch = mock.method(map.witness as Witness, "touch");
+      const witness = map.witness as Witness;
+      const touch = mock.method(witness, "touch");
       const write = (key: string) =>
         valueBytes === undefined ? map.delete(key) : map.set(key, new Uint8Array(valueBytes));
 
       let commitCount = 0;
       for (let logCount = 0; logCount < 1 && commitCount < 1_000; commitCount++) {
+        // This leaves the witness nothing to write in the background.
+        await witness.touch();
+        // A commit that directly follows another needs no test.
+        await setTimeout(7);
         const [logBefore, touchesBefore] = [newestLog(), touch.mock.callCount()];
         await Promise.all(Array.from({ length: 500 }, (_, key) => write(`${commitCount}/${key}`)));
 
         if (newestLog() !== logBefore) {
           logCount++;
-          // The other call records the commit.
-          expect(touch.mock.callCount() - touchesBefore).to.equal(2);
+          expect(touch.mock.callCount() - touchesBefore).to.be.at.least(1);
         }
       }
 
@@ -162,6 +197,29 @@ for (const [action, cleanUp] of Object.entries(CLEANUP_JOBS)) {
       await map.close();
 
       await using restarted = await VersionedMap.open(directory);
+      expect([restarted.get("before"), restarted.get("after")]).to.deep.equal([1, 2]);
+    });
+
+    it("saves its commits without another write, so that a later crash loses nothing", async () => {
+      const [directory, crashImage] = [createDirectory(), createDirectory()];
+      await using map = await VersionedMap.open(directory);
+      await map.set("before", 1);
+      const errors: Error[] = [];
+      map.on("storageError", (error) => errors.push(error));
+      const interfere = () => {
+        cleanUpLogs(directory);
+        return true;
+      };
+
+      await map.set("after", 2, { if: interfere });
+      for (let poll = 0; poll < 250 && errors.length === 0; poll++) {
+        await setTimeout(20);
+      }
+      expect(errors).to.have.lengthOf(1);
+      await map.writer.flush();
+      cpSync(directory, crashImage, { recursive: true });
+
+      await using restarted = await VersionedMap.open(crashImage);
       expect([restarted.get("before"), restarted.get("after")]).to.deep.equal([1, 2]);
     });
 

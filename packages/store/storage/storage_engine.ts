@@ -35,6 +35,7 @@ export class StorageEngine {
   readonly #events: EventEmitter<MapEvents>;
   #maintenanceTimer: NodeJS.Timeout | undefined;
   #lastMaintenance = Promise.resolve();
+  #isCheckingWrites = false;
   #closed: Promise<void> | undefined;
 
   constructor(database: Database, clock: Clock, events: EventEmitter<MapEvents>) {
@@ -111,6 +112,7 @@ export class StorageEngine {
     this.#maintenanceTimer = setInterval(() => {
       // A failure has been emitted as an event, and the next run repeats the work.
       this.runMaintenance().catch(() => undefined);
+      this.#runTask("recovery", () => this.#checkRecentWrites()).catch(() => undefined);
       // A compaction can take minutes, so the other tasks do not wait for it.
       this.#runTask("compaction", () => this.database.reclaimSpace()).catch(() => undefined);
     }, MAINTENANCE_INTERVAL_MS);
@@ -150,6 +152,22 @@ export class StorageEngine {
   close(): Promise<void> {
     this.#closed ??= this.#close();
     return this.#closed;
+  }
+
+  async #checkRecentWrites(): Promise<void> {
+    // Checks must not pile up on a stalled disk.
+    if (this.#isCheckingWrites) {
+      return;
+    }
+
+    this.#isCheckingWrites = true;
+    try {
+      if (!(await this.database.areRecentWritesIntact())) {
+        await this.writer.flush();
+      }
+    } finally {
+      this.#isCheckingWrites = false;
+    }
   }
 
   /** A loss must not go unnoticed, so it becomes a process warning if there is no listener. */

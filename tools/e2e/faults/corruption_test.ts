@@ -14,6 +14,7 @@ import { useNodeProcesses } from "../support/fixtures.ts";
 import {
   expectKeys,
   generateKeys,
+  outlastWitnessLag,
   populate,
   readinessIssues,
   scrapeMetrics,
@@ -62,6 +63,7 @@ describe("A replica that has lost writes which only one other replica has", func
       for (const key of KEYS) {
         await damaged.client.put(key, value, { w: "quorum" });
       }
+      await outlastWitnessLag();
       await Promise.all([damaged.kill(), upToDate.kill()]);
 
       await lose();

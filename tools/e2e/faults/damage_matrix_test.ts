@@ -23,7 +23,7 @@ import { VersionedMap } from "@dnd/store";
 import { expect } from "chai";
 import { temporaryPath } from "../support/fixtures.ts";
 import { recordWarnings } from "../support/log_recorder.ts";
-import { generateKeys, scrapeMetrics } from "../support/steps.ts";
+import { generateKeys, outlastWitnessLag, scrapeMetrics } from "../support/steps.ts";
 
 const KEYS = generateKeys(20);
 const RESERVE_BYTES = 16 * 1024 * 1024;
@@ -114,6 +114,7 @@ async function createCopies(root: string, { hasPeer }: { hasPeer: boolean }): Pr
       await node.put(key, value, { w: "all", ...GENEROUS_TIMEOUT });
     }
     if (value === "new") {
+      await outlastWitnessLag();
       copyDirectory(dataDir, join(root, "crash"));
     }
   }

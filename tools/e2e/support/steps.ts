@@ -1,4 +1,5 @@
 // Steps and observations that many scenarios share.
+import { setTimeout } from "node:timers/promises";
 import type { AdminApi, BatchOperation, IssueCode, RingMember } from "@dnd/client";
 import { eventually, GENEROUS_TIMEOUT, type NodeProcess } from "@dnd/harness";
 import { expect } from "chai";
@@ -87,4 +88,9 @@ export async function putWithShortTimeout(
 export async function scrapeMetrics(api: AdminApi): Promise<Record<string, number>> {
   const samples = (await api.metrics()).matchAll(/^(\w.*) (\S+)$/gm);
   return Object.fromEntries([...samples].map(([, series = "", value]) => [series, Number(value)]));
+}
+
+/** A crashed node need not notice the loss of its last 100 ms. This outlasts them generously. */
+export function outlastWitnessLag(): Promise<void> {
+  return setTimeout(500);
 }

@@ -4,6 +4,9 @@ import { verifyChecksum } from "@dnd/store/replica";
 import { randomInt } from "../prng.ts";
 import { sleep } from "../virtual_time.ts";
 
+/** After a crash, a store need not notice the loss of commits that were younger than this. */
+export const WITNESS_LAG_MS = 100;
+
 /** The new value of each row in a batch, or undefined for a deleted row. */
 type Changes = Map<string, Buffer | undefined>;
 
@@ -45,6 +48,13 @@ export class SimulatedDisk implements Level {
 
   get batchCount(): number {
     return this.#log.length;
+  }
+
+  /** The number of batches up to the last commit that the witness has recorded. */
+  get witnessedBatchCount(): number {
+    const record = verifyChecksum(Buffer.from(this.#witnessRecord ?? []));
+    const { commit = 0 } = JSON.parse(record?.toString() ?? "{}") as { commit?: number };
+    return this.#log.findLastIndex((batch) => batch.get(`c/commit/${commit}`) !== undefined) + 1;
   }
 
   /** Returns a copy. As with a damaged log, `count` batches from position `start` may be lost. */

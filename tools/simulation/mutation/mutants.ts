@@ -143,6 +143,12 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "false",
     caughtBy: "lost-last-commits",
   },
+  "data loss: the witness is more than 100 ms behind": {
+    file: "store/leveldb/recovery/witness.ts",
+    original: "SAVE_DELAY_MS = 50",
+    replacement: "SAVE_DELAY_MS = 1000",
+    caughtBy: "lost-last-commits",
+  },
   "data loss: a gap between commits goes unnoticed": {
     file: "store/leveldb/recovery/witness.ts",
     original: "this.#commitRows.length > 1",

@@ -222,7 +222,8 @@ export class Nemesis {
     if (await this.#waitUntilRedundant()) {
       this.#onDiskLoss();
       node.crash();
-      const lost = { start: randomInt(node.disk.batchCount), count: pick([1, 100, Infinity]) };
+      const start = randomInt(node.disk.witnessedBatchCount);
+      const lost = { start, count: pick([1, 100, Infinity]) };
       node.disk = chance(1 / 4) ? new SimulatedDisk() : node.disk.copy(lost);
       this.#cluster.network.isolate([pick(this.#cluster.nodes)]);
       await node.start();

@@ -1,6 +1,6 @@
 // Silent loss of data: a node restarts, and its disk no longer has what it has acknowledged.
 import type { Entry } from "@dnd/protocol";
-import { SimulatedDisk } from "../cluster/disk.ts";
+import { SimulatedDisk, WITNESS_LAG_MS } from "../cluster/disk.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
@@ -19,6 +19,7 @@ type Loss = (node: SimulatedNode, before: SimulatedDisk) => Promise<void>;
 
 const LOSSES: Record<string, Loss> = {
   async "last-commits"(node, before) {
+    await sleep(WITNESS_LAG_MS);
     node.crash();
     node.disk = node.disk.copy({ start: before.batchCount, count: Infinity });
   },
@@ -66,6 +67,7 @@ export const DATA_LOSS_SCENARIOS: readonly Scenario[] = [
       const [damaged] = nodes;
       const { entry, before } = await writeWithoutThirdReplica(nodes);
 
+      await sleep(WITNESS_LAG_MS);
       damaged.crash();
       damaged.disk = damaged.disk.copy({ start: before.batchCount, count: Infinity });
       cluster.network.isolate([damaged]);
@@ -84,6 +86,7 @@ export const DATA_LOSS_SCENARIOS: readonly Scenario[] = [
       const start = first.disk.batchCount;
       const entry = await put(first, { key: KEY, w: "all" });
       await put(first, { key: "lost everywhere", w: "all" });
+      await sleep(WITNESS_LAG_MS);
 
       for (const node of nodes) {
         node.crash();

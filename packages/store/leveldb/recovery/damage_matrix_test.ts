@@ -5,7 +5,12 @@ import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import type { Entry } from "@dnd/protocol";
 import { expect } from "chai";
-import { copyStore, describeWithBothReadPaths, watchCorruption } from "../../_test_damage.ts";
+import {
+  copyStore,
+  describeWithBothReadPaths,
+  untilWitnessed,
+  watchCorruption,
+} from "../../_test_damage.ts";
 import { createDirectory, numberedKeys, type Random, withRandom } from "../../_test_utils.ts";
 import { VersionedMap } from "../../versioned_map.ts";
 
@@ -64,6 +69,7 @@ async function createFixture(): Promise<Fixture> {
       }
     }
     await map.digestsReady;
+    await untilWitnessed(map, directory);
     crashed = copyStore(directory);
     await map.close();
     if (run < 2) {

@@ -5,9 +5,9 @@
 // row for n - 1, so a missing commit leaves an extra row behind. Missing commits at the end leave
 // no trace, so a *witness* outside the database records the id and the last commit number.
 //
-// The witness is written after each commit and before it is acknowledged, but is not flushed with
-// it. It is exact after a clean shutdown or a killed process, and a lower bound after a power
-// failure. A torn write was never acknowledged and is beyond the witness, so it raises no alarm.
+// A commit does not wait for the witness, which follows within 100 ms. It is exact after a clean
+// shutdown, and a lower bound after a crash or a power failure. A torn write was never acknowledged
+// and is beyond the witness, so it raises no alarm.
 import { randomBytes } from "node:crypto";
 import { prependChecksum, verifyChecksum } from "../../checksum.ts";
 import type { Row, RowWrite } from "../../database.ts";
@@ -28,6 +28,9 @@ const EMPTY = Buffer.alloc(0);
 /** A constant size lets a new record overwrite the old one in place, within one disk sector. */
 const RECORD_CHARACTERS = 160;
 
+/** The commits of this period share one write. It leaves half of the 100 ms for that write. */
+const SAVE_DELAY_MS = 50;
+
 interface WitnessRecord extends StorePosition {
   /** Whether the commits were flushed to disk. */
   isFlushed: boolean;
@@ -41,6 +44,7 @@ export class Witness {
   /** The commit rows that the database had when it was last checked. */
   #commitRows: string[] = [];
   #lastSave = Promise.resolve();
+  #saveTimer: NodeJS.Timeout | undefined;
 
   /** @param storage without it, only a commit that is missing before another one is detected */
   constructor(storage: WitnessStorage | undefined) {
@@ -138,10 +142,10 @@ export class Witness {
     ];
   }
 
-  /** Counts a commit that has succeeded. Never rejects. */
-  recordCommit(): Promise<void> {
+  /** Counts a commit that has succeeded, and writes the record in the background. */
+  recordCommit(): void {
     this.#record.commit++;
-    return this.touch();
+    this.#saveTimer ??= setTimeout(() => void this.touch(), SAVE_DELAY_MS).unref();
   }
 
   recordSnapshot(snapshot: number): Promise<void> {
@@ -174,6 +178,9 @@ export class Witness {
 
   /** Writes one record at a time, so that an older one cannot land last. */
   #save(options: { sync: boolean }): Promise<void> {
+    clearTimeout(this.#saveTimer);
+    this.#saveTimer = undefined;
+
     const write = async () => {
       const text = JSON.stringify(this.#record).padEnd(RECORD_CHARACTERS);
       await this.#storage?.write(prependChecksum(Buffer.from(text)), options);

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from
 import { join } from "node:path";
 import process from "node:process";
 import { expect } from "chai";
-import { copyStore } from "../../_test_damage.ts";
+import { copyStore, untilWitnessed } from "../../_test_damage.ts";
 import { createDirectory } from "../../_test_utils.ts";
 import { WITNESS_FILE } from "../../directory/witness_file.ts";
 import { VersionedMap } from "../../versioned_map.ts";
@@ -24,6 +24,7 @@ describe("The witness", () => {
   it("accepts a torn commit that was not acknowledged", async () => {
     await using map = await VersionedMap.open(directory);
     await map.set("acknowledged", 1);
+    await untilWitnessed(map, directory);
     const witness = readFileSync(join(directory, WITNESS_FILE));
     await map.set("torn", 1);
 
@@ -39,6 +40,7 @@ describe("The witness", () => {
   it("warns about a lost commit if nothing listens, and keeps the log", async () => {
     await using map = await VersionedMap.open(directory);
     await map.set("acknowledged", 1);
+    await untilWitnessed(map, directory);
 
     const crashed = copyStore(directory);
     const log = tearLastCommit(crashed);
@@ -68,6 +70,7 @@ describe("The witness", () => {
   it("keeps the log of a map without fsync if commits are missing", async () => {
     await using map = await VersionedMap.open(directory, { sync: false });
     await map.set("user1", "Jack");
+    await untilWitnessed(map, directory);
 
     const crashed = copyStore(directory);
     const log = tearLastCommit(crashed);
