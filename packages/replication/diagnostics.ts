@@ -15,7 +15,6 @@ import {
   toMemberReplicas,
 } from "./peers/peer_status.ts";
 import { PartitionSet } from "./placement/partition_set.ts";
-import { LocalReplica } from "./replica/local_replica.ts";
 import { toClientEntry } from "./replica/replica.ts";
 import { publicReason } from "./rpc/transport.ts";
 
@@ -132,7 +131,7 @@ export async function inspectKey(context: NodeContext, key: string): Promise<Rep
 
   const inspect = async (id: string): Promise<ReplicaReport> => {
     if (id === placement.self.id) {
-      const { record, isInSync } = await new LocalReplica(context).read(key, "entry");
+      const { record, isInSync } = await context.localReplica.read(key, "entry");
       return { id, header: record && toClientEntry(headerOf(record)), isInSync };
     }
 

@@ -56,6 +56,7 @@ import { decommission, handoffShares } from "./rebalance/decommission.ts";
 import { partitionsAtRisk } from "./rebalance/last_replica.ts";
 import { withdraw } from "./rebalance/withdrawal.ts";
 import type { ListRequest, ListResult } from "./replica/list_page.ts";
+import { LocalReplica } from "./replica/local_replica.ts";
 import { Quarantine, type QuarantineOptions } from "./replica/quarantine.ts";
 import type { ScanRequest } from "./replica/scan_page.ts";
 import type { RpcHandler, PeerTransport } from "./rpc/transport.ts";
@@ -105,7 +106,8 @@ export function createComponents(
   const changeFeed = new ChangeFeed({ map, placement, rpc });
   const publish = (entries: readonly Entry[]) => changeFeed.publish(entries);
   const forward = (entry: Entry) => rpc.replicateAsync(entry);
-  const context = { map, placement, publish, forward, rpc, hints, events };
+  const replica = { map, placement, publish, forward };
+  const context = { ...replica, localReplica: new LocalReplica(replica), rpc, hints, events };
 
   const updates = new UpdateQueue(context);
   const reports = new ReportTable(placement.self.id);

@@ -8,7 +8,6 @@ import type { Peer } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
 import { mayHaveData } from "../replica/digests.ts";
-import { LocalReplica } from "../replica/local_replica.ts";
 import { type ReadResponse, toClientEntry, trackCoverage } from "../replica/replica.ts";
 import {
   awaitJoined,
@@ -115,7 +114,7 @@ export async function readOne(
     isQuorum(responses, placement.routingTable.replicasOf(partition), MIN_STALE_REPLICAS);
   const peers = placement.liveReplicas(partition).filter((peer) => rpc.to(peer).isResponsive);
   const requests = [placement.self, ...peers].map(async (member) => {
-    const replica = placement.isPeer(member) ? rpc.to(member) : new LocalReplica(context);
+    const replica = placement.isPeer(member) ? rpc.to(member) : context.localReplica;
     responses.set(member.id, await replica.read(key, "entry", { signal }));
   });
   await gatherResponses(requests, { isSufficient: hasQuorum, signal });
@@ -202,7 +201,7 @@ export async function queryOne<F extends RecordForm>(
     return { record: cached.record, isInSync: true };
   }
 
-  const localRead = new LocalReplica(context).read(key, form, { signal });
+  const localRead = context.localReplica.read(key, form, { signal });
   const promptLocalRead = resultWithin(localRead, HEDGE_DELAY_MS);
   if (wasCaughtUp) {
     const local = await promptLocalRead;

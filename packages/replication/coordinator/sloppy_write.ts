@@ -10,7 +10,6 @@ import { resultWithin } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../peers/context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
-import { LocalReplica } from "../replica/local_replica.ts";
 import { isWritable } from "../replica/replica.ts";
 import { isDiskError } from "../replica/write.ts";
 import { HEDGE_DELAY_MS } from "./read.ts";
@@ -28,7 +27,7 @@ export async function sloppyWrite(
 
   const peers = placement.liveReplicas(partition);
   if (isReplica && peers.length === 0) {
-    await new LocalReplica(context).replicate(entry);
+    await context.localReplica.replicate(entry);
     return;
   }
 
@@ -53,7 +52,7 @@ export async function sloppyWrite(
 
   if (isWritingLocally) {
     try {
-      await new LocalReplica(context).replicate(entry);
+      await context.localReplica.replicate(entry);
       return;
     } catch (error) {
       // If only this node's disk is at fault, another replica can still acknowledge the write.
@@ -120,7 +119,7 @@ async function writeToFallback(
       }
     } else if (isWritable(placement, entry.key)) {
       try {
-        await new LocalReplica(context).replicate(entry);
+        await context.localReplica.replicate(entry);
         return;
       } catch (error) {
         throw withUnknownOutcome(error);

@@ -1,5 +1,5 @@
 import type { ReplicationEmitter } from "../events.ts";
-import { LocalReplica } from "../replica/local_replica.ts";
+import type { LocalReplica } from "../replica/local_replica.ts";
 import type { ReplicaContext } from "../replica/replica.ts";
 import type { RpcClient } from "./client.ts";
 import type { HintStore } from "./hint_store.ts";
@@ -7,6 +7,7 @@ import type { PeerChannel } from "./peer_channel.ts";
 
 /** This node's replica, and its means of reaching the others. The layers above build on both. */
 export interface NodeContext extends ReplicaContext {
+  readonly localReplica: LocalReplica;
   readonly rpc: RpcClient;
   readonly hints: HintStore;
   readonly events: ReplicationEmitter;
@@ -19,7 +20,7 @@ export type Replica = Pick<PeerChannel, "isResponsive" | "read" | "replicate" | 
 export function replicaOf(context: NodeContext, memberId: string): Replica | undefined {
   const { placement, rpc } = context;
   if (memberId === placement.self.id) {
-    return new LocalReplica(context);
+    return context.localReplica;
   }
   const peer = placement.findPeer(memberId);
   return peer?.isAlive === true ? rpc.to(peer) : undefined;

@@ -20,81 +20,97 @@ import {
 import { isWritable, type ReplicaContext, trackCoverage } from "./replica.ts";
 
 export const EMPTY_VOTE: Vote = { highestBallot: "", acceptedBallot: "", isDeferred: false };
+const DEFERRED_VOTE: Vote = { ...EMPTY_VOTE, isDeferred: true };
 
 /**
- * Votes on each message. Once the values that answer Prepares fill a response, the remaining ones
- * are deferred.
+ * Votes on each message, with one write for all of them. Once the values that answer Prepares fill
+ * a response, the remaining ones are deferred.
  *
  * @throws {DndError} if a message is invalid, or the store fails
  */
 export async function voteOnAll(
-  context: ReplicaContext,
+  { map, placement }: ReplicaContext,
   messages: PaxosMessage[],
 ): Promise<{ votes: Vote[]; covered: PartitionSet }> {
   messages.forEach(checkMessage);
 
-  const covered = trackCoverage(context.placement);
-  const isDiskFull = (await context.map.disk.availableBytes({ allowsRecent: true })) === 0;
-  const response = { bytes: 0 };
-  const pending = messages.map((message) => vote(context, message, response, isDiskFull));
-  const votes = await Promise.all(pending);
-  return { votes, covered: covered() };
-}
-
-async function vote(
-  { map, placement }: ReplicaContext,
-  message: PaxosMessage,
-  response: { bytes: number },
-  isDiskFull: boolean,
-): Promise<Vote> {
-  const { key, ballot } = message;
   const { reader, clock } = map;
-  const needsSpace = message.proposal?.entry?.value !== undefined;
-  if (needsSpace && isDiskFull) {
-    return { ...EMPTY_VOTE, isDiskFull };
-  }
-  if (!isWritable(placement, key)) {
-    return { ...EMPTY_VOTE, abstention: "the partition is draining" };
+  const covered = trackCoverage(placement);
+  const isDiskFull = (await map.disk.availableBytes({ allowsRecent: true })) === 0;
+  const votes = new Map<PaxosMessage, Vote>();
+
+  const admitted: PaxosMessage[] = [];
+  for (const message of messages) {
+    const { key, proposal } = message;
+    const needsSpace = proposal?.entry?.value !== undefined;
+    if (needsSpace && isDiskFull) {
+      votes.set(message, { ...EMPTY_VOTE, isDiskFull });
+    } else if (!isWritable(placement, key)) {
+      votes.set(message, { ...EMPTY_VOTE, abstention: "the partition is draining" });
+    } else {
+      admitted.push(message);
+    }
   }
 
-  await map.merge([toRegister(message)]);
-  const promise = await reader.read(promiseKey(key), "header");
+  await map.merge(admitted.map(toRegister));
+  const promiseKeys = admitted.map(({ key }) => promiseKey(key));
+  const promises = await reader.readAll(promiseKeys, "header");
 
   // Refuse an old ballot, because the higher promise that should block it may have expired and been
   // removed. The check follows the read, in case the process paused before it. It uses the
   // earlier of two disputed clocks, as the removal does, so that a fast clock refuses no valid
   // ballot.
-  if (versionTime(ballot) < clock.earliest() - BALLOT_LIFETIME_MS) {
-    return { ...EMPTY_VOTE, abstention: "the ballot has expired; check the members' clocks" };
-  }
+  const oldestValidTime = clock.earliest() - BALLOT_LIFETIME_MS;
+  const promised: PaxosMessage[] = [];
+  admitted.forEach((message, position) => {
+    // Only a promise can refuse an Accept. A higher proposal need not, because a quorum has
+    // promised its ballot, and that quorum intersects the one that this Accept needs.
+    const highestBallot = later(message.ballot, promises[position]?.version);
+    if (versionTime(message.ballot) < oldestValidTime) {
+      const abstention = "the ballot has expired; check the members' clocks";
+      votes.set(message, { ...EMPTY_VOTE, abstention });
+    } else if (message.proposal !== undefined || highestBallot !== message.ballot) {
+      votes.set(message, { ...EMPTY_VOTE, highestBallot });
+    } else {
+      promised.push(message);
+    }
+  });
 
-  // Only a promise can refuse an Accept. A higher proposal need not, because a quorum has promised
-  // its ballot, and that quorum intersects the one that this Accept needs.
-  const highestBallot = later(ballot, promise?.version);
-  if (message.proposal !== undefined || highestBallot !== ballot) {
-    return { ...EMPTY_VOTE, highestBallot };
-  }
+  const answers = promised.length === 0 ? [] : await answerPrepares(map, promised, isDiskFull);
+  promised.forEach((message, position) => votes.set(message, answers[position] ?? DEFERRED_VOTE));
+  return { votes: messages.map((message) => votes.get(message) as Vote), covered: covered() };
+}
 
-  const [proposal, header] = await Promise.all([
-    reader.read(proposalKey(key), "header"),
-    reader.read(key, "header"),
-  ]);
-  if (response.bytes > MAX_MESSAGE_BYTES) {
-    return { ...EMPTY_VOTE, isDeferred: true };
+/** Returns the votes for as many promised Prepares as fit into a response, and at least one. */
+async function answerPrepares(
+  { reader }: ReplicaContext["map"],
+  prepares: readonly PaxosMessage[],
+  isDiskFull: boolean,
+): Promise<Vote[]> {
+  // The headers cost no extra reads, because the Accept and the commit then find them in the cache.
+  // They also save looking for the values that do not exist.
+  const keys = prepares.map(({ key }) => key);
+  const proposalKeys = keys.map(proposalKey);
+  const headers = await reader.readAll([...keys, ...proposalKeys], "header");
+
+  let count = 0;
+  for (let bytes = 0; count < keys.length && bytes <= MAX_MESSAGE_BYTES; count++) {
+    bytes += (headers[count]?.size ?? 0) + (headers[keys.length + count]?.size ?? 0);
   }
-  response.bytes += (header?.size ?? 0) + (proposal?.size ?? 0);
 
   // Read the proposal before the entry. A proposal may be removed as soon as the entry covers it,
   // so in the other order a vote could have the old entry and no proposal, and miss the result.
-  const accepted = proposal && (await reader.read(proposalKey(key), "entry"));
-  return {
-    ...EMPTY_VOTE,
-    highestBallot: later(ballot, accepted?.version),
+  const proposals = await reader.readAll(proposalKeys.slice(0, count), "entry");
+  const entries = await reader.readAll(keys.slice(0, count), "entry");
+
+  return proposals.map((accepted, position) => ({
+    highestBallot: later(prepares[position]?.ballot, accepted?.version),
     acceptedBallot: accepted?.version ?? "",
     accepted: accepted && proposalIn(accepted),
-    entry: await reader.read(key, "entry"),
+    entry: entries[position],
+    isDeferred: false,
     isDiskFull,
-  };
+  }));
 }
 
 function later(ballot = "", other = ""): string {

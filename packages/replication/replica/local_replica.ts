@@ -1,4 +1,5 @@
-// A coordinator uses its own replica as it uses a peer's, only without encoding and batching.
+// A coordinator uses its own replica as it uses a peer's, only without encoding.
+import { batched } from "@dnd/async";
 import { type Entry, partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
 import { diskFullError, type RecordForm, type Records } from "@dnd/store/replica";
 import { voteOnAll } from "./acceptor.ts";
@@ -14,6 +15,11 @@ import { drainingError, mergeWhatFits } from "./write.ts";
 
 export class LocalReplica {
   readonly #context: ReplicaContext;
+  /**
+   * Collects the messages of one turn of the event loop. A batch does not wait for the votes of the
+   * previous one, or it would miss the store's next commit.
+   */
+  readonly #enqueuePaxos = batched(async (messages: PaxosMessage[]) => this.#voteOn(messages));
 
   constructor(context: ReplicaContext) {
     this.#context = context;
@@ -49,7 +55,27 @@ export class LocalReplica {
   }
 
   async vote(message: PaxosMessage): Promise<VoteResponse> {
-    const { votes, covered } = await voteOnAll(this.#context, [message]);
-    return { vote: votes[0] as Vote, isInSync: covered.has(partitionOf(message.key)) };
+    return await this.#enqueuePaxos(message);
+  }
+
+  #voteOn(messages: PaxosMessage[]): Promise<VoteResponse>[] {
+    const batch = voteOnAll(this.#context, messages);
+
+    return messages.map((message, position) =>
+      batch.then(
+        ({ votes, covered }) => {
+          const vote = votes[position] as Vote;
+          const isInSync = covered.has(partitionOf(message.key));
+          return vote.isDeferred ? this.vote(message) : { vote, isInSync };
+        },
+        (error: unknown) => {
+          if (messages.length === 1) {
+            throw error;
+          }
+          // One unreadable key must not fail the updates of the others.
+          return this.#voteOn([message])[0] as Promise<VoteResponse>;
+        },
+      ),
+    );
   }
 }

@@ -31,8 +31,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: a proposal is stored as an entry": {
     file: "replication/replica/acceptor.ts",
-    original: "[toRegister(message)]",
-    replacement: "[toRegister(message), message.proposal?.entry ?? []].flat()",
+    original: "admitted.map(toRegister)",
+    replacement: "admitted.flatMap((m) => [toRegister(m), m.proposal?.entry ?? []].flat())",
     caughtBy: "losing-proposal",
   },
   "consensus: a refusal does not write its entry back": {
@@ -236,9 +236,14 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   // Acceptors
   "consensus: an acceptor reads its promise before it stores a proposal": {
     file: "replication/replica/acceptor.ts",
-    original: "await map.merge([toRegister(message)]);",
-    replacement:
-      'const before = await reader.read(promiseKey(key), "header"); await map.merge([toRegister(message)]); if (message.proposal && before?.version === ballot) return EMPTY_VOTE;',
+    original: "await map.merge(admitted.map(toRegister));",
+    replacement: `
+      const before = await reader.readAll(admitted.map((m) => promiseKey(m.key)), "header");
+      await map.merge(admitted.map(toRegister));
+      for (const m of admitted.filter((m, i) => m.proposal && before[i]?.version === m.ballot)) {
+        votes.set(m, EMPTY_VOTE);
+        admitted.splice(admitted.indexOf(m), 1);
+      }`,
     caughtBy: "hot-key",
   },
   "consensus: an acceptor takes an expired ballot": {
