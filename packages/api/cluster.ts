@@ -75,6 +75,7 @@ export function describeMemberState({ state, stalled, keyMismatch }: Member): st
  * - `foreign-cluster`: a seed, or a node that has this one as a seed, is in another cluster.
  * - `data-loss`: the node has lost data that no other replica could restore.
  * - `peer-unreachable`: a member is down, or is alive but RPCs to it fail.
+ * - `peer-slow`: a member keeps taking over three times as long to respond as the others.
  * - `peer-unknown`: the node is waiting for a member that it has not discovered yet.
  * - `sync-failed`: the last attempt to synchronize with a peer failed.
  * - `awaiting-replication-factor`: the node has not learned the replication factor yet.
@@ -92,6 +93,7 @@ export type IssueCode =
   | "foreign-cluster"
   | "data-loss"
   | "peer-unreachable"
+  | "peer-slow"
   | "peer-unknown"
   | "sync-failed"
   | "awaiting-replication-factor"

@@ -70,7 +70,7 @@ export class EwmaRate {
 }
 
 /** Returns the issues that do not depend on a round of anti-entropy. */
-export async function localIssues({ map, placement }: NodeContext): Promise<Issue[]> {
+export async function localIssues({ map, placement, rpc }: NodeContext): Promise<Issue[]> {
   const issues: Issue[] = [];
 
   if (!placement.isInitialized && placement.peers.length > 0) {
@@ -86,6 +86,16 @@ export async function localIssues({ map, placement }: NodeContext): Promise<Issu
       `The cluster has only ${memberCount} members for a replication factor of ` +
       `${replicationFactor}. Add ${replicationFactor - memberCount} more`;
     issues.push({ code: "too-few-members", message });
+  }
+
+  for (const peer of placement.livePeers) {
+    const { latency, failure } = rpc.to(peer);
+    if (latency.staysSlow && failure === undefined) {
+      const message =
+        `${displayName(peer)} responds much more slowly than the other members, in about ` +
+        `${latency.averageMs?.toFixed()} ms. Check its CPU limit, its load and its network`;
+      issues.push({ code: "peer-slow", message, member: peer.id });
+    }
   }
 
   if (map.digestsError !== undefined) {

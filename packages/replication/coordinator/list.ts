@@ -140,7 +140,7 @@ export async function listRemote(
   return { entries, nextCursor, covered: inSyncPartitionsOf(response) };
 }
 
-/** Chooses the peer that has most of the partitions. Slow peers are the last resort. */
+/** Chooses the peer that has most of the partitions. Slow and then silent peers come last. */
 function bestPeerFor(
   context: NodeContext,
   partitions: readonly number[],
@@ -150,8 +150,9 @@ function bestPeerFor(
   for (const peer of candidates) {
     const registered = context.placement.routingTable.partitionsOf(peer.id);
     const coverage = partitions.filter((partition) => registered.has(partition)).length;
-    const isSlow = peer.isStalled === true || !context.rpc.to(peer).isResponsive;
-    const score = isSlow ? -1 : coverage;
+    const { isResponsive, isSlow } = context.rpc.to(peer);
+    const scoreIfResponsive = isSlow ? -1 : coverage;
+    const score = isResponsive && peer.isStalled !== true ? scoreIfResponsive : -2;
     if (best === undefined || score > best.score) {
       best = { peer, score };
     }

@@ -309,7 +309,8 @@ class QuorumCall<T extends ReplicaResponse> implements Outcomes {
 /**
  * Chooses just enough replicas for a quorum: this node if it is one, then the responsive peers that
  * follow it in the order of ids. Different coordinators thus prefer different peers, which spreads
- * the load, while one coordinator keeps to the same few, so that its reads share RPCs.
+ * the load, while one coordinator keeps to the same few, so that its reads share RPCs. Slow peers
+ * come last.
  *
  * @returns undefined if too few replicas are responsive
  */
@@ -328,12 +329,16 @@ function chooseQuorum(
   );
 
   const chosen: string[] = [];
+  const slow: string[] = [];
   for (let offset = 0; offset < ids.length && chosen.length < size; offset++) {
     const id = ids[(start + offset) % ids.length] as string;
-    if (isResponsive(context, id)) {
-      chosen.push(id);
+    const replica = replicaOf(context, id);
+    if (replica?.isResponsive === true) {
+      (replica.isSlow ? slow : chosen).push(id);
     }
   }
+
+  chosen.push(...slow.slice(0, size - chosen.length));
   return chosen.length < size ? undefined : chosen;
 }
 

@@ -63,7 +63,8 @@ export async function sloppyWrite(
   }
 
   // The next read through this node goes to the preferred replica, so give it time to respond.
-  const preferredWrite = remoteWrites[peers.findIndex((peer) => rpc.to(peer).isResponsive)];
+  const preferred = rpc.preferredOf(peers.filter((peer) => rpc.to(peer).isResponsive));
+  const preferredWrite = preferred && remoteWrites[peers.indexOf(preferred)];
   if (preferredWrite !== undefined) {
     await resultWithin(preferredWrite, HEDGE_DELAY_MS);
   }

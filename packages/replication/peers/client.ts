@@ -1,6 +1,7 @@
 import { type Entry, partitionOf } from "@dnd/protocol";
 import pLimit from "p-limit";
 import type { Peer } from "../peer.ts";
+import { LatencyTracker } from "./latency_tracker.ts";
 import { type ChannelOptions, PeerChannel } from "./peer_channel.ts";
 
 /**
@@ -33,9 +34,10 @@ export class RpcClient {
     return peers.every((peer) => !this.to(peer).isResponsive);
   }
 
-  /** Returns the first responsive peer or, if there is none, the first peer. */
+  /** Returns the first peer, but passes over unresponsive and then slow ones if it can. */
   preferredOf(peers: readonly Peer[]): Peer | undefined {
-    return peers.find((peer) => this.to(peer).isResponsive) ?? peers[0];
+    const responsive = peers.filter((peer) => this.to(peer).isResponsive);
+    return responsive.find((peer) => !this.to(peer).isSlow) ?? responsive[0] ?? peers[0];
   }
 
   /** Sends an entry to the live replicas. Failures are ignored, because they leave hints. */
@@ -66,8 +68,18 @@ export class RpcClient {
     }
   }
 
+  /** The median latency of the live peers other than this one, or `Infinity` without any. */
+  #latencyOfOthersMs({ id }: Peer): number {
+    const latencies = this.#options.placement.livePeers
+      .filter((peer) => peer.id !== id)
+      .flatMap((peer) => this.to(peer).latency.averageMs ?? [])
+      .sort((a, b) => a - b);
+    return latencies[Math.floor((latencies.length - 1) / 2)] ?? Infinity;
+  }
+
   #open(peer: Peer): PeerChannel {
-    const channel = new PeerChannel(peer, this.#options, this.#limitProbes);
+    const latency = new LatencyTracker(() => this.#latencyOfOthersMs(peer));
+    const channel = new PeerChannel(peer, this.#options, this.#limitProbes, latency);
     this.#channels.set(channelKey(peer), channel);
     if (this.#isClosed) {
       channel.close();

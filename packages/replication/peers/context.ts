@@ -14,7 +14,7 @@ export interface NodeContext extends ReplicaContext {
 }
 
 /** What a coordinator can ask of a member. Every request is idempotent. */
-export type Replica = Pick<PeerChannel, "isResponsive" | "read" | "replicate" | "vote">;
+export type Replica = Pick<PeerChannel, "isResponsive" | "isSlow" | "read" | "replicate" | "vote">;
 
 /** Returns the replica of this node or of a peer. Undefined if the peer is unknown or down. */
 export function replicaOf(context: NodeContext, memberId: string): Replica | undefined {

@@ -31,6 +31,7 @@ import { drainingError } from "../replica/write.ts";
 import type { PeerTransport } from "../rpc/transport.ts";
 import { CircuitBreaker, type ProbeLimit } from "./circuit_breaker.ts";
 import type { HintStore } from "./hint_store.ts";
+import type { LatencyTracker } from "./latency_tracker.ts";
 
 export const RPC_TIMEOUT_MS = 5_000;
 
@@ -88,6 +89,7 @@ export function inSyncPartitionsOf({ status }: { status?: ReplicaStatus }): Part
  * kind is in flight share the next one. Each kind has a queue of 100,000 requests or 64 MiB.
  */
 export class PeerChannel {
+  readonly latency: LatencyTracker;
   #peer: Peer;
   readonly #node: ChannelOptions;
   readonly #breaker: CircuitBreaker;
@@ -115,7 +117,8 @@ export class PeerChannel {
   /** When gossip reported the peer as down. */
   #downAt: number | undefined;
 
-  constructor(peer: Peer, node: ChannelOptions, limitProbes: ProbeLimit) {
+  constructor(peer: Peer, node: ChannelOptions, limitProbes: ProbeLimit, latency: LatencyTracker) {
+    this.latency = latency;
     this.#breaker = new CircuitBreaker(() => this.#probe(), limitProbes);
     this.#peer = peer;
     this.#node = node;
@@ -130,6 +133,11 @@ export class PeerChannel {
   /** Whether the peer can be expected to respond promptly. */
   get isResponsive(): boolean {
     return this.#breaker.isResponsive;
+  }
+
+  /** Whether the peer has lately taken much longer to respond than the others. */
+  get isSlow(): boolean {
+    return this.latency.isSlow;
   }
 
   /** Whether gossip or the circuit breaker has reported an outage for more than a moment. */
@@ -389,7 +397,12 @@ export class PeerChannel {
     try {
       quarantine.checkRpc(name);
       const send = (timeout: AbortSignal) => transport(peer, { name, body, signal: timeout });
-      return await this.#deadlines.run(send, { timeoutMs, signal });
+      const response = await this.#deadlines.run(send, { timeoutMs, signal });
+      // The other RPCs wait for an fsync or a scan, so their durations are not comparable.
+      if (name === "Read" || name === "Heartbeat") {
+        this.latency.record(name, startedAt, performance.now());
+      }
+      return response;
     } catch (cause) {
       error = cause as Error;
       throw cause;

@@ -14,6 +14,8 @@ import {
 import { drainingError, mergeWhatFits } from "./write.ts";
 
 export class LocalReplica {
+  /** If this node is slow, asking a peer instead would not help. */
+  readonly isSlow = false;
   readonly #context: ReplicaContext;
   /**
    * Collects the messages of one turn of the event loop. A batch does not wait for the votes of the

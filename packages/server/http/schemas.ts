@@ -149,6 +149,7 @@ export const issueSchema = z.toZod<Issue>()(
         "foreign-cluster",
         "key-mismatch",
         "peer-key-mismatch",
+        "peer-slow",
         "peer-unknown",
         "peer-unreachable",
         "quorum-unavailable",

@@ -136,6 +136,20 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "replacement-with-unconfirmed-time",
   },
 
+  // Slow replicas
+  "latency: a quorum read prefers a slow replica": {
+    file: "replication/coordinator/quorum.ts",
+    original: "replica.isSlow",
+    replacement: "false",
+    caughtBy: "slow-replica",
+  },
+  "latency: a plain request prefers a slow replica": {
+    file: "replication/peers/client.ts",
+    original: "this.to(peer).isSlow",
+    replacement: "false",
+    caughtBy: "slow-preferred-replica",
+  },
+
   // Silent loss of data
   "data loss: a store that is behind its witness counts as complete": {
     file: "store/leveldb/recovery/witness.ts",

@@ -17,6 +17,7 @@ import { REPLACEMENT_SCENARIOS } from "./replacement.ts";
 import type { Scenario } from "./scenario.ts";
 import { RUN_SCENARIOS } from "./runs.ts";
 import { SLOPPY_UPDATE_SCENARIOS } from "./sloppy_updates.ts";
+import { SLOW_REPLICA_SCENARIOS } from "./slow_replicas.ts";
 import { STARTUP_SCENARIOS } from "./startup.ts";
 import { STORAGE_SCENARIOS } from "./storage.ts";
 import { UPDATE_SCENARIOS } from "./updates.ts";
@@ -40,6 +41,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...WITHDRAWAL_SCENARIOS,
   ...ANTI_ENTROPY_SCENARIOS,
   ...HEARTBEAT_SCENARIOS,
+  ...SLOW_REPLICA_SCENARIOS,
   ...HINT_SCENARIOS,
   ...STORAGE_SCENARIOS,
   ...FAILING_READ_SCENARIOS,

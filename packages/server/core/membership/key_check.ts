@@ -142,7 +142,7 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
       // uses one that this node lacks. The peer's RPCs and gossip to this node then fail.
       replicator.isUnreachableFrom(id) ||
       state !== "alive" ||
-      issues.some(({ member }) => member === id);
+      issues.some(({ code, member }) => member === id && code !== "peer-slow");
 
     const [memberFindings, seedFindings] = await Promise.all([
       this.#limit.map(peers.filter(needsCheck), (member) => this.#checkMember(member)),

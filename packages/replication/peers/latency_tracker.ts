@@ -1,0 +1,68 @@
+// Finds a peer that responds, but much later than the others, like Cassandra's dynamic snitch.
+//
+// Peers are not ranked by latency. Noise would keep reordering them, and a coordinator's reads
+// share RPCs only while it keeps to the same few. A peer is either *slow*, and chosen last, or not.
+//
+// Responses are weighted by time and not by number. A throttled process answers many requests at
+// once in its short turn, and then lets a single one wait for the rest of the period.
+//
+// A slow peer gets no reads, so its heartbeats show when it has recovered. Only they decide whether
+// it is reported: they are alike for all peers, whereas the preferred one gets all the large reads.
+
+/** A response is *late* if it takes this many times as long as the others', plus the margin. */
+const LATE_FACTOR = 3;
+const LATE_MARGIN_MS = 5;
+
+/** The time constant of the moving averages. */
+const WINDOW_MS = 500;
+
+/** One response must not make a peer slow, however long ago the previous one was. */
+const MAX_WEIGHT = 0.25;
+
+/** The share of late responses above which a peer becomes slow, and above which it remains so. */
+const SLOW_SHARE = { enter: 0.4, remain: 0.15 };
+
+/** The same for a report, with an average over about ten heartbeats. */
+const REPORT_SHARE = { enter: 0.55, remain: 0.3 };
+const HEARTBEAT_WEIGHT = 0.1;
+
+/** The recent latency of one peer. */
+export class LatencyTracker {
+  /** Undefined until the first response. */
+  averageMs: number | undefined;
+  isSlow = false;
+  /** Whether the peer has been slow for long enough to tell an operator. */
+  staysSlow = false;
+  readonly #othersMs: () => number;
+  #lateShare = 0;
+  #lateHeartbeatShare = 0;
+  #lastResponseAt = -Infinity;
+
+  /** @param othersMs returns the typical latency of the other peers, or `Infinity` without any */
+  constructor(othersMs: () => number) {
+    this.#othersMs = othersMs;
+  }
+
+  /** Records a response. The times are those of the monotonic clock. */
+  record(name: "Read" | "Heartbeat", sentAt: number, receivedAt: number): void {
+    const durationMs = receivedAt - sentAt;
+    const weight = Math.min((receivedAt - this.#lastResponseAt) / WINDOW_MS, MAX_WEIGHT);
+    this.#lastResponseAt = receivedAt;
+    this.averageMs = blend(this.averageMs ?? durationMs, durationMs, weight);
+
+    const excessMs = durationMs - LATE_MARGIN_MS;
+    const isLate = excessMs > 0 && excessMs > LATE_FACTOR * this.#othersMs();
+    this.#lateShare = blend(this.#lateShare, Number(isLate), weight);
+    this.isSlow = this.#lateShare > SLOW_SHARE[this.isSlow ? "remain" : "enter"];
+
+    if (name === "Heartbeat") {
+      this.#lateHeartbeatShare = blend(this.#lateHeartbeatShare, Number(isLate), HEARTBEAT_WEIGHT);
+      this.staysSlow = this.#lateHeartbeatShare > REPORT_SHARE[this.staysSlow ? "remain" : "enter"];
+    }
+  }
+}
+
+/** One step of an exponentially weighted moving average. */
+function blend(average: number, sample: number, weight: number): number {
+  return average + weight * (sample - average);
+}

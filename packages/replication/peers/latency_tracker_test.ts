@@ -1,0 +1,44 @@
+import { expect } from "chai";
+import { LatencyTracker } from "./latency_tracker.ts";
+
+const repeat = (count: number, durationsMs: number[]) =>
+  Array<number[]>(count).fill(durationsMs).flat();
+
+/** Reads follow each other at once, and heartbeats after a second. */
+function track(name: "Read" | "Heartbeat", durationsMs: number[], othersMs = 1): LatencyTracker {
+  const tracker = new LatencyTracker(() => othersMs);
+  let now = 0;
+  for (const durationMs of durationsMs) {
+    tracker.record(name, now, now + durationMs);
+    now += durationMs + (name === "Heartbeat" ? 1_000 : 0);
+  }
+  return tracker;
+}
+
+describe("LatencyTracker", () => {
+  it("finds a throttled peer, although most of its responses are fast", () => {
+    expect(track("Read", repeat(4, [...repeat(20, [0.5]), 90])).isSlow).to.equal(true);
+  });
+
+  it("overlooks a single pause", () => {
+    expect(track("Heartbeat", [1, 4_000])).to.include({ isSlow: false, staysSlow: false });
+  });
+
+  it("accepts a high latency if the other peers have it too", () => {
+    expect(track("Heartbeat", repeat(30, [150]), 80)).to.include({
+      isSlow: false,
+      staysSlow: false,
+    });
+  });
+
+  it("does not report a peer for its large reads", () => {
+    expect(track("Read", repeat(1_000, [50])).staysSlow).to.equal(false);
+  });
+
+  it("keeps its verdict after one prompt response", () => {
+    expect(track("Heartbeat", [...repeat(8, [50]), 1])).to.include({
+      isSlow: true,
+      staysSlow: true,
+    });
+  });
+});
