@@ -31,6 +31,12 @@ export const CASES = [
     drivers: [dndWithClient, dndWithWrk, etcd],
   },
   {
+    name: "slow-get",
+    title: "Quorum GET, one slow replica",
+    workload: { ...QUORUM, operation: "get", hasSlowReplica: true },
+    drivers: [dndWithWrk],
+  },
+  {
     name: "mixed",
     title: "Quorum PUT and GET, half each",
     workload: { ...QUORUM, operation: "mixed" },

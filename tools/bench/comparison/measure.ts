@@ -2,6 +2,7 @@
 // and the drivers of a case run back to back. The servers stay up throughout, because a restart
 // would discard the work of the JIT compiler.
 import { readFileSync } from "node:fs";
+import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 import { Cluster, cpuTimeMs } from "@dnd/harness";
 import type { Case } from "./cases.ts";
@@ -18,6 +19,9 @@ const IDLE_CPU_MS_PER_POLL = 10;
 const MAX_IDLE_POLLS = 8;
 
 const MS_PER_CLOCK_TICK = 10;
+
+const THROTTLE_PAUSE_MS = 90;
+const THROTTLE_RUN_MS = 10;
 
 export interface Settings {
   /** The length of each measured run. */
@@ -122,7 +126,11 @@ async function measure(
 
   const serverStartMs = serverCpuMs(deployment);
   const clientStartMs = clientCpuMs();
-  const sample = await driver.run({ ...workload, port, seconds, requestCount, checkout });
+  const run = driver.run({ ...workload, port, seconds, requestCount, checkout });
+  if (workload.hasSlowReplica === true && deployment.preferredPeerPid !== undefined) {
+    await throttleDuring(run, deployment.preferredPeerPid);
+  }
+  const sample = await run;
   const clientMs = clientCpuMs() - clientStartMs;
   if (sample.requestCount === 0) {
     throw new Error("No request finished");
@@ -134,6 +142,16 @@ async function measure(
     serverCpuMicros: (1000 * (serverCpuMs(deployment) - serverStartMs)) / sample.requestCount,
     clientCpuMicros: (1000 * clientMs) / sample.requestCount,
   };
+}
+
+/** Pauses a process for most of the time, as a low CPU limit would. */
+async function throttleDuring(run: Promise<unknown>, pid: number): Promise<void> {
+  const ended = Promise.allSettled([run]).then(() => "ended");
+  do {
+    process.kill(pid, "SIGSTOP");
+    await setTimeout(THROTTLE_PAUSE_MS);
+    process.kill(pid, "SIGCONT");
+  } while ((await Promise.race([ended, setTimeout(THROTTLE_RUN_MS)])) !== "ended");
 }
 
 /** Lets deferred work, such as replication, count against its own run instead of the next one. */

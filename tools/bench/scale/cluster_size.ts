@@ -5,7 +5,6 @@ import { createClient } from "@dnd/client";
 import { type Cluster, cpuTimeMs, type NodeProcess } from "@dnd/harness";
 import { keyAt, VALUE } from "./data_set.ts";
 
-const SIZES = [3, 12, 30];
 const KEY_COUNT = 10_000;
 const CONNECTIONS = 64;
 
@@ -30,8 +29,8 @@ interface PutCounts {
   failed: number;
 }
 
-/** Grows one cluster through {@linkcode SIZES}, and prints a Markdown table of what each costs. */
-export async function measureClusterSize(cluster: Cluster): Promise<void> {
+/** Grows one cluster through ascending sizes, and prints a Markdown table of what each costs. */
+export async function measureClusterSize(cluster: Cluster, sizes: number[]): Promise<void> {
   const rows = new Map<string, string[]>([["Nodes", []]]);
   const report = (name: string, value: string) => {
     console.log(`${cluster.nodes.length} nodes: ${name}: ${value}`);
@@ -42,7 +41,7 @@ export async function measureClusterSize(cluster: Cluster): Promise<void> {
   let seeded = 0;
   await putWhile(coordinator, () => seeded++ < KEY_COUNT);
 
-  for (const size of SIZES) {
+  for (const size of sizes) {
     rows.get("Nodes")?.push(String(size));
 
     const growth = await measureUsage(cluster, () => growTo(cluster, size));
@@ -69,7 +68,7 @@ export async function measureClusterSize(cluster: Cluster): Promise<void> {
   }
 
   const lines = [...rows].map(([name, values]) => `| ${[name, ...values].join(" | ")} |`);
-  lines.splice(1, 0, `|${" --- |".repeat(SIZES.length + 1)}`);
+  lines.splice(1, 0, `|${" --- |".repeat(sizes.length + 1)}`);
   console.log(`\n${lines.join("\n")}\n`);
 }
 

@@ -15,8 +15,8 @@ interface Target {
   title: string;
   subject: Series;
   baseline: Series;
-  /** The goal is a minimum for throughput, and a maximum for CPU time. */
-  figure: "opsPerSecond" | "serverCpuMicros";
+  /** The goal is a minimum for throughput, and a maximum for CPU time and latency. */
+  figure: "opsPerSecond" | "serverCpuMicros" | "p50Ms";
   goal: number;
 }
 
@@ -43,7 +43,14 @@ const TARGETS: Target[] = [
   againstEtcd("Quorum GETs with `@dnd/client`", ["get", dndWithClient], 2),
   againstEtcd("Quorum PUTs with wrk", ["put", dndWithWrk], 1),
   againstEtcd("Quorum GETs with wrk", ["get", dndWithWrk], 1),
-  againstEtcd("Quorum PUTs with wrk, one at a time", ["single-put", dndWithWrk], 0.8),
+  againstEtcd("Quorum PUTs with wrk, one at a time", ["single-put", dndWithWrk], 1),
+  {
+    title: "Median quorum GET beside a slow replica, relative to none",
+    subject: ["slow-get", dndWithWrk],
+    baseline: ["get", dndWithWrk],
+    figure: "p50Ms",
+    goal: 1.5,
+  },
   {
     title: "Server CPU of a plain GET, relative to Koa without a store",
     subject: ["plain-get", dndWithWrk],
@@ -56,7 +63,7 @@ const TARGETS: Target[] = [
   againstRedis("SETs on the Redis port of one node", "redis-set", 0.33),
   againstRedis("GETs on the Redis port of one node", "redis-get", 0.5),
   againstEtcd("Quorum SETs on the Redis port", ["redis-quorum-set", dndWithRedisPort], 1),
-  againstEtcd("Quorum GETs on the Redis port", ["redis-quorum-get", dndWithRedisPort], 1.5),
+  againstEtcd("Quorum GETs on the Redis port", ["redis-quorum-get", dndWithRedisPort], 1),
 ];
 
 /** Renders the targets for which both sides were measured. */

@@ -51,7 +51,14 @@ function defineSystem(protocol: keyof typeof PROTOCOLS, nodeCount: number): Syst
       await Promise.all(keys.map((key) => client.put(key, randomValue(), { w: "all" })));
     }
     const pids = nodes.map(({ pid }) => pid);
-    return { pids, warmUpSeconds: WARM_UP_SECONDS, findPort: () => coordinator[port] };
+    const byId = nodes.toSorted((a, b) => (a.id < b.id ? -1 : 1));
+    const preferredPeerPid = byId[(byId.indexOf(coordinator) + 1) % nodeCount]?.pid;
+    return {
+      pids,
+      preferredPeerPid,
+      warmUpSeconds: WARM_UP_SECONDS,
+      findPort: () => coordinator[port],
+    };
   };
 }
 

@@ -19,6 +19,8 @@ export interface Workload {
   concurrency: number;
   /** Each request picks one of this many keys at random. */
   keyCount: number;
+  /** Lets the preferred peer run for only 10 ms in every 100. Default: false. */
+  hasSlowReplica?: boolean;
 }
 
 export interface Run extends Workload {
@@ -41,6 +43,8 @@ export interface Sample {
 
 export interface Deployment {
   pids: number[];
+  /** The peer that quorum reads use while all nodes are healthy. */
+  preferredPeerPid?: number | undefined;
   /** How long the servers need to be under load before they reach their speed. Default: 0. */
   warmUpSeconds?: number;
   /** Finds the node that should receive the requests. */
