@@ -307,6 +307,11 @@ export class Replicator {
     return results as PromiseSettledResult<ResultOf<T>>[];
   }
 
+  /** Whether the updates of a key are taking turns with those of other large values. */
+  isUpdatingLargeValue(key: string): boolean {
+    return this.#context.updates.hasLargeValue(key);
+  }
+
   /**
    * Lists one page of keys in hash order. A scan keeps no state, and can be resumed on any node. It
    * returns every key that exists throughout, and no key twice. At `quorum` it reflects every write

@@ -60,6 +60,25 @@ for (const w of [undefined, "one", "quorum"] as const) {
       expect(textOf(entry)).to.equal("2");
     });
 
+    it("spreads slow changes over several rounds, in order", async () => {
+      const now = performance.now.bind(performance);
+      let callCount = 0;
+      const slowIncrement: ChangeFunction<number> = (...args) => {
+        callCount++;
+        return increment(...args);
+      };
+      performance.now = () => now() + 30 * callCount;
+
+      try {
+        const counts = oneTo(10).map(() => modify(second, slowIncrement));
+        await counts[0];
+        expect(callCount).to.be.below(10);
+        expect(await Promise.all(counts)).to.deep.equal(oneTo(10));
+      } finally {
+        performance.now = now;
+      }
+    });
+
     it("removes an expiry time that the change leaves out", async () => {
       await modify(second, store({ value, expiresAt: Date.now() + 60_000 }));
       await modify(second, store({ value }));

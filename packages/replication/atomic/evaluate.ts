@@ -16,6 +16,9 @@ import { absentVersion } from "../coordinator/absent_key.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { type ChangeOutcome, runChange, type UpdateRequest } from "./change.ts";
 
+/** A round does not yield between its changes, so it takes on no more after this long. */
+const TIME_SLICE_MS = 50;
+
 /** An update in a batch for one key. */
 export interface PendingUpdate {
   readonly request: UpdateRequest;
@@ -57,11 +60,13 @@ export function evaluateAll(
   assertInvariant(entry.version >= (current?.version ?? ""), "a ballot never lowers a version");
   let replaced = current;
   let processedBytes = 0;
+  let elapsedMs = 0;
+  const startedAt = performance.now();
 
   const results = commands.map(({ request, signal }): Evaluated["results"][number] => {
     // Skip a command whose client has given up: the state may include that client's later writes,
     // which the command would overwrite. Also defer the rest once the round has processed enough.
-    if (signal.aborted || processedBytes > MAX_MESSAGE_BYTES) {
+    if (signal.aborted || processedBytes > MAX_MESSAGE_BYTES || elapsedMs > TIME_SLICE_MS) {
       return { status: "deferred" };
     }
 
@@ -70,6 +75,7 @@ export function evaluateAll(
     const now = Math.floor(clock.latest());
     const state = stateForUpdate(replaced, clock);
     const { outcome, next } = runChange(request, state, now);
+    elapsedMs = performance.now() - startedAt;
 
     const parsed = request.parsesValue === true ? state?.value : undefined;
     const produced = next?.value === state?.value ? undefined : next?.value;

@@ -8,18 +8,29 @@ import { Semaphore } from "@dnd/async";
 import { queryOne } from "../coordinator/read.ts";
 import type { NodeContext } from "../peers/context.ts";
 
-const MAX_TOTAL_VALUE_BYTES = 8 * 1024 * 1024;
+/** The limit for medium values, and again for large ones. */
+const MAX_TOTAL_VALUE_BYTES = 4 * 1024 * 1024;
 
 /** A round on a value up to this size never waits for its turn. */
 const SMALL_VALUE_BYTES = 16 * 1024;
+
+/** Values up to this size take turns among themselves, and not behind much larger ones. */
+const MEDIUM_VALUE_BYTES = 128 * 1024;
 
 /** This many rounds may run without a lookup, so that it adds no latency under a light load. */
 const MAX_UNMEASURED_ROUNDS = 4;
 
 /** Limits the total size of the values that are being updated. */
 export class RoundBudget {
-  readonly #bytes = new Semaphore(MAX_TOTAL_VALUE_BYTES);
+  readonly #mediumBytes = new Semaphore(MAX_TOTAL_VALUE_BYTES);
+  readonly #largeBytes = new Semaphore(MAX_TOTAL_VALUE_BYTES);
+  readonly #keys = new Set<string>();
   #unmeasuredCount = 0;
+
+  /** Whether the round of a key is waiting for its turn, or taking it. */
+  has(key: string): boolean {
+    return this.#keys.has(key);
+  }
 
   /** @throws {DndError} `timeout` if the signal aborts while the round is waiting for its turn */
   async run<T>(
@@ -38,13 +49,20 @@ export class RoundBudget {
       ({ record }) => record?.size ?? 0,
       () => 0,
     );
+    const bytes = size <= MEDIUM_VALUE_BYTES ? this.#mediumBytes : this.#largeBytes;
     try {
-      return await (size <= SMALL_VALUE_BYTES ? round() : this.#bytes.run(size, round, signal));
+      if (size <= SMALL_VALUE_BYTES) {
+        return await round();
+      }
+      this.#keys.add(key);
+      return await bytes.run(size, round, signal);
     } catch (error) {
       if (signal.aborted && error === signal.reason) {
         throw new DndError("timeout", `Cannot update ${JSON.stringify(key)}: timed out`);
       }
       throw error;
+    } finally {
+      this.#keys.delete(key);
     }
   }
 }

@@ -103,6 +103,10 @@ export class UpdateQueue {
     }).finally(() => offAbort(signal, endAttempt));
   }
 
+  hasLargeValue(key: string): boolean {
+    return this.#rounds.budget.has(key) || this.#sloppy.budget.has(key);
+  }
+
   /** Whether a round could succeed without waiting for a join, a peer's time or a replica. */
   #canPropose(key: string): boolean {
     const { map, placement } = this.#context;
@@ -147,12 +151,12 @@ export class UpdateQueue {
 /** One queue for each key that has updates in progress. */
 class KeyQueues {
   readonly #run: RunBatch;
-  readonly #budget = new RoundBudget();
+  readonly budget = new RoundBudget();
   readonly #queues = new InFlightMap<string, KeyQueue>();
 
   constructor(context: NodeContext, run: RunBatch) {
     this.#run = (key, commands, signal) =>
-      this.#budget.run(context, key, signal, () => run(key, commands, signal));
+      this.budget.run(context, key, signal, () => run(key, commands, signal));
   }
 
   pendingOf(key: string): ReadonlyMap<QueuedCommand, Promise<CommittedResult>> {

@@ -6,18 +6,30 @@
 // Requests are queued by the replicas that they wait for, so that a hung replica holds up only
 // those that need it, and large ones are queued apart from small ones.
 //
+// Updates also wait for each other, so they are queued apart from reads and plain writes. One that
+// shares the rounds of its key, or waits for the turn of a large value, loads nothing itself and
+// takes only a fraction of a slot. The updates of a key first pass a queue for that key, so that
+// their excess neither stands in front of other keys nor gets those refused.
+//
 // Length alone cannot distinguish a burst, which should be absorbed, from overload. As in CoDel
 // (Nichols and Jacobson, "Controlling Queue Delay", 2012), the queue must also have a delay.
-import { type BatchOptions, DndError, type OperationKind } from "@dnd/api";
-import { needsQuorum } from "@dnd/replication";
+import { type BatchOptions, DndError, type OperationKind, OPERATIONS } from "@dnd/api";
+import { InFlightMap } from "@dnd/async";
+import { needsQuorum, type Operation } from "@dnd/replication";
 
 export const SLOTS_PER_QUEUE = 128;
+
+const SLOTS_PER_KEY = SLOTS_PER_QUEUE / 2;
+const SLOTS_PER_WAITING_UPDATE = 1 / 32;
 
 /** The queues, each with the fewest slots that one of its requests takes. */
 const MIN_SLOTS = {
   one: 0,
   quorum: 0,
   all: 0,
+  "update one": 0,
+  "update quorum": 0,
+  "update all": 0,
   "large one": SLOTS_PER_QUEUE / 8,
   "large quorum": SLOTS_PER_QUEUE / 8,
   "large all": SLOTS_PER_QUEUE / 8,
@@ -84,37 +96,64 @@ export function queueFor(kind: OperationKind, { r, w }: BatchOptions, bytes: num
   if (needsQuorum(level)) {
     awaited = level === "quorum" ? "quorum" : "all";
   }
-  return bytes > LARGE_REQUEST_BYTES ? `large ${awaited}` : awaited;
+  if (bytes > LARGE_REQUEST_BYTES) {
+    return `large ${awaited}`;
+  }
+  return kind === "update" ? `update ${awaited}` : awaited;
 }
 
 export interface AdmissionRequest {
   queue: QueueName;
   /** Default: 1. */
   slots?: number;
+  /** The operations of the request, if they are updates. All have the same key. */
+  updates?: readonly Pick<Operation, "op" | "key">[];
   /** The time until the request's deadline. */
   timeoutMs: number;
   /** Whether the client has gone, in which case the request is dropped. */
   isAbandoned: () => boolean;
 }
 
-interface Waiter {
+/** A request's claim to slots of one queue. */
+interface Claim {
   request: AdmissionRequest;
   slots: number;
   queuedAt: number;
+  isRunning: boolean;
+}
+
+interface Waiter extends Omit<Claim, "isRunning"> {
   start: () => void;
   reject: (error: DndError) => void;
 }
 
 interface Queue {
+  scope: "node" | "key";
   runningSlots: number;
   waitingSlots: number;
   waiters: Waiter[];
+}
+
+interface KeyQueue extends Queue {
+  key: string;
+  /** The requests that are waiting or running. */
+  requestCount: number;
+  /** The claim that pays for loading the value, on behalf of all updates of the key. */
+  payer?: Claim;
+}
+
+interface AdmissionOptions {
+  limits?: typeof ADMISSION_LIMITS;
+  /** Whether a key is being updated within the replicator's own limit for large values. */
+  isUpdatingLargeValue?: (key: string) => boolean;
 }
 
 /** Decides when each request starts, or that it is rejected. */
 export class Admission {
   readonly #limits: typeof ADMISSION_LIMITS;
   readonly #queues: Partial<Record<QueueName, Queue>> = {};
+  readonly #keyQueues = new InFlightMap<string, KeyQueue>();
+  readonly #isUpdatingLargeValue: AdmissionOptions["isUpdatingLargeValue"];
   /** The queues that have waiters, in the order of their turns. */
   readonly #backlog = new Set<Queue>();
   #sliceStartedAt: number | undefined;
@@ -123,7 +162,8 @@ export class Admission {
   #hasJustAccepted = false;
   #sweepTimer: NodeJS.Timeout | undefined;
 
-  constructor(limits = ADMISSION_LIMITS) {
+  constructor({ limits = ADMISSION_LIMITS, isUpdatingLargeValue }: AdmissionOptions = {}) {
+    this.#isUpdatingLargeValue = isUpdatingLargeValue;
     this.#limits = limits;
   }
 
@@ -137,13 +177,19 @@ export class Admission {
     return this.#backlog.size > 0;
   }
 
-  /** Whether new requests for a queue should be refused. */
-  isOverloaded(name: QueueName): boolean {
+  /** Whether new requests for a queue, or for one key in it, should be refused. */
+  isOverloaded(name: QueueName, key?: string): boolean {
+    if (!this.hasBacklog) {
+      return false;
+    }
+    const keyQueue = key === undefined ? undefined : this.#keyQueues.get(`${name}/${key}`);
+    return (
+      this.#isTooLong(this.#queueOf(name)) || (keyQueue !== undefined && this.#isTooLong(keyQueue))
+    );
+  }
+
+  #isTooLong({ waitingSlots, waiters: [oldest] }: Queue): boolean {
     const { burstSlots, targetDelayMs } = this.#limits;
-    const {
-      waitingSlots,
-      waiters: [oldest],
-    } = this.#queueOf(name);
     return (
       oldest !== undefined &&
       waitingSlots >= burstSlots &&
@@ -157,26 +203,78 @@ export class Admission {
    * @throws {DndError} `too-many-requests`, without having called `work`
    */
   run<T>(work: (timeoutMs: number) => Promise<T>, request: AdmissionRequest): Promise<T> {
-    const queue = this.#queueOf(request.queue);
-    const slots = Math.min(Math.max(request.slots ?? 1, MIN_SLOTS[request.queue]), SLOTS_PER_QUEUE);
-    const runInSlots = async (waitedMs: number) => {
+    const claim = {
+      request,
+      slots: slotsOf(request),
+      queuedAt: performance.now(),
+      isRunning: false,
+    };
+    const key = request.updates?.[0]?.key;
+    return key === undefined
+      ? this.#runIn(this.#queueOf(request.queue), claim, work)
+      : this.#runUpdates(key, claim, work);
+  }
+
+  async #runUpdates<T>(
+    key: string,
+    claim: Claim,
+    work: (timeoutMs: number) => Promise<T>,
+  ): Promise<T> {
+    const { request } = claim;
+    const id = `${request.queue}/${key}`;
+    const keyQueue: KeyQueue = this.#keyQueues.get(id) ?? {
+      scope: "key",
+      runningSlots: 0,
+      waitingSlots: 0,
+      waiters: [],
+      key,
+      requestCount: 0,
+    };
+    const slots = Math.min(reducedSlotsOf(request), SLOTS_PER_KEY);
+    this.#keyQueues.set(id, keyQueue);
+    keyQueue.requestCount++;
+
+    try {
+      return await this.#runIn(keyQueue, { ...claim, slots }, () => {
+        if (keyQueue.payer === undefined) {
+          keyQueue.payer = claim;
+        } else {
+          claim.slots = slots;
+        }
+        return this.#runIn(this.#queueOf(request.queue), claim, work);
+      });
+    } finally {
+      if (keyQueue.payer === claim) {
+        keyQueue.payer = undefined;
+      }
+      if (--keyQueue.requestCount === 0) {
+        this.#keyQueues.delete(id);
+      }
+    }
+  }
+
+  #runIn<T>(queue: Queue, claim: Claim, work: (timeoutMs: number) => Promise<T>): Promise<T> {
+    const { request, slots, queuedAt } = claim;
+    const runInSlots = async () => {
       queue.runningSlots += slots;
+      claim.isRunning = true;
       this.#openTimeSlice();
       try {
-        return await work(request.timeoutMs - waitedMs);
+        return await work(request.timeoutMs - (performance.now() - queuedAt));
       } finally {
-        queue.runningSlots -= slots;
+        // The claim may have been reduced in the meantime.
+        queue.runningSlots -= claim.slots;
+        claim.isRunning = false;
         this.#openTimeSlice();
       }
     };
 
     if (queue.waiters.length === 0 && this.#canStart(queue, slots)) {
-      return runInSlots(0);
+      return runInSlots();
     }
 
     return new Promise((resolve, reject) => {
-      const queuedAt = performance.now();
-      const start = () => resolve(runInSlots(performance.now() - queuedAt));
+      const start = () => resolve(runInSlots());
       queue.waiters.push({ request, slots, queuedAt, start, reject });
       queue.waitingSlots += slots;
       this.#backlog.add(queue);
@@ -210,10 +308,19 @@ export class Admission {
   }
 
   #queueOf(name: QueueName): Queue {
-    return (this.#queues[name] ??= { runningSlots: 0, waitingSlots: 0, waiters: [] });
+    return (this.#queues[name] ??= {
+      scope: "node",
+      runningSlots: 0,
+      waitingSlots: 0,
+      waiters: [],
+    });
   }
 
-  #canStart({ runningSlots }: Queue, slots: number): boolean {
+  #canStart({ scope, runningSlots }: Queue, slots: number): boolean {
+    if (scope === "key") {
+      return runningSlots + slots <= SLOTS_PER_KEY;
+    }
+
     const sliceMs = performance.now() - (this.#sliceStartedAt ?? Infinity);
     const isLoopBusy = sliceMs > this.#limits.timeSliceMs || this.#acceptingSince !== undefined;
     return !isLoopBusy && runningSlots + slots <= SLOTS_PER_QUEUE;
@@ -273,7 +380,19 @@ export class Admission {
     return hasExpired;
   }
 
+  /** The size of a value is not known on admission, so these slots are taken back afterwards. */
+  #reduceClaimsOfLargeValues(): void {
+    for (const [, { key, payer }] of this.#keyQueues) {
+      if (payer?.isRunning === true && this.#isUpdatingLargeValue?.(key) === true) {
+        const slots = reducedSlotsOf(payer.request);
+        this.#queueOf(payer.request.queue).runningSlots -= payer.slots - slots;
+        payer.slots = slots;
+      }
+    }
+  }
+
   #sweep(): void {
+    this.#reduceClaimsOfLargeValues();
     for (const queue of this.#backlog) {
       queue.waiters = queue.waiters.filter((waiter) => !this.#rejectIfExpired(queue, waiter));
     }
@@ -284,4 +403,17 @@ export class Admission {
       this.#sweepTimer = undefined;
     }
   }
+}
+
+function slotsOf({ slots = 1, queue }: AdmissionRequest): number {
+  return Math.min(Math.max(slots, MIN_SLOTS[queue]), SLOTS_PER_QUEUE);
+}
+
+/** The slots of updates that load no value. Each document that they return still needs one. */
+function reducedSlotsOf(request: AdmissionRequest): number {
+  let slots = 0;
+  for (const { op } of request.updates ?? []) {
+    slots += OPERATIONS[op].returns === "document" ? 1 : SLOTS_PER_WAITING_UPDATE;
+  }
+  return Math.min(Math.max(slots, MIN_SLOTS[request.queue]), slotsOf(request));
 }

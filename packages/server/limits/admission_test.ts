@@ -14,12 +14,15 @@ import {
  */
 function createAdmission(limits: Partial<typeof ADMISSION_LIMITS> = {}) {
   const admission = new Admission({
-    ...ADMISSION_LIMITS,
-    targetDelayMs: Infinity,
+    isUpdatingLargeValue: (key) => key.startsWith("large/"),
+    limits: {
+      ...ADMISSION_LIMITS,
+      targetDelayMs: Infinity,
 
-    maxDelayMs: Infinity,
-    timeSliceMs: Infinity,
-    ...limits,
+      maxDelayMs: Infinity,
+      timeSliceMs: Infinity,
+      ...limits,
+    },
   });
 
   let unblock = () => {};
@@ -32,7 +35,7 @@ function createAdmission(limits: Partial<typeof ADMISSION_LIMITS> = {}) {
     request: Partial<AdmissionRequest> = {},
   ) {
     try {
-      if (admission.isOverloaded(request.queue ?? "one")) {
+      if (admission.isOverloaded(request.queue ?? "one", request.updates?.[0]?.key)) {
         return "overloaded";
       }
       await admission.run(work, {
@@ -53,7 +56,39 @@ function createAdmission(limits: Partial<typeof ADMISSION_LIMITS> = {}) {
 const finishAtOnce = () => Promise.resolve();
 const mustNotRun = () => Promise.reject(new Error("the request has started"));
 
+function updateOf(key: string, op: "increment" | "patch" = "increment"): Partial<AdmissionRequest> {
+  return { queue: "update quorum", slots: 1, updates: [{ op, key }] };
+}
+
 describe("Admission", () => {
+  for (const [what, requestOf] of Object.entries({
+    "increments of one key": () => updateOf("hot"),
+    "increments of ten keys": (index: number) => updateOf(`hot/${index % 10}`),
+    "patches of one key": () => updateOf("hot", "patch"),
+    "updates of large values": (index: number) => updateOf(`large/${index}`),
+  })) {
+    it(`starts an update while hundreds of ${what} are waiting`, async () => {
+      const { submit, block, unblock } = createAdmission();
+      const waiting = Array.from({ length: 500 }, (_, index) => submit(block, requestOf(index)));
+
+      expect(await submit(finishAtOnce, updateOf("other"))).to.equal("done");
+
+      unblock();
+      expect(new Set(await Promise.all(waiting))).to.deep.equal(new Set(["done"]));
+      // This request needs every slot, so it starts only if all have been returned.
+      expect(await submit(finishAtOnce, { queue: "update quorum" })).to.equal("done");
+    });
+  }
+
+  it("sheds only the updates of the key that is overloaded", async () => {
+    const { submit, block, unblock } = createAdmission({ targetDelayMs: -1, burstSlots: 1 });
+    const hot = Array.from({ length: 200 }, () => submit(block, updateOf("hot", "patch")));
+
+    expect(await hot.at(-1)).to.equal("overloaded");
+    expect(await submit(finishAtOnce, updateOf("other"))).to.equal("done");
+    unblock();
+  });
+
   it("absorbs a burst, and starts its requests in order", async () => {
     const { submit } = createAdmission({ targetDelayMs: -1 });
 

@@ -5,6 +5,7 @@ import { checkSeeds } from "../core/membership/check_seeds.ts";
 import { startCore } from "../core/startup/start_core.ts";
 import { HttpApi } from "../http/http_api.ts";
 import { ResourceLimits } from "../http/limits/resource_limits.ts";
+import { Admission } from "../limits/admission.ts";
 import { Metrics } from "../metrics/metrics.ts";
 import { type Logger, type NodeOptions, resolveNodeOptions } from "../options.ts";
 import { RedisServer } from "../redis/server.ts";
@@ -84,7 +85,10 @@ async function serve(
   { credentials, http, redis }: { credentials: Credentials; http: HttpApi; redis: RedisServer },
 ): Promise<DndNode> {
   const changes = new ChangeLog(core.replicator.changeFeed);
-  const limits = new ResourceLimits(metrics.limits);
+  const admission = new Admission({
+    isUpdatingLargeValue: (key) => core.replicator.isUpdatingLargeValue(key),
+  });
+  const limits = new ResourceLimits(metrics.limits, admission);
   const node = new DndNode({ core, changes, metrics, credentials, http, redis });
 
   const leave = async () => {
@@ -98,7 +102,7 @@ async function serve(
     core,
     metrics: metrics.redis,
     traffic: metrics.traffic,
-    admission: limits.admission,
+    admission,
     budget: limits.budget,
   });
 

@@ -69,18 +69,25 @@ export class ReplicatedKeyspace implements Keyspace {
 
   #execute<T extends Operation>(operation: T): Promise<ResultOf<T>> {
     const levels: BatchOptions = { r: this.#level, w: this.#level };
-    return this.#admit(queueFor(kindOf(operation), levels, valueBytesOf(operation)), (timeoutMs) =>
-      execute(this.#context.core, operation, { timeoutMs, ...levels }),
+    const kind = kindOf(operation);
+    return this.#admit(
+      queueFor(kind, levels, valueBytesOf(operation)),
+      (timeoutMs) => execute(this.#context.core, operation, { timeoutMs, ...levels }),
+      kind === "update" ? [operation] : undefined,
     );
   }
 
-  #admit<T>(queue: QueueName, work: (timeoutMs: number) => Promise<T>): Promise<T> {
+  #admit<T>(
+    queue: QueueName,
+    work: (timeoutMs: number) => Promise<T>,
+    updates?: Operation[],
+  ): Promise<T> {
     const { admission, core } = this.#context;
     // A command is completed even if its client has gone, so that a disconnection cannot interrupt
     // it between two keys.
     const isAbandoned = () => core.isClosed();
     return admission
-      .run(work, { queue, timeoutMs: DEFAULT_TIMEOUT_MS, isAbandoned })
+      .run(work, { queue, updates, timeoutMs: DEFAULT_TIMEOUT_MS, isAbandoned })
       .catch(this.#report);
   }
 

@@ -136,6 +136,7 @@ export async function runBatch<Input extends Pick<Operation, "op">>(
   const isOverloaded = ({ operation }: Step) =>
     options.limits?.admission.isOverloaded(
       queueFor(kindOf(operation), options, valueBytesOf(operation)),
+      operation.key,
     );
   const keys = [...stepsByKey.values()];
   if (keys.some((steps) => steps.some(isOverloaded))) {
@@ -250,6 +251,7 @@ class Batch {
     return limits.admission.run(() => this.#execute(run), {
       queue: queueFor(kind, this.#options, bytes),
       slots: Math.min(slots, MAX_SLOTS_PER_RUN),
+      updates: kind === "update" ? run : undefined,
       timeoutMs: this.#endsAt - performance.now(),
       isAbandoned: limits.isAbandoned,
     });

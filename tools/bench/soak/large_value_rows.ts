@@ -33,8 +33,7 @@ function batches(op: string, query: string, count: number, nodeCount: number): R
 export const LARGE_VALUE_ROWS: Record<string, Row> = {
   "large-gets": batches("get", "r=one", 500, 1),
   "large-quorum-gets": batches("get", "r=quorum", 150, 3),
-  // At quorum, these would fill the admission queue in which the well-behaved client waits.
-  "large-updates": batches("touch", "w=all", 150, 1),
+  "large-updates": batches("touch", "w=quorum", 150, 1),
 
   "large-redis-gets": {
     description: "8 Redis clients that read 200 values of 1 MB by MGET, MULTI and a pipeline",

@@ -13,7 +13,14 @@
 //
 // A public route reads no body and sends small or shared responses, so it takes neither bytes nor
 // a slot. A client without a token therefore cannot cause a 429 for others.
-import { type BatchOptions, DEFAULT_TIMEOUT_MS, kindOf, OPERATIONS } from "@dnd/api";
+import {
+  type BatchOptions,
+  DEFAULT_TIMEOUT_MS,
+  kindOf,
+  type OperationKind,
+  OPERATIONS,
+} from "@dnd/api";
+import type { Operation } from "@dnd/replication";
 import {
   Admission,
   LARGE_REQUEST_BYTES,
@@ -26,7 +33,7 @@ import type { LimitMetrics } from "../../metrics/limit_metrics.ts";
 import { isKeyOperation, OTHER_OPERATIONS, type RouteOperation } from "../operations.ts";
 import { PROBLEM_CONTENT_TYPE, toProblem } from "../problem.ts";
 import type { RequestContext } from "../request_context.ts";
-import { parseHead, type Route } from "../route.ts";
+import { keyFromPath, parseHead, type Route } from "../route.ts";
 import { Connections } from "./connections.ts";
 import { readBody, readLines } from "./request_body.ts";
 
@@ -43,11 +50,12 @@ const [REFUSED_READ, REFUSED_WRITE] = [false, true].map((isWrite) =>
 /** The limits of all HTTP requests of one node. Redis clients share `admission` and `budget`. */
 export class ResourceLimits {
   readonly connections: Connections;
-  readonly admission = new Admission();
+  readonly admission: Admission;
   readonly budget = new ByteBudget();
   readonly #metrics: LimitMetrics;
 
-  constructor(metrics: LimitMetrics) {
+  constructor(metrics: LimitMetrics, admission = new Admission()) {
+    this.admission = admission;
     this.connections = new Connections(metrics);
     this.#metrics = metrics;
     metrics.track({
@@ -126,9 +134,11 @@ export class ResourceLimits {
         await handle(timeoutMs);
         return;
       }
+      const isUpdate = isKeyOperation(op) && kindOfRequest(op, ctx) === "update";
       await this.admission.run(handle, {
         queue,
         slots: route.slots,
+        updates: isUpdate ? [{ op, key: keyFromPath(ctx) }] : undefined,
         timeoutMs,
         isAbandoned: () => !ctx.response.writable,
       });
@@ -152,15 +162,18 @@ export class ResourceLimits {
 /** Returns the queue in which a request waits, if any. */
 function queueOf(
   op: RouteOperation | undefined,
-  { req: { headers } }: RequestContext,
+  ctx: RequestContext,
   levels: BatchOptions,
   bodyBytes: number,
 ): QueueName | undefined {
   if (!isKeyOperation(op)) {
     return op && OTHER_OPERATIONS[op].queue;
   }
-  const kind = kindOf({ op, ifMatch: headers["if-match"], ifNoneMatch: headers["if-none-match"] });
-  return queueFor(kind, levels, bodyBytes);
+  return queueFor(kindOfRequest(op, ctx), levels, bodyBytes);
+}
+
+function kindOfRequest(op: Operation["op"], { req: { headers } }: RequestContext): OperationKind {
+  return kindOf({ op, ifMatch: headers["if-match"], ifNoneMatch: headers["if-none-match"] });
 }
 
 /** Reads the levels from a query that has not been validated. A malformed one counts as `all`. */
