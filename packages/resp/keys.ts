@@ -8,19 +8,12 @@ export const DATABASE_COUNT = 16;
 
 /** The replacement character, which real keys rarely contain, unlike `%` or `\`. */
 const ESCAPE = "\ufffd";
-const ESCAPE_BYTES = Buffer.from(ESCAPE).toString("latin1");
-const ESCAPE_SEQUENCE = new RegExp(`${ESCAPE_BYTES}(${ESCAPE_BYTES}|[89a-f][0-9a-f])`, "g");
+const ESCAPE_BYTES = Buffer.from(ESCAPE);
+const MAX_ESCAPED_LENGTH = ESCAPE_BYTES.length + 2;
 
-/** The bytes of a character (RFC 3629, section 4), or else one byte that is not UTF-8. */
-const NON_ASCII = new RegExp(
-  [
-    "[\xc2-\xdf][\x80-\xbf]",
-    "(?:\xe0[\xa0-\xbf]|\xed[\x80-\x9f]|[\xe1-\xec\xee\xef][\x80-\xbf])[\x80-\xbf]",
-    "(?:\xf0[\x90-\xbf]|\xf4[\x80-\x8f]|[\xf1-\xf3][\x80-\xbf])[\x80-\xbf]{2}",
-    "[\x80-\xff]",
-  ].join("|"),
-  "g",
-);
+const HEX_DIGITS = Buffer.from("0123456789abcdef");
+/** The value of each byte as a hex digit, or -1. */
+const HEX_VALUES = Int8Array.from({ length: 256 }, (_, byte) => HEX_DIGITS.indexOf(byte));
 
 export function databasePrefix(database: number): string {
   return `redis/${database}/`;
@@ -28,31 +21,95 @@ export function databasePrefix(database: number): string {
 
 /** Returns the part of the store's key that follows the prefix of the database. */
 export function escapeKey(key: Buffer): string {
-  if (isUtf8(key)) {
-    return key.toString().replaceAll(ESCAPE, ESCAPE + ESCAPE);
-  }
-
-  const escaped = key.toString("latin1").replace(NON_ASCII, (bytes) => {
-    if (bytes.length === 1) {
-      return ESCAPE_BYTES + bytes.charCodeAt(0).toString(16);
-    }
-    return bytes === ESCAPE_BYTES ? bytes + bytes : bytes;
-  });
-  return Buffer.from(escaped, "latin1").toString();
+  const text = key.toString();
+  return text.includes(ESCAPE) ? escapeBytes(key).toString() : text;
 }
 
-/** Reverses `escapeKey`. A U+FFFD that starts no escape sequence stands for itself. */
-export function unescapeBytes(escaped: string): Buffer {
-  if (!escaped.includes(ESCAPE)) {
-    return Buffer.from(escaped);
+/** Like `escapeKey`, but returns the text as UTF-8. That may be the given buffer. */
+export function escapeBytes(bytes: Buffer): Buffer {
+  if (isUtf8(bytes) && !bytes.includes(ESCAPE_BYTES)) {
+    return bytes;
   }
 
-  const bytes = Buffer.from(escaped)
-    .toString("latin1")
-    .replace(ESCAPE_SEQUENCE, (_, payload: string) =>
-      payload === ESCAPE_BYTES ? payload : String.fromCharCode(parseInt(payload, 16)),
-    );
-  return Buffer.from(bytes, "latin1");
+  const escaped = Buffer.allocUnsafe(bytes.length * MAX_ESCAPED_LENGTH);
+  let length = 0;
+  for (let at = 0; at < bytes.length;) {
+    const byte = bytes[at] as number;
+    if (byte < 0x80) {
+      escaped[length++] = byte;
+      at++;
+      continue;
+    }
+
+    const end = at + characterLengthAt(bytes, at);
+    if (end === at || isEscapeAt(bytes, at)) {
+      escaped[length++] = 0xef;
+      escaped[length++] = 0xbf;
+      escaped[length++] = 0xbd;
+    }
+    if (end === at) {
+      escaped[length++] = HEX_DIGITS[byte >> 4] as number;
+      escaped[length++] = HEX_DIGITS[byte & 0xf] as number;
+      at++;
+    }
+    while (at < end) {
+      escaped[length++] = bytes[at++] as number;
+    }
+  }
+  return escaped.subarray(0, length);
+}
+
+/**
+ * Reverses `escapeBytes`, and overwrites its argument. A U+FFFD that starts no escape sequence
+ * stands for itself.
+ */
+export function unescapeBytes(bytes: Buffer): Buffer {
+  let length = bytes.indexOf(ESCAPE_BYTES);
+  if (length === -1) {
+    return bytes;
+  }
+
+  for (let at = length; at < bytes.length;) {
+    if (isEscapeAt(bytes, at)) {
+      const payloadAt = at + ESCAPE_BYTES.length;
+      const high = HEX_VALUES[bytes[payloadAt] ?? 0] as number;
+      const low = HEX_VALUES[bytes[payloadAt + 1] ?? 0] as number;
+      if (high >= 8 && low >= 0) {
+        bytes[length++] = (high << 4) | low;
+        at += MAX_ESCAPED_LENGTH;
+        continue;
+      }
+      if (isEscapeAt(bytes, payloadAt)) {
+        at = payloadAt;
+      }
+    }
+    bytes[length++] = bytes[at++] as number;
+  }
+  // A view would retain the whole buffer, while a reply is charged only for its own length.
+  return Buffer.from(bytes.subarray(0, length));
+}
+
+function isEscapeAt(bytes: Buffer, at: number): boolean {
+  return bytes[at] === 0xef && bytes[at + 1] === 0xbf && bytes[at + 2] === 0xbd;
+}
+
+/** Returns the length of a multibyte character (RFC 3629, section 4), or 0 if there is none. */
+function characterLengthAt(bytes: Buffer, at: number): number {
+  const first = bytes[at] as number;
+  const second = bytes[at + 1] ?? 0;
+  const lowest = first === 0xe0 ? 0xa0 : first === 0xf0 ? 0x90 : 0x80;
+  const highest = first === 0xed ? 0x9f : first === 0xf4 ? 0x8f : 0xbf;
+  if (first < 0xc2 || first > 0xf4 || second < lowest || second > highest) {
+    return 0;
+  }
+
+  const length = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
+  for (let offset = 2; offset < length; offset++) {
+    if (((bytes[at + offset] ?? 0) & 0xc0) !== 0x80) {
+      return 0;
+    }
+  }
+  return length;
 }
 
 /**
@@ -60,7 +117,7 @@ export function unescapeBytes(escaped: string): Buffer {
  * happen if an HTTP client has written the key.
  */
 export function unescapeKey(escaped: string): Buffer | undefined {
-  const key = unescapeBytes(escaped);
+  const key = unescapeBytes(Buffer.from(escaped));
   return escapeKey(key) === escaped ? key : undefined;
 }
 

@@ -26,6 +26,17 @@ const key = fc
   .array(fc.constantFrom(...PIECES))
   .map((pieces) => Buffer.from(pieces.join(""), "hex"));
 
+/** The bytes of a character (RFC 3629, section 4), or else one byte that is not UTF-8. */
+const NON_ASCII = new RegExp(
+  [
+    "[\xc2-\xdf][\x80-\xbf]",
+    "(?:\xe0[\xa0-\xbf]|\xed[\x80-\x9f]|[\xe1-\xec\xee\xef][\x80-\xbf])[\x80-\xbf]",
+    "(?:\xf0[\x90-\xbf]|\xf4[\x80-\x8f]|[\xf1-\xf3][\x80-\xbf])[\x80-\xbf]{2}",
+    "[\x80-\xff]",
+  ].join("|"),
+  "g",
+);
+
 describe("escapeKey", () => {
   it("leaves text as it is", () => {
     expect(escapeKey(Buffer.from("\ufeffcaf\u00e9/%20\\"))).to.equal("\ufeffcaf\u00e9/%20\\");
@@ -46,19 +57,20 @@ describe("escapeKey", () => {
     fc.assert(property, { numRuns: 2000 });
   });
 
-  it("does not slow down for the text around a byte that is not UTF-8", () => {
-    const fastestMs = (bytes: Buffer) => {
-      const durations = Array.from({ length: 50 }, () => {
-        const startedAt = performance.now();
-        escapeKey(bytes);
-        return performance.now() - startedAt;
-      });
-      return Math.min(...durations);
-    };
-    const text = Buffer.alloc(2000, "a");
-    const binary = Buffer.concat([Buffer.of(0xff), text]);
-
-    expect(fastestMs(binary) / fastestMs(text)).to.be.below(100);
+  it("escapes exactly the bytes that are not part of a character", () => {
+    const escape = "\xef\xbf\xbd";
+    const anyBytes = fc.uint8Array({ size: "medium" }).map((bytes) => Buffer.from(bytes));
+    const property = fc.property(fc.oneof(key, anyBytes), (bytes) => {
+      const expected = bytes
+        .toString("latin1")
+        .replace(NON_ASCII, (match) =>
+          match.length === 1
+            ? escape + match.charCodeAt(0).toString(16)
+            : match.replace(escape, escape + escape),
+        );
+      expect(Buffer.from(escapeKey(bytes)).toString("latin1")).to.equal(expected);
+    });
+    fc.assert(property, { numRuns: 2000 });
   });
 
   it("does not take other text for a key", () => {

@@ -13,6 +13,7 @@ import { DndError } from "@dnd/api";
 import { InFlightMap } from "@dnd/async";
 import pLimit from "p-limit";
 import { type Step, tryChange } from "./commands/command.ts";
+import { awaitTurn, needsTurn } from "./hash_turns.ts";
 import type { Changed, Keyspace, Reserve, StoredValue } from "./host.ts";
 import { LimitError, type Reply, sizeOf } from "./reply.ts";
 
@@ -197,7 +198,11 @@ async function runSteps(keyspace: Keyspace, key: string, steps: Submitted[]): Pr
   if (steps.every(({ step }) => step.kind === "read")) {
     const isNeeded = () => steps.some(({ transaction }) => transaction.isOutOfMemory !== true);
     const current = isNeeded() ? await keyspace.get(key, isNeeded) : undefined;
-    replies = isNeeded() ? change(current, keyspace.now()).result : undefined;
+    const readAt = keyspace.now();
+    if (current !== undefined && needsTurn(current)) {
+      await awaitTurn(current);
+    }
+    replies = isNeeded() ? change(current, readAt).result : undefined;
   } else if (steps.every(({ step }) => step.kind === "write")) {
     // `put` takes a time to live. These steps have only relative expiry times, so evaluating them
     // at time 0 makes `expiresAt` equal to the time to live.

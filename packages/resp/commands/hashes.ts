@@ -1,5 +1,4 @@
 // Hashes. A hash is one value, so every command reads all of it, and every change rewrites it.
-import { escapeKey, unescapeBytes } from "../keys.ts";
 import { OK, type Reply, ReplyError, toText } from "../reply.ts";
 import { arityError, toInteger, toKey } from "./arguments.ts";
 import {
@@ -12,7 +11,7 @@ import {
   readStep,
 } from "./command.ts";
 import { addFloats, addIntegers, toFloat } from "./counters.ts";
-import { encodeHash, type Fields, fieldsOf, HASH_TYPE } from "./types.ts";
+import { encodeHash, type Fields, fieldsOf, fromField, HASH_TYPE, toField } from "./types.ts";
 
 function readHash(key: Buffer, client: ClientState, replyOf: (fields: Fields) => Reply): Plan {
   return onKey(readStep(toKey(key, client), (current) => replyOf(fieldsOf(current))));
@@ -52,8 +51,8 @@ function editHash(key: Buffer, client: ClientState, edit: Edit): Plan {
 }
 
 function valueOf(fields: Fields, name: Buffer): Buffer | null {
-  const value = fields.get(escapeKey(name));
-  return value === undefined ? null : unescapeBytes(value);
+  const value = fields.get(toField(name));
+  return value === undefined ? null : fromField(value);
 }
 
 function setCommand(name: string, summary: string, replyOf: (added: number) => Reply): Command {
@@ -70,7 +69,7 @@ function setCommand(name: string, summary: string, replyOf: (added: number) => R
       return editHash(key, client, (fields) => {
         const changes = new Map<string, string>();
         for (let index = 0; index < pairs.length; index += 2) {
-          changes.set(escapeKey(pairs[index] as Buffer), escapeKey(pairs[index + 1] as Buffer));
+          changes.set(toField(pairs[index] as Buffer), toField(pairs[index + 1] as Buffer));
         }
         const added = [...changes.keys()].filter((field) => !fields.has(field));
         return { changes, result: replyOf(added.length) };
@@ -92,9 +91,9 @@ export const HASH_COMMANDS: Command[] = [
     arity: 4,
     plan: ([key, name, value], client) =>
       editHash(key, client, (fields) =>
-        fields.has(escapeKey(name))
+        fields.has(toField(name))
           ? { changes: new Map(), result: 0 }
-          : { changes: new Map([[escapeKey(name), escapeKey(value)]]), result: 1 },
+          : { changes: new Map([[toField(name), toField(value)]]), result: 1 },
       ),
   },
   {
@@ -104,7 +103,7 @@ export const HASH_COMMANDS: Command[] = [
     arity: -3,
     plan: ([key, ...names], client) =>
       editHash(key, client, (fields) => {
-        const existing = names.map(escapeKey).filter((name) => fields.has(name));
+        const existing = names.map(toField).filter((name) => fields.has(name));
         const changes = new Map(existing.map((name) => [name, null]));
         return { changes, result: changes.size };
       }),
@@ -119,7 +118,7 @@ export const HASH_COMMANDS: Command[] = [
       return editHash(key, client, (fields) => {
         const value = valueOf(fields, name);
         const sum = addIntegers(value ? toInteger(value, "hash value is not an integer") : 0n, by);
-        return { changes: new Map([[escapeKey(name), String(sum)]]), result: sum };
+        return { changes: new Map([[toField(name), String(sum)]]), result: sum };
       });
     },
   },
@@ -136,7 +135,7 @@ export const HASH_COMMANDS: Command[] = [
       return editHash(key, client, (fields) => {
         const value = valueOf(fields, name);
         const sum = addFloats(value ? toFloat(value, "hash value is not a float") : 0n, by);
-        return { changes: new Map([[escapeKey(name), sum]]), result: sum };
+        return { changes: new Map([[toField(name), sum]]), result: sum };
       });
     },
   },
@@ -172,9 +171,7 @@ export const HASH_COMMANDS: Command[] = [
         key,
         client,
         (fields) =>
-          new Map(
-            [...fields].map(([name, value]) => [toText(unescapeBytes(name)), unescapeBytes(value)]),
-          ),
+          new Map([...fields].map(([name, value]) => [toText(fromField(name)), fromField(value)])),
       ),
   },
   {
@@ -182,16 +179,14 @@ export const HASH_COMMANDS: Command[] = [
     name: "hkeys",
     summary: "Returns the names of all fields.",
     arity: 2,
-    plan: ([key], client) =>
-      readHash(key, client, (fields) => [...fields.keys()].map(unescapeBytes)),
+    plan: ([key], client) => readHash(key, client, (fields) => [...fields.keys()].map(fromField)),
   },
   {
     ...READS_HASH,
     name: "hvals",
     summary: "Returns the values of all fields.",
     arity: 2,
-    plan: ([key], client) =>
-      readHash(key, client, (fields) => [...fields.values()].map(unescapeBytes)),
+    plan: ([key], client) => readHash(key, client, (fields) => [...fields.values()].map(fromField)),
   },
   {
     ...READS_HASH,
@@ -199,7 +194,7 @@ export const HASH_COMMANDS: Command[] = [
     summary: "Returns whether a field exists.",
     arity: 3,
     plan: ([key, name], client) =>
-      readHash(key, client, (fields) => Number(fields.has(escapeKey(name)))),
+      readHash(key, client, (fields) => Number(fields.has(toField(name)))),
   },
   {
     ...READS_HASH,

@@ -1,4 +1,5 @@
 // The replies of the commands are compared with those of redis-server in tools/e2e/redis.
+import { setImmediate } from "node:timers/promises";
 import { expect } from "chai";
 import { connect, MemoryHost, type Send } from "../_test_host.ts";
 import { HASH_TYPE } from "./types.ts";
@@ -28,6 +29,24 @@ describe("A hash", () => {
     store('{\n  "b": "\\"\\u0041",\n  "1": ""\n}');
 
     expect(await send("hgetall h")).to.deep.equal(['*4 $1 b $2 "A $1 1 $0']);
+  });
+
+  it("reads a character in the same way with and without a JSON escape", async () => {
+    store('{"\\u00e4":"ä\\ufffdff"}');
+
+    expect(await send("hset h b 1", "hget h \xc3\xa4")).to.deep.equal([":1", "$3 \xc3\xa4\xff"]);
+  });
+
+  it("does not hold the event loop for the reads of a whole pool when it is large", async () => {
+    store(`{"a":"${"x".repeat(100_000)}"}`);
+    host.keyspace.intercept = () => undefined;
+
+    const pool = Array.from({ length: 20 }, () => connect(host)("hlen h"));
+    await Promise.race(pool);
+    await setImmediate();
+
+    expect(host.reports).to.have.length.below(3);
+    expect(await Promise.all(pool)).to.deep.equal(pool.map(() => [":1"]));
   });
 
   it("reports JSON that is not an object of strings, and leaves it alone", async () => {

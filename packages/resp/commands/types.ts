@@ -1,20 +1,35 @@
 // The two types of a key. A hash is a JSON object of strings with a media type of its own, so HTTP
 // clients and the dashboard can read it. Any other value is a string.
+import { isUtf8 } from "node:buffer";
 import type { StoredValue } from "../host.ts";
+import { escapeBytes, unescapeBytes } from "../keys.ts";
 import { ReplyError } from "../reply.ts";
 
 export const HASH_TYPE = "application/vnd.dnd.redis-hash+json";
 
 const JSON_STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/g;
 
-/** The fields of a hash in the order of their creation. Names and values are escaped like keys. */
+const NON_ASCII_JSON_ESCAPE = /\\u(?!00[0-7])[0-9a-fA-F]{4}/;
+
+/**
+ * The fields of a hash in the order of their creation. Names and values are escaped like keys, and
+ * have one character for each byte of their UTF-8, which is slow to decode for binary data.
+ */
 export type Fields = ReadonlyMap<string, string>;
 
 /**
  * The hash that was last decoded or encoded. Without this cache, each command of a transaction or a
- * script would parse the same hash again.
+ * script, and each read of a hot key, would parse the same hash again.
  */
 let latestHash: { value: Uint8Array; fields: Fields } | undefined;
+
+export function toField(bytes: Buffer): string {
+  return escapeBytes(bytes).toString("latin1");
+}
+
+export function fromField(field: string): Buffer {
+  return unescapeBytes(Buffer.from(field, "latin1"));
+}
 
 export function typeOf({ contentType }: StoredValue): "string" | "hash" {
   return contentType?.split(";")[0] === HASH_TYPE ? "hash" : "string";
@@ -33,7 +48,10 @@ export function fieldsOf(current: StoredValue | undefined): Fields {
     return new Map();
   }
   if (latestHash?.value !== current.value) {
-    latestHash = { value: current.value, fields: decodeHash(current.value) };
+    const { value } = current;
+    const cached =
+      latestHash && Buffer.compare(latestHash.value, value) === 0 ? latestHash.fields : undefined;
+    latestHash = { value, fields: cached ?? decodeHash(value) };
   }
   return latestHash.fields;
 }
@@ -41,7 +59,7 @@ export function fieldsOf(current: StoredValue | undefined): Fields {
 export function encodeHash(fields: Fields): Uint8Array {
   const members: string[] = [];
   fields.forEach((value, name) => members.push(`${JSON.stringify(name)}:${JSON.stringify(value)}`));
-  latestHash = { value: Buffer.from(`{${members.join(",")}}`), fields };
+  latestHash = { value: Buffer.from(`{${members.join(",")}}`, "latin1"), fields };
   return latestHash.value;
 }
 
@@ -52,29 +70,45 @@ function checkType(current: StoredValue | undefined, expected: "string" | "hash"
 }
 
 function decodeHash(value: Uint8Array): Fields {
-  const json = Buffer.from(value.buffer, value.byteOffset, value.length).toString();
-  if (!isObjectOfStrings(json)) {
+  const bytes = Buffer.from(value.buffer, value.byteOffset, value.length);
+  const json = bytes.toString("latin1");
+  if (isUtf8(bytes) && !NON_ASCII_JSON_ESCAPE.test(json)) {
+    return parseFields(json);
+  }
+
+  // An HTTP client may have written characters in another form than their UTF-8.
+  const encode = (text: string) => Buffer.from(text).toString("latin1");
+  const fields = [...parseFields(bytes.toString())];
+  return new Map(fields.map(([name, text]) => [encode(name), encode(text)]));
+}
+
+function parseFields(json: string): Fields {
+  const fields = parseObjectOfStrings(json);
+  if (fields === undefined) {
     throw new ReplyError("ERR the hash is not a JSON object of strings: correct it over HTTP");
   }
 
-  // A JavaScript object would move numeric field names to the front. To keep the order of the
+  // A JavaScript object moves numeric field names to the front. To restore the order of the
   // fields, parse the strings as a flat list of alternating names and values.
-  const texts = JSON.parse(`[${json.match(JSON_STRING)?.join(",") ?? ""}]`) as string[];
-  const fields = new Map<string, string>();
-  for (let index = 0; index + 1 < texts.length; index += 2) {
-    fields.set(texts[index] as string, texts[index + 1] as string);
+  const [firstName = ""] = fields.keys();
+  if (/^\d+$/.test(firstName)) {
+    const texts = JSON.parse(`[${json.match(JSON_STRING)?.join(",") ?? ""}]`) as string[];
+    fields.clear();
+    for (let index = 0; index + 1 < texts.length; index += 2) {
+      fields.set(texts[index] as string, texts[index + 1] as string);
+    }
   }
   return fields;
 }
 
-function isObjectOfStrings(json: string): boolean {
+function parseObjectOfStrings(json: string): Map<string, string> | undefined {
   try {
-    const isObject = json.trimStart().startsWith("{");
-    return (
-      isObject &&
-      Object.values(JSON.parse(json) as object).every((value) => typeof value === "string")
-    );
+    if (!json.trimStart().startsWith("{")) {
+      return undefined;
+    }
+    const entries = Object.entries(JSON.parse(json) as Record<string, string>);
+    return entries.every(([, value]) => typeof value === "string") ? new Map(entries) : undefined;
   } catch {
-    return false;
+    return undefined;
   }
 }

@@ -76,7 +76,7 @@ export class Evaluation implements Gate {
   async wait(): Promise<void> {
     await this.#finding;
     if (this.#failure === undefined) {
-      await this.#request.client.scripts.runner.whenReady();
+      await this.#request.client.scripts.runner.whenReady(this.#script);
     } else if (!(this.#failure instanceof ReplyError)) {
       throw this.#failure;
     }
@@ -90,7 +90,9 @@ export class Evaluation implements Gate {
     // The store may evaluate a change function again, for example after a lost Paxos round. That
     // run skips the cooldown: a slow script would otherwise be blocked by the cooldown of its own
     // first run, and might never commit.
-    return this.#script !== undefined && (this.#hasRun ? runner.hasEngine : runner.isReady);
+    return (
+      this.#script !== undefined && (this.#hasRun ? runner.hasEngine : runner.isReady(this.#script))
+    );
   }
 
   /** Call it only after `tryEnter` has succeeded. */

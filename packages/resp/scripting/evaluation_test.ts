@@ -149,6 +149,18 @@ describe("A script", function () {
     await Promise.all(hostile);
   });
 
+  it("runs in turns with an endless script on each connection of a pool", async () => {
+    const stoppedCount = () => host.reports.filter(({ status }) => status === "error").length;
+    await send(INCREMENT, ["script", "load", LOOP]);
+    host.keyspace.intercept = () => setTimeout(2);
+    const pool = Array.from({ length: 8 }, () => connect(host)(["eval", LOOP, "0"]));
+
+    expect(await connect(host)(INCREMENT)).to.deep.equal([":2"]);
+
+    expect(stoppedCount()).to.be.below(pool.length);
+    await Promise.all(pool);
+  });
+
   for (const [where, keysOf] of Object.entries({
     "one key": () => ["1", "hot"],
     "distinct keys": (index: number) => ["1", `key${index}`],

@@ -4,8 +4,9 @@
 // which leaves the event loop time for other work.
 //
 // Each script adds half its duration to a shared cooldown. Scripts may start until the remaining
-// cooldown exceeds a limit, which is lower for a connection that has just run a slow script. After
-// each slow script, the other connections therefore have the engine to themselves for a while.
+// cooldown exceeds a limit. It is lower for a connection that has just run a slow script, and for
+// that script on any connection, because a client may have a pool of them. After each slow script,
+// the others therefore have the engine to themselves for a while.
 import { setTimeout } from "node:timers/promises";
 import { LimitError, type Reply } from "../reply.ts";
 import type { LuaEngine } from "./engine.ts";
@@ -29,10 +30,19 @@ const MAX_COOLDOWN_MS = { normal: 50, penalized: 5 };
  */
 const COOLDOWN_AFTER_LOAD_MS = 30;
 
+/**
+ * How long penalized scripts leave the engine to another script that has waited for it. That script
+ * still has to read its key from the replicas, and would otherwise lose every race for the engine.
+ */
+const RESERVATION_MS = 250;
+
 // A process has one event loop, so all its nodes share the engine and the cooldown.
 let engine: LuaEngine | undefined;
 let loading: Promise<void> | undefined;
 let cooldownEndsAt = 0;
+let reservedUntil = 0;
+/** When the penalty ends for each script whose last run was slow, by its SHA. */
+const slowScripts = new Map<string, number>();
 
 /** One connection's access to the engine. */
 export class ScriptRunner {
@@ -44,20 +54,27 @@ export class ScriptRunner {
     return engine?.isUsable === true;
   }
 
-  get isReady(): boolean {
-    return this.hasEngine && this.#delayMs <= 0;
+  isReady(script?: Script): boolean {
+    return this.hasEngine && this.#delayMs(script) <= 0;
   }
 
   /**
    * Waits until the engine is loaded and the cooldown allows a script. Another connection's script
    * may still run first, so the caller must check `isReady` again.
    */
-  async whenReady(): Promise<void> {
+  async whenReady(script?: Script): Promise<void> {
+    if (this.isReady(script)) {
+      return;
+    }
+
     if (!this.hasEngine) {
       await (loading ??= loadEngine().finally(() => (loading = undefined)));
     }
-    if (this.#delayMs > 0) {
-      await setTimeout(Math.ceil(this.#delayMs));
+    if (!this.#isPenalized(script)) {
+      reservedUntil = Math.max(cooldownEndsAt, performance.now()) + RESERVATION_MS;
+    }
+    if (this.#delayMs(script) > 0) {
+      await setTimeout(Math.ceil(this.#delayMs(script)));
     }
   }
 
@@ -82,7 +99,9 @@ export class ScriptRunner {
       this.#budgetMs -= durationMs;
       cooldownEndsAt = Math.max(cooldownEndsAt, startedAt) + durationMs * (1 + COOLDOWN_PER_MS);
       if (durationMs > SLOW_SCRIPT_MS || !this.hasEngine) {
-        this.#penalizedUntil = performance.now() + SLOW_SCRIPT_PENALTY_MS;
+        this.#penalize(script);
+      } else if (invocation !== undefined) {
+        slowScripts.delete(script.sha);
       }
     }
   }
@@ -96,11 +115,27 @@ export class ScriptRunner {
     this.#budgetMs = Math.min(this.#budgetMs, SCRIPT_TIMEOUT_MS);
   }
 
-  get #delayMs(): number {
+  #penalize(script: Script): void {
     const now = performance.now();
-    return (
-      cooldownEndsAt - now - MAX_COOLDOWN_MS[now < this.#penalizedUntil ? "penalized" : "normal"]
-    );
+    for (const [sha, endsAt] of slowScripts) {
+      if (endsAt <= now) {
+        slowScripts.delete(sha);
+      }
+    }
+    this.#penalizedUntil = now + SLOW_SCRIPT_PENALTY_MS;
+    slowScripts.set(script.sha, this.#penalizedUntil);
+  }
+
+  #isPenalized(script: Script | undefined): boolean {
+    const scriptPenaltyEndsAt = (script && slowScripts.get(script.sha)) ?? 0;
+    return performance.now() < Math.max(this.#penalizedUntil, scriptPenaltyEndsAt);
+  }
+
+  #delayMs(script: Script | undefined): number {
+    const readyAt = this.#isPenalized(script)
+      ? Math.max(cooldownEndsAt - MAX_COOLDOWN_MS.penalized, reservedUntil)
+      : cooldownEndsAt - MAX_COOLDOWN_MS.normal;
+    return readyAt - performance.now();
   }
 }
 

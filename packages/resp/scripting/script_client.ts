@@ -75,8 +75,8 @@ export class ScriptClient {
 
   /** @throws {ReplyError} if the script is not valid Lua */
   async #compile(script: Script): Promise<void> {
-    while (!this.runner.isReady) {
-      await this.runner.whenReady();
+    while (!this.runner.isReady(script)) {
+      await this.runner.whenReady(script);
     }
 
     const reply = this.runner.run(script);
