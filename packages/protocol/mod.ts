@@ -72,6 +72,7 @@ export {
   RPC_ERROR_STATUS,
   RPC_HEADERS,
   RPC_NAMES,
+  RPC_WEBSOCKET_PATH,
   type RpcErrorCode,
   type RpcName,
   rpcPath,

@@ -33,6 +33,9 @@ export type RpcResponse<Name extends RpcName> = Messages[`${Name}Response`];
 /** The media type of requests, responses and errors. */
 export const RPC_CONTENT_TYPE = "application/protobuf";
 
+/** The path at which a connection is upgraded to a WebSocket that carries RPCs. */
+export const RPC_WEBSOCKET_PATH: string = `/dnd.v${PROTOCOL_VERSION}.PeerService`;
+
 /** The names of the request headers that address an RPC. */
 export const RPC_HEADERS = {
   /** Required: the name of the cluster, encoded with `encodeURIComponent`. */

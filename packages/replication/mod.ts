@@ -89,9 +89,9 @@ export type { QuarantineOptions } from "./replica/quarantine.ts";
 export type { ScanRequest } from "./replica/scan_page.ts";
 export { Replicator, type ReplicatorOptions } from "./replicator.ts";
 export type { PeerIdentity } from "./rpc/http.ts";
-export { PeerClient } from "./rpc/http_client.ts";
+export { PeerClient } from "./rpc/peer_client.ts";
 export type { ConnectionLimits } from "./rpc/connection_table.ts";
-export { PeerServer, type PeerServerOptions } from "./rpc/http_server.ts";
+export { PeerServer, type PeerServerOptions } from "./rpc/peer_server.ts";
 export {
   isRpcError,
   type RpcHandler,

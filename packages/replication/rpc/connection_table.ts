@@ -16,7 +16,7 @@ export interface ConnectionLimits {
   maxEstablished: number;
   /** The time for the TLS handshake and the first complete request. */
   probationMs: number;
-  /** The time from a request's headers until its response is flushed. */
+  /** The time from a request's headers, or a message's first byte, until its response is flushed. */
   requestMs: number;
   /** The time from a response until the headers of the next request are complete. */
   idleMs: number;
@@ -176,6 +176,15 @@ export class ConnectionTable {
     connection.exchanges = connection.exchanges.filter((other) => other !== exchange);
     if (connection.exchanges.length === 0 && this.#established.get(connection.id) === connection) {
       this.#setDeadline(connection, this.#limits.idleMs);
+    }
+  }
+
+  /** Closes a connection whose caller has broken the protocol. */
+  reject(socket: Socket, reason: RejectionReason): void {
+    const connection = this.#find(idOf(socket));
+    socket.destroy();
+    if (connection !== undefined) {
+      this.#close(connection, reason);
     }
   }
 

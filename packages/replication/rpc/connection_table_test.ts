@@ -2,13 +2,14 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
-import { Keyring, type Psk, rpcPath } from "@dnd/protocol";
+import { decode, Keyring, type Psk, rpcPath } from "@dnd/protocol";
 import { expect } from "chai";
 import { blackhole, patiently, until } from "../_test_utils.ts";
 import type { RejectionReason } from "../events.ts";
 import type { ConnectionLimits } from "./connection_table.ts";
-import { PeerClient } from "./http_client.ts";
-import { PeerServer } from "./http_server.ts";
+import { HttpPool } from "./http_client.ts";
+import { PeerClient } from "./peer_client.ts";
+import { PeerServer } from "./peer_server.ts";
 import type { RpcHandler } from "./transport.ts";
 
 const HOST = "127.0.0.1";
@@ -27,6 +28,7 @@ function requestHead(contentLength: number): string {
 describe("the limits of the peer port", () => {
   let server: PeerServer;
   let client: PeerClient;
+  let httpPool: HttpPool;
   let port: number;
   let rejections: RejectionReason[];
   const sockets: Socket[] = [];
@@ -38,11 +40,13 @@ describe("the limits of the peer port", () => {
     const onRejection = (reason: RejectionReason) => rejections.push(reason);
     server = new PeerServer(identity, handler, { limits, onRejection });
     client = new PeerClient(identity);
+    httpPool = new HttpPool(psks[0]);
     port = await server.listen(0, HOST);
   }
 
   afterEach(async () => {
     client.close();
+    httpPool.close();
     await server.close();
     for (const socket of sockets.splice(0)) {
       socket.destroy();
@@ -63,6 +67,14 @@ describe("the limits of the peer port", () => {
     return client.send(peer, { name: "Repair", body: Buffer.alloc(bytes), ...patiently() });
   }
 
+  /** Like `send`, but without a WebSocket. Resolves to "ok" or the code of the refusal. */
+  async function post(bytes = 0): Promise<string> {
+    const peer = { id: "a", address: `${HOST}:${port}`, isAlive: true };
+    const request = { name: "Repair", body: Buffer.alloc(bytes), ...patiently() } as const;
+    const reply = await httpPool.call(peer, request, { "Dnd-Cluster": "dnd", "Dnd-To": "a" });
+    return reply.isError ? decode("RpcError", reply.body).code : "ok";
+  }
+
   const untilRejected = (reason: RejectionReason) =>
     until(`a rejection for ${reason}`, () => rejections.includes(reason));
 
@@ -76,6 +88,7 @@ describe("the limits of the peer port", () => {
 
       await send();
       expect(rejections).to.deep.equal(Array(6).fill("connection-limit"));
+      expect(await post()).to.equal("ok");
     });
 
     it(`closes a connection that sends no request, ${mode}`, async () => {
@@ -126,12 +139,14 @@ describe("the limits of the peer port", () => {
     await until("the handler runs", () => calls === 1);
 
     await assert.rejects(send(), { code: "overloaded" });
+    expect(await post()).to.equal("overloaded");
   });
 
   it("releases the byte budget after each response", async () => {
     await start({ maxBytes: MIB });
     for (let count = 0; count < 5; count++) {
       await send(MIB / 2);
+      expect(await post(MIB / 2)).to.equal("ok");
     }
     expect(rejections).to.deep.equal([]);
   });

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import type { Psk } from "@dnd/protocol";
 
-const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
+export const MAX_RESPONSE_BYTES: number = 64 * 1024 * 1024;
 
 /** How a node identifies itself to its peers. */
 export interface PeerIdentity {

@@ -8,8 +8,8 @@ import { decode, Keyring, type Psk, type RpcName, rpcPath } from "@dnd/protocol"
 import { expect } from "chai";
 import { patiently } from "../_test_utils.ts";
 import { readResponseBody, TLS_OPTIONS } from "./http.ts";
-import { PeerClient } from "./http_client.ts";
-import { PeerServer } from "./http_server.ts";
+import { PeerClient } from "./peer_client.ts";
+import { PeerServer } from "./peer_server.ts";
 
 const IDENTITY = { cluster: "dnd", clusterId: () => "ours", id: "a", psks: [] };
 const HEADERS = { "Dnd-Cluster": "dnd", "Dnd-To": "a" };
@@ -57,6 +57,11 @@ describe("PeerServer", () => {
 
     it("accepts a request with the documented headers", async () => {
       expect((await post({})).resume().statusCode).to.equal(200);
+    });
+
+    it("serves a request that offers an upgrade to HTTP/2", async () => {
+      const headers = { Connection: "Upgrade", Upgrade: "h2c" };
+      expect((await post({ headers, bytes: 10 })).resume().statusCode).to.equal(200);
     });
 
     it("reports the failure of a handler", async () => {

@@ -13,6 +13,8 @@ import {
   RPC_ERROR_STATUS,
   RPC_HEADERS,
   RPC_NAMES,
+  RPC_WEBSOCKET_PATH,
+  type RpcErrorCode,
   type RpcName,
   rpcPath,
 } from "@dnd/protocol";
@@ -27,6 +29,8 @@ import {
 } from "./connection_table.ts";
 import { type PeerIdentity, readBody, TLS_OPTIONS } from "./http.ts";
 import { isRpcError, MAX_REQUEST_BYTES, publicReason, type RpcHandler } from "./transport.ts";
+import { decodeCall, SUPPORTS_WEBSOCKETS } from "./websocket.ts";
+import { acceptWebSocket, UpgradableRequest } from "./websocket_server.ts";
 
 /** A small request for one of these can take megabytes to answer, so only a few of each run. */
 const EXPENSIVE_RPCS: readonly RpcName[] = [
@@ -49,7 +53,7 @@ export interface PeerServerOptions {
   limits?: Partial<ConnectionLimits>;
 }
 
-/** The server of the HTTP transport for peer RPCs. */
+/** Serves peer RPCs over WebSockets and as HTTP requests, with the same checks and limits. */
 export class PeerServer {
   readonly #identity: PeerIdentity;
   readonly #handler: RpcHandler;
@@ -73,15 +77,19 @@ export class PeerServer {
     this.#handler = handler;
     this.#psks = identity.psks;
 
+    const httpOptions: http.ServerOptions = SUPPORTS_WEBSOCKETS
+      ? { IncomingMessage: UpgradableRequest }
+      : {};
     const isEncrypted = identity.psks.length > 0;
     this.#server = isEncrypted
       ? https.createServer({
+          ...httpOptions,
           ...TLS_OPTIONS,
           pskCallback: (socket, keyId) => this.#selectKey(socket, keyId),
           // A session ticket would let a client in without a key, even after its key was removed.
           secureOptions: constants.SSL_OP_NO_TICKET,
         })
-      : http.createServer();
+      : http.createServer(httpOptions);
     this.#server.keepAliveTimeout = limits.idleMs;
     this.#server.on("connection", (socket: Socket) => this.#connections.add(socket));
     this.#server.on("error", (error) => {
@@ -93,6 +101,11 @@ export class PeerServer {
     this.#server.on("request", (request: IncomingMessage, response: ServerResponse) => {
       void this.#serve(request, response);
     });
+    if (SUPPORTS_WEBSOCKETS) {
+      this.#server.on("upgrade", (request: IncomingMessage, _socket: Socket, head: Buffer) => {
+        this.#upgrade(request, head);
+      });
+    }
   }
 
   /**
@@ -146,26 +159,9 @@ export class PeerServer {
       this.#checkHeaders(request);
 
       const requestBody = await this.#readBody(request, name, exchange);
-      const body = await this.#connections.execute(exchange, () =>
-        this.#handle(request, name, requestBody),
-      );
-
-      if (!this.#connections.charge(exchange, body.length)) {
-        throw overloadedError();
-      }
-      respond(response, 200, body);
+      respond(response, 200, await this.#execute(request, name, requestBody, exchange));
     } catch (error) {
-      const { cluster, id: nodeId } = this.#identity;
-      const code = isRpcError(error) ? error.code : "internal";
-      const body = encode("RpcError", { code, message: publicReason(error), cluster, nodeId });
-
-      if (code === "internal") {
-        this.#onError(error);
-      }
-      const isRejection = code === "overloaded" || code === "invalid-request";
-      if (isRejection && !request.socket.destroyed) {
-        this.#onRejection(code);
-      }
+      const { code, body } = this.#refuse(request, error);
 
       // A newer node must learn that this one lacks the RPC. If the connection closed while it was
       // still sending a large body, it would see only EPIPE, and take this node for unreachable.
@@ -181,18 +177,75 @@ export class PeerServer {
     }
   }
 
+  #upgrade(request: IncomingMessage, head: Buffer): void {
+    // Node.js has removed its own listener, so a reset would be an uncaught exception.
+    request.socket.on("error", () => {});
+    try {
+      if (request.url !== RPC_WEBSOCKET_PATH) {
+        throw unknownPathError(request.url ?? "");
+      }
+      this.#checkHeaders(request);
+    } catch (error) {
+      const { code, body } = this.#refuse(request, error);
+      refuseUpgrade(request.socket, RPC_ERROR_STATUS[code], body);
+      return;
+    }
+
+    acceptWebSocket(request, head, {
+      connections: this.#connections,
+      refuse: (error) => this.#refuse(request, error).body,
+      execute: (message, exchange) => {
+        const call = decodeCall(message);
+        const name = RPC_NAMES.find((known) => known === call.name);
+        if (name === undefined) {
+          throw new DndError("unknown-rpc", `Expected one of the RPCs ${RPC_NAMES.join(", ")}`);
+        }
+
+        // This node may have moved to another cluster since the handshake.
+        this.#checkHeaders(request);
+        checkSize(name, call.body.length);
+        return this.#execute(request, name, call.body, exchange);
+      },
+    });
+  }
+
+  /** Runs a complete request, and counts its response against the byte budget. */
+  async #execute(
+    request: IncomingMessage,
+    name: RpcName,
+    body: Uint8Array,
+    exchange: Exchange,
+  ): Promise<Uint8Array> {
+    const response = await this.#connections.execute(exchange, () =>
+      this.#handle(request, name, body),
+    );
+    if (!this.#connections.charge(exchange, response.length)) {
+      throw overloadedError();
+    }
+    return response;
+  }
+
+  /** Reports a failure, and encodes it for the caller. */
+  #refuse({ socket }: IncomingMessage, error: unknown): { code: RpcErrorCode; body: Uint8Array } {
+    const code = isRpcError(error) ? error.code : "internal";
+    if (code === "internal") {
+      this.#onError(error);
+    }
+    const isRejection = code === "overloaded" || code === "invalid-request";
+    if (isRejection && !socket.destroyed) {
+      this.#onRejection(code);
+    }
+
+    const { cluster, id: nodeId } = this.#identity;
+    const body = encode("RpcError", { code, message: publicReason(error), cluster, nodeId });
+    return { code, body };
+  }
+
   /** Reads a request's body, and counts it against the byte budget as it arrives. */
   #readBody(request: IncomingMessage, name: RpcName, exchange: Exchange): Promise<Uint8Array> {
-    const limit = MAX_REQUEST_BYTES[name];
-    const checkSize = (bytes: number) => {
-      if (bytes > limit) {
-        throw new DndError("invalid-request", `The ${name} request exceeds ${limit} bytes`);
-      }
-    };
-
-    checkSize(Number(request.headers["content-length"] ?? 0));
+    checkSize(name, Number(request.headers["content-length"] ?? 0));
     return readBody(request, (bytes, totalBytes) => {
-      checkSize(totalBytes);
+      checkSize(name, totalBytes);
       if (!this.#connections.charge(exchange, bytes)) {
         throw overloadedError();
       }
@@ -241,23 +294,36 @@ export class PeerServer {
   }
 }
 
+function checkSize(name: RpcName, bytes: number): void {
+  const limit = MAX_REQUEST_BYTES[name];
+  if (bytes > limit) {
+    throw new DndError("invalid-request", `The ${name} request exceeds ${limit} bytes`);
+  }
+}
+
 function parseRpcName({ method, url = "" }: IncomingMessage): RpcName {
   const name = RPC_BY_PATH.get(url);
   if (method === "POST" && name !== undefined) {
     return name;
   }
+  throw unknownPathError(url);
+}
 
+function unknownPathError(url: string): DndError {
   const version = /^\/dnd\.v(\d{1,9})\./.exec(url)?.[1];
   if (version !== undefined && Number(version) !== PROTOCOL_VERSION) {
-    throw new DndError(
+    return new DndError(
       "unsupported-version",
       `Protocol version ${version} is not supported: this node uses version ${PROTOCOL_VERSION}`,
     );
   }
   if (version !== undefined) {
-    throw new DndError("unknown-rpc", `Expected a POST to one of the RPCs ${RPC_NAMES.join(", ")}`);
+    return new DndError(
+      "unknown-rpc",
+      `Expected a POST to one of the RPCs ${RPC_NAMES.join(", ")}`,
+    );
   }
-  throw new DndError(
+  return new DndError(
     "unknown-rpc",
     "This port serves RPCs between nodes. The REST API is on another port (--server-port)",
   );
@@ -271,4 +337,15 @@ function respond(response: ServerResponse, status: number, body: Uint8Array): vo
   response.sendDate = false;
   response.writeHead(status, { "Content-Type": RPC_CONTENT_TYPE, "Content-Length": body.length });
   response.end(body);
+}
+
+function refuseUpgrade(socket: Socket, status: number, body: Uint8Array): void {
+  const lines = [
+    `HTTP/1.1 ${status} ${http.STATUS_CODES[status]}`,
+    "Connection: close",
+    `Content-Type: ${RPC_CONTENT_TYPE}`,
+    `Content-Length: ${body.length}`,
+  ];
+  socket.write(`${lines.join("\r\n")}\r\n\r\n`);
+  socket.end(body, () => socket.destroy());
 }

@@ -1,0 +1,150 @@
+import { DndError, hasCode } from "@dnd/api";
+import { decode, type Psk, RPC_ERROR_STATUS, RPC_HEADERS, type RpcErrorCode } from "@dnd/protocol";
+import { displayName, type Peer } from "../peer.ts";
+import { StaleConnectionError } from "./dial.ts";
+import type { PeerIdentity } from "./http.ts";
+import { HttpPool } from "./http_client.ts";
+import { notDeliveredError, type PeerTransport } from "./transport.ts";
+import { MAX_BODY_BYTES, SUPPORTS_WEBSOCKETS } from "./websocket.ts";
+import { WebSocketPool } from "./websocket_client.ts";
+
+/** The connections that use one key. */
+interface Pools {
+  http: HttpPool;
+  webSockets: Map<string, WebSocketPool>;
+}
+
+/** Sends peer RPCs over WebSockets, or as HTTP requests to a peer that refuses the upgrade. */
+export class PeerClient {
+  readonly #identity: PeerIdentity;
+  /** The pools of each key that has been active, by the key's identity. */
+  readonly #pools = new Map<string | undefined, Pools>();
+  #activeKey: Psk | undefined;
+  #isClosed = false;
+
+  constructor(identity: PeerIdentity) {
+    this.#identity = identity;
+    this.#activeKey = identity.psks[0];
+  }
+
+  /**
+   * The {@linkcode PeerTransport} for a `Replicator`.
+   *
+   * @throws {DndError} if a dnd node refused the request; other errors come from the network
+   */
+  readonly send: PeerTransport = async (peer, request) => {
+    try {
+      // An oversized message would only close the connection, whereas HTTP gives the reason.
+      const canUpgrade = SUPPORTS_WEBSOCKETS && request.body.length <= MAX_BODY_BYTES;
+      let reply = canUpgrade ? await this.#webSocketsTo(peer).call(request) : undefined;
+      if (reply === undefined || reply === "upgrade-refused") {
+        reply = await this.#activePools().http.call(peer, request, this.#headersFor(peer));
+      }
+
+      if (reply.isError) {
+        throw decodeError(peer, reply.body);
+      }
+      return reply.body;
+    } catch (error) {
+      if (error instanceof StaleConnectionError) {
+        // All RPCs are idempotent, so the request can be sent again. The peer may also have applied
+        // it and crashed, so a failure to reconnect must not report it as undelivered.
+        return await this.send(peer, request).catch((retryError: unknown) => {
+          throw hasCode(retryError, "unreachable") ? error : retryError;
+        });
+      }
+
+      const { syscall, message } = error as NodeJS.ErrnoException;
+      throw syscall === "connect" ? notDeliveredError(message, error) : error;
+    }
+  };
+
+  /** Checks whether the member with this id responds at this address. */
+  async probe(member: Pick<Peer, "id" | "address">, signal: AbortSignal): Promise<boolean> {
+    try {
+      // An empty body is a read of no keys.
+      await this.send({ ...member, isAlive: true }, { name: "Read", body: Buffer.of(), signal });
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  /** Switches to new keys. Only the requests whose key is not among them fail. */
+  setKeys(psks: readonly Psk[]): void {
+    this.#activeKey = psks[0];
+    for (const [keyId, pools] of this.#pools) {
+      if (!psks.some(({ identity }) => identity === keyId)) {
+        closePools(pools);
+        this.#pools.delete(keyId);
+      }
+    }
+  }
+
+  /** Closes all connections. Requests in flight and later requests fail. */
+  close(): void {
+    this.#isClosed = true;
+    this.#pools.forEach(closePools);
+  }
+
+  #activePools(): Pools {
+    if (this.#isClosed) {
+      throw new Error("Cannot send an RPC: this node is shutting down");
+    }
+
+    const key = this.#activeKey;
+    const pools = this.#pools.get(key?.identity) ?? {
+      http: new HttpPool(key),
+      webSockets: new Map(),
+    };
+    this.#pools.set(key?.identity, pools);
+    return pools;
+  }
+
+  #webSocketsTo(peer: Peer): WebSocketPool {
+    const { webSockets } = this.#activePools();
+    const { address, id } = peer;
+    // Both ids are stated in the handshake, so a change of either needs new connections.
+    const poolId = `${address} ${id} ${this.#identity.clusterId?.()}`;
+    const existing = webSockets.get(poolId);
+    if (existing !== undefined) {
+      return existing;
+    }
+
+    for (const [otherId, other] of webSockets) {
+      if (other.isUnused) {
+        webSockets.delete(otherId);
+      }
+    }
+    const pool = new WebSocketPool({
+      address,
+      headers: this.#headersFor(peer),
+      key: this.#activeKey,
+    });
+    webSockets.set(poolId, pool);
+    return pool;
+  }
+
+  #headersFor(peer: Peer): Record<string, string> {
+    const clusterId = this.#identity.clusterId?.();
+    return {
+      [RPC_HEADERS.cluster]: encodeURIComponent(this.#identity.cluster),
+      ...(clusterId === undefined ? {} : { [RPC_HEADERS.clusterId]: clusterId }),
+      [RPC_HEADERS.from]: this.#identity.id,
+      [RPC_HEADERS.to]: peer.id,
+    };
+  }
+}
+
+function closePools({ http, webSockets }: Pools): void {
+  http.close();
+  webSockets.forEach((pool) => pool.close());
+}
+
+function decodeError(peer: Peer, body: Uint8Array): Error {
+  const { code, message, cluster, nodeId } = decode("RpcError", body);
+  const knownCode = Object.hasOwn(RPC_ERROR_STATUS, code) ? (code as RpcErrorCode) : "internal";
+  return new DndError(knownCode, `${displayName(peer)} refused the RPC: ${message}`, {
+    peer: { cluster, nodeId },
+  });
+}

@@ -1,0 +1,56 @@
+// The messages that carry RPCs over a WebSocket, as the protocol's SPEC.md defines them.
+//
+// An HTTP request costs more CPU than the small RPC inside it. A WebSocket pays for the headers
+// once. It carries one call at a time, so there are no request ids, a large page delays no vote,
+// and a caller cancels by closing the connection.
+import process from "node:process";
+import { DndError } from "@dnd/api";
+import { MAX_REQUEST_BYTES } from "./transport.ts";
+
+/** Bun replaces `ws` with its own module, which hides the bytes that the port's limits count. */
+export const SUPPORTS_WEBSOCKETS: boolean = !("bun" in process.versions);
+
+export const WEBSOCKET_OPTIONS = {
+  perMessageDeflate: false,
+  autoPong: false,
+  maxFragments: 1,
+} as const;
+
+/** The largest request body in a message. */
+export const MAX_BODY_BYTES: number = Math.max(...Object.values(MAX_REQUEST_BYTES));
+/** The most bytes that precede the body in a message. */
+export const MAX_PREFIX_BYTES = 256;
+
+const SUCCESS = Uint8Array.of(0);
+const FAILURE = Uint8Array.of(1);
+
+/** An encoded response, or an encoded `RpcError`. */
+export interface Reply {
+  isError: boolean;
+  body: Uint8Array;
+}
+
+export function encodeCall(name: string, body: Uint8Array): Buffer {
+  const message = Buffer.allocUnsafe(1 + name.length + body.length);
+  message[0] = name.length;
+  message.write(name, 1, "latin1");
+  message.set(body, 1 + name.length);
+  return message;
+}
+
+/** @throws {DndError} `invalid-request` if the message is truncated */
+export function decodeCall(message: Buffer): { name: string; body: Uint8Array } {
+  const bodyOffset = 1 + (message[0] ?? 0);
+  if (bodyOffset > message.length) {
+    throw new DndError("invalid-request", "A message must start with a length and an RPC's name");
+  }
+  return { name: message.toString("latin1", 1, bodyOffset), body: message.subarray(bodyOffset) };
+}
+
+export function encodeReply({ isError, body }: Reply): Buffer {
+  return Buffer.concat([isError ? FAILURE : SUCCESS, body]);
+}
+
+export function decodeReply(message: Buffer): Reply {
+  return { isError: message[0] !== SUCCESS[0], body: message.subarray(1) };
+}
