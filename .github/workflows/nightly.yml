@@ -29,9 +29,13 @@ jobs:
           - target: chaos:linearizability
             args: --rounds 5
           - target: chaos:availability
+          - target: chaos:upgrade
           - target: e2e:openapi-check
     steps:
       - uses: actions/checkout@v4
+        with:
+          # The upgrade check builds an earlier commit.
+          fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
           node-version: "20.20.2"

@@ -51,10 +51,10 @@ export class Cluster {
   }
 
   /** Starts a new node with the existing ones as seeds. Does not wait for rebalancing. */
-  async addNode(): Promise<NodeProcess> {
+  async addNode(overrides: Pick<NodeProcessOptions, "bin"> = {}): Promise<NodeProcess> {
     const host = await this.network?.addHost();
     const options = host === undefined ? {} : { host, flags: ["--insecure"] };
-    const node = this.define(`node${this.#defined.length + 1}`, options);
+    const node = this.define(`node${this.#defined.length + 1}`, { ...options, ...overrides });
 
     await node.start(this.nodes);
     this.nodes.push(node);

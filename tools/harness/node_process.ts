@@ -50,6 +50,8 @@ export class NodeProcess {
   httpPort = 0;
   redisPort = 0;
 
+  /** The path of `dnd.js`. Takes effect at the next start. */
+  bin: string;
   /** How far the node's clock is ahead of real time. Takes effect at the next start. */
   clockOffsetMs = 0;
   /** The longest stall of the event loop since the last start. */
@@ -63,6 +65,7 @@ export class NodeProcess {
   constructor(name: string, options: NodeProcessOptions = {}) {
     this.name = name;
     this.host = options.host ?? localHost(randomLoopbackAddress());
+    this.bin = options.bin ?? DND_BIN;
     this.#options = options;
   }
 
@@ -185,12 +188,12 @@ export class NodeProcess {
   }
 
   #commandLine(seeds: readonly NodeProcess[]): string[] {
-    const { bin = DND_BIN, dataDir, redis = false, flags = [], execArgv = [] } = this.#options;
+    const { dataDir, redis = false, flags = [], execArgv = [] } = this.#options;
 
     return [
       ...execArgv,
       `--import=${AGENT_URL.href}`,
-      bin,
+      this.bin,
       ...(seeds.length > 0 ? ["join", ...seeds.map((seed) => seed.gossipAddress)] : ["start"]),
       `--name=${this.name}`,
       dataDir === undefined ? "--ephemeral" : `--data-dir=${dataDir}`,

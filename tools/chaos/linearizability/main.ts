@@ -7,7 +7,6 @@ import { parseArgs } from "node:util";
 import {
   canCreateNamespaces,
   type Cluster,
-  EXIT_NO_VERDICT,
   type Fault,
   FAULTS,
   isIsolated,
@@ -20,9 +19,9 @@ import {
 } from "@dnd/harness";
 import { createReportDirectory, withCluster } from "../experiment.ts";
 import { mutantExecArgv } from "../mutant.ts";
-import { History, type Operation } from "./history.ts";
-import { checkHistory, isGoInstalled, prepareChecker, type Verdict } from "./porcupine.ts";
-import { OPERATION_TYPES, OUTCOMES } from "./requests.ts";
+import { History } from "./history.ts";
+import { checkHistory, isGoInstalled, prepareChecker } from "./porcupine.ts";
+import { report } from "./report.ts";
 import { Workload } from "./workload.ts";
 
 /** On a slow machine a fault lasts longer, so that each client still has time for many requests. */
@@ -30,10 +29,6 @@ const FAULT_DURATION_IN_LATENCIES = 40;
 const MIN_FAULT_DURATION_MS = 4000;
 const MAX_FAULT_DURATION_MS = 8000;
 const FAULT_INTERVAL_MS = 500;
-/** A history of failures is trivially linearizable, so each type of operation must succeed. */
-const MIN_SUCCESSES_PER_TYPE = 10;
-
-const EXIT_VIOLATION = 1;
 
 interface Options {
   rounds: number;
@@ -92,50 +87,10 @@ async function skewClocks({ nodes }: Cluster): Promise<void> {
 
 async function record(cluster: Cluster, options: Options & { history: History }) {
   const workload = new Workload(cluster, options.history);
-  const stop = new AbortController();
-  const clients = workload.run(stop.signal);
-
-  try {
+  await workload.runDuring(async () => {
     await injectFaults(cluster, { ...options, workload });
     await waitUntilReady(cluster.nodes);
-  } finally {
-    stop.abort();
-    await clients;
-  }
-
-  await workload.readAllKeys();
-}
-
-/** Prints the result and returns the exit code. */
-function report(operations: readonly Operation[], verdict: Verdict): number {
-  const count = (type: string, outcome: string) =>
-    operations.filter((other) => other.type === type && other.outcome === outcome).length;
-  const row = (type: string) =>
-    Object.fromEntries(OUTCOMES.map((outcome) => [outcome, count(type, outcome)]));
-  console.table(Object.fromEntries(OPERATION_TYPES.map((type) => [type, row(type)])));
-
-  const { keys, violations, undecided } = verdict;
-  if (violations.length > 0) {
-    for (const { key, timeline } of violations) {
-      console.log(`${key}: ${timeline}`);
-    }
-
-    console.log(`NOT linearizable: violations on ${violations.length} of ${keys} keys`);
-    return EXIT_VIOLATION;
-  }
-
-  if (undecided.length > 0) {
-    console.log(`Inconclusive: Porcupine timed out on ${undecided.join(", ")}`);
-    return EXIT_NO_VERDICT;
-  }
-
-  if (OPERATION_TYPES.some((type) => count(type, "ok") < MIN_SUCCESSES_PER_TYPE)) {
-    console.log("Inconclusive: too few operations succeeded. Check the logs, or raise --rounds");
-    return EXIT_NO_VERDICT;
-  }
-
-  console.log(`Linearizable: ${operations.length} operations on ${keys} keys`);
-  return 0;
+  });
 }
 
 async function main(): Promise<number> {

@@ -110,8 +110,22 @@ export class Workload {
     return this.#averageLatencyMs;
   }
 
+  /** Runs the clients during an experiment, which must leave the cluster ready for a last read. */
+  async runDuring(experiment: () => Promise<void>): Promise<void> {
+    const stop = new AbortController();
+    const clients = this.#run(stop.signal);
+
+    try {
+      await experiment();
+    } finally {
+      stop.abort();
+      await clients;
+    }
+    await this.#readAllKeys();
+  }
+
   /** Runs all clients until the signal is aborted. */
-  async run(signal: AbortSignal): Promise<void> {
+  async #run(signal: AbortSignal): Promise<void> {
     type Role = (client: number) => Promise<void>;
     const roles = [
       ...Array<Role>(WRITERS).fill((client) => this.#write(client)),
@@ -129,7 +143,7 @@ export class Workload {
   }
 
   /** Reads every key once more. The cluster has recovered, so no read may fail. */
-  async readAllKeys(): Promise<void> {
+  async #readAllKeys(): Promise<void> {
     // The clients share this iterator, so each key goes to one of them.
     const keys = this.#keys.values();
 

@@ -1,0 +1,87 @@
+// What must work in every mix of versions, apart from the reads and writes that Porcupine checks.
+// A change that adds an RPC or a field adds a check that makes nodes send it.
+import assert from "node:assert/strict";
+import {
+  type Cluster,
+  DEADLINE_MS,
+  eventually,
+  type NodeProcess,
+  sample,
+  waitUntilSettled,
+} from "@dnd/harness";
+
+/** The cluster after one of its nodes has been replaced. It is settled, and under load. */
+export interface Stage {
+  cluster: Cluster;
+  replaced: NodeProcess;
+  /** The nodes that run this checkout, for the check of a feature that the baseline lacks. */
+  upgraded: readonly NodeProcess[];
+}
+
+const PREFIX = "fixture/";
+/** Each of these keys has its own name as its value. */
+const KEYS = Array.from({ length: 200 }, (_, index) => `${PREFIX}${index}`).sort();
+
+/** Writes the keys that the checks expect, before the first node is replaced. */
+export async function writeFixture({ nodes }: Cluster): Promise<void> {
+  await Promise.all(KEYS.map((key) => sample(nodes).client.put(key, key, { w: "all" })));
+}
+
+async function assertFixtureOnAllReplicas({ client }: NodeProcess): Promise<void> {
+  // The circuit to a node that has just started may still be open.
+  const values = await eventually(() =>
+    Promise.all(KEYS.map((key) => client.get(key, { r: "all" }))),
+  );
+  assert.deepEqual(values, KEYS);
+}
+
+export const CHECKS: Record<string, (stage: Stage) => Promise<void>> = {
+  // A quorum would hide that a node cannot call one of the others.
+  async "every node reads from every replica"({ cluster }) {
+    await Promise.all(cluster.nodes.map(assertFixtureOnAllReplicas));
+  },
+
+  async "every node exports at quorum"({ cluster }) {
+    for (const { client } of cluster.nodes) {
+      const keys: string[] = [];
+      for await (const line of client.export({ prefix: PREFIX, r: "quorum" })) {
+        if ("key" in line) {
+          keys.push(line.key);
+        }
+      }
+      assert.deepEqual(keys.sort(), KEYS);
+    }
+  },
+
+  async "every node watches a write to all replicas"({ cluster, replaced }) {
+    for (const { client } of cluster.nodes) {
+      const key = `watched/${crypto.randomUUID()}`;
+      const { watchCursor } = await client.list({ prefix: key, watch: true });
+      await replaced.client.put(key, 1, { w: "all" });
+
+      const signal = AbortSignal.timeout(DEADLINE_MS);
+      const changes = client.watch({ key, after: watchCursor, signal });
+      const first = await changes.next();
+      await changes.return?.();
+      assert(first.done !== true && first.value.type === "put", `No change of ${key} arrived`);
+    }
+  },
+
+  async "a node of the other version joins, copies partitions and leaves"({ cluster, replaced }) {
+    const other = cluster.nodes.find(({ bin }) => bin !== replaced.bin);
+    if (other === undefined) {
+      return;
+    }
+
+    const node = await cluster.addNode({ bin: other.bin });
+    await waitUntilSettled(cluster.nodes);
+    const { items } = await node.client.list({ prefix: PREFIX, limit: KEYS.length });
+    assert.deepEqual(
+      items.map(({ key }) => key),
+      KEYS,
+    );
+
+    await cluster.removeNode(node);
+    await waitUntilSettled(cluster.nodes);
+  },
+};

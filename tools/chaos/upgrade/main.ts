@@ -1,0 +1,102 @@
+// Upgrades an encrypted cluster from the baseline one node at a time, and downgrades it again,
+// under quorum operations that must be linearizable. It takes --mutant <part of a name>.
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import {
+  Cluster,
+  DND_BIN,
+  type NodeProcess,
+  runProgram,
+  waitUntil,
+  waitUntilSettled,
+} from "@dnd/harness";
+import { createReportDirectory } from "../experiment.ts";
+import { History } from "../linearizability/history.ts";
+import { checkHistory, isGoInstalled, prepareChecker } from "../linearizability/porcupine.ts";
+import { report } from "../linearizability/report.ts";
+import { Workload } from "../linearizability/workload.ts";
+import { mutantExecArgv } from "../mutant.ts";
+import { prepareBaseline } from "./baseline.ts";
+import { CHECKS, writeFixture } from "./checks.ts";
+
+const NODE_COUNT = 3;
+const MIN_WRITES_PER_NODE = 30;
+
+/** A history of failures is linearizable, so each node must coordinate writes in every stage. */
+async function awaitWrites(nodes: readonly NodeProcess[], { operations }: History): Promise<void> {
+  const start = operations.length;
+  for (const { name } of nodes) {
+    await waitUntil(`${name} has coordinated ${MIN_WRITES_PER_NODE} writes`, () => {
+      const writes = operations
+        .slice(start)
+        .filter(({ node, type, outcome }) => node === name && type !== "get" && outcome === "ok");
+      return writes.length >= MIN_WRITES_PER_NODE;
+    });
+  }
+}
+
+/** Restarts each node with another program, on the same ports and data. */
+async function replaceNodes(cluster: Cluster, bin: string, history: History): Promise<void> {
+  for (const node of [...cluster.nodes]) {
+    const seconds = (performance.now() / 1000).toFixed(1);
+    console.log(`${seconds} s: ${bin === DND_BIN ? "upgrading" : "downgrading"} ${node.name}`);
+    const others = cluster.nodes.filter((other) => other !== node);
+
+    node.assertRunning();
+    assert.equal(await node.stop(), 0, `${node.name} did not shut down cleanly`);
+    await awaitWrites(others, history);
+
+    node.bin = bin;
+    await node.start(others);
+    await waitUntilSettled(cluster.nodes);
+    await awaitWrites(cluster.nodes, history);
+
+    const upgraded = cluster.nodes.filter((other) => other.bin === DND_BIN);
+    for (const [title, check] of Object.entries(CHECKS)) {
+      await check({ cluster, replaced: node, upgraded }).catch((cause: unknown) => {
+        throw new Error(`Failed check: ${title}`, { cause });
+      });
+    }
+  }
+}
+
+async function main(): Promise<number> {
+  const { values } = parseArgs({ options: { mutant: { type: "string" } } });
+  const execArgv = values.mutant === undefined ? [] : mutantExecArgv(values.mutant);
+
+  if (!isGoInstalled()) {
+    console.log("skipped: the upgrade check needs Go (https://go.dev/doc/install)");
+    return 0;
+  }
+  const baseline = prepareBaseline();
+  prepareChecker();
+
+  const logDirectory = createReportDirectory("upgrade");
+  const historyFile = join(logDirectory, "history.ndjson");
+  const history = new History();
+  const keyFile = join(logDirectory, "cluster.key");
+  writeFileSync(keyFile, randomBytes(32).toString("base64"), { mode: 0o600 });
+
+  try {
+    const flags = ["--profile=local", `--key-file=${keyFile}`];
+    await using cluster = new Cluster({ bin: baseline, logDirectory, flags, execArgv });
+    await cluster.start(NODE_COUNT);
+    await writeFixture(cluster);
+
+    await new Workload(cluster, history).runDuring(async () => {
+      await replaceNodes(cluster, DND_BIN, history);
+      await replaceNodes(cluster, baseline, history);
+    });
+  } finally {
+    writeFileSync(historyFile, history.toNdjson());
+    // A report may be collected by another user, who could not read this file.
+    rmSync(keyFile);
+  }
+
+  return report(history.operations, checkHistory(historyFile));
+}
+
+await runProgram(main);
