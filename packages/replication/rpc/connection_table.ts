@@ -16,7 +16,7 @@ export interface ConnectionLimits {
   maxEstablished: number;
   /** The time for the TLS handshake and the first complete request. */
   probationMs: number;
-  /** The time from a request's headers, or a message's first byte, until its response is flushed. */
+  /** The time from a request's headers or a message's first byte until its response is flushed. */
   requestMs: number;
   /** The time from a response until the headers of the next request are complete. */
   idleMs: number;

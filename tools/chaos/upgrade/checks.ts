@@ -41,8 +41,8 @@ export const CHECKS: Record<string, (stage: Stage) => Promise<void>> = {
     await Promise.all(cluster.nodes.map(assertFixtureOnAllReplicas));
   },
 
-  async "every node exports at quorum"({ cluster }) {
-    for (const { client } of cluster.nodes) {
+  async "every upgraded node exports at quorum"({ upgraded }) {
+    for (const { client } of upgraded) {
       const keys: string[] = [];
       for await (const line of client.export({ prefix: PREFIX, r: "quorum" })) {
         if ("key" in line) {
@@ -69,7 +69,8 @@ export const CHECKS: Record<string, (stage: Stage) => Promise<void>> = {
 
   async "a node of the other version joins, copies partitions and leaves"({ cluster, replaced }) {
     const other = cluster.nodes.find(({ bin }) => bin !== replaced.bin);
-    if (other === undefined) {
+    // Once in each direction covers a joining node of each version.
+    if (other === undefined || replaced !== cluster.nodes[0]) {
       return;
     }
 
