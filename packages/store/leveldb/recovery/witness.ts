@@ -76,6 +76,10 @@ export class Witness {
 
   /** Compares a database that has just been opened with the witness, and adopts its position. */
   async check(level: Level): Promise<DataLoss | undefined> {
+    // A background write that ran after the position was adopted would erase the evidence of a
+    // loss, before the database has a new id. As in `touch`, a failed write is safe to ignore.
+    await (this.#saveTimer === undefined ? this.#lastSave.catch(() => undefined) : this.touch());
+
     const [idContent] = (await level.getMany([ID_ROW], ROW_ENCODING)) as (Buffer | undefined)[];
     this.#commitRows = await readCommitRows(level);
 

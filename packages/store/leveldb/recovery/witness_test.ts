@@ -2,11 +2,14 @@ import { once } from "node:events";
 import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
+import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
-import { copyStore, untilWitnessed } from "../../_test_damage.ts";
+import { copyStore, openRawLevel, untilWitnessed } from "../../_test_damage.ts";
 import { createDirectory } from "../../_test_utils.ts";
-import { WITNESS_FILE } from "../../directory/witness_file.ts";
+import { WITNESS_FILE, WitnessFile } from "../../directory/witness_file.ts";
 import { VersionedMap } from "../../versioned_map.ts";
+import type { Level } from "../level.ts";
+import { Witness } from "./witness.ts";
 
 /** Removes the end of the last commit, and returns the name of the log. */
 function tearLastCommit(directory: string): string {
@@ -35,6 +38,25 @@ describe("The witness", () => {
 
     expect(reopened.dataLoss).to.equal(undefined);
     expect(reopened.witness.position.id).to.equal(map.witness.position.id);
+  });
+
+  it("finds a loss again after a crash in the reopen that first found it", async () => {
+    await using emptyLevel = openRawLevel(createDirectory()) as unknown as Level & AsyncDisposable;
+    const file = await WitnessFile.open(directory);
+    const witness = new Witness(file);
+    await emptyLevel.open();
+    await witness.start({ isFlushed: true });
+    witness.recordCommit();
+    const loss = await witness.check(emptyLevel);
+    // The commit's background write is due within this time.
+    await setTimeout(100);
+
+    const restarted = new Witness(file);
+    await restarted.load();
+    await file.close();
+
+    expect(loss).to.include({ cause: "corruption" });
+    expect(await restarted.check(emptyLevel)).to.deep.equal(loss);
   });
 
   it("warns about a lost commit if nothing listens, and keeps the log", async () => {
