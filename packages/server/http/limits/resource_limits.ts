@@ -22,7 +22,7 @@ import {
 } from "@dnd/api";
 import type { Operation } from "@dnd/replication";
 import {
-  Admission,
+  type Admission,
   LARGE_REQUEST_BYTES,
   queueFor,
   type QueueName,
@@ -54,7 +54,7 @@ export class ResourceLimits {
   readonly budget = new ByteBudget();
   readonly #metrics: LimitMetrics;
 
-  constructor(metrics: LimitMetrics, admission = new Admission()) {
+  constructor(metrics: LimitMetrics, admission: Admission) {
     this.admission = admission;
     this.connections = new Connections(metrics);
     this.#metrics = metrics;
@@ -135,10 +135,15 @@ export class ResourceLimits {
         return;
       }
       const isUpdate = isKeyOperation(op) && kindOfRequest(op, ctx) === "update";
+      const update = isUpdate ? { op, key: keyFromPath(ctx) } : undefined;
+      // `refuseIfOverloaded` does not know the key, whose excess waits in a queue of its own.
+      if (update !== undefined && this.admission.isOverloaded(queue, update.key)) {
+        throw REJECTIONS.overloaded;
+      }
       await this.admission.run(handle, {
         queue,
         slots: route.slots,
-        updates: isUpdate ? [{ op, key: keyFromPath(ctx) }] : undefined,
+        updates: update && [update],
         timeoutMs,
         isAbandoned: () => !ctx.response.writable,
       });

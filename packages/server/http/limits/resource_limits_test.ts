@@ -11,7 +11,7 @@ import { LimitMetrics } from "../../metrics/limit_metrics.ts";
 import { openSocket, sendRaw, useNode } from "../_test_utils.ts";
 import type { RequestContext, RequestState } from "../request_context.ts";
 import type { Route } from "../route.ts";
-import { SLOTS_PER_QUEUE } from "../../limits/admission.ts";
+import { Admission, ADMISSION_LIMITS, SLOTS_PER_QUEUE } from "../../limits/admission.ts";
 import { BUDGET_LIMITS } from "../../limits/byte_budget.ts";
 import { MAX_PIPELINE_DEPTH } from "./connections.ts";
 import { ResourceLimits } from "./resource_limits.ts";
@@ -29,8 +29,11 @@ describe("ResourceLimits", () => {
   let limits: ResourceLimits;
 
   /** Serves every request with one route, and returns a function that sends a request. */
-  async function serve(route: Pick<Route, "method" | "handle"> & Partial<Route>) {
-    limits = new ResourceLimits(new LimitMetrics(new Registry()));
+  async function serve(
+    route: Pick<Route, "method" | "handle"> & Partial<Route>,
+    admission = new Admission(),
+  ) {
+    limits = new ResourceLimits(new LimitMetrics(new Registry()), admission);
     const app = new Koa<RequestState>();
     app.silent = true;
     app.use((ctx) =>
@@ -89,6 +92,24 @@ describe("ResourceLimits", () => {
 
     const request = { queue: "large one", timeoutMs: 1, isAbandoned: () => false } as const;
     expect(await limits.admission.run(async () => "written", request)).to.equal("written");
+  });
+
+  it("refuses an update of an overloaded key without queueing it", async () => {
+    const admission = new Admission({
+      limits: { ...ADMISSION_LIMITS, targetDelayMs: -1, burstSlots: 1, maxDelayMs: Infinity },
+    });
+    const gate = new EventEmitter().setMaxListeners(0);
+    const handle = async () => void (await once(gate, "open"));
+    const send = await serve({ method: "patch", op: "patch", handle }, admission);
+    for (let count = 1; count <= SLOTS_PER_QUEUE / 2; count++) {
+      void Promise.allSettled([send()]);
+      await once(gate, "newListener");
+    }
+    void Promise.allSettled([send()]);
+    await eventually(() => expect(admission.queuedCount).to.equal(1));
+
+    expect((await send()).status).to.equal(429);
+    expect(admission.queuedCount).to.equal(1);
   });
 
   it("drops the response to a read if it does not fit", async () => {
