@@ -19,7 +19,7 @@ import { needsQuorum, type Operation } from "@dnd/replication";
 
 export const SLOTS_PER_QUEUE = 128;
 
-const SLOTS_PER_KEY = SLOTS_PER_QUEUE / 2;
+export const SLOTS_PER_KEY: number = SLOTS_PER_QUEUE / 4;
 const SLOTS_PER_WAITING_UPDATE = 1 / 32;
 
 /** The queues, each with the fewest slots that one of its requests takes. */
@@ -138,8 +138,8 @@ interface KeyQueue extends Queue {
   key: string;
   /** The requests that are waiting or running. */
   requestCount: number;
-  /** The claim that pays for loading the value, on behalf of all updates of the key. */
-  payer?: Claim;
+  /** Those that have passed this queue. The first pays for loading the value, on behalf of all. */
+  admitted: Set<Claim>;
 }
 
 interface AdmissionOptions {
@@ -229,6 +229,7 @@ export class Admission {
       waiters: [],
       key,
       requestCount: 0,
+      admitted: new Set(),
     };
     const slots = Math.min(reducedSlotsOf(request), SLOTS_PER_KEY);
     this.#keyQueues.set(id, keyQueue);
@@ -236,16 +237,16 @@ export class Admission {
 
     try {
       return await this.#runIn(keyQueue, { ...claim, slots }, () => {
-        if (keyQueue.payer === undefined) {
-          keyQueue.payer = claim;
-        } else {
+        if (keyQueue.admitted.add(claim).size > 1) {
           claim.slots = slots;
         }
         return this.#runIn(this.#queueOf(request.queue), claim, work);
       });
     } finally {
-      if (keyQueue.payer === claim) {
-        keyQueue.payer = undefined;
+      const [payer, successor] = keyQueue.admitted;
+      keyQueue.admitted.delete(claim);
+      if (payer === claim && successor !== undefined) {
+        this.#resize(successor, slotsOf(successor.request));
       }
       if (--keyQueue.requestCount === 0) {
         this.#keyQueues.delete(id);
@@ -256,13 +257,13 @@ export class Admission {
   #runIn<T>(queue: Queue, claim: Claim, work: (timeoutMs: number) => Promise<T>): Promise<T> {
     const { request, slots, queuedAt } = claim;
     const runInSlots = async () => {
-      queue.runningSlots += slots;
+      queue.runningSlots += claim.slots;
       claim.isRunning = true;
       this.#openTimeSlice();
       try {
         return await work(request.timeoutMs - (performance.now() - queuedAt));
       } finally {
-        // The claim may have been reduced in the meantime.
+        // The claim may have been resized in the meantime.
         queue.runningSlots -= claim.slots;
         claim.isRunning = false;
         this.#openTimeSlice();
@@ -382,13 +383,19 @@ export class Admission {
 
   /** The size of a value is not known on admission, so these slots are taken back afterwards. */
   #reduceClaimsOfLargeValues(): void {
-    for (const [, { key, payer }] of this.#keyQueues) {
+    for (const [, { key, admitted }] of this.#keyQueues) {
+      const [payer] = admitted;
       if (payer?.isRunning === true && this.#isUpdatingLargeValue?.(key) === true) {
-        const slots = reducedSlotsOf(payer.request);
-        this.#queueOf(payer.request.queue).runningSlots -= payer.slots - slots;
-        payer.slots = slots;
+        this.#resize(payer, reducedSlotsOf(payer.request));
       }
     }
+  }
+
+  #resize(claim: Claim, slots: number): void {
+    if (claim.isRunning) {
+      this.#queueOf(claim.request.queue).runningSlots += slots - claim.slots;
+    }
+    claim.slots = slots;
   }
 
   #sweep(): void {

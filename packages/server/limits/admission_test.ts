@@ -64,7 +64,7 @@ describe("Admission", () => {
   for (const [what, requestOf] of Object.entries({
     "increments of one key": () => updateOf("hot"),
     "increments of ten keys": (index: number) => updateOf(`hot/${index % 10}`),
-    "patches of one key": () => updateOf("hot", "patch"),
+    "patches of three keys": (index: number) => updateOf(`hot/${index % 3}`, "patch"),
     "updates of large values": (index: number) => updateOf(`large/${index}`),
   })) {
     it(`starts an update while hundreds of ${what} are waiting`, async () => {
@@ -79,6 +79,19 @@ describe("Admission", () => {
       expect(await submit(finishAtOnce, { queue: "update quorum" })).to.equal("done");
     });
   }
+
+  it("counts a whole slot for a key whose first update has ended", async () => {
+    const { submit, block, unblock } = createAdmission({ maxDelayMs: 0 });
+    for (let index = 0; index < SLOTS_PER_QUEUE; index++) {
+      const first = submit(finishAtOnce, updateOf(`key/${index}`));
+      void submit(block, updateOf(`key/${index}`));
+      await first;
+    }
+
+    const twoSlots = { ...updateOf("other"), slots: 2 };
+    expect(await submit(finishAtOnce, twoSlots)).not.to.equal("done");
+    unblock();
+  });
 
   it("sheds only the updates of the key that is overloaded", async () => {
     const { submit, block, unblock } = createAdmission({ targetDelayMs: -1, burstSlots: 1 });

@@ -11,7 +11,12 @@ import { LimitMetrics } from "../../metrics/limit_metrics.ts";
 import { openSocket, sendRaw, useNode } from "../_test_utils.ts";
 import type { RequestContext, RequestState } from "../request_context.ts";
 import type { Route } from "../route.ts";
-import { Admission, ADMISSION_LIMITS, SLOTS_PER_QUEUE } from "../../limits/admission.ts";
+import {
+  Admission,
+  ADMISSION_LIMITS,
+  SLOTS_PER_KEY,
+  SLOTS_PER_QUEUE,
+} from "../../limits/admission.ts";
 import { BUDGET_LIMITS } from "../../limits/byte_budget.ts";
 import { MAX_PIPELINE_DEPTH } from "./connections.ts";
 import { ResourceLimits } from "./resource_limits.ts";
@@ -101,7 +106,7 @@ describe("ResourceLimits", () => {
     const gate = new EventEmitter().setMaxListeners(0);
     const handle = async () => void (await once(gate, "open"));
     const send = await serve({ method: "patch", op: "patch", handle }, admission);
-    for (let count = 1; count <= SLOTS_PER_QUEUE / 2; count++) {
+    for (let count = 1; count <= SLOTS_PER_KEY; count++) {
       void Promise.allSettled([send()]);
       await once(gate, "newListener");
     }
