@@ -6,6 +6,7 @@ import process from "node:process";
 import { Worker } from "node:worker_threads";
 import type { DndError } from "@dnd/api";
 import { expect } from "chai";
+import { untilWitnessed } from "../_test_damage.ts";
 import { createDirectory, MODULE_URL } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
 import { trySocketLock } from "./directory_lock.ts";
@@ -76,6 +77,7 @@ describe("The directory lock", () => {
     it(`refuses a second open ${origin} without affecting the first`, async () => {
       await using map = await VersionedMap.open(directory);
       await map.set("before", 1);
+      await untilWitnessed(map, directory);
       const filesBefore = statFiles(directory);
 
       expect(await openAgain(directory)).to.equal("in-use");
