@@ -26,6 +26,8 @@ export interface BatchedOptions<Item> {
   sizeOf?: (item: Item) => number;
   /** The capacity in bytes, including the running batch. Default: 64 MiB. */
   maxQueuedBytes?: number;
+  /** Called after each batch, with the `performance.now()` since which its items have waited. */
+  onWait?: (startedAt: number) => void;
 }
 
 export interface EnqueueOptions {
@@ -89,6 +91,8 @@ export function batched<Item, Result>(
   /** An upper bound on the size of the removed waiters that are still in `queue`. */
   let droppedBytes = 0;
   let isDraining = false;
+  /** When the first item was added since a batch has last started. */
+  let firstAddedAt: number | undefined;
 
   function hasRoomFor(bytes: number): boolean {
     return queuedCount < MAX_QUEUED_ITEMS && queuedBytes + bytes <= maxQueuedBytes;
@@ -116,6 +120,7 @@ export function batched<Item, Result>(
       reject,
     };
     queue.push(waiter);
+    firstAddedAt ??= performance.now();
     queuedCount++;
     queuedBytes += bytes;
     if (options.signal !== undefined) {
@@ -180,6 +185,8 @@ export function batched<Item, Result>(
   }
 
   async function runBatch(batch: Waiter<Item, Result>[]): Promise<void> {
+    const waitingSince = firstAddedAt ?? performance.now();
+    firstAddedAt = undefined;
     try {
       settle(batch, await run(batch.map(({ item }) => item)));
     } catch (error) {
@@ -188,6 +195,7 @@ export function batched<Item, Result>(
         waiter.reject(error);
       }
     }
+    options.onWait?.(waitingSince);
 
     // Yield once, so that the callers that this batch has released can join the next one.
     isDraining = queuedCount > 0;
@@ -201,6 +209,8 @@ export function batched<Item, Result>(
     isDraining = batch.length > 0;
     if (isDraining) {
       void runBatch(batch);
+    } else {
+      firstAddedAt = undefined;
     }
   }
 

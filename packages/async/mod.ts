@@ -34,4 +34,6 @@ export {
 } from "./deadline.ts";
 export { resultWithin, sleep } from "./delay.ts";
 export { InFlightMap } from "./in_flight.ts";
+export { Pacer, SLICE_ENTRIES, SLICE_MS, type SliceOptions } from "./pacer.ts";
 export { Semaphore } from "./semaphore.ts";
+export { type Task, TaskList } from "./task_list.ts";
