@@ -9,6 +9,7 @@ export const RPC_NAMES = [
   "Repair",
   "Read",
   "FetchPartitions",
+  "Copy",
   "List",
   "Scan",
   "PollChanges",

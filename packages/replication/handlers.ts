@@ -15,13 +15,13 @@ import { voteOnAll } from "./replica/acceptor.ts";
 import { handleGetDigests } from "./replica/digests.ts";
 import { listLocal } from "./replica/list_page.ts";
 import type { Quarantine } from "./replica/quarantine.ts";
-import { handleFetchPartitions, handleRead } from "./replica/read.ts";
+import { handleCopy, handleFetchPartitions, handleRead } from "./replica/read.ts";
 import { type ReplicaContext, replicaStatus } from "./replica/replica.ts";
 import { scanLocal } from "./replica/scan_page.ts";
 import { listVersions } from "./replica/version_pages.ts";
 import { handleReplicate, mergeReplicated } from "./replica/write.ts";
 import { decodeRequest } from "./request_limits.ts";
-import { isOverload, type RpcHandler } from "./rpc/transport.ts";
+import { isBackground, isOverload, type RpcHandler } from "./rpc/transport.ts";
 
 interface HandlerContext extends ReplicaContext {
   readonly quarantine: Quarantine;
@@ -38,10 +38,14 @@ type Handlers = {
   ) => Promise<MessageInput<`${Name}Response`>>;
 };
 
+/** The RPCs that a client may be waiting for. */
+const CLIENT_RPCS = new Set<RpcName>(["Read", "Replicate", "Paxos", "List", "Scan"]);
+
 const handlers: Handlers = {
   Replicate: handleReplicate,
   Read: handleRead,
   FetchPartitions: handleFetchPartitions,
+  Copy: handleCopy,
   GetDigests: handleGetDigests,
   PollChanges: ({ changeFeed }, request) => changeFeed.handlePoll(request),
   GetStatus: (context) => context.localStatus(),
@@ -97,7 +101,7 @@ const handlers: Handlers = {
  *   if a queue of the store is full; also whatever the handler throws
  */
 export function createRpcHandler(context: HandlerContext): RpcHandler {
-  return async function handleRpc(name, body, senderId) {
+  return async function handleRpc(name, body, senderId, inBackground = (rest) => rest()) {
     context.quarantine.checkRpc(name, senderId);
     // A provisional node must not tell a peer that it is in sync, and a peer's first RPC can arrive
     // before gossip reports that peer.
@@ -109,7 +113,19 @@ export function createRpcHandler(context: HandlerContext): RpcHandler {
       context: HandlerContext,
       request: unknown,
     ) => Promise<RpcResponse<RpcName>>;
+    const { pacer } = context.map;
     try {
+      if (isBackground(name, request)) {
+        const slice = async () => {
+          // Either side may have been removed from the cluster during the wait.
+          context.quarantine.checkRpc(name, senderId);
+          return encode(`${name}Response`, await handler(context, request));
+        };
+        return await inBackground(() => pacer.run(slice));
+      }
+      if (CLIENT_RPCS.has(name)) {
+        pacer.recordRequest();
+      }
       return encode(`${name}Response`, await handler(context, request));
     } catch (cause) {
       throw isOverload(cause)

@@ -2,9 +2,9 @@
 //
 //     learn the replication factor -> start bootstraps -> sync with peers -> finish transfers
 //
-// Rebalancing has no data path of its own. It tells anti-entropy which partitions to sync with
-// which peers, and decides from the results which transfers are complete. Each round also
-// starts the delivery of hints, which then runs on its own.
+// Rebalancing tells anti-entropy which partitions to sync with which peers, and decides from the
+// results which transfers are complete. A round also starts the work that runs beside the loop:
+// hints, the sweep of registers, bulk copies and purges.
 import { setMaxListeners } from "node:events";
 import type { Issue } from "@dnd/api";
 import { detectPauses } from "./anti_entropy/pause_detector.ts";
@@ -80,7 +80,7 @@ export class MaintenanceLoop {
     this.#running = this.#run();
   }
 
-  /** How many partitions this node still has to bootstrap, catch up on, or hand off. */
+  /** How many partitions this node still has to bootstrap, catch up on, hand off or purge. */
   get pendingPartitions(): number {
     const { placement } = this.#context;
     if (placement.replicationFactor === undefined) {
@@ -88,7 +88,9 @@ export class MaintenanceLoop {
     }
 
     const isPending = (partition: number) =>
-      needsTransfer(this.#context, partition) || placement.states.stateOf(partition) === "stale";
+      needsTransfer(this.#context, partition) ||
+      placement.states.isPurging(partition) ||
+      placement.states.stateOf(partition) === "stale";
     return ALL_PARTITIONS.filter(isPending).length;
   }
 
@@ -153,7 +155,7 @@ export class MaintenanceLoop {
     this.#shutdown.abort();
     this.wakeUp();
     await this.#running;
-    await this.#sweeper.idle();
+    await Promise.all([this.#sweeper.idle(), this.#rebalancer.idle()]);
   }
 
   async #run(): Promise<void> {

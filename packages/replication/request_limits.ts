@@ -41,6 +41,7 @@ const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
   Repair: UPDATE_LIMITS,
   Read: { check: ({ keys, headerKeys }) => checkCount([...keys, ...headerKeys], "keys") },
   FetchPartitions: PARTITIONS_LIMITS,
+  Copy: {},
   List: {},
   Scan: { check: ({ position }) => checkRange([position], END_POSITION) },
   PollChanges: {},

@@ -1,5 +1,6 @@
 import { EventEmitter } from "node:events";
 import { contentTypeOf, decodeValue, DndError, hasCode, isWellFormed } from "@dnd/api";
+import type { Pacer, TaskList } from "@dnd/async";
 import { type Entry, type EntryHeader, isInternalKey, type KeyVersion } from "@dnd/protocol";
 import type { Database } from "./database.ts";
 import { type Level, openDatabase } from "./leveldb/open_database.ts";
@@ -52,13 +53,23 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   /** Reads entries and headers as they are stored, including tombstones and expired values. */
   readonly reader: Pick<
     RecordReader,
-    "read" | "readAll" | "peek" | "scanHeaders" | "keysInPartitions" | "scanInternalEntries"
+    | "read"
+    | "readAll"
+    | "peek"
+    | "scanHeaders"
+    | "scanValues"
+    | "keysInPartitions"
+    | "scanInternalEntries"
   >;
   /** The state of the write queue. */
   readonly writer: Pick<GroupCommit, "isStalled" | "hasRoomFor" | "flush">;
   readonly disk: Pick<Database, "availableBytes" | "isFull" | "diskUsage">;
   /** Lets the caller tie a snapshot of its own state to the contents of this map. */
   readonly witness: Database["witness"];
+  /** Paces the long work of this map, and that of a node around it. */
+  readonly pacer: Pacer;
+  /** The progress of that work. */
+  readonly tasks: TaskList;
   readonly #engine: StorageEngine;
 
   private constructor(database: Database, clock: Clock) {
@@ -67,6 +78,8 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     this.clock = clock;
     this.reader = this.#engine.reader;
     this.writer = this.#engine.writer;
+    this.pacer = this.#engine.pacer;
+    this.tasks = this.#engine.tasks;
     this.disk = database;
     this.witness = database.witness;
   }
@@ -155,6 +168,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
       return undefined;
     }
 
+    this.pacer.recordRequest();
     const entry = this.#engine.reader.readValueSync(key);
     return entry !== undefined && this.#isLive(entry) ? entry : undefined;
   }
@@ -212,7 +226,10 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    *   entry is invalid, in which case none is merged; `storage-full` or `too-many-requests`, in
    *   which case some may be
    */
-  async merge(entries: readonly Entry[], { onRefused }: MergeOptions = {}): Promise<Entry[]> {
+  async merge(
+    entries: readonly Entry[],
+    { onRefused, isBulk }: MergeOptions = {},
+  ): Promise<Entry[]> {
     for (const entry of entries) {
       checkEntry(entry);
     }
@@ -222,7 +239,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
         const entry = mergeEntry(incoming, current, this.clock);
         return entry === undefined ? { action: "skip" } : { action: "put", entry };
       };
-      return { key: incoming.key, valueBytes: incoming.value?.length, decide };
+      return { key: incoming.key, valueBytes: incoming.value?.length, isBulk, decide };
     });
     const results = await this.#engine.writer.applyAll(mutations);
 
@@ -289,6 +306,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     const { key, value } = content;
     // A commit reads all its keys in one call, so an invalid key could fail the whole group.
     checkKey(key);
+    this.pacer.recordRequest();
 
     const decide = (stored: EntryHeader | undefined): Decision => {
       const current = stateForUpdate(stored, this.clock);

@@ -3283,12 +3283,19 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             ReplicateRequest.prototype.update = null;
+            ReplicateRequest.prototype.routingDigest = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ReplicateRequest.prototype, "_update", {
                 get: $util.oneOfGetter($oneOfFields = ["update"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ReplicateRequest.prototype, "_routingDigest", {
+                get: $util.oneOfGetter($oneOfFields = ["routingDigest"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -3301,6 +3308,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     throw $Error("max depth exceeded");
                 if (message.update != null && $Object.hasOwnProperty.call(message, "update"))
                     $root.dnd.v1.Update.encode(message.update, writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.routingDigest != null && $Object.hasOwnProperty.call(message, "routingDigest"))
+                    writer.uint32(16).uint64(message.routingDigest);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3341,6 +3350,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._update = "update";
                             continue;
                         }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            message.routingDigest = reader.uint64();
+                            message._routingDigest = "routingDigest";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -3373,6 +3389,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         throw $TypeError(".dnd.v1.ReplicateRequest.update: object expected");
                     message.update = $root.dnd.v1.Update.fromObject(object.update, _depth + 1);
                 }
+                if (object.routingDigest != null)
+                    if ($util.Long)
+                        message.routingDigest = $util.Long.fromValue(object.routingDigest, true);
+                    else if (typeof object.routingDigest === "string")
+                        message.routingDigest = $parseInt(object.routingDigest, 10);
+                    else if (typeof object.routingDigest === "number")
+                        message.routingDigest = object.routingDigest;
+                    else if (typeof object.routingDigest === "object")
+                        message.routingDigest = new $util.LongBits(object.routingDigest.low >>> 0, object.routingDigest.high >>> 0).toNumber(true);
                 return message;
             };
 
@@ -3386,6 +3411,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 let object = {};
                 if (message.update != null && $Object.hasOwnProperty.call(message, "update"))
                     object.update = $root.dnd.v1.Update.toObject(message.update, options, _depth + 1);
+                if (message.routingDigest != null && $Object.hasOwnProperty.call(message, "routingDigest"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.routingDigest = typeof message.routingDigest === "number" ? $BigInt(message.routingDigest) : $util.Long.fromBits(message.routingDigest.low >>> 0, message.routingDigest.high >>> 0, true).toBigInt();
+                    else if (typeof message.routingDigest === "number")
+                        object.routingDigest = options.longs === $String ? $String(message.routingDigest) : message.routingDigest;
+                    else
+                        object.routingDigest = options.longs === $String ? $util.Long.prototype.toString.call(message.routingDigest) : options.longs === $Number ? new $util.LongBits(message.routingDigest.low >>> 0, message.routingDigest.high >>> 0).toNumber(true) : message.routingDigest;
                 return object;
             };
 
@@ -3593,12 +3625,19 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             RepairRequest.prototype.update = null;
+            RepairRequest.prototype.isUrgent = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(RepairRequest.prototype, "_update", {
                 get: $util.oneOfGetter($oneOfFields = ["update"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(RepairRequest.prototype, "_isUrgent", {
+                get: $util.oneOfGetter($oneOfFields = ["isUrgent"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -3611,6 +3650,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     throw $Error("max depth exceeded");
                 if (message.update != null && $Object.hasOwnProperty.call(message, "update"))
                     $root.dnd.v1.Update.encode(message.update, writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.isUrgent != null && $Object.hasOwnProperty.call(message, "isUrgent"))
+                    writer.uint32(16).bool(message.isUrgent);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3651,6 +3692,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._update = "update";
                             continue;
                         }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            message.isUrgent = reader.bool();
+                            message._isUrgent = "isUrgent";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -3683,6 +3731,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         throw $TypeError(".dnd.v1.RepairRequest.update: object expected");
                     message.update = $root.dnd.v1.Update.fromObject(object.update, _depth + 1);
                 }
+                if (object.isUrgent != null)
+                    message.isUrgent = $Boolean(object.isUrgent);
                 return message;
             };
 
@@ -3696,6 +3746,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 let object = {};
                 if (message.update != null && $Object.hasOwnProperty.call(message, "update"))
                     object.update = $root.dnd.v1.Update.toObject(message.update, options, _depth + 1);
+                if (message.isUrgent != null && $Object.hasOwnProperty.call(message, "isUrgent"))
+                    object.isUrgent = message.isUrgent;
                 return object;
             };
 
@@ -3862,6 +3914,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReadRequest.prototype.keys = $util.emptyArray;
             ReadRequest.prototype.requireCaughtUp = false;
             ReadRequest.prototype.headerKeys = $util.emptyArray;
+            ReadRequest.prototype.isBackground = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ReadRequest.prototype, "_isBackground", {
+                get: $util.oneOfGetter($oneOfFields = ["isBackground"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
 
             ReadRequest.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -3878,6 +3939,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (message.headerKeys != null && message.headerKeys.length)
                     for (let i = 0; i < message.headerKeys.length; ++i)
                         writer.uint32(42).string(message.headerKeys[i]);
+                if (message.isBackground != null && $Object.hasOwnProperty.call(message, "isBackground"))
+                    writer.uint32(48).bool(message.isBackground);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3936,6 +3999,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.headerKeys.push(reader.stringVerify());
                             continue;
                         }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            message.isBackground = reader.bool();
+                            message._isBackground = "isBackground";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -3980,6 +4050,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let i = 0; i < object.headerKeys.length; ++i)
                         message.headerKeys[i] = $String(object.headerKeys[i]);
                 }
+                if (object.isBackground != null)
+                    message.isBackground = $Boolean(object.isBackground);
                 return message;
             };
 
@@ -4009,6 +4081,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let j = 0; j < message.headerKeys.length; ++j)
                         object.headerKeys[j] = message.headerKeys[j];
                 }
+                if (message.isBackground != null && $Object.hasOwnProperty.call(message, "isBackground"))
+                    object.isBackground = message.isBackground;
                 return object;
             };
 
@@ -4551,6 +4625,327 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             return FetchPartitionsResponse;
+        })();
+
+        v1.CopyRequest = (function() {
+
+            const CopyRequest = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            CopyRequest.prototype.partitions = $util.newBuffer([]);
+            CopyRequest.prototype.after = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(CopyRequest.prototype, "_after", {
+                get: $util.oneOfGetter($oneOfFields = ["after"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            CopyRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.partitions != null && $Object.hasOwnProperty.call(message, "partitions") && message.partitions.length)
+                    writer.uint32(10).bytes(message.partitions);
+                if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
+                    writer.uint32(18).string(message.after);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            CopyRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.CopyRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.partitions = value;
+                            else
+                                delete message.partitions;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.after = reader.stringVerify();
+                            message._after = "after";
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            CopyRequest.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.CopyRequest)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.CopyRequest: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.CopyRequest();
+                if (object.partitions != null)
+                    if (object.partitions.length)
+                        if (typeof object.partitions === "string")
+                            $util.base64.decode(object.partitions, message.partitions = $util.newBuffer($util.base64.length(object.partitions)), 0);
+                        else if (object.partitions.length >= 0)
+                            message.partitions = object.partitions;
+                if (object.after != null)
+                    message.after = $String(object.after);
+                return message;
+            };
+
+            CopyRequest.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults)
+                    if (options.bytes === $String)
+                        object.partitions = "";
+                    else {
+                        object.partitions = [];
+                        if (options.bytes !== $Array)
+                            object.partitions = $util.newBuffer(object.partitions);
+                    }
+                if (message.partitions != null && $Object.hasOwnProperty.call(message, "partitions"))
+                    object.partitions = options.bytes === $String ? $util.base64.encode(message.partitions, 0, message.partitions.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.partitions) : message.partitions;
+                if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
+                    object.after = message.after;
+                return object;
+            };
+
+            CopyRequest.prototype.toJSON = function() {
+                return CopyRequest.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return CopyRequest;
+        })();
+
+        v1.CopyResponse = (function() {
+
+            const CopyResponse = function (properties) {
+                this.entries = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            CopyResponse.prototype.entries = $util.emptyArray;
+            CopyResponse.prototype.nextCursor = null;
+            CopyResponse.prototype.status = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(CopyResponse.prototype, "_nextCursor", {
+                get: $util.oneOfGetter($oneOfFields = ["nextCursor"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(CopyResponse.prototype, "_status", {
+                get: $util.oneOfGetter($oneOfFields = ["status"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            CopyResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.entries != null && message.entries.length)
+                    for (let i = 0; i < message.entries.length; ++i)
+                        $root.dnd.v1.Entry.encode(message.entries[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.nextCursor != null && $Object.hasOwnProperty.call(message, "nextCursor"))
+                    writer.uint32(18).string(message.nextCursor);
+                if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
+                    $root.dnd.v1.ReplicaStatus.encode(message.status, writer.uint32(26).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            CopyResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.CopyResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.entries && message.entries.length))
+                                message.entries = [];
+                            message.entries.push($root.dnd.v1.Entry.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.nextCursor = reader.stringVerify();
+                            message._nextCursor = "nextCursor";
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            message.status = $root.dnd.v1.ReplicaStatus.decode(reader, reader.size(), $undefined, _depth + 1, message.status);
+                            message._status = "status";
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            CopyResponse.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.CopyResponse)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.CopyResponse: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.CopyResponse();
+                if (object.entries) {
+                    if (!$Array.isArray(object.entries))
+                        throw $TypeError(".dnd.v1.CopyResponse.entries: array expected");
+                    message.entries = $Array(object.entries.length);
+                    for (let i = 0; i < object.entries.length; ++i) {
+                        if (!$util.isObject(object.entries[i]))
+                            throw $TypeError(".dnd.v1.CopyResponse.entries: object expected");
+                        message.entries[i] = $root.dnd.v1.Entry.fromObject(object.entries[i], _depth + 1);
+                    }
+                }
+                if (object.nextCursor != null)
+                    message.nextCursor = $String(object.nextCursor);
+                if (object.status != null) {
+                    if (!$util.isObject(object.status))
+                        throw $TypeError(".dnd.v1.CopyResponse.status: object expected");
+                    message.status = $root.dnd.v1.ReplicaStatus.fromObject(object.status, _depth + 1);
+                }
+                return message;
+            };
+
+            CopyResponse.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.entries = [];
+                if (message.entries && message.entries.length) {
+                    object.entries = $Array(message.entries.length);
+                    for (let j = 0; j < message.entries.length; ++j)
+                        object.entries[j] = $root.dnd.v1.Entry.toObject(message.entries[j], options, _depth + 1);
+                }
+                if (message.nextCursor != null && $Object.hasOwnProperty.call(message, "nextCursor"))
+                    object.nextCursor = message.nextCursor;
+                if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
+                    object.status = $root.dnd.v1.ReplicaStatus.toObject(message.status, options, _depth + 1);
+                return object;
+            };
+
+            CopyResponse.prototype.toJSON = function() {
+                return CopyResponse.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return CopyResponse;
         })();
 
         v1.ListRequest = (function() {
@@ -7398,6 +7793,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             GetDigestsResponse.prototype.status = null;
             GetDigestsResponse.prototype.drainingPartitions = $util.emptyArray;
             GetDigestsResponse.prototype.table = null;
+            GetDigestsResponse.prototype.keyCount = null;
+            GetDigestsResponse.prototype.isSweeping = null;
 
             let $oneOfFields;
 
@@ -7410,6 +7807,18 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(GetDigestsResponse.prototype, "_table", {
                 get: $util.oneOfGetter($oneOfFields = ["table"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(GetDigestsResponse.prototype, "_keyCount", {
+                get: $util.oneOfGetter($oneOfFields = ["keyCount"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(GetDigestsResponse.prototype, "_isSweeping", {
+                get: $util.oneOfGetter($oneOfFields = ["isSweeping"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -7428,6 +7837,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(26).uint32s(message.drainingPartitions);
                 if (message.table != null && $Object.hasOwnProperty.call(message, "table"))
                     $root.dnd.v1.RoutingTable.encode(message.table, writer.uint32(34).fork(), _depth + 1).ldelim();
+                if (message.keyCount != null && $Object.hasOwnProperty.call(message, "keyCount"))
+                    writer.uint32(40).uint32(message.keyCount);
+                if (message.isSweeping != null && $Object.hasOwnProperty.call(message, "isSweeping"))
+                    writer.uint32(48).bool(message.isSweeping);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7498,6 +7911,20 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._table = "table";
                             continue;
                         }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            message.keyCount = reader.uint32();
+                            message._keyCount = "keyCount";
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            message.isSweeping = reader.bool();
+                            message._isSweeping = "isSweeping";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -7548,6 +7975,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         throw $TypeError(".dnd.v1.GetDigestsResponse.table: object expected");
                     message.table = $root.dnd.v1.RoutingTable.fromObject(object.table, _depth + 1);
                 }
+                if (object.keyCount != null)
+                    message.keyCount = object.keyCount >>> 0;
+                if (object.isSweeping != null)
+                    message.isSweeping = $Boolean(object.isSweeping);
                 return message;
             };
 
@@ -7580,6 +8011,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (message.table != null && $Object.hasOwnProperty.call(message, "table"))
                     object.table = $root.dnd.v1.RoutingTable.toObject(message.table, options, _depth + 1);
+                if (message.keyCount != null && $Object.hasOwnProperty.call(message, "keyCount"))
+                    object.keyCount = message.keyCount;
+                if (message.isSweeping != null && $Object.hasOwnProperty.call(message, "isSweeping"))
+                    object.isSweeping = message.isSweeping;
                 return object;
             };
 
@@ -7602,12 +8037,19 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             ListVersionsRequest.prototype.buckets = $util.emptyArray;
             ListVersionsRequest.prototype.after = null;
+            ListVersionsRequest.prototype.isUrgent = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ListVersionsRequest.prototype, "_after", {
                 get: $util.oneOfGetter($oneOfFields = ["after"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ListVersionsRequest.prototype, "_isUrgent", {
+                get: $util.oneOfGetter($oneOfFields = ["isUrgent"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -7622,6 +8064,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(10).uint32s(message.buckets);
                 if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
                     writer.uint32(18).string(message.after);
+                if (message.isUrgent != null && $Object.hasOwnProperty.call(message, "isUrgent"))
+                    writer.uint32(24).bool(message.isUrgent);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7676,6 +8120,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._after = "after";
                             continue;
                         }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            message.isUrgent = reader.bool();
+                            message._isUrgent = "isUrgent";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -7712,6 +8163,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (object.after != null)
                     message.after = $String(object.after);
+                if (object.isUrgent != null)
+                    message.isUrgent = $Boolean(object.isUrgent);
                 return message;
             };
 
@@ -7732,6 +8185,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
                     object.after = message.after;
+                if (message.isUrgent != null && $Object.hasOwnProperty.call(message, "isUrgent"))
+                    object.isUrgent = message.isUrgent;
                 return object;
             };
 

@@ -1185,6 +1185,9 @@ export declare namespace dnd {
 
             /** The entries that clients have written. */
             update: (dnd.v1.Update|null);
+
+            /** The digest of the sender's routing table. If the receiver's is the same, it need not forward. */
+            routingDigest: (number|null);
         }
 
         namespace ReplicateRequest {
@@ -1194,6 +1197,9 @@ export declare namespace dnd {
 
                 /** The entries that clients have written. */
                 update?: (dnd.v1.Update.$Properties|null);
+
+                /** The digest of the sender's routing table. If the receiver's is the same, it need not forward. */
+                routingDigest?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1281,6 +1287,9 @@ export declare namespace dnd {
 
             /** The entries that the receiver may be missing. */
             update: (dnd.v1.Update|null);
+
+            /** Skips the wait for the pacer, because a draining partition depends on this request. */
+            isUrgent: (boolean|null);
         }
 
         namespace RepairRequest {
@@ -1290,6 +1299,9 @@ export declare namespace dnd {
 
                 /** The entries that the receiver may be missing. */
                 update?: (dnd.v1.Update.$Properties|null);
+
+                /** Skips the wait for the pacer, because a draining partition depends on this request. */
+                isUrgent?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1374,6 +1386,9 @@ export declare namespace dnd {
 
             /** Further keys, of which only the headers are wanted. */
             headerKeys: string[];
+
+            /** Whether this is a part of long work, which may wait up to 2 s for the pacer. */
+            isBackground: (boolean|null);
         }
 
         namespace ReadRequest {
@@ -1392,6 +1407,9 @@ export declare namespace dnd {
 
                 /** Further keys, of which only the headers are wanted. */
                 headerKeys?: string[];
+
+                /** Whether this is a part of long work, which may wait up to 2 s for the pacer. */
+                isBackground?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1566,6 +1584,102 @@ export declare namespace dnd {
 
             /** Shape of a FetchPartitionsResponse. */
             type $Shape = dnd.v1.FetchPartitionsResponse.$Properties;
+        }
+
+        /**
+         * Properties of a CopyRequest.
+         * @deprecated Use dnd.v1.CopyRequest.$Properties instead.
+         */
+        interface ICopyRequest extends dnd.v1.CopyRequest.$Properties {
+        }
+
+        /** The request of PeerService.Copy. */
+        class CopyRequest {
+
+            /**
+             * Constructs a new CopyRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.CopyRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** A bitmap of the wanted partitions. */
+            partitions: Uint8Array;
+
+            /** The `next_cursor` of the previous page, which may have come from another node. */
+            after: (string|null);
+        }
+
+        namespace CopyRequest {
+
+            /** Properties of a CopyRequest. */
+            interface $Properties {
+
+                /** A bitmap of the wanted partitions. */
+                partitions?: Uint8Array;
+
+                /** The `next_cursor` of the previous page, which may have come from another node. */
+                after?: (string|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CopyRequest. */
+            type $Shape = dnd.v1.CopyRequest.$Properties;
+        }
+
+        /**
+         * Properties of a CopyResponse.
+         * @deprecated Use dnd.v1.CopyResponse.$Properties instead.
+         */
+        interface ICopyResponse extends dnd.v1.CopyResponse.$Properties {
+        }
+
+        /** The response of PeerService.Copy. */
+        class CopyResponse {
+
+            /**
+             * Constructs a new CopyResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.CopyResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The entries that have a value, in key order, with the internal keys last. A page may be empty. */
+            entries: dnd.v1.Entry[];
+
+            /** The last key that this page covers. Absent on the last page. */
+            nextCursor: (string|null);
+
+            /** The state of the receiver. The page covers only the partitions that are in sync. */
+            status: (dnd.v1.ReplicaStatus|null);
+        }
+
+        namespace CopyResponse {
+
+            /** Properties of a CopyResponse. */
+            interface $Properties {
+
+                /** The entries that have a value, in key order, with the internal keys last. A page may be empty. */
+                entries?: dnd.v1.Entry.$Properties[];
+
+                /** The last key that this page covers. Absent on the last page. */
+                nextCursor?: (string|null);
+
+                /** The state of the receiver. The page covers only the partitions that are in sync. */
+                status?: (dnd.v1.ReplicaStatus.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CopyResponse. */
+            type $Shape = dnd.v1.CopyResponse.$Properties;
         }
 
         /**
@@ -2501,6 +2615,12 @@ export declare namespace dnd {
 
             /** The receiver's table after the merge, if the request had one. It replaces SyncRoutingTable. */
             table: (dnd.v1.RoutingTable|null);
+
+            /** About how many keys have a value in the receiver's in-sync partitions. */
+            keyCount: (number|null);
+
+            /** Whether the digests may differ only because the receiver is removing obsolete registers. */
+            isSweeping: (boolean|null);
         }
 
         namespace GetDigestsResponse {
@@ -2519,6 +2639,12 @@ export declare namespace dnd {
 
                 /** The receiver's table after the merge, if the request had one. It replaces SyncRoutingTable. */
                 table?: (dnd.v1.RoutingTable.$Properties|null);
+
+                /** About how many keys have a value in the receiver's in-sync partitions. */
+                keyCount?: (number|null);
+
+                /** Whether the digests may differ only because the receiver is removing obsolete registers. */
+                isSweeping?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2555,6 +2681,9 @@ export declare namespace dnd {
 
             /** Continues after this key, which must be in the first of the buckets. */
             after: (string|null);
+
+            /** Skips the wait for the pacer, because a draining partition depends on this request. */
+            isUrgent: (boolean|null);
         }
 
         namespace ListVersionsRequest {
@@ -2570,6 +2699,9 @@ export declare namespace dnd {
 
                 /** Continues after this key, which must be in the first of the buckets. */
                 after?: (string|null);
+
+                /** Skips the wait for the pacer, because a draining partition depends on this request. */
+                isUrgent?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -63,6 +63,8 @@ export interface TransferSessions {
   readonly syncWith: ReadonlySet<string>;
   /** Whether no replica is in sync, so that the partition is pulled from bootstrapping ones too. */
   readonly mergesSurvivors: boolean;
+  /** Whether even routine sessions skip the partition, because a bulk copy is fetching it. */
+  readonly awaitsCopy: boolean;
 }
 
 export interface RoundPlan<T extends TransferSessions = TransferSessions> {
@@ -83,6 +85,11 @@ export interface RoundResult {
 
 interface Round extends RoundPlan, RoundResult {
   shared: SharedRepairs;
+  /**
+   * Whether a registered partition refuses writes until the round ends. Such a round is not paced,
+   * and leaves all other repairs to the next one.
+   */
+  isUrgent: boolean;
   /** The peer with which all shared partitions are compared. */
   routinePeerId: string | undefined;
 }
@@ -146,8 +153,11 @@ export class AntiEntropyScheduler {
       ...plan,
       sessions: new Map(),
       hasBacklog: false,
-      shared: { admitted: new Set(), lock: pLimit(1), hints: this.#hintDelivery },
+      shared: { admitted: new Set(), cost: 0, lock: pLimit(1), hints: this.#hintDelivery },
       routinePeerId,
+      isUrgent: placement.states.draining.some(
+        (partition) => placement.states.stateOf(partition) !== "absent",
+      ),
     };
     const pending = ALL_PARTITIONS.filter(
       (partition) => plan.transfers.has(partition) || this.#isStale(partition),
@@ -163,7 +173,8 @@ export class AntiEntropyScheduler {
           return true;
         }
         const isCatchingUp = transfer === undefined && this.#isStale(partition);
-        const isSyncWanted = peer.id === routinePeerId || isCatchingUp;
+        const isSyncWanted =
+          (peer.id === routinePeerId && transfer?.awaitsCopy !== true) || isCatchingUp;
         return (
           isSyncWanted && registered.has(partition) && placement.states.acceptsWrites(partition)
         );
@@ -184,7 +195,7 @@ export class AntiEntropyScheduler {
 
   async #runSession(peer: Peer, round: Round, compared: number[]): Promise<void> {
     const { map, placement, events } = this.#context;
-    const { shared, signal } = round;
+    const { shared, isUrgent, signal } = round;
     const startedAt = performance.now();
     const generation = this.#generation;
 
@@ -197,7 +208,7 @@ export class AntiEntropyScheduler {
 
     let result: SyncResult;
     try {
-      const plan = { partitions, shared, timeoutMs: state.timeoutMs, signal };
+      const plan = { partitions, shared, isUrgent, timeoutMs: state.timeoutMs, signal };
       result = await syncWithPeer(this.#context, peer, plan);
     } catch (error) {
       signal.throwIfAborted();
@@ -249,16 +260,21 @@ export class AntiEntropyScheduler {
     const transfer = round.transfers.get(partition);
     const isPulled = round.canPull && this.#context.placement.shouldReplicate(partition);
 
-    // A handoff that the peer's full disk has refused is not urgent. Otherwise such handoffs would
+    // A handoff that the peer's full disk has refused is routine. Otherwise such handoffs would
     // take up the round's limit of partitions, and starve the transfers that can finish.
     const isBlocked = state.refused.has(partition) && !isPulled;
-    const isUrgent =
+    const isAwaited =
       !state.hasSynced ||
       (transfer !== undefined && !isBlocked) ||
       (this.#isStale(partition) && isPulled);
 
     const pullMode = transfer?.mergesSurvivors === true ? "merge" : "exchange";
-    return { mode: isPulled ? pullMode : "push", isRepairDue: isUrgent || isDue(state, partition) };
+    const isPostponed = round.isUrgent && !this.#context.placement.states.isDraining(partition);
+    return {
+      mode: isPulled ? pullMode : "push",
+      isRepairDue: !isPostponed && (isAwaited || isDue(state, partition)),
+      isRoutine: !isAwaited,
+    };
   }
 
   /** A heartbeat that finds no difference counts as a session. */

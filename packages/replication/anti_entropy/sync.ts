@@ -7,7 +7,7 @@
 // Each page is repaired before the next is requested, so a session that fails keeps its progress.
 // The same session serves bootstrap and handoff, which are only larger differences.
 import { hasCode } from "@dnd/api";
-import { sleep } from "@dnd/async";
+import { sleep, SLICE_ENTRIES } from "@dnd/async";
 import {
   bucketOf,
   BUCKETS_PER_PARTITION,
@@ -25,9 +25,16 @@ import { inSyncPartitionsOf } from "../peers/peer_channel.ts";
 import { ALL_PARTITIONS, type PartitionSet } from "../placement/partition_set.ts";
 import { decodeDigests, EMPTY_DIGEST, requireDigests, waitForDigests } from "../replica/digests.ts";
 import { readBatch } from "../replica/read.ts";
-import { isAfter, MAX_BUCKETS_PER_PAGE, scanBuckets } from "../replica/version_pages.ts";
+import { isSweeping } from "../replica/registers.ts";
+import {
+  isAfter,
+  MAX_BUCKETS_PER_PAGE,
+  MAX_VERSIONS_PER_PAGE,
+  scanBuckets,
+  take,
+} from "../replica/version_pages.ts";
 import { mergeReplicated } from "../replica/write.ts";
-import { MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
+import { estimateSize, type SizeEstimate } from "./size_estimate.ts";
 
 const CONCURRENCY = 2;
 
@@ -43,18 +50,25 @@ const FETCH_BUDGET_MS = 1_000;
 /** Short rounds disturb clients less, and let transferred partitions go into service sooner. */
 const MAX_PARTITIONS_PER_ROUND = 128;
 
-/** What a session does if the two replicas of a partition differ. */
+/** Towards that limit, a partition counts once more for each such number of missing keys. */
+const MISSING_KEYS_PER_PARTITION = 40;
+
+/** What a session does if the two replicas of a partition differ. It is fixed for the session. */
 export interface PartitionPlan {
   /** A handoff only has to `push`. To `merge` is to pull even from a peer that is not in sync. */
   mode: "push" | "exchange" | "merge";
   /** If false, the difference is only reported. */
   isRepairDue: boolean;
+  /** A routine repair waits while either side sweeps its registers, as their digests then differ. */
+  isRoutine?: boolean;
 }
 
 /** What the concurrent sessions of a round share. */
 export interface SharedRepairs {
   /** The partitions that the round repairs, with any peer. */
   admitted: Set<number>;
+  /** How much of `MAX_PARTITIONS_PER_ROUND` they take. */
+  cost: number;
   /** Sessions that repaired at the same time would each fetch the same missing entries. */
   lock: LimitFunction;
   hints: Pick<HintDelivery, "awaitClusterHints">;
@@ -65,6 +79,8 @@ export interface SessionPlan {
   partitions: ReadonlyMap<number, PartitionPlan>;
   /** Without it, the session repairs everything at once, and does not wait for hints. */
   shared?: SharedRepairs;
+  /** Whether neither side waits for its pacer. Default: false. */
+  isUrgent?: boolean;
   /** The timeout of each RPC. Default: `RPC_TIMEOUT_MS`. */
   timeoutMs?: number;
   /** Abandons the session. */
@@ -73,7 +89,7 @@ export interface SessionPlan {
 
 export interface PartitionOutcome {
   /**
-   * - `skipped`: not in the plan, or different on a peer that is bootstrapping it
+   * - `skipped`: not in the plan, or different because of a sweep or the peer's bootstrap
    * - `deferred`: different, and left to a later session
    * - `identical`: the digests were equal
    * - `reconciled`: repaired, apart from concurrent writes
@@ -96,6 +112,8 @@ export interface SyncResult {
   epoch: number;
   /** Indexed by partition. */
   outcomes: readonly PartitionOutcome[];
+  /** Absent if the peer is too old to tell its size, or to be the source of a bulk copy. */
+  size?: SizeEstimate | undefined;
 }
 
 /** Whether a session has left no difference that it could have repaired. */
@@ -127,6 +145,8 @@ interface Session extends NodeContext, SessionPlan {
   /** The partitions for which the peer has been in sync in every response. */
   stillInSync: PartitionSet;
   isPeerFull: boolean;
+  isEitherSweeping: boolean;
+  size: SizeEstimate | undefined;
   outcomeOf: (partition: number) => PartitionOutcome;
 }
 
@@ -167,14 +187,16 @@ export async function syncWithPeer(
     peerDigests: decodeDigests(response.digests),
     stillInSync: peerInSync,
     isPeerFull: false,
+    isEitherSweeping: response.isSweeping === true || isSweeping(map),
+    size: estimateSize(context, response),
     outcomeOf: (partition) => outcomes[partition] as PartitionOutcome,
   };
   await (shared?.lock(compareAndRepair, session) ?? compareAndRepair(session));
-  return { epoch, outcomes };
+  return { epoch, outcomes, size: session.size };
 }
 
 async function compareAndRepair(session: Session): Promise<void> {
-  const { digests, placement, peer, peerDigests, shared } = session;
+  const { digests, placement, peer, peerDigests } = session;
 
   // The peer is probably repairing the same backlog. Starting from opposite ends divides the work.
   const compared = [...session.partitions];
@@ -183,13 +205,15 @@ async function compareAndRepair(session: Session): Promise<void> {
   }
 
   const toRepair: number[] = [];
-  for (const [partition, { mode, isRepairDue }] of compared) {
+  for (const [partition, { mode, isRepairDue, isRoutine }] of compared) {
     const outcome = session.outcomeOf(partition);
     if (digests.partitions[partition] === peerDigests[partition]) {
       outcome.status = "identical";
+    } else if (isRoutine === true && session.isEitherSweeping) {
+      outcome.status = "skipped";
     } else if (outcome.isPeerInSync || mode === "merge") {
       outcome.status = "deferred";
-      if (isRepairDue && (shared === undefined || admit(shared, partition))) {
+      if (isRepairDue && admit(session, partition)) {
         toRepair.push(partition);
       }
     }
@@ -208,11 +232,24 @@ async function compareAndRepair(session: Session): Promise<void> {
   await Promise.all(workers);
 }
 
-function admit({ admitted }: SharedRepairs, partition: number): boolean {
-  if (admitted.size < MAX_PARTITIONS_PER_ROUND) {
-    admitted.add(partition);
+function admit({ shared, size, placement }: Session, partition: number): boolean {
+  if (shared === undefined || shared.admitted.has(partition)) {
+    return true;
   }
-  return admitted.has(partition);
+  if (shared.cost >= MAX_PARTITIONS_PER_ROUND) {
+    return false;
+  }
+
+  const isBootstrapping = placement.states.stateOf(partition) === "bootstrapping";
+  const missingKeys = isBootstrapping ? (size?.missingKeysPerPartition ?? 0) : 0;
+  shared.cost += 1 + Math.floor(missingKeys / MISSING_KEYS_PER_PARTITION);
+  shared.admitted.add(partition);
+  return true;
+}
+
+/** Runs a slice of this node's work. The peer paces its own. */
+function paced<T>({ map, isUrgent, signal }: Session, slice: () => Promise<T>): Promise<T> {
+  return isUrgent === true ? slice() : map.pacer.run(slice, { signal });
 }
 
 function shouldPull({ partitions }: Session, partition: number): boolean {
@@ -339,11 +376,11 @@ async function findDifferingBuckets(session: Session, partitions: number[]): Pro
 
 /** Pages through the peer's versions in ascending buckets, and repairs each page. */
 async function repairBuckets(session: Session, buckets: number[]): Promise<void> {
-  const { peer } = session;
+  const { peer, isUrgent } = session;
   let request: Page = { buckets };
 
   while (true) {
-    const response = await callPeer(session, "ListVersions", request);
+    const response = await callPeer(session, "ListVersions", { isUrgent, ...request });
     const { nextCursor } = response;
     await repairPage(session, request, response);
     if (nextCursor === undefined) {
@@ -370,7 +407,7 @@ async function repairPage(
   const keysToPush: string[] = [];
 
   // This node may have far more keys in the range than the peer, so they are pushed as they come.
-  for await (const header of scanBuckets(map, request.buckets, range)) {
+  for await (const header of inSlices(session, scanBuckets(map, request.buckets, range))) {
     const { key, version } = header;
     const peerVersion = newerOnPeer.get(key) ?? "";
     if (version >= peerVersion) {
@@ -385,16 +422,24 @@ async function repairPage(
         keysToPush.push(key);
       }
     }
-    if (keysToPush.length === MAX_MESSAGE_ENTRIES) {
+    if (keysToPush.length === SLICE_ENTRIES) {
       await pushEntries(session, keysToPush.splice(0));
     }
   }
   await pushEntries(session, keysToPush);
 
   const keysToPull = [...newerOnPeer.keys()].filter((key) => shouldPull(session, partitionOf(key)));
-  for (let start = 0; start < keysToPull.length; start += MAX_MESSAGE_ENTRIES) {
-    await pullEntries(session, keysToPull.slice(start, start + MAX_MESSAGE_ENTRIES));
+  for (let start = 0; start < keysToPull.length; start += SLICE_ENTRIES) {
+    await pullEntries(session, keysToPull.slice(start, start + SLICE_ENTRIES));
   }
+}
+
+async function* inSlices<T>(session: Session, scan: AsyncIterator<T>): AsyncGenerator<T> {
+  let slice: T[];
+  do {
+    slice = await paced(session, () => take(scan, MAX_VERSIONS_PER_PAGE));
+    yield* slice;
+  } while (slice.length === MAX_VERSIONS_PER_PAGE);
 }
 
 async function pullEntries(session: Session, keys: string[]): Promise<void> {
@@ -402,7 +447,10 @@ async function pullEntries(session: Session, keys: string[]): Promise<void> {
   let remaining = keys;
 
   while (remaining.length > 0) {
-    const { entries, remainingKeys } = await callPeer(session, "Read", { keys: remaining });
+    const { entries, remainingKeys } = await callPeer(session, "Read", {
+      keys: remaining,
+      isBackground: session.isUrgent !== true,
+    });
     await storePulled(session, entries);
     if (remainingKeys.length >= remaining.length) {
       throw new Error(`${displayName(peer)} read none of ${remaining.length} requested keys`);
@@ -412,18 +460,18 @@ async function pullEntries(session: Session, keys: string[]): Promise<void> {
 }
 
 async function storePulled(session: Session, entries: Entry[]): Promise<void> {
-  const stored = await mergeReplicated(session, entries);
+  const stored = await paced(session, () => mergeReplicated(session, entries));
   recordRepair(session, "pulled", stored, stored.length);
 }
 
 async function pushEntries(session: Session, keys: string[]): Promise<void> {
-  const { map } = session;
+  const { map, isUrgent } = session;
   let remaining = keys;
 
   while (remaining.length > 0) {
-    const { entries, remainingKeys } = await readBatch(map, remaining);
+    const { entries, remainingKeys } = await paced(session, () => readBatch(map, remaining));
     try {
-      const { storedCount } = await callPeer(session, "Repair", { update: { entries } });
+      const { storedCount } = await callPeer(session, "Repair", { update: { entries }, isUrgent });
       recordRepair(session, "pushed", entries, storedCount);
     } catch (error) {
       // A full disk on the peer does not fail the session. Otherwise a new node with a value that

@@ -3,7 +3,7 @@
 // An old proposal that the entry does not cover was left by a proposer that failed before its
 // commit. It may have been decided, so it is never dropped. A round without commands finishes it,
 // and a later sweep removes the registers of that round.
-import { withTimeout } from "@dnd/async";
+import { SLICE_ENTRIES, withTimeout } from "@dnd/async";
 import { type Entry, ownerOf } from "@dnd/protocol";
 import pLimit from "p-limit";
 import type { NodeContext } from "../peers/context.ts";
@@ -11,12 +11,14 @@ import { RPC_TIMEOUT_MS } from "../peers/peer_channel.ts";
 import { expiryHorizon, hasExpired, isObsolete } from "../replica/registers.ts";
 import { propose } from "./proposer.ts";
 
-/** Limits the reads and the rounds that a sweep has in flight. */
+/** Limits the rounds that a sweep has in flight. */
 const CONCURRENCY = 16;
 
 export class RegisterSweeper {
   readonly #context: NodeContext;
   #sweptHorizon = 0;
+  /** How many registers the last sweep has seen, as an estimate for the next. */
+  #lastCount = 0;
   #running: Promise<void> | undefined;
 
   constructor(context: NodeContext) {
@@ -40,36 +42,46 @@ export class RegisterSweeper {
   async #sweep(signal: AbortSignal): Promise<void> {
     const { map, events } = this.#context;
     const limit = pLimit(CONCURRENCY);
+    const task = map.tasks.start("sweep", this.#lastCount);
+    const paced = <T>(slice: () => Promise<T>) =>
+      map.pacer.run(slice, { signal, overdueMs: performance.now() - task.startedAt });
 
     try {
-      for await (const registers of map.reader.scanInternalEntries()) {
-        const expired = registers.filter(({ version }) => hasExpired(map, version));
-        const obsolete = await limit.map(expired, (register) => this.#inspect(register, signal));
-        await map.purge(obsolete.flat());
-        if (signal.aborted) {
-          return;
+      const pages = map.reader.scanInternalEntries();
+      const nextPage = () => paced(() => pages.next());
+      for (let page = await nextPage(); !page.done; page = await nextPage()) {
+        const expired = page.value.filter(({ version }) => hasExpired(map, version));
+        while (expired.length > 0) {
+          const unfinished = await paced(() =>
+            this.#purgeObsolete(expired.splice(0, SLICE_ENTRIES)),
+          );
+          await limit.map(unfinished, ({ key }) => this.#finish(key, signal));
         }
+        task.advance(page.value.length);
       }
+      this.#lastCount = task.done;
     } catch (error) {
-      events.emit("syncFailure", { error: error as Error });
+      if (!signal.aborted) {
+        events.emit("syncFailure", { error: error as Error });
+      }
+    } finally {
+      task.end();
     }
   }
 
-  /** Returns an expired register if it can be removed, and nothing otherwise. */
-  async #inspect(register: Entry, signal: AbortSignal): Promise<Entry[]> {
-    const { key } = register;
-    if (signal.aborted) {
-      return [];
-    }
-    if (await isObsolete(this.#context.map, register)) {
-      return [register];
-    }
+  /** Returns the registers that have to stay. */
+  async #purgeObsolete(expired: Entry[]): Promise<Entry[]> {
+    const { map } = this.#context;
+    const areObsolete = await Promise.all(expired.map((register) => isObsolete(map, register)));
+    await map.purge(expired.filter((_, position) => areObsolete[position]));
+    return expired.filter((_, position) => !areObsolete[position]);
+  }
 
+  async #finish(key: string, signal: AbortSignal): Promise<void> {
     // A quorum without this replica might not see the proposal, and would leave it in place.
     const finish = (deadline: AbortSignal) =>
       propose(this.#context, ownerOf(key), [], deadline, { awaitsAllReplicas: true });
     // Without a quorum, the proposal stays until the next sweep.
     await withTimeout(finish, { timeoutMs: RPC_TIMEOUT_MS, signal }).catch(() => undefined);
-    return [];
   }
 }

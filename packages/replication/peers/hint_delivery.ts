@@ -11,11 +11,10 @@
 // delivery sends what anti-entropy would: an entry that a member stores now, in a `Repair` RPC that
 // is subject to the same quarantine.
 import { hasCode } from "@dnd/api";
-import { resultWithin, sleep } from "@dnd/async";
+import { resultWithin, sleep, SLICE_ENTRIES, type Task } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import type { Peer } from "../peer.ts";
 import { readBatch } from "../replica/read.ts";
-import { MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
 import type { NodeContext } from "./context.ts";
 import type { ReportTable } from "./report_table.ts";
 
@@ -151,19 +150,21 @@ export class HintDelivery {
 
   /** Ends when no hints are left, or at the first failure. A later call of `start` retries. */
   async #deliver(peer: Peer): Promise<void> {
+    const task = this.#context.map.tasks.start("hints", 0);
     const deliverBatches = async () => {
       let isAccepted = true;
       while (isAccepted && this.#context.hints.has(peer.id) && !this.#shutdown.signal.aborted) {
-        isAccepted = await this.#deliverBatch(peer, MAX_MESSAGE_ENTRIES);
+        isAccepted = await this.#deliverBatch(peer, SLICE_ENTRIES, task);
       }
     };
 
     // A peer with a full disk refuses every delivery, and each round retries. Try a single entry
     // first, so that those retries do not read and send whole batches.
-    if (await this.#deliverBatch(peer, 1)) {
+    if (await this.#deliverBatch(peer, 1, task)) {
       await Promise.all(Array.from({ length: CONCURRENCY }, deliverBatches));
     }
 
+    task.end();
     this.#deliveries.delete(peer.id);
     if (!this.#context.hints.has(peer.id)) {
       this.#waits.delete(peer.id);
@@ -171,7 +172,7 @@ export class HintDelivery {
   }
 
   /** Delivers up to `limit` hints, and returns whether that has succeeded. */
-  async #deliverBatch(peer: Peer, limit: number): Promise<boolean> {
+  async #deliverBatch(peer: Peer, limit: number, task: Task): Promise<boolean> {
     const { hints, events } = this.#context;
 
     // The hints are removed first, so that a write that is missed meanwhile leaves a new one.
@@ -180,6 +181,8 @@ export class HintDelivery {
       for (const [source, group] of this.#groupBySource(peer, keys)) {
         await this.#sendEntries(peer, source, group);
       }
+      task.advance(keys.length);
+      task.total = task.done + hints.countFor(peer.id);
       return true;
     } catch (error) {
       if (hasCode(error, "invalid-request")) {
@@ -233,8 +236,8 @@ export class HintDelivery {
     while (remaining.length > 0) {
       const { entries, remainingKeys } =
         source === "local"
-          ? await readBatch(map, remaining)
-          : await rpc.to(source).call("Read", { keys: remaining }, signal);
+          ? await map.pacer.run(() => readBatch(map, remaining), { signal })
+          : await rpc.to(source).call("Read", { keys: remaining, isBackground: true }, signal);
       if (remainingKeys.length >= remaining.length) {
         throw new Error(`Cannot deliver hints: none of ${remaining.length} keys was read`);
       }

@@ -57,6 +57,10 @@ export class HintStore {
     return this.#byPeerId.has(peerId);
   }
 
+  countFor(peerId: string): number {
+    return this.#byPeerId.get(peerId)?.keys.size ?? 0;
+  }
+
   /** Records that a peer has missed a write of a key, unless the peer is no replica of that key. */
   add(peerId: string, key: string): void {
     const hints = this.#byPeerId.get(peerId) ?? { keys: new Set(), bytes: 0 };

@@ -28,7 +28,7 @@ import type { Quarantine } from "../replica/quarantine.ts";
 import { registerKey } from "../replica/registers.ts";
 import type { ReadResponse, ReplicaResponse, VoteResponse } from "../replica/replica.ts";
 import { drainingError } from "../replica/write.ts";
-import type { PeerTransport } from "../rpc/transport.ts";
+import { isBackground, type PeerTransport } from "../rpc/transport.ts";
 import { CircuitBreaker, type ProbeLimit } from "./circuit_breaker.ts";
 import type { HintStore } from "./hint_store.ts";
 import type { LatencyTracker } from "./latency_tracker.ts";
@@ -186,7 +186,10 @@ export class PeerChannel {
     const body =
       name === "PollChanges"
         ? await transmit()
-        : await this.#breaker.run(transmit, { isFast: FAST_RPCS.has(name), signal });
+        : await this.#breaker.run(transmit, {
+            isFast: FAST_RPCS.has(name) && !isBackground(name, request),
+            signal,
+          });
 
     const response = decode(`${name}Response`, body);
     const { status, table } = response as { status?: ReplicaStatus; table?: RoutingTableMessage };
@@ -296,7 +299,8 @@ export class PeerChannel {
     const entries = writes.map(({ entry }) => entry);
     let response: RpcResponse<"Replicate">;
     try {
-      response = await this.call("Replicate", { update: { entries } });
+      const routingDigest = this.#node.placement.routingTable.digest;
+      response = await this.call("Replicate", { update: { entries }, routingDigest });
     } catch (error) {
       entries.forEach(({ key }) => this.#node.hints.add(this.#peer.id, key));
       throw error;

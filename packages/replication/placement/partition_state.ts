@@ -23,6 +23,9 @@
 // longer counts as caught up. Draining is a flag and not a state, because it is often cancelled,
 // and the replica must then return to the state that it had.
 //
+// A released partition is *purging* while its data is being deleted. A purge deletes whatever it
+// scans, so the partition stays draining, and cannot start a bootstrap, until `stopPurging`.
+//
 // A partition is *damaged* from a loss of its local data until its next bootstrap has finished.
 import { ALL_PARTITIONS, PartitionSet } from "./partition_set.ts";
 
@@ -57,6 +60,7 @@ interface PersistedStates {
 export class PartitionStates {
   readonly #states: PartitionState[] = ALL_PARTITIONS.map(() => "absent");
   readonly #draining = new Set<number>();
+  readonly #purging = new Set<number>();
   readonly #damaged = new Set<number>();
   // Most RPC responses carry one of these sets, so they are cached until the next change.
   #inSync: PartitionSet | undefined;
@@ -77,6 +81,11 @@ export class PartitionStates {
     return this.#caughtUp;
   }
 
+  get purging(): number[] {
+    return [...this.#purging];
+  }
+
+  /** The partitions whose handoff is in its last round. */
   get draining(): number[] {
     return [...this.#draining];
   }
@@ -104,7 +113,11 @@ export class PartitionStates {
   }
 
   isDraining(partition: number): boolean {
-    return this.#draining.has(partition);
+    return this.#draining.has(partition) || this.isPurging(partition);
+  }
+
+  isPurging(partition: number): boolean {
+    return this.#purging.has(partition);
   }
 
   isDamaged(partition: number): boolean {
@@ -119,7 +132,9 @@ export class PartitionStates {
    */
   apply(transition: Transition, partitions: readonly number[]): boolean {
     const { from, to } = TRANSITIONS[transition];
-    const affected = partitions.filter((partition) => from.includes(this.stateOf(partition)));
+    const affected = partitions.filter(
+      (partition) => from.includes(this.stateOf(partition)) && !this.isPurging(partition),
+    );
     for (const partition of affected) {
       this.#states[partition] = to;
       if (transition === "finishBootstrap") {
@@ -149,6 +164,15 @@ export class PartitionStates {
         this.#clearCache();
       }
     }
+  }
+
+  startPurging(partitions: readonly number[]): void {
+    partitions.forEach((partition) => this.#purging.add(partition));
+  }
+
+  /** @returns whether any of the partitions was being purged */
+  stopPurging(partitions: readonly number[]): boolean {
+    return partitions.filter((partition) => this.#purging.delete(partition)).length > 0;
   }
 
   /** Replaces all states. In-sync partitions become stale: writes may have been missed since. */

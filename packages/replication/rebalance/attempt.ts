@@ -31,7 +31,8 @@ export function needsTransfer({ map, placement }: NodeContext, partition: number
     return !placement.states.isInSync(partition);
   }
 
-  return mayHaveData(map, partition) || placement.states.stateOf(partition) !== "absent";
+  const hasData = mayHaveData(map, partition) && !placement.states.isPurging(partition);
+  return hasData || placement.states.stateOf(partition) !== "absent";
 }
 
 export function beginAttempt({ map, placement }: NodeContext, partition: number): Attempt {

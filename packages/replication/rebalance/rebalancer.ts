@@ -3,12 +3,11 @@
 //
 // Bootstrap: a node first lists itself for the partition in the routing table, so that it receives
 // all new writes, and then syncs with the other replicas to get the old ones. No write falls
-// between the two steps.
+// between the two steps. If much is missing, a bulk copy does most of that work first.
 //
 // Handoff: a node with data of a partition that is not assigned to it pushes the data to the
 // assigned members, drains the partition, and deletes its copy. This covers both the previous
 // replicas after a membership change and the fallbacks of sloppy writes.
-import { BUCKETS_PER_PARTITION, type KeyVersion } from "@dnd/protocol";
 import { assertInvariant } from "@dnd/store/replica";
 import type { RoundPlan, TransferSessions } from "../anti_entropy/scheduler.ts";
 import type { SyncResult } from "../anti_entropy/sync.ts";
@@ -23,10 +22,10 @@ import {
   needsTransfer,
   statesIn,
 } from "./attempt.ts";
+import { BulkCopy } from "./bulk_copy.ts";
+import { Purger } from "./purger.ts";
 import { count, decideTransfer } from "./transfer.ts";
 import { TransferScheduler } from "./transfer_scheduler.ts";
-
-const PURGE_BATCH_SIZE = 500;
 
 /**
  * How likely a replica is to keep draining after new entries have spoiled its last round. If it
@@ -49,6 +48,8 @@ export class Rebalancer {
   readonly #context: NodeContext;
   readonly #options: RebalancerOptions;
   readonly #scheduler: TransferScheduler;
+  readonly #copy: BulkCopy;
+  readonly #purger: Purger;
   #blockingPeerIds: ReadonlySet<string> = new Set();
   /** The partitions for which the last round has decided `merge-survivors`. */
   readonly #partitionsToMerge = new Set<number>();
@@ -57,11 +58,18 @@ export class Rebalancer {
     this.#context = context;
     this.#options = options;
     this.#scheduler = new TransferScheduler(context, reports);
+    this.#copy = new BulkCopy(context);
+    this.#purger = new Purger(context);
   }
 
   /** The members whose silence kept a transfer from finishing in the last round. */
   get blockingPeerIds(): ReadonlySet<string> {
     return this.#blockingPeerIds;
+  }
+
+  /** Resolves when no copy and no purge is running. */
+  async idle(): Promise<void> {
+    await Promise.all([this.#copy.idle(), this.#purger.idle()]);
   }
 
   /** Starts accepting writes for all partitions that are assigned to this node. */
@@ -73,6 +81,7 @@ export class Rebalancer {
 
     const partitions = ALL_PARTITIONS.filter((partition) => placement.shouldReplicate(partition));
     // A partition may have become this node's responsibility again during its handoff.
+    await this.#purger.cancel(partitions);
     placement.states.stopDraining(partitions);
     if (placement.transition("startBootstrap", partitions)) {
       await placement.save();
@@ -95,9 +104,10 @@ export class Rebalancer {
     const chosenPartners = this.#scheduler.planSessions(attempts, hasHeardFromAllPeers);
     const transfers = new Map<number, Attempt & TransferSessions>();
     for (const attempt of attempts) {
-      const syncWith = new Set(chosenPartners.get(attempt.partition));
+      const awaitsCopy = this.#copy.covers(attempt.partition);
+      const syncWith = new Set(awaitsCopy ? [] : chosenPartners.get(attempt.partition));
       const mergesSurvivors = this.#partitionsToMerge.has(attempt.partition);
-      transfers.set(attempt.partition, { ...attempt, syncWith, mergesSurvivors });
+      transfers.set(attempt.partition, { syncWith, mergesSurvivors, awaitsCopy, ...attempt });
     }
     return { transfers, canPull, signal };
   }
@@ -137,6 +147,10 @@ export class Rebalancer {
       await this.#deleteReleased(handedOff, plan.signal);
     } else if (bootstrapped.length > 0) {
       await placement.save();
+    }
+
+    if (plan.canPull && !attempts.some(({ awaitsCopy }) => awaitsCopy)) {
+      this.#copy.startIfWorthwhile(sessions, plan.signal);
     }
 
     const unfinished = attempts.filter(({ partition }) => needsTransfer(this.#context, partition));
@@ -201,33 +215,14 @@ export class Rebalancer {
     return { bootstrapped, initialized, handedOff };
   }
 
-  /** Saves the release of partitions, and then deletes their data. */
+  /** Saves the release of partitions, and then starts to delete their data. */
   async #deleteReleased(partitions: readonly number[], signal: AbortSignal): Promise<void> {
     const { placement } = this.#context;
     try {
       await placement.save();
-      for (const partition of partitions) {
-        signal.throwIfAborted();
-        await this.#purge(partition);
-        placement.states.stopDraining([partition]);
-      }
+      this.#purger.add(partitions, signal);
     } finally {
       placement.states.stopDraining(partitions);
     }
-  }
-
-  async #purge(partition: number): Promise<void> {
-    const { map } = this.#context;
-    const fromBucket = partition * BUCKETS_PER_PARTITION;
-    const toBucket = fromBucket + BUCKETS_PER_PARTITION;
-
-    const batch: KeyVersion[] = [];
-    for await (const keyVersion of map.reader.scanHeaders(fromBucket, toBucket)) {
-      batch.push(keyVersion);
-      if (batch.length >= PURGE_BATCH_SIZE) {
-        await map.purge(batch.splice(0));
-      }
-    }
-    await map.purge(batch);
   }
 }

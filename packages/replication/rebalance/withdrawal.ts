@@ -91,7 +91,10 @@ async function pushToPartners(
     await context.map.writer.flush();
     const shared = attempts.filter(({ partnerIds }) => partnerIds.includes(peer.id));
     const partitions = new Map(shared.map(({ partition }) => [partition, PUSH]));
-    sessions.set(peer.id, await syncWithPeer(context, peer, { partitions, signal }));
+    sessions.set(
+      peer.id,
+      await syncWithPeer(context, peer, { partitions, isUrgent: true, signal }),
+    );
   };
 
   // A shutdown must not hang on a peer. What is not pushed now is handed off after the restart.

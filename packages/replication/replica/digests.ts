@@ -9,6 +9,7 @@ import { type Messages, PARTITION_COUNT, type RpcResponse } from "@dnd/protocol"
 import type { VersionedMap } from "@dnd/store";
 import type { CompleteDigests } from "@dnd/store/replica";
 import type { PartitionSet } from "../placement/partition_set.ts";
+import { isSweeping } from "./registers.ts";
 import { type ReplicaContext, replicaStatus } from "./replica.ts";
 
 /** The digest of a partition or bucket that has neither entries nor tombstones. */
@@ -56,8 +57,16 @@ export async function handleGetDigests(
     digests: encodeDigests(digests),
     status: replicaStatus(placement),
     drainingPartitions: placement.states.draining,
+    keyCount: estimateInSyncKeys({ map, placement }),
+    isSweeping: isSweeping(map),
     table: table && placement.routingTable.toMessage(),
   };
+}
+
+/** Errs on the low side while this node has partitions that are only partly copied or purged. */
+function estimateInSyncKeys({ map, placement }: Pick<ReplicaContext, "map" | "placement">): number {
+  const { inSync, registered, purging } = placement.states;
+  return Math.round((map.size * inSync.size) / Math.max(registered.size + purging.length, 1));
 }
 
 /** Concatenates digests as 8 bytes each. Every platform that LevelDB builds on is little-endian. */

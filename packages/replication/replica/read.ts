@@ -1,11 +1,15 @@
-import type { Entry, Messages, RpcResponse } from "@dnd/protocol";
+import { SLICE_ENTRIES } from "@dnd/async";
+import { type Entry, type Messages, partitionOf, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
+import { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_MESSAGE_BYTES, MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
 import { type ReplicaContext, replicaStatus, trackCoverage } from "./replica.ts";
 
 /** Value sizes are unknown before the first read, so it covers only a few keys. */
 const INITIAL_CONCURRENCY = 4;
 const MAX_CONCURRENCY = 64;
+
+const MAX_COPY_PAGE_BYTES = 1024 * 1024;
 
 interface Batch {
   entries: Entry[];
@@ -68,11 +72,38 @@ export async function handleFetchPartitions(
   { partitions, after }: Messages["FetchPartitionsRequest"],
 ): Promise<RpcResponse<"FetchPartitions">> {
   // The extra key reveals whether there is another page.
-  const limit = MAX_MESSAGE_ENTRIES + 1;
+  const limit = SLICE_ENTRIES + 1;
   const keys = await map.reader.keysInPartitions(partitions, limit, after);
-  const { entries, remainingKeys } = await readBatch(map, keys);
+  const page = keys.slice(0, SLICE_ENTRIES);
+  const { entries, remainingKeys } = await readBatch(map, page);
 
-  const lastKeyRead = keys[keys.length - remainingKeys.length - 1];
-  const nextCursor = remainingKeys.length > 0 ? lastKeyRead : undefined;
+  const readCount = page.length - remainingKeys.length;
+  const nextCursor = readCount < keys.length ? keys[readCount - 1] : undefined;
   return { entries, nextCursor, status: replicaStatus(placement) };
+}
+
+/** Returns a page of a bulk copy. Its work is bounded by the rows that it scans, wanted or not. */
+export async function handleCopy(
+  { map, placement }: ReplicaContext,
+  { partitions, after }: Messages["CopyRequest"],
+): Promise<RpcResponse<"Copy">> {
+  const covered = trackCoverage(placement);
+  const wanted = PartitionSet.fromBytes(partitions).intersection(covered());
+  const entries: Entry[] = [];
+  let scannedCount = 0;
+  let scannedBytes = 0;
+
+  for await (const page of map.reader.scanValues(after)) {
+    for (const entry of page) {
+      if (wanted.has(partitionOf(entry.key))) {
+        entries.push(entry);
+      }
+      scannedCount++;
+      scannedBytes += entry.value?.length ?? 0;
+      if (scannedCount === MAX_MESSAGE_ENTRIES || scannedBytes >= MAX_COPY_PAGE_BYTES) {
+        return { entries, nextCursor: entry.key, status: replicaStatus(placement, covered()) };
+      }
+    }
+  }
+  return { entries, status: replicaStatus(placement, covered()) };
 }

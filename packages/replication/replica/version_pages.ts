@@ -13,7 +13,7 @@ import type { VersionedMap } from "@dnd/store";
 export const MAX_BUCKETS_PER_PAGE = 1_024;
 
 /** Even with keys of the maximum size, this many versions fit into one message. */
-const MAX_VERSIONS_PER_PAGE = 2_000;
+export const MAX_VERSIONS_PER_PAGE = 2_000;
 
 /** Starting a scan costs about as much as reading this many keys. */
 const SCAN_COST_IN_KEYS = 32;
@@ -44,6 +44,19 @@ export async function listVersions(
     versions.push({ key, version });
   }
   return { versions };
+}
+
+/** Advances a scan by up to `limit` items. */
+export async function take<T>(scan: AsyncIterator<T>, limit: number): Promise<T[]> {
+  const items: T[] = [];
+  while (items.length < limit) {
+    const next = await scan.next();
+    if (next.done === true) {
+      break;
+    }
+    items.push(next.value);
+  }
+  return items;
 }
 
 /** Yields the local versions in ascending buckets, ordered by bucket and then by key. */

@@ -14,14 +14,14 @@ import { isWritable, type ReplicaContext, replicaStatus } from "./replica.ts";
  * Stores entries from a coordinator or another replica. If the disk refuses some of them, their
  * partitions become stale, because other replicas may have stored them.
  *
- * @param origin unlike a `repair`, a `write` is published, and dropped by a draining partition
+ * @param origin only a `write` is published, and dropped by a draining partition
  * @returns the entries that were newer than the local ones, by whether the disk had space for them
  * @throws {DndError} if the entries are invalid, or the store fails
  */
 export async function mergeWhatFits(
   { map, placement, publish }: ReplicaContext,
   received: readonly Entry[],
-  origin: "write" | "repair" = "repair",
+  origin: "write" | "repair" | "copy" = "repair",
 ): Promise<{ stored: Entry[]; refused: Entry[] }> {
   const isAccepted = ({ key }: Entry) => isWritable(placement, key);
   const entries = origin === "write" ? received.filter(isAccepted) : received;
@@ -29,7 +29,10 @@ export async function mergeWhatFits(
   try {
     const hasRegisters = entries.some(({ key }) => isInternalKey(key));
     const needed = hasRegisters ? await withoutObsoleteRegisters(map, entries) : entries;
-    const stored = await map.merge(needed, { onRefused: (entry) => refused.push(entry) });
+    const stored = await map.merge(needed, {
+      isBulk: origin === "copy",
+      onRefused: (entry) => refused.push(entry),
+    });
     placement.markMissed(refused);
     if (origin === "write") {
       publish(stored);
@@ -47,8 +50,9 @@ export async function mergeWhatFits(
 export async function mergeReplicated(
   context: ReplicaContext,
   entries: readonly Entry[],
+  origin: "repair" | "copy" = "repair",
 ): Promise<Entry[]> {
-  const { stored, refused } = await mergeWhatFits(context, entries);
+  const { stored, refused } = await mergeWhatFits(context, entries, origin);
   if (refused.length > 0) {
     throw diskFullError();
   }
@@ -57,24 +61,29 @@ export async function mergeReplicated(
 
 export async function handleReplicate(
   context: ReplicaContext,
-  { update }: Messages["ReplicateRequest"],
+  { update, routingDigest }: Messages["ReplicateRequest"],
 ): Promise<RpcResponse<"Replicate">> {
   const { placement } = context;
   const entries = update?.entries ?? [];
   // The response must list the partitions whose entries were dropped, even if they stop draining
   // before it is sent, or the coordinator would count an acknowledgement.
-  const wereDraining = placement.states.draining;
+  const findDraining = () =>
+    entries.filter(({ key }) => !isWritable(placement, key)).map(({ key }) => partitionOf(key));
+  const wereDraining = findDraining();
   const { stored, refused } = await mergeWhatFits(context, entries, "write");
 
   for (const entry of stored) {
-    // This node is handing the partition off, so it forwards the entry. The coordinator may not
-    // know the new replicas yet.
-    if (!placement.shouldReplicate(partitionOf(entry.key))) {
+    // While this node hands a partition off, the coordinator may not know the new replicas yet. If
+    // this node is only a fallback, the coordinator has not reached them.
+    const partition = partitionOf(entry.key);
+    const isSentToAll =
+      routingDigest === placement.routingTable.digest && placement.states.acceptsWrites(partition);
+    if (!isSentToAll && !placement.shouldReplicate(partition)) {
       context.forward(entry);
     }
   }
 
-  const drainingPartitions = [...new Set([...wereDraining, ...placement.states.draining])];
+  const drainingPartitions = [...new Set([...wereDraining, ...findDraining()])];
   const refusedEntries = refused.map((entry) => entries.indexOf(entry));
   return { drainingPartitions, refusedEntries, status: replicaStatus(placement) };
 }

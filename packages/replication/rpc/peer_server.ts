@@ -36,11 +36,13 @@ import { acceptWebSocket, UpgradableRequest } from "./websocket_server.ts";
 const EXPENSIVE_RPCS: readonly RpcName[] = [
   "Read",
   "FetchPartitions",
+  "Copy",
   "List",
   "Scan",
   "ListVersions",
 ];
 const MAX_CONCURRENT_PER_RPC = 8;
+const MAX_CONCURRENT_IN_BACKGROUND = 16;
 
 const RPC_BY_PATH = new Map(RPC_NAMES.map((name) => [rpcPath(name), name]));
 
@@ -62,6 +64,7 @@ export class PeerServer {
   readonly #limiters = new Map(
     EXPENSIVE_RPCS.map((name) => [name, pLimit(MAX_CONCURRENT_PER_RPC)]),
   );
+  readonly #limitBackground = pLimit(MAX_CONCURRENT_IN_BACKGROUND);
   readonly #onRejection: (reason: RejectionReason) => void;
   readonly #onError: (error: unknown) => void;
   /** The identity of the key that each encrypted connection was opened with. */
@@ -257,17 +260,33 @@ export class PeerServer {
   }
 
   #handle(request: IncomingMessage, name: RpcName, body: Uint8Array): Promise<Uint8Array> {
-    const run = () => {
+    const senderId = headerOf(request, RPC_HEADERS.from);
+    const ifConnected = async (run: () => Promise<Uint8Array>) => {
       if (request.socket.destroyed) {
         throw new DndError("unavailable", "The caller has disconnected");
       }
-      return this.#handler(name, body, headerOf(request, RPC_HEADERS.from));
+      return run();
     };
 
     // A probe reads no keys, and must not wait behind reads from a stalled disk.
     const isProbe = name === "Read" && body.length === 0;
     const limiter = this.#limiters.get(name);
-    return limiter === undefined || isProbe ? run() : limiter(run);
+    if (limiter === undefined || isProbe) {
+      return ifConnected(() => this.#handler(name, body, senderId));
+    }
+
+    return new Promise((resolve, reject) => {
+      const runInSlot = (releaseSlot: () => void) => {
+        const inBackground = (rest: () => Promise<Uint8Array>) => {
+          releaseSlot();
+          return this.#limitBackground(ifConnected, rest);
+        };
+        void ifConnected(() => this.#handler(name, body, senderId, inBackground))
+          .then(resolve, reject)
+          .then(releaseSlot);
+      };
+      void limiter(() => new Promise<void>(runInSlot));
+    });
   }
 
   #checkHeaders(request: IncomingMessage): void {

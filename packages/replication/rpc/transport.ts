@@ -18,6 +18,7 @@ export const MAX_REQUEST_BYTES: Record<RpcName, number> = {
   Repair: 24 * MIB,
   Read: MIB,
   FetchPartitions: 64 * KIB,
+  Copy: 64 * KIB,
   List: 64 * KIB,
   Scan: 64 * KIB,
   PollChanges: 64 * KIB,
@@ -29,6 +30,14 @@ export const MAX_REQUEST_BYTES: Record<RpcName, number> = {
   GetTime: 64 * KIB,
   Heartbeat: 64 * KIB,
 };
+
+const BACKGROUND_RPCS = new Set<RpcName>(["Copy", "FetchPartitions", "ListVersions", "Repair"]);
+
+/** Whether a request is a slice of long work, and so waits for the pacer of its receiver. */
+export function isBackground(name: RpcName, request: unknown): boolean {
+  const flags = request as { isBackground?: boolean; isUrgent?: boolean };
+  return BACKGROUND_RPCS.has(name) ? flags.isUrgent !== true : flags.isBackground === true;
+}
 
 /** One encoded RPC request. */
 export interface TransportRequest {
@@ -48,11 +57,13 @@ export type PeerTransport = (peer: Peer, request: TransportRequest) => Promise<U
  * Resolves to the encoded response to an encoded request.
  *
  * @param senderId the member id that the caller states, if any
+ * @param inBackground runs the rest of the call without the slot that clients' requests need
  */
 export type RpcHandler = (
   name: RpcName,
   body: Uint8Array,
   senderId?: string,
+  inBackground?: (rest: () => Promise<Uint8Array>) => Promise<Uint8Array>,
 ) => Promise<Uint8Array>;
 
 /** The error for an RPC that failed before its request reached the peer, and so had no effect. */

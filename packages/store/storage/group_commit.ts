@@ -11,7 +11,7 @@
 //  4. Write the rows and the new size.
 //  5. Update the digests, announce the changes, and only then acknowledge the callers.
 import { DndError } from "@dnd/api";
-import { batched, type ItemResult } from "@dnd/async";
+import { batched, type ItemResult, type Pacer } from "@dnd/async";
 import type { Entry, EntryHeader } from "@dnd/protocol";
 import { counterRowWrite, type Database, type RowWrite } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
@@ -45,6 +45,7 @@ const BARRIER: Mutation = { key: "", decide: () => ({ action: "skip" }) };
 
 export interface GroupCommitOptions {
   cache: RecordCache;
+  pacer: Pacer;
   keyCounter: KeyCounter;
   digestTracker: DigestTracker;
   clock: Clock;
@@ -67,6 +68,7 @@ export class GroupCommit {
     {
       name: "the write queue",
       sizeOf: (mutation) => mutation.valueBytes ?? 0,
+      onWait: (startedAt) => this.#options.pacer.recordWait(startedAt),
       maxQueuedBytes: MAX_QUEUED_BYTES,
     },
   );
@@ -214,8 +216,9 @@ export class GroupCommit {
       }
     }
 
+    const method = mutations.some(({ isBulk }) => isBulk) ? "getTogether" : "getEach";
     const contents =
-      uncachedKeys.length === 0 ? [] : await this.#database.getEach(uncachedKeys.map(indexRow));
+      uncachedKeys.length === 0 ? [] : await this.#database[method](uncachedKeys.map(indexRow));
     for (const [position, key] of uncachedKeys.entries()) {
       const content = contents[position];
       const header = decodeIndexRow(content, key);

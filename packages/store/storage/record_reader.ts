@@ -2,7 +2,7 @@
 // key look inconsistent, the reader requests a repair, which checks them again inside that queue.
 // The read waits for the repair and fails with it, so a lost key is reported before it is absent.
 import { DndError } from "@dnd/api";
-import { batched, DEFERRED, type ItemResult } from "@dnd/async";
+import { batched, DEFERRED, type ItemResult, type Pacer } from "@dnd/async";
 import { BUCKETS_PER_PARTITION, type Entry, type EntryHeader } from "@dnd/protocol";
 import type { Database, Row, RowRange } from "../database.ts";
 import { hasValue, type RecordForm, type Records, tombstoneOf } from "../model/header.ts";
@@ -17,6 +17,7 @@ import {
   INTERNAL_VALUE_RANGE,
   keyOfRow,
   valueRow,
+  valuesAfter,
 } from "./row_layout.ts";
 
 // The size of a value is unknown until it is read, and small values may be followed by large ones,
@@ -38,6 +39,7 @@ interface RowCodec<T> {
 
 interface RecordReaderOptions {
   cache: RecordCache;
+  pacer: Pacer;
   /** Checks a key, and reports and repairs it if it is corrupted. */
   repairKey: (key: string, evidence?: { hasMisnamedRow: boolean }) => Promise<void>;
 }
@@ -48,16 +50,19 @@ interface RecordReaderOptions {
  */
 export class RecordReader {
   readonly #database: Database;
+  readonly #pacer: Pacer;
   readonly #cache: RecordCache;
   readonly #repairKey: RecordReaderOptions["repairKey"];
   /** Concurrent reads share one trip to LevelDB's thread pool. */
   readonly #readRow = batched<string, Buffer | undefined>((rowNames) => this.#readRows(rowNames), {
     name: "the read queue",
+    onWait: (startedAt) => this.#pacer.recordWait(startedAt),
     sizeOf: (rowName) => rowName.length,
   });
   #valuesPerTrip = MAX_VALUES_PER_TRIP;
 
-  constructor(database: Database, { cache, repairKey }: RecordReaderOptions) {
+  constructor(database: Database, { cache, pacer, repairKey }: RecordReaderOptions) {
+    this.#pacer = pacer;
     this.#cache = cache;
     this.#database = database;
     this.#repairKey = repairKey;
@@ -191,6 +196,11 @@ export class RecordReader {
       }
     }
     return keys;
+  }
+
+  /** Yields the entries that have a value, in pages: in key order, and the internal keys last. */
+  scanValues(after?: string): AsyncGenerator<Entry[]> {
+    return this.scanEntries(valuesAfter(after), { snapshot: false });
   }
 
   /** Yields the entries of the internal keys, in pages. */

@@ -88,6 +88,11 @@ export function valueRange({ prefix = "", after }: { prefix?: string; after?: st
   return { gte: VALUE_PREFIX + firstKey, lt: VALUE_PREFIX + prefix + AFTER_ALL_KEYS };
 }
 
+/** Covers the value rows after that of a key. Those of the internal keys come last. */
+export function valuesAfter(key: string | undefined): RowRange {
+  return { gte: key === undefined ? VALUE_PREFIX : successorOf(valueRow(key)), lt: INDEX_PREFIX };
+}
+
 /**
  * Covers the index rows from `fromBucket` (inclusive) to `toBucket` (exclusive).
  *

@@ -7,6 +7,7 @@
 //     Scrubber             the background search for corruption
 import type { EventEmitter } from "node:events";
 import process from "node:process";
+import { Pacer, TaskList } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import type { Database } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
@@ -25,6 +26,8 @@ const MAINTENANCE_INTERVAL_MS = 1000;
 /** Stores versioned records in an open database. */
 export class StorageEngine {
   readonly database: Database;
+  readonly pacer: Pacer = new Pacer();
+  readonly tasks: TaskList = new TaskList();
   readonly reader: RecordReader;
   readonly writer: GroupCommit;
   readonly keyCounter: KeyCounter;
@@ -46,7 +49,7 @@ export class StorageEngine {
     this.#events = events;
     this.database = database;
     database.onError = (error) => events.emit("storageError", error);
-    this.reader = new RecordReader(database, { cache, repairKey: repair });
+    this.reader = new RecordReader(database, { cache, pacer: this.pacer, repairKey: repair });
     this.keyCounter = new KeyCounter(database);
 
     this.digestTracker = new DigestTracker({
@@ -60,6 +63,7 @@ export class StorageEngine {
     });
 
     this.writer = new GroupCommit(database, {
+      pacer: this.pacer,
       cache,
       keyCounter: this.keyCounter,
       digestTracker: this.digestTracker,

@@ -1,0 +1,183 @@
+// The fast way to get much data. Values lie in key order, so a session, which goes partition by
+// partition, reads and writes them at random. In a *bulk copy*, a replica instead scans its values
+// once, and sends those of the wanted partitions.
+//
+// The copy proves nothing. It starts only after this node has registered, so it misses no delete,
+// and the bootstrap still ends only on the sessions that follow it. Those also find the tombstones.
+//
+// A copy consists of *passes*, each with one source. The sessions of a round choose the next pass,
+// and wait while it runs. The cursor is a key, so after a failure another replica can continue.
+import { SLICE_ENTRIES, type Task } from "@dnd/async";
+import { type Entry, partitionOf } from "@dnd/protocol";
+import type { SyncResult } from "../anti_entropy/sync.ts";
+import { displayName, type Peer } from "../peer.ts";
+import type { NodeContext } from "../peers/context.ts";
+import { inSyncPartitionsOf } from "../peers/peer_channel.ts";
+import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
+import { mergeReplicated } from "../replica/write.ts";
+
+/** Sessions are cheaper for fewer keys, or for a smaller part of the source's keys. */
+const MIN_MISSING_KEYS = 1_000;
+const MIN_PART_OF_SOURCE = 0.05;
+
+interface Pass {
+  source: Peer;
+  partitions: number[];
+  after: string | undefined;
+  /** An estimate of the keys in each partition. */
+  keysPerPartition: number;
+}
+
+export class BulkCopy {
+  readonly #context: NodeContext;
+  /** Where the partitions continue whose pass was interrupted. */
+  readonly #cursors = new Map<number, string | undefined>();
+  readonly #copied = new Set<number>();
+  #waiting = new Set<number>();
+  #failedSourceId: string | undefined;
+  #task: Task | undefined;
+  #running: Promise<void> | undefined;
+
+  constructor(context: NodeContext) {
+    this.#context = context;
+  }
+
+  /** Whether the sessions of a partition should wait for the copy. */
+  covers(partition: number): boolean {
+    return this.#waiting.has(partition) && this.#isWanted(partition);
+  }
+
+  /** Starts the next pass in the background, if the sessions of a round show that it pays. */
+  startIfWorthwhile(sessions: ReadonlyMap<string, SyncResult>, signal: AbortSignal): void {
+    if (this.#running !== undefined) {
+      return;
+    }
+    for (const partition of this.#cursors.keys()) {
+      if (!this.#isWanted(partition)) {
+        this.#cursors.delete(partition);
+        this.#copied.delete(partition);
+      }
+    }
+
+    const wanted = ALL_PARTITIONS.filter(
+      (partition) => this.#isWanted(partition) && !this.#copied.has(partition),
+    );
+    const pass = this.#choosePass(wanted, sessions);
+    if (pass === undefined) {
+      this.#task?.end();
+      this.#task = undefined;
+      return;
+    }
+
+    const total = Math.round(pass.keysPerPartition * wanted.length);
+    this.#task ??= this.#context.map.tasks.start("copy", total);
+    this.#waiting = new Set(wanted.filter((partition) => this.#hasQuorum(partition, sessions)));
+    this.#running = this.#run(pass, this.#task, signal).finally(() => {
+      this.#waiting.clear();
+      this.#running = undefined;
+    });
+  }
+
+  async idle(): Promise<void> {
+    await this.#running;
+  }
+
+  #isWanted(partition: number): boolean {
+    const { placement } = this.#context;
+    const isBootstrapping = placement.states.stateOf(partition) === "bootstrapping";
+    return isBootstrapping && placement.isAssigned(partition);
+  }
+
+  /** Without a quorum, requests wait for this node, so it should finish partition by partition. */
+  #hasQuorum(partition: number, sessions: ReadonlyMap<string, SyncResult>): boolean {
+    const inSync = [...sessions.values()].filter(
+      ({ outcomes }) => outcomes[partition]?.isPeerInSync,
+    );
+    return inSync.length > this.#context.placement.preferenceList(partition).length / 2;
+  }
+
+  /** Chooses the source that has the most wanted partitions, and avoids one that has just failed. */
+  #choosePass(wanted: number[], sessions: ReadonlyMap<string, SyncResult>): Pass | undefined {
+    const eligible = wanted.filter((partition) => this.#hasQuorum(partition, sessions));
+    const passes: Pass[] = [];
+
+    for (const [id, { outcomes, size }] of sessions) {
+      const source = this.#context.placement.findPeer(id);
+      const available = eligible.filter((partition) => outcomes[partition]?.isPeerInSync);
+      if (source === undefined || size === undefined) {
+        continue;
+      }
+
+      for (const after of new Set(available.map((partition) => this.#cursors.get(partition)))) {
+        const partitions = available.filter((partition) => this.#cursors.get(partition) === after);
+        const missingKeys = (size.missingKeys * partitions.length) / wanted.length;
+        if (missingKeys >= Math.max(MIN_MISSING_KEYS, MIN_PART_OF_SOURCE * size.peerKeys)) {
+          passes.push({ source, partitions, after, keysPerPartition: size.keysPerPartition });
+        }
+      }
+    }
+
+    const rank = ({ source, partitions }: Pass) =>
+      source.id === this.#failedSourceId ? 0 : partitions.length;
+    return passes.sort((a, b) => rank(b) - rank(a))[0];
+  }
+
+  async #run(pass: Pass, task: Task, signal: AbortSignal): Promise<void> {
+    try {
+      await this.#copy(pass, task, signal);
+    } catch (error) {
+      this.#failedSourceId = pass.source.id;
+      task.error = error as Error;
+      if (!signal.aborted) {
+        this.#context.events.emit("syncFailure", { peer: pass.source, error: task.error });
+      }
+    }
+  }
+
+  async #copy({ source, partitions, after }: Pass, task: Task, signal: AbortSignal): Promise<void> {
+    const { map, rpc } = this.#context;
+    const fetchPage = () => {
+      const request = { partitions: PartitionSet.of(partitions).toBytes(), after };
+      const page = rpc.to(source).call("Copy", request, signal);
+      // A failure is thrown when the page is awaited, unless the pass has ended by then.
+      page.catch(() => undefined);
+      return page;
+    };
+
+    for (let nextPage = fetchPage(); partitions.length > 0;) {
+      const page = await nextPage;
+      const { entries, nextCursor } = page;
+      if (nextCursor !== undefined && nextCursor === after) {
+        throw new Error(`${displayName(source)} returned a page of values that makes no progress`);
+      }
+
+      const covered = inSyncPartitionsOf(page);
+      partitions = partitions.filter(
+        (partition) => covered.has(partition) && this.#isWanted(partition),
+      );
+      after = nextCursor;
+      if (after !== undefined) {
+        nextPage = fetchPage();
+      }
+
+      for (let start = 0; start < entries.length; start += SLICE_ENTRIES) {
+        const slice = entries.slice(start, start + SLICE_ENTRIES);
+        await map.pacer.run(() => this.#store(slice), { signal });
+        task.advance(slice.length);
+      }
+
+      partitions.forEach((partition) => this.#cursors.set(partition, after));
+      if (after === undefined) {
+        partitions.forEach((partition) => this.#copied.add(partition));
+        return;
+      }
+    }
+  }
+
+  async #store(entries: Entry[]): Promise<void> {
+    // A partition may have been reassigned since its page was requested.
+    const wanted = entries.filter(({ key }) => this.#isWanted(partitionOf(key)));
+    const stored = await mergeReplicated(this.#context, wanted, "copy");
+    this.#context.events.emit("entriesRepaired", { direction: "pulled", count: stored.length });
+  }
+}

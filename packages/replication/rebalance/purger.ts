@@ -1,0 +1,86 @@
+// Deletes the data of released partitions. That can take minutes, so it runs beside the maintenance
+// loop. Whatever a failure, a restart or a cancellation leaves behind is handed off again.
+import { SLICE_ENTRIES } from "@dnd/async";
+import { BUCKETS_PER_PARTITION, type KeyVersion } from "@dnd/protocol";
+import type { NodeContext } from "../peers/context.ts";
+
+export class Purger {
+  readonly #context: NodeContext;
+  #running: Promise<void> | undefined;
+
+  constructor(context: NodeContext) {
+    this.#context = context;
+  }
+
+  /** The partitions must have been draining since their last sync, and their release be saved. */
+  add(partitions: readonly number[], signal: AbortSignal): void {
+    this.#context.placement.states.startPurging(partitions);
+    this.#running ??= this.#run(signal);
+  }
+
+  /** Resolves once no more entries of these partitions will be deleted. */
+  async cancel(partitions: readonly number[]): Promise<void> {
+    const { map, placement } = this.#context;
+    if (placement.states.stopPurging(partitions)) {
+      // The last slice may still be queued, and a session would take its entries for present.
+      await map.writer.flush();
+    }
+  }
+
+  async idle(): Promise<void> {
+    await this.#running;
+  }
+
+  async #run(signal: AbortSignal): Promise<void> {
+    const { map, placement, events } = this.#context;
+    const { states } = placement;
+    const task = map.tasks.start("purge", 0);
+
+    try {
+      for (
+        let [partition] = states.purging;
+        partition !== undefined;
+        [partition] = states.purging
+      ) {
+        task.total = task.done + states.purging.length;
+        await this.#purge(partition, signal);
+        states.stopPurging([partition]);
+        task.advance(1);
+      }
+    } catch (error) {
+      states.stopPurging(states.purging);
+      if (!signal.aborted) {
+        events.emit("syncFailure", { error: error as Error });
+      }
+    } finally {
+      task.end();
+      this.#running = undefined;
+    }
+  }
+
+  async #purge(partition: number, signal: AbortSignal): Promise<void> {
+    const { map, placement } = this.#context;
+    const fromBucket = partition * BUCKETS_PER_PARTITION;
+    const overdueMs = (await map.disk.isFull()) ? Infinity : 0;
+    const batch: KeyVersion[] = [];
+
+    const purgeBatch = async () => {
+      // Once the purge is cancelled, the scan may have seen a write that only this node has.
+      const isWanted = placement.states.isPurging(partition);
+      await map.purge(isWanted ? batch.splice(0) : []);
+      return isWanted;
+    };
+    const runSlice = () => map.pacer.run(purgeBatch, { signal, overdueMs });
+
+    for await (const header of map.reader.scanHeaders(
+      fromBucket,
+      fromBucket + BUCKETS_PER_PARTITION,
+    )) {
+      batch.push(header);
+      if (batch.length === SLICE_ENTRIES && !(await runSlice())) {
+        return;
+      }
+    }
+    await runSlice();
+  }
+}
