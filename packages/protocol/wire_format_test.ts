@@ -141,6 +141,12 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
     message: { entries: [tombstone], nextCursor: "k", status },
     hex: "0a060a016b12017612016b1a0c0a02018010ffffffffffff3f",
   },
+  { name: "CopyRequest", message: { partitions: bitmap, after: "a" }, hex: "0a020180120161" },
+  {
+    name: "CopyResponse",
+    message: { entries: [tombstone], nextCursor: "k", status },
+    hex: "0a060a016b12017612016b1a0c0a02018010ffffffffffff3f",
+  },
   {
     name: "ListRequest",
     message: {

@@ -304,7 +304,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: registers are never removed": {
     file: "replication/atomic/register_sweeper.ts",
-    original: "await map.purge(obsolete.flat());",
+    original: "await map.purge(expired.filter((_, position) => areObsolete[position]));",
     replacement: "",
     caughtBy: "idle-registers",
   },

@@ -571,7 +571,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "an old replica does not forward writes during a handoff": {
     file: "replication/replica/write.ts",
-    original: "!placement.shouldReplicate(partitionOf(entry.key))",
+    original: "!placement.shouldReplicate(partition)",
     replacement: "false",
     caughtBy: "forwarding-during-handoff",
   },
@@ -583,8 +583,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "a refused entry is acknowledged if its partition stops draining": {
     file: "replication/replica/write.ts",
-    original: "[...wereDraining, ...placement.states.draining]",
-    replacement: "placement.states.draining",
+    original: "[...wereDraining, ...findDraining()]",
+    replacement: "findDraining()",
     caughtBy: "refusal-while-draining",
   },
 
