@@ -36,7 +36,9 @@ const FOLDER_LAYERS = {
   replication: [
     ["mod.ts"],
     ["replicator.ts"],
-    ["maintenance.ts", "handlers.ts", "diagnostics.ts"],
+    ["maintenance.ts", "handlers.ts"],
+    ["transfer_progress.ts"],
+    ["diagnostics.ts"],
     ["change_feed.ts", "request_limits.ts", "health.ts", "disk_sampler.ts"],
     ["rebalance/"],
     ["anti_entropy/"],

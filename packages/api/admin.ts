@@ -53,7 +53,8 @@ export interface AdminApi {
   join(peers: readonly string[], options?: CallOptions): Promise<void>;
 
   /**
-   * Decommissions the node: it hands off its partitions, leaves the cluster and stops.
+   * Decommissions the node: it hands off its partitions, leaves the cluster and stops. That can
+   * take hours, so the default timeout does not apply. The node continues if the call is aborted.
    *
    * @throws {DndError} `invalid-argument` if the client has several URLs, because failover could
    * decommission the wrong node

@@ -78,6 +78,7 @@ export function describeMemberState({ state, stalled, keyMismatch }: Member): st
  * - `peer-slow`: a member keeps taking over three times as long to respond as the others.
  * - `peer-unknown`: the node is waiting for a member that it has not discovered yet.
  * - `sync-failed`: the last attempt to synchronize with a peer failed.
+ * - `transfer-stalled`: the node has partitions to transfer, and has not advanced for a minute.
  * - `awaiting-replication-factor`: the node has not learned the replication factor yet.
  * - `replacement-blocked`: a member has been down for too long, but replacing it would be unsafe.
  * - `too-few-members`: the cluster has several members, but fewer than its replication factor.
@@ -96,6 +97,7 @@ export type IssueCode =
   | "peer-slow"
   | "peer-unknown"
   | "sync-failed"
+  | "transfer-stalled"
   | "awaiting-replication-factor"
   | "replacement-blocked"
   | "too-few-members"
@@ -184,6 +186,20 @@ export interface RingMember {
   credentials: CredentialStatus | null;
   /** Problems that block the member's writes or rebalancing. */
   issues: Issue[];
+  /** Its long background work, one item for each kind. Empty if it is unreachable. */
+  tasks: TaskProgress[];
+}
+
+/** The progress of background work that has been running for at least two seconds. */
+export interface TaskProgress {
+  /** Such as `copy` or `handoff`. The monitoring guide lists the kinds and their units. */
+  kind: string;
+  /** Never decreases while the task runs. */
+  done: number;
+  /** May be an estimate, and grows if work is added. Equal to `done` if the rest is unknown. */
+  total: number;
+  /** The time that remains at the recent rate. Absent if unknown, or while the task waits. */
+  etaMs?: number;
 }
 
 /** What a node has loaded from its key, token and TLS files. It contains no secret. */

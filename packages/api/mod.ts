@@ -41,6 +41,7 @@ export type {
   ReplicaVersion,
   Ring,
   RingMember,
+  TaskProgress,
 } from "./cluster.ts";
 export { describeMemberState } from "./cluster.ts";
 export type { ClusterEvent, History, TrafficSample } from "./history.ts";

@@ -1,3 +1,11 @@
+import type { TaskProgress } from "@dnd/api";
+
+/** Shorter work is routine, and would only make a display flicker. */
+const MIN_REPORTED_AGE_MS = 2_000;
+
+/** The pacer changes the rate, so an estimate uses only the last one or two of these periods. */
+const RATE_WINDOW_MS = 60_000;
+
 /** The progress of one piece of long work, in a unit that depends on its kind. */
 export interface Task {
   readonly kind: string;
@@ -18,14 +26,24 @@ export interface Task {
 
 /** The long work that a node is doing. */
 export class TaskList {
-  readonly #tasks = new Set<Task>();
+  readonly #groups = new Map<string, TaskGroup>();
 
   get running(): Task[] {
-    return [...this.#tasks];
+    return [...this.#groups.values()].flatMap(({ tasks }) => [...tasks]);
+  }
+
+  /** One item for each kind of work that has been running for at least two seconds. */
+  get progress(): TaskProgress[] {
+    return [...this.#groups]
+      .filter(([, { startedAt }]) => performance.now() - startedAt >= MIN_REPORTED_AGE_MS)
+      .map(([kind, { progress }]) => ({ kind, ...progress }));
   }
 
   /** Adds a task, which the caller must end. */
   start(kind: string, total: number): Task {
+    const group = this.#groups.get(kind) ?? new TaskGroup();
+    this.#groups.set(kind, group);
+
     const startedAt = performance.now();
     const task = {
       kind,
@@ -39,11 +57,55 @@ export class TaskList {
           task.done += count;
           task.advancedAt = performance.now();
           task.error = undefined;
+          group.advance(count);
         }
       },
-      end: (): void => void this.#tasks.delete(task),
+      end: (): void => {
+        if (group.tasks.delete(task) && group.tasks.size === 0) {
+          this.#groups.delete(kind);
+        }
+      },
     };
-    this.#tasks.add(task);
+    group.tasks.add(task);
     return task;
+  }
+}
+
+/** Overlapping tasks of one kind. Those that have ended still count, or the sum would decrease. */
+class TaskGroup {
+  readonly tasks = new Set<Task>();
+  readonly startedAt = performance.now();
+  #latest = { at: -Infinity, done: 0 };
+  /** The advance from which the rate is measured. */
+  #baseline = this.#latest;
+  #nextBaseline = this.#latest;
+
+  get progress(): Omit<TaskProgress, "kind"> {
+    let remaining = 0;
+    for (const { done, total } of this.tasks) {
+      remaining += Number.isFinite(total) ? Math.max(total - done, 0) : 0;
+    }
+
+    const now = performance.now();
+    const { at, done } = this.#latest;
+    const counts = { done: Math.round(done), total: Math.round(done + remaining) };
+    const recentlyDone = done - this.#baseline.done;
+    if (remaining === 0 || recentlyDone === 0 || now - at > RATE_WINDOW_MS) {
+      return counts;
+    }
+    return { ...counts, etaMs: Math.ceil((remaining * (now - this.#baseline.at)) / recentlyDone) };
+  }
+
+  advance(count: number): void {
+    const latest = { at: performance.now(), done: this.#latest.done + count };
+    if (latest.at - this.#latest.at > RATE_WINDOW_MS) {
+      // A wait, such as that of a handoff for a copy, says nothing about the rate after it.
+      this.#baseline = latest;
+      this.#nextBaseline = latest;
+    } else if (latest.at - this.#nextBaseline.at >= RATE_WINDOW_MS) {
+      this.#baseline = this.#nextBaseline;
+      this.#nextBaseline = latest;
+    }
+    this.#latest = latest;
   }
 }

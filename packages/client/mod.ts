@@ -64,6 +64,7 @@ export type {
   ReplicaVersion,
   Ring,
   RingMember,
+  TaskProgress,
   TouchOptions,
   TrafficSample,
   UpdateOptions,

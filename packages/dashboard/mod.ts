@@ -13,5 +13,6 @@
  *
  * @module
  */
+export { describeTask } from "./cluster/describe_task.ts";
 export { type ClusterState, summarize, type Summary } from "./cluster/summary.ts";
 export { type Dashboard, readDashboard, type WebFile } from "./read_dashboard.ts";

@@ -256,12 +256,18 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
     hex: "0a01610a016210051801",
   },
   {
+    name: "TaskProgress",
+    message: { kind: "a", done: 1, total: 2, etaMs: 3 },
+    hex: "0a0161100118022003",
+  },
+  {
     name: "GetStatusResponse",
     message: {
       inSyncPartitions: bitmap,
       keyCount: 2 ** 32,
       pendingPartitions: 3,
       issues: [{ code: "disk-full", message: "m", member: "a" }],
+      tasks: [],
       readsPerSecond: 1.5,
       writesPerSecond: 0.25,
       diskUsedBytes: 5,

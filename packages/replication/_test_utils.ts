@@ -179,6 +179,7 @@ export class StaticCluster {
       keyCount: map.size,
       pendingPartitions: 0,
       issues: [],
+      tasks: [],
       readsPerSecond: 0,
       writesPerSecond: 0,
     });

@@ -1,5 +1,5 @@
 // What operators see of replication: the status of each member, and the replicas of a key.
-import type { Issue } from "@dnd/api";
+import type { Issue, TaskProgress } from "@dnd/api";
 import { withTimeout } from "@dnd/async";
 import { type EntryHeader, partitionOf } from "@dnd/protocol";
 import { checkKey, headerOf, isLive } from "@dnd/store/replica";
@@ -30,6 +30,7 @@ export interface MemberStatus extends DiskSample {
   /** The number of keys with a value in its store. */
   keyCount: number;
   issues: Issue[];
+  tasks: TaskProgress[];
   /** The client requests that it coordinates, averaged over the last few seconds. */
   readsPerSecond: number;
   writesPerSecond: number;

@@ -16,6 +16,7 @@ function healthSeenBy(node: TestNode, issueCodes: string[] = []): Promise<Cluste
     keyCount: 0,
     pendingPartitions: 0,
     issues: issueCodes.map((code) => ({ code, message: code })),
+    tasks: [],
     readsPerSecond: 0,
     writesPerSecond: 0,
   });

@@ -24,6 +24,7 @@ import { Rebalancer, type RebalancerOptions } from "./rebalance/rebalancer.ts";
 import { ReplacementMonitor, type ReplacementOptions } from "./rebalance/replacement.ts";
 import { waitForDigests } from "./replica/digests.ts";
 import { publicReason } from "./rpc/transport.ts";
+import { TransferProgress } from "./transfer_progress.ts";
 
 const ROUND_INTERVAL_MS = 1_000;
 
@@ -49,6 +50,7 @@ export class MaintenanceLoop {
   readonly #hintDelivery: HintDelivery;
   readonly #antiEntropy: AntiEntropyScheduler;
   readonly #rebalancer: Rebalancer;
+  readonly #progress: TransferProgress;
   readonly #replacement: ReplacementMonitor;
   readonly #sweeper: RegisterSweeper;
   readonly #shutdown = new AbortController();
@@ -70,6 +72,7 @@ export class MaintenanceLoop {
     this.#hintDelivery = hintDelivery;
     this.#antiEntropy = new AntiEntropyScheduler(context, hintDelivery, heartbeats);
     this.#rebalancer = new Rebalancer(context, reports, options);
+    this.#progress = new TransferProgress(context);
     this.#replacement = new ReplacementMonitor(context, heartbeats, replacement);
     this.#sweeper = new RegisterSweeper(context);
     this.#stopPauseDetector = detectPauses(() => {
@@ -127,7 +130,7 @@ export class MaintenanceLoop {
       const message = `Anti-entropy failed: ${publicReason(this.#lastRoundError)}`;
       issues.unshift({ code: "sync-failed", message });
     }
-    return issues;
+    return [...issues, ...this.#progress.issues(issues)];
   }
 
   /** See {@linkcode ReplacementMonitor.dueInMs}. */
@@ -155,6 +158,7 @@ export class MaintenanceLoop {
     this.#shutdown.abort();
     this.wakeUp();
     await this.#running;
+    this.#progress.close();
     await Promise.all([this.#sweeper.idle(), this.#rebalancer.idle()]);
   }
 
@@ -198,6 +202,7 @@ export class MaintenanceLoop {
       await this.#discovery.findReplicationFactor(signal);
     }
     await placement.computeAssignment();
+    this.#progress.startRound();
     await this.#rebalancer.startBootstraps();
     this.#sweeper.runIfDue(signal);
 

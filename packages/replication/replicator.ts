@@ -543,6 +543,7 @@ export class Replicator {
       keyCount: map.size,
       pendingPartitions: this.pendingPartitions,
       issues: await this.issues(),
+      tasks: map.tasks.progress,
       credentials: this.#credentials?.(),
       readsPerSecond: this.#readRate.perSecond,
       writesPerSecond: this.#writeRate.perSecond,

@@ -44,7 +44,10 @@ groups:
           runbook_url: http://dnd:6080/docs/monitoring.md#dndnodenotscraped
 
       - alert: DndNotReady
-        expr: dnd_ready{job="dnd"} == 0
+        # A join may take hours. A task has a remaining time only while it advances.
+        expr: |
+          dnd_ready{job="dnd"} == 0
+            unless ignoring (kind) dnd_task_remaining_seconds{job="dnd", kind=~"copy|bootstrap"}
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -55,16 +58,14 @@ groups:
           runbook_url: http://dnd:6080/docs/monitoring.md#dndnotready
 
       - alert: DndRebalanceStalled
-        expr: |
-          min_over_time(dnd_rebalance_pending_partitions{job="dnd"}[30m]) > 0
-            and delta(dnd_rebalance_pending_partitions{job="dnd"}[30m]) >= 0
+        expr: dnd_transfer_stalled{job="dnd"} == 1
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: "Rebalancing has stalled on {{ $labels.instance }}"
           description: >-
-            The number of pending partitions has not decreased for 30 minutes. Run `dnd ring` to see
-            what blocks the transfers, and `dnd doctor` to check that all peers are reachable.
+            Run `dnd status` to see what blocks the transfers, and `dnd doctor` to check that all
+            peers are reachable.
           runbook_url: http://dnd:6080/docs/monitoring.md#dndrebalancestalled
 
       - alert: DndRequestsFail

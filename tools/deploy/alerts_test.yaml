@@ -117,15 +117,27 @@ tests:
         eval_time: 45m
         exp_samples: []
 
-  - name: A new node whose TCP port is blocked
+  - name: A new node whose copy takes long
+    interval: 1m
+    input_series:
+      - series: dnd_ready{job="dnd", instance="a"}
+        values: 0x45
+      - series: dnd_task_remaining_seconds{job="dnd", instance="a", kind="copy"}
+        values: 3600-60x45
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 45m
+        exp_samples: []
+
+  - name: A new node whose TCP port is blocked during its bootstrap
     interval: 1m
     input_series:
       - series: dnd_ready{job="dnd", instance="a"}
         values: 0x45
       - series: dnd_peers_unreachable{job="dnd", instance="a"}
         values: 4x45
-      - series: dnd_rebalance_pending_partitions{job="dnd", instance="a"}
-        values: 600x45
+      - series: dnd_transfer_stalled{job="dnd", instance="a"}
+        values: 1x45
       - series: dnd_anti_entropy_last_success_timestamp_seconds{job="dnd", instance="a"}
         values: 0x45
     promql_expr_test:

@@ -5,7 +5,9 @@ import {
   invalidArgument,
   type Readiness,
   type RemovalResult,
+  type Ring,
 } from "@dnd/api";
+import { MAX_TIMEOUT_MS } from "@dnd/async";
 import { exportEntries, importEntries } from "./backup.ts";
 import { decodeObject } from "./decode.ts";
 import { isUnsafeInPath, keyPath, withQuery } from "./paths.ts";
@@ -34,10 +36,18 @@ export function createAdminApi(transport: Transport): AdminApi {
     cluster: (options) => getJson(transport, { path: "/cluster", fields: ["members"] }, options),
     history: (options) =>
       getJson(transport, { path: "/cluster/history", fields: ["traffic"] }, options),
-    ring: (options) => getJson(transport, { path: "/ring", fields: ["members"] }, options),
     readiness: (options) => getReadiness(transport, options),
     export: (options = {}) => exportEntries(transport, options),
     import: (lines, options) => importEntries(transport, lines, options),
+
+    async ring(options) {
+      const ring = await getJson<Ring>(transport, { path: "/ring", fields: ["members"] }, options);
+      for (const member of ring.members) {
+        // A node with an older release reports no tasks.
+        member.tasks ??= [];
+      }
+      return ring;
+    },
 
     async explain(key, options) {
       const path = isUnsafeInPath(key) ? withQuery("/explain", { key }) : keyPath("/explain", key);
@@ -70,7 +80,7 @@ export function createAdminApi(transport: Transport): AdminApi {
       }
 
       const request = { action, method: "POST", path: "/cluster/leave", ...options };
-      return sendJson(request, {});
+      return sendJson({ ...request, timeoutMs: options?.timeoutMs ?? MAX_TIMEOUT_MS }, {});
     },
 
     async forget(node, { force, ...options } = {}) {

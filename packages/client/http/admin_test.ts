@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { sleep } from "@dnd/async";
 import FakeTimers from "@sinonjs/fake-timers";
 import { expect } from "chai";
 import { createClient } from "../create_client.ts";
@@ -23,5 +24,19 @@ describe("readiness", () => {
 
     await assert.rejects(ready, { code: "not-ready" });
     expect(clock.now).to.equal(59_950);
+  });
+});
+
+describe("leave", () => {
+  it("outlasts the client's default timeout, but not its own", async () => {
+    const fetch = async (_url: unknown, init?: RequestInit) => {
+      await sleep(50);
+      init?.signal?.throwIfAborted();
+      return Response.json({ ok: true });
+    };
+    const client = createClient({ urls: ["http://node"], fetch, timeoutMs: 10 });
+
+    expect(await client.leave()).to.deep.equal({});
+    await assert.rejects(client.leave({ timeoutMs: 10 }), { code: "timeout" });
   });
 });

@@ -8,6 +8,7 @@ import { IssueList } from "./issue_list.tsx";
 import { MemberTableView } from "./member_table.tsx";
 import { RingChart } from "./ring_chart.tsx";
 import { summarize, type Summary } from "./summary.ts";
+import { TaskListView } from "./task_list.tsx";
 import { TrafficCharts } from "./traffic_charts.tsx";
 
 /** Screen readers announce these instead of the title, which can change every second. */
@@ -55,6 +56,7 @@ export function ClusterPage({ client, cluster, isDisconnected }: ClusterPageProp
         highlightedId={highlightedId}
         onHighlight={setHighlightedId}
       />
+      <TaskListView ring={ring} />
       <TrafficCharts history={history} nodeName={cluster.name} />
       <EventList events={history.events} />
       <ChangeFeedView client={client} />

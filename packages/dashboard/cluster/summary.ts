@@ -57,6 +57,7 @@ export function summarize(state: ClusterState): Summary {
     checkJoin(state) ??
     checkStalledMembers(state) ??
     checkUnreachablePeers(state) ??
+    checkStalledTransfers(state) ??
     checkClockSkew(state) ??
     checkReloads(state) ??
     checkMemberCount(state) ??
@@ -218,6 +219,21 @@ function checkUnreachablePeers({ ring }: ClusterState): Condition | undefined {
     severity: "warning",
     headline: `RPCs to ${formatNames(unreachable)} are failing`,
     remedy: "If this lasts, check the TCP connections between the nodes with `dnd doctor`.",
+  };
+}
+
+function checkStalledTransfers({ ring }: ClusterState): Condition | undefined {
+  const stalled = ring.members.filter(({ issues }) =>
+    issues.some(({ code }) => code === "transfer-stalled"),
+  );
+  if (stalled.length === 0) {
+    return undefined;
+  }
+
+  return {
+    severity: "warning",
+    headline: `rebalancing has stalled on ${formatNames(stalled)}`,
+    remedy: "Remove the cause that the issues below name. The transfer then resumes by itself.",
   };
 }
 

@@ -61,6 +61,7 @@ function clusterState(overrides: Overrides = {}): ClusterState {
     keys: 1,
     diskUsedBytes: 0,
     diskAvailableBytes: 0,
+    tasks: [],
     readsPerSecond: 0,
     writesPerSecond: 0,
     credentials: null,
@@ -306,6 +307,15 @@ describe("summarize()", () => {
     const summary = summarize(clusterState({ ring: { pendingPartitions: 2 }, ringMembers }));
 
     expect(summary.severity).to.equal("warning");
+  });
+
+  it("names the member whose transfer has stalled", () => {
+    const issues = [{ code: "transfer-stalled", message: "Any wording" } as const];
+
+    const summary = summarize(clusterState({ ringMembers: { b: { issues } } }));
+
+    expect(summary.severity).to.equal("warning");
+    expect(summary.title).to.match(/stalled.*\bb\b/);
   });
 
   it("warns about clock skew", () => {

@@ -8838,6 +8838,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             const GetStatusResponse = function (properties) {
                 this.issues = [];
+                this.tasks = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -8853,6 +8854,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             GetStatusResponse.prototype.diskUsedBytes = null;
             GetStatusResponse.prototype.diskAvailableBytes = null;
             GetStatusResponse.prototype.credentials = null;
+            GetStatusResponse.prototype.tasks = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -8900,6 +8902,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(64).uint64(message.diskAvailableBytes);
                 if (message.credentials != null && $Object.hasOwnProperty.call(message, "credentials"))
                     $root.dnd.v1.CredentialStatus.encode(message.credentials, writer.uint32(74).fork(), _depth + 1).ldelim();
+                if (message.tasks != null && message.tasks.length)
+                    for (let i = 0; i < message.tasks.length; ++i)
+                        $root.dnd.v1.TaskProgress.encode(message.tasks[i], writer.uint32(82).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9007,6 +9012,14 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._credentials = "credentials";
                             continue;
                         }
+                    case 10: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.tasks && message.tasks.length))
+                                message.tasks = [];
+                            message.tasks.push($root.dnd.v1.TaskProgress.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -9092,6 +9105,16 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         throw $TypeError(".dnd.v1.GetStatusResponse.credentials: object expected");
                     message.credentials = $root.dnd.v1.CredentialStatus.fromObject(object.credentials, _depth + 1);
                 }
+                if (object.tasks) {
+                    if (!$Array.isArray(object.tasks))
+                        throw $TypeError(".dnd.v1.GetStatusResponse.tasks: array expected");
+                    message.tasks = $Array(object.tasks.length);
+                    for (let i = 0; i < object.tasks.length; ++i) {
+                        if (!$util.isObject(object.tasks[i]))
+                            throw $TypeError(".dnd.v1.GetStatusResponse.tasks: object expected");
+                        message.tasks[i] = $root.dnd.v1.TaskProgress.fromObject(object.tasks[i], _depth + 1);
+                    }
+                }
                 return message;
             };
 
@@ -9103,8 +9126,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
-                if (options.arrays || options.defaults)
+                if (options.arrays || options.defaults) {
                     object.issues = [];
+                    object.tasks = [];
+                }
                 if (options.defaults) {
                     if (options.bytes === $String)
                         object.inSyncPartitions = "";
@@ -9158,6 +9183,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.diskAvailableBytes = options.longs === $String ? $util.Long.prototype.toString.call(message.diskAvailableBytes) : options.longs === $Number ? new $util.LongBits(message.diskAvailableBytes.low >>> 0, message.diskAvailableBytes.high >>> 0).toNumber(true) : message.diskAvailableBytes;
                 if (message.credentials != null && $Object.hasOwnProperty.call(message, "credentials"))
                     object.credentials = $root.dnd.v1.CredentialStatus.toObject(message.credentials, options, _depth + 1);
+                if (message.tasks && message.tasks.length) {
+                    object.tasks = $Array(message.tasks.length);
+                    for (let j = 0; j < message.tasks.length; ++j)
+                        object.tasks[j] = $root.dnd.v1.TaskProgress.toObject(message.tasks[j], options, _depth + 1);
+                }
                 return object;
             };
 
@@ -9166,6 +9196,226 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             return GetStatusResponse;
+        })();
+
+        v1.TaskProgress = (function() {
+
+            const TaskProgress = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            TaskProgress.prototype.kind = "";
+            TaskProgress.prototype.done = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            TaskProgress.prototype.total = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            TaskProgress.prototype.etaMs = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(TaskProgress.prototype, "_etaMs", {
+                get: $util.oneOfGetter($oneOfFields = ["etaMs"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            TaskProgress.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.kind != null && $Object.hasOwnProperty.call(message, "kind") && message.kind !== "")
+                    writer.uint32(10).string(message.kind);
+                if (message.done != null && $Object.hasOwnProperty.call(message, "done") && (typeof message.done === "object" ? message.done.low || message.done.high : message.done !== 0))
+                    writer.uint32(16).uint64(message.done);
+                if (message.total != null && $Object.hasOwnProperty.call(message, "total") && (typeof message.total === "object" ? message.total.low || message.total.high : message.total !== 0))
+                    writer.uint32(24).uint64(message.total);
+                if (message.etaMs != null && $Object.hasOwnProperty.call(message, "etaMs"))
+                    writer.uint32(32).uint64(message.etaMs);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            TaskProgress.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.TaskProgress();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.kind = value;
+                            else
+                                delete message.kind;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.done = value;
+                            else
+                                delete message.done;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.total = value;
+                            else
+                                delete message.total;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            message.etaMs = reader.uint64();
+                            message._etaMs = "etaMs";
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            TaskProgress.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.TaskProgress)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.TaskProgress: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.TaskProgress();
+                if (object.kind != null)
+                    if (typeof object.kind !== "string" || object.kind.length)
+                        message.kind = $String(object.kind);
+                if (object.done != null)
+                    if (typeof object.done === "object" ? object.done.low || object.done.high : $Number(object.done) !== 0)
+                        if ($util.Long)
+                            message.done = $util.Long.fromValue(object.done, true);
+                        else if (typeof object.done === "string")
+                            message.done = $parseInt(object.done, 10);
+                        else if (typeof object.done === "number")
+                            message.done = object.done;
+                        else if (typeof object.done === "object")
+                            message.done = new $util.LongBits(object.done.low >>> 0, object.done.high >>> 0).toNumber(true);
+                if (object.total != null)
+                    if (typeof object.total === "object" ? object.total.low || object.total.high : $Number(object.total) !== 0)
+                        if ($util.Long)
+                            message.total = $util.Long.fromValue(object.total, true);
+                        else if (typeof object.total === "string")
+                            message.total = $parseInt(object.total, 10);
+                        else if (typeof object.total === "number")
+                            message.total = object.total;
+                        else if (typeof object.total === "object")
+                            message.total = new $util.LongBits(object.total.low >>> 0, object.total.high >>> 0).toNumber(true);
+                if (object.etaMs != null)
+                    if ($util.Long)
+                        message.etaMs = $util.Long.fromValue(object.etaMs, true);
+                    else if (typeof object.etaMs === "string")
+                        message.etaMs = $parseInt(object.etaMs, 10);
+                    else if (typeof object.etaMs === "number")
+                        message.etaMs = object.etaMs;
+                    else if (typeof object.etaMs === "object")
+                        message.etaMs = new $util.LongBits(object.etaMs.low >>> 0, object.etaMs.high >>> 0).toNumber(true);
+                return message;
+            };
+
+            TaskProgress.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    object.kind = "";
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.done = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.done = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.total = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.total = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                }
+                if (message.kind != null && $Object.hasOwnProperty.call(message, "kind"))
+                    object.kind = message.kind;
+                if (message.done != null && $Object.hasOwnProperty.call(message, "done"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.done = typeof message.done === "number" ? $BigInt(message.done) : $util.Long.fromBits(message.done.low >>> 0, message.done.high >>> 0, true).toBigInt();
+                    else if (typeof message.done === "number")
+                        object.done = options.longs === $String ? $String(message.done) : message.done;
+                    else
+                        object.done = options.longs === $String ? $util.Long.prototype.toString.call(message.done) : options.longs === $Number ? new $util.LongBits(message.done.low >>> 0, message.done.high >>> 0).toNumber(true) : message.done;
+                if (message.total != null && $Object.hasOwnProperty.call(message, "total"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.total = typeof message.total === "number" ? $BigInt(message.total) : $util.Long.fromBits(message.total.low >>> 0, message.total.high >>> 0, true).toBigInt();
+                    else if (typeof message.total === "number")
+                        object.total = options.longs === $String ? $String(message.total) : message.total;
+                    else
+                        object.total = options.longs === $String ? $util.Long.prototype.toString.call(message.total) : options.longs === $Number ? new $util.LongBits(message.total.low >>> 0, message.total.high >>> 0).toNumber(true) : message.total;
+                if (message.etaMs != null && $Object.hasOwnProperty.call(message, "etaMs"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.etaMs = typeof message.etaMs === "number" ? $BigInt(message.etaMs) : $util.Long.fromBits(message.etaMs.low >>> 0, message.etaMs.high >>> 0, true).toBigInt();
+                    else if (typeof message.etaMs === "number")
+                        object.etaMs = options.longs === $String ? $String(message.etaMs) : message.etaMs;
+                    else
+                        object.etaMs = options.longs === $String ? $util.Long.prototype.toString.call(message.etaMs) : options.longs === $Number ? new $util.LongBits(message.etaMs.low >>> 0, message.etaMs.high >>> 0).toNumber(true) : message.etaMs;
+                return object;
+            };
+
+            TaskProgress.prototype.toJSON = function() {
+                return TaskProgress.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return TaskProgress;
         })();
 
         v1.CredentialStatus = (function() {

@@ -2969,6 +2969,9 @@ export declare namespace dnd {
 
             /** The keys and the certificate that the receiver has loaded. */
             credentials: (dnd.v1.CredentialStatus|null);
+
+            /** The receiver's long background work, one item for each kind. */
+            tasks: dnd.v1.TaskProgress[];
         }
 
         namespace GetStatusResponse {
@@ -3006,12 +3009,72 @@ export declare namespace dnd {
                 /** The keys and the certificate that the receiver has loaded. */
                 credentials?: (dnd.v1.CredentialStatus.$Properties|null);
 
+                /** The receiver's long background work, one item for each kind. */
+                tasks?: dnd.v1.TaskProgress.$Properties[];
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a GetStatusResponse. */
             type $Shape = dnd.v1.GetStatusResponse.$Properties;
+        }
+
+        /**
+         * Properties of a TaskProgress.
+         * @deprecated Use dnd.v1.TaskProgress.$Properties instead.
+         */
+        interface ITaskProgress extends dnd.v1.TaskProgress.$Properties {
+        }
+
+        /** The progress of background work, in a unit that depends on its kind. */
+        class TaskProgress {
+
+            /**
+             * Constructs a new TaskProgress.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.TaskProgress.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Such as "copy" or "handoff". Later releases may add kinds. */
+            kind: string;
+
+            /** Never decreases while the task runs. */
+            done: number;
+
+            /** May be an estimate. It is at least `done`. */
+            total: number;
+
+            /** The time that remains at the recent rate. Absent if unknown, or while the task waits. */
+            etaMs: (number|null);
+        }
+
+        namespace TaskProgress {
+
+            /** Properties of a TaskProgress. */
+            interface $Properties {
+
+                /** Such as "copy" or "handoff". Later releases may add kinds. */
+                kind?: string;
+
+                /** Never decreases while the task runs. */
+                done?: number;
+
+                /** May be an estimate. It is at least `done`. */
+                total?: number;
+
+                /** The time that remains at the recent rate. Absent if unknown, or while the task waits. */
+                etaMs?: (number|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a TaskProgress. */
+            type $Shape = dnd.v1.TaskProgress.$Properties;
         }
 
         /**

@@ -2,7 +2,7 @@ import process from "node:process";
 
 const RENDER_INTERVAL_MS = 200;
 const BAR_WIDTH = 20;
-const CLEAR_LINE = "\r\u001b[K";
+export const CLEAR_LINE = "\r\u001b[K";
 
 /**
  * A one-line progress indicator on standard error, with the count, the rate and the remaining time.

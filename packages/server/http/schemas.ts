@@ -157,6 +157,7 @@ export const issueSchema = z.toZod<Issue>()(
         "clock-skew",
         "sync-failed",
         "too-few-members",
+        "transfer-stalled",
       ])
       .describe("A stable, machine-readable code"),
     message: z.string().describe("A human-readable explanation, whose wording may change"),

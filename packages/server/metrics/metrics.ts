@@ -8,6 +8,7 @@ import { registerNodeMetrics } from "./node_metrics.ts";
 import { processRegistry } from "./process_metrics.ts";
 import { RedisMetrics } from "./redis_metrics.ts";
 import { registerReplicationMetrics } from "./replication_metrics.ts";
+import { registerTaskMetrics } from "./task_metrics.ts";
 import { TrafficHistory } from "./traffic_history.ts";
 
 /** The Prometheus metrics of a node, in their own registry because nodes can share a process. */
@@ -34,6 +35,7 @@ export class Metrics {
     registerCredentialMetrics(this.#registry, core);
     registerClusterMetrics(this.#registry, core);
     registerReplicationMetrics(this.#registry, core);
+    registerTaskMetrics(this.#registry, core);
   }
 
   /** Returns all metrics in the Prometheus text exposition format. */

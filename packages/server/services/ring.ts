@@ -73,6 +73,7 @@ function describeMember(
     writesPerSecond: status === undefined ? null : roundToTenths(status.writesPerSecond),
     credentials: status?.credentials === undefined ? null : describeCredentials(status.credentials),
     issues: status?.issues ?? [],
+    tasks: status?.tasks ?? [],
   };
 }
 

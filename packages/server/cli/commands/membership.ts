@@ -2,13 +2,8 @@ import process from "node:process";
 import { describeMemberState, DndError, type Member, type RemovalResult } from "@dnd/api";
 import type { Command } from "commander";
 import { addClientCommand, type ClientFlags, createClientFromFlags } from "../client_options.ts";
+import { showLeaveProgress } from "../leave_progress.ts";
 import { type Cell, escapeControls, printJson, printTable } from "../output.ts";
-import { Progress } from "../progress.ts";
-
-/** Decommissioning lasts until the other members have received all of the node's data. */
-const DEFAULT_LEAVE_TIMEOUT_MS = 3_600_000;
-
-const PROGRESS_POLL_INTERVAL_MS = 1_000;
 
 /** Tables abbreviate ids, as Git does. `dnd forget` accepts a prefix, and `--json` has full ids. */
 const SHORT_ID_LENGTH = 8;
@@ -60,23 +55,13 @@ function memberRow(member: Member): Cell[] {
 
 async function leave(flags: ClientFlags): Promise<void> {
   const client = createClientFromFlags(flags);
-  const { partitions } = await client.ring();
-  const progress = new Progress("partitions handed off", partitions);
+  const { node } = await client.cluster();
+  const finished = new AbortController();
 
-  const pollTimer = setInterval(() => {
-    client.ring().then(
-      ({ pendingPartitions }) => progress.update(Math.max(0, partitions - pendingPartitions)),
-      // Polls fail once the node has stopped. The `leave` request itself reports real errors.
-      () => undefined,
-    );
-  }, PROGRESS_POLL_INTERVAL_MS);
-
-  const result = await client
-    .leave({ timeoutMs: flags.timeout ?? DEFAULT_LEAVE_TIMEOUT_MS })
-    .finally(() => {
-      clearInterval(pollTimer);
-      progress.clear();
-    });
+  const [result] = await Promise.all([
+    client.leave({ timeoutMs: flags.timeout }).finally(() => finished.abort()),
+    showLeaveProgress(client, { nodeId: node, signal: finished.signal }),
+  ]);
   printWarning(result);
 }
 

@@ -13,6 +13,7 @@ const MEMBER: RingMember = {
   keys: 80,
   diskUsedBytes: 0,
   diskAvailableBytes: 0,
+  tasks: [],
   readsPerSecond: 2.5,
   writesPerSecond: 0,
   credentials: null,

@@ -1,6 +1,6 @@
 import { DndError, type Readiness, type Ring, type RingMember } from "@dnd/api";
 import type { Client } from "@dnd/client";
-import { summarize } from "@dnd/dashboard";
+import { describeTask, summarize } from "@dnd/dashboard";
 import type { Command } from "commander";
 import {
   addClientCommand,
@@ -84,6 +84,9 @@ async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
       partitionsWithoutQuorum: ring.partitionsWithoutQuorum,
       failureTolerance: ring.failureTolerance,
       credentials: ring.members.map(({ id, name, credentials }) => ({ id, name, ...credentials })),
+      tasks: ring.members.flatMap(({ id, tasks }) =>
+        tasks.map((task) => ({ ...task, reportedBy: id })),
+      ),
       issues: reporters.flatMap(({ id, issues }) =>
         issues.map((issue) => ({ ...issue, reportedBy: id })),
       ),
@@ -102,6 +105,7 @@ async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
     ["What to do", ...toLines(remedy)],
     ...Object.entries(otherFacts).map(([label, text]) => [label, ...toLines(text)] as const),
     ["Issues", ...describeIssues(reporters)],
+    ["Tasks", ...ring.members.flatMap(describeTasks)],
     ["Node", `${info.name}, version ${info.version}: ${nodeState}`],
     ["Node id", info.node],
     ["Cluster", `${info.cluster} (${aliveCount} of ${members.length} members alive)`],
@@ -121,6 +125,10 @@ function withReadinessIssues(
   return ring.members.map((member) =>
     member.id === nodeId ? { ...member, issues: readiness.issues ?? member.issues } : member,
   );
+}
+
+function describeTasks({ name, tasks }: RingMember): string[] {
+  return tasks.map((task) => `${name}: ${describeTask(task)}`);
 }
 
 function describeReadiness({ ready, alone }: Readiness): string {

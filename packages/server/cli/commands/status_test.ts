@@ -6,6 +6,8 @@ const CATCHING_UP: Issue = { code: "catching-up", message: "Catching up" };
 const DISK_STALLED: Issue = { code: "disk-stalled", message: "The disk is stalled" };
 const DISK_FULL: Issue = { code: "disk-full", message: "The disk is full" };
 
+const COPY = { kind: "copy", done: 500, total: 2000, etaMs: 180_000 };
+
 const CREDENTIALS: CredentialStatus = {
   clusterKeys: [
     { fingerprint: "58fb0b459350e976", primary: true },
@@ -38,7 +40,7 @@ const RESPONSES = {
     partitionsWithoutQuorum: 500,
     failureTolerance: 0,
     members: [
-      { id: "a", name: "db1", issues: [DISK_STALLED], credentials: CREDENTIALS },
+      { id: "a", name: "db1", issues: [DISK_STALLED], credentials: CREDENTIALS, tasks: [COPY] },
       { id: "b", name: "db2", issues: [DISK_FULL], credentials: null },
     ],
   },
@@ -75,6 +77,12 @@ describe("dnd status", () => {
     }
   });
 
+  it("shows the progress of tasks, and the time that remains", async () => {
+    const { stdout } = await runDnd("status", "--url", node.address);
+
+    expect(stdout).to.match(/^Tasks +db1: copy.*25%.*2,000 keys.*3 min/m);
+  });
+
   it("shows the credentials of the members that respond", async () => {
     const { stdout } = await runDnd("status", "--url", node.address);
 
@@ -91,6 +99,7 @@ describe("dnd status", () => {
       ...each,
       credentials,
       issues: [],
+      tasks: [],
     }));
     await using quiet = await startStubNode({
       "/health/ready": { ready: true },
@@ -102,7 +111,7 @@ describe("dnd status", () => {
 
     expect(stdout)
       .to.include("db1")
-      .and.not.to.match(/^(Encryption|TLS|Reload|Issues|Cluster id)/m);
+      .and.not.to.match(/^(Encryption|TLS|Reload|Issues|Tasks|Cluster id)/m);
   });
 
   it("prints typed issues with --json", async () => {
@@ -113,6 +122,7 @@ describe("dnd status", () => {
       health: "unavailable",
       partitionsWithoutQuorum: 500,
       failureTolerance: 0,
+      tasks: [{ ...COPY, reportedBy: "a" }],
       credentials: [
         { id: "a", name: "db1", ...CREDENTIALS },
         { id: "b", name: "db2" },

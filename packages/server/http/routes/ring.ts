@@ -17,6 +17,13 @@ const credentialStatusSchema = z.strictObject({
   lastReloadFailed: z.boolean().describe("Whether its last reload of these files failed"),
 });
 
+const taskProgressSchema = z.strictObject({
+  kind: z.string().describe("Such as `copy` or `handoff`. It determines the unit"),
+  done: z.int().describe("Never decreases while the task runs"),
+  total: z.int().describe("May be an estimate. Equal to `done` if the rest is unknown"),
+  etaMs: z.int().optional().describe("Remaining time; absent if unknown, or while the task waits"),
+});
+
 const ringMemberSchema = z.strictObject({
   id: memberIdSchema,
   name: z.string(),
@@ -31,6 +38,7 @@ const ringMemberSchema = z.strictObject({
   writesPerSecond: z.number().nullable().describe("Recent rate of client writes"),
   credentials: credentialStatusSchema.nullable().describe("Loaded keys and certificate"),
   issues: z.array(issueSchema).describe("Problems that block replication or rebalancing"),
+  tasks: z.array(taskProgressSchema).describe("Long background work, one item for each kind"),
 });
 
 const ringSchema = z.toZod<Ring>()(
@@ -90,6 +98,7 @@ const explainQuerySchema = z.strictObject({
 nameSchemas({
   Ring: ringSchema,
   RingMember: ringMemberSchema,
+  TaskProgress: taskProgressSchema,
   KeyDiagnostics: keyDiagnosticsSchema,
   ReplicaVersion: replicaVersionSchema,
 });

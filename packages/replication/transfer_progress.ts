@@ -1,0 +1,189 @@
+// Shows the pending partitions as tasks, and notices when their transfer has stalled.
+//
+// A count of partitions can stand still for a long time while all is well: a bootstrap waits for
+// the bulk copy, a handoff for the bootstrap of another member, and any repair for hints. A node
+// has therefore stalled only if neither its own transfers advance, nor the work that they wait for.
+import type { Issue, TaskProgress } from "@dnd/api";
+import type { Task } from "@dnd/async";
+import type { RpcName } from "@dnd/protocol";
+import { localIssues } from "./diagnostics.ts";
+import { displayName, type Peer } from "./peer.ts";
+import type { NodeContext } from "./peers/context.ts";
+import { RPC_TIMEOUT_MS } from "./peers/peer_channel.ts";
+import { fetchStatus, toMemberReplicas } from "./peers/peer_status.ts";
+import { ALL_PARTITIONS } from "./placement/partition_set.ts";
+import { needsTransfer } from "./rebalance/attempt.ts";
+import { publicReason } from "./rpc/transport.ts";
+
+const CHECK_INTERVAL_MS = 15_000;
+
+/** They span a minute. Unlike the time, their count does not grow while the process is paused. */
+const IDLE_CHECKS_OF_STALL = 5;
+
+const PARTITION_KINDS = ["bootstrap", "catch-up", "handoff"] as const;
+type PartitionKind = (typeof PARTITION_KINDS)[number];
+
+const TRANSFER_KINDS: readonly string[] = [...PARTITION_KINDS, "copy", "purge"];
+const REPAIR_RPCS: readonly RpcName[] = ["FetchPartitions", "ListVersions", "Repair"];
+
+/** Whether the work that the transfers wait for advances, and otherwise why not, if known. */
+interface Finding {
+  isAdvancing: boolean;
+  cause?: string | undefined;
+}
+
+export class TransferProgress {
+  readonly #context: NodeContext;
+  readonly #pending = new Map<PartitionKind, { task: Task; partitions: Set<number> }>();
+  readonly #timer: NodeJS.Timeout;
+  /** What has happened since the last check. */
+  #period = { startedAt: performance.now(), hasNewRound: false, hasRepaired: false };
+  #idleChecks = 0;
+  #cause: string | undefined;
+
+  constructor(context: NodeContext) {
+    this.#context = context;
+    context.events.on("rpc", ({ name, error }) => {
+      this.#period.hasRepaired ||= error === undefined && REPAIR_RPCS.includes(name);
+    });
+    this.#timer = setInterval(() => {
+      this.#check().catch((error: Error) => context.events.emit("syncFailure", { error }));
+    }, CHECK_INTERVAL_MS).unref();
+  }
+
+  /** Updates the tasks from the states of the partitions. */
+  startRound(): void {
+    this.#period.hasNewRound = true;
+    const pending = ALL_PARTITIONS.filter((partition) => this.#kindOf(partition) !== undefined);
+
+    for (const kind of PARTITION_KINDS) {
+      const partitions = new Set(pending.filter((partition) => this.#kindOf(partition) === kind));
+      const previous = this.#pending.get(kind);
+      const finished = [...(previous?.partitions ?? [])].filter((each) => !partitions.has(each));
+      if (finished.length > 0) {
+        this.#idleChecks = 0;
+      }
+
+      if (partitions.size === 0) {
+        previous?.task.end();
+        this.#pending.delete(kind);
+      } else {
+        const task = previous?.task ?? this.#context.map.tasks.start(kind, partitions.size);
+        task.advance(finished.length);
+        task.total = task.done + partitions.size;
+        this.#pending.set(kind, { task, partitions });
+      }
+    }
+  }
+
+  /** @param roundIssues those of the maintenance loop, of which the first may be the cause */
+  issues(roundIssues: readonly Issue[]): Issue[] {
+    const tasks = this.#tasks;
+    if (this.#idleChecks < IDLE_CHECKS_OF_STALL || tasks.length === 0) {
+      return [];
+    }
+
+    const error = tasks.find((task) => task.error !== undefined)?.error;
+    const cause =
+      this.#cause ??
+      roundIssues[0]?.message ??
+      (error === undefined ? "Too few replicas are reachable and in sync" : publicReason(error));
+    const kinds = [...new Set(tasks.map(({ kind }) => kind))].join(", ");
+    const message = `The transfer (${kinds}) has not advanced for over a minute: ${cause}`;
+    return [{ code: "transfer-stalled", message }];
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+    this.#pending.forEach(({ task }) => task.end());
+    this.#pending.clear();
+  }
+
+  get #tasks(): Task[] {
+    return this.#context.map.tasks.running.filter(({ kind }) => TRANSFER_KINDS.includes(kind));
+  }
+
+  #kindOf(partition: number): PartitionKind | undefined {
+    const { map, placement } = this.#context;
+    const state = placement.states.stateOf(partition);
+    if (!needsTransfer(this.#context, partition)) {
+      return state === "stale" ? "catch-up" : undefined;
+    }
+    if (placement.shouldReplicate(partition)) {
+      return "bootstrap";
+    }
+
+    // Until the digests are rebuilt, every partition may have data, although most have none.
+    const isUnknown = state === "absent" && map.digests === undefined;
+    return isUnknown || placement.states.isPurging(partition) ? undefined : "handoff";
+  }
+
+  async #check(): Promise<void> {
+    const { map } = this.#context;
+    const { startedAt, hasNewRound, hasRepaired } = this.#period;
+    this.#period = { startedAt: performance.now(), hasNewRound: false, hasRepaired: false };
+
+    const tasks = this.#tasks;
+    const hasAdvanced = tasks.some(({ done, advancedAt }) => done > 0 && advancedAt >= startedAt);
+    if (tasks.length === 0 || hasAdvanced) {
+      this.#idleChecks = 0;
+      return;
+    }
+
+    // Partitions finish only at the end of a round. Its repairs do not count as an advance,
+    // because routine anti-entropy would then hide every stall.
+    const isInLongRound = hasRepaired && !hasNewRound;
+    const isRebuildingDigests = map.digests === undefined && map.digestsError === undefined;
+    if (isInLongRound || isRebuildingDigests) {
+      return;
+    }
+
+    const { isAdvancing, cause } = await this.#investigate();
+    this.#idleChecks = isAdvancing ? 0 : this.#idleChecks + 1;
+    this.#cause = cause;
+  }
+
+  async #investigate(): Promise<Finding> {
+    const { map, placement } = this.#context;
+    const peerFindings = await Promise.all(placement.livePeers.map((peer) => this.#ask(peer)));
+    if (isDeliveringHints(map.tasks.progress) || peerFindings.some((each) => each.isAdvancing)) {
+      return { isAdvancing: true };
+    }
+
+    const issues = await localIssues(this.#context);
+    const localCause = issues.find(({ code }) => code !== "too-few-members")?.message;
+    const peerCause = peerFindings.find(({ cause }) => cause !== undefined)?.cause;
+    return { isAdvancing: false, cause: localCause ?? peerCause };
+  }
+
+  async #ask(peer: Peer): Promise<Finding> {
+    const shared = [...this.#pending.values()]
+      .flatMap(({ partitions }) => [...partitions])
+      .filter((partition) => this.#context.placement.preferenceList(partition).includes(peer.id));
+    const options = { timeoutMs: RPC_TIMEOUT_MS };
+    const status = shared.length > 0 ? await fetchStatus(this.#context, peer, options) : undefined;
+    if (status === undefined) {
+      return { isAdvancing: false };
+    }
+
+    const { inSync, isWritable } = toMemberReplicas(status);
+    if (!isWritable) {
+      return { isAdvancing: false, cause: `The disk of ${displayName(peer)} is full or stalled` };
+    }
+
+    // A node that bootstraps relies on no other bootstrap, or two could vouch for each other.
+    const isAwaited = !this.#pending.has("bootstrap") && shared.some((each) => !inSync.has(each));
+    if (!isAwaited) {
+      return { isAdvancing: isDeliveringHints(status.tasks) };
+    }
+
+    const isBootstrapping = status.tasks.some(({ kind }) => kind === "bootstrap");
+    const hasStalled = status.issues.some(({ code }) => code === "transfer-stalled");
+    const cause = `${displayName(peer)} has not finished its bootstrap`;
+    return { isAdvancing: isBootstrapping && !hasStalled, cause };
+  }
+}
+
+function isDeliveringHints(tasks: readonly TaskProgress[]): boolean {
+  return tasks.some(({ kind, etaMs }) => kind === "hints" && etaMs !== undefined);
+}

@@ -1,0 +1,95 @@
+// The progress of `dnd leave`. The other members copy the node's keys, which takes most of the
+// time. The node then hands off its partitions, and purges them.
+import process from "node:process";
+import { setTimeout } from "node:timers/promises";
+import type { RingMember, TaskProgress } from "@dnd/api";
+import type { Client } from "@dnd/client";
+import { describeTask } from "@dnd/dashboard";
+import { describeIssues } from "./health.ts";
+import { escapeControls } from "./output.ts";
+import { CLEAR_LINE } from "./progress.ts";
+
+const TERMINAL_INTERVAL_MS = 1_000;
+const LOG_INTERVAL_MS = 30_000;
+
+/** Combines the tasks of all members into the current step of a leave. */
+export class LeaveProgress {
+  readonly #nodeId: string;
+  /** By member id. A copy that has ended stays, or the sum would go backwards. */
+  readonly #copies = new Map<string, TaskProgress>();
+
+  constructor(nodeId: string) {
+    this.#nodeId = nodeId;
+  }
+
+  update(
+    members: readonly Pick<RingMember, "id" | "inSync" | "tasks">[],
+  ): TaskProgress | undefined {
+    let isCopying = false;
+    for (const { id, inSync, tasks } of members.filter(({ id }) => id !== this.#nodeId)) {
+      const copy = tasks.find(({ kind }) => kind === "copy");
+      const previous = this.#copies.get(id);
+      if (copy !== undefined) {
+        this.#copies.set(id, copy);
+        isCopying = true;
+      } else if (previous !== undefined && inSync !== null) {
+        this.#copies.set(id, { kind: "copy", done: previous.done, total: previous.done });
+      }
+    }
+
+    if (isCopying) {
+      const copies = [...this.#copies.values()];
+      const etasMs = copies.flatMap(({ etaMs }) => etaMs ?? []);
+      return {
+        kind: "copy",
+        done: copies.reduce((sum, { done }) => sum + done, 0),
+        total: copies.reduce((sum, { total }) => sum + total, 0),
+        etaMs: etasMs.length > 0 ? Math.max(...etasMs) : undefined,
+      };
+    }
+
+    const own = members.find(({ id }) => id === this.#nodeId)?.tasks ?? [];
+    return own.find(({ kind }) => kind === "handoff") ?? own.find(({ kind }) => kind === "purge");
+  }
+}
+
+/** Writes the progress and any stalls to standard error, until the signal aborts. */
+export async function showLeaveProgress(
+  client: Client,
+  { nodeId, signal }: { nodeId: string; signal: AbortSignal },
+): Promise<void> {
+  const { stderr } = process;
+  const progress = new LeaveProgress(nodeId);
+  const clearLine = stderr.isTTY ? CLEAR_LINE : "";
+  signal.addEventListener("abort", () => stderr.write(clearLine));
+  let lastStalls: string[] = [];
+
+  while (!signal.aborted) {
+    let members: RingMember[];
+    try {
+      await setTimeout(stderr.isTTY ? TERMINAL_INTERVAL_MS : LOG_INTERVAL_MS, undefined, {
+        signal,
+      });
+      ({ members } = await client.ring({ signal }));
+    } catch {
+      // Polls fail once the node has stopped. The `leave` request itself reports real errors.
+      continue;
+    }
+
+    const stalls = describeIssues(
+      members.map(({ name, issues }) => ({
+        name,
+        issues: issues.filter(({ code }) => code === "transfer-stalled"),
+      })),
+    );
+    for (const stall of stalls.filter((each) => !lastStalls.includes(each))) {
+      stderr.write(`${clearLine}dnd: Warning: ${escapeControls(stall)}\n`);
+    }
+    lastStalls = stalls;
+
+    const step = progress.update(members);
+    if (step !== undefined) {
+      stderr.write(`${clearLine}Leaving: ${describeTask(step)}${stderr.isTTY ? "" : "\n"}`);
+    }
+  }
+}

@@ -1,0 +1,58 @@
+// The progress and the pace of long background work.
+import type { TaskProgress } from "@dnd/api";
+import { Gauge, type Registry } from "prom-client";
+import type { Core } from "../core/core.ts";
+import { createSampler } from "../core/sampler.ts";
+import { registerGauge } from "./instruments.ts";
+
+const TASK_GAUGES = [
+  {
+    name: "dnd_task_done",
+    help: "Work that a running task has done, in the unit of its kind",
+    read: ({ done }: TaskProgress) => done,
+  },
+  {
+    name: "dnd_task_backlog",
+    help: "Estimated work that a running task has yet to do, in the unit of its kind",
+    read: ({ done, total }: TaskProgress) => total - done,
+  },
+  {
+    name: "dnd_task_remaining_seconds",
+    help: "Estimated time until a task ends; absent if unknown, or while the task waits",
+    read: ({ etaMs }: TaskProgress) => (etaMs === undefined ? undefined : etaMs / 1000),
+  },
+];
+
+export function registerTaskMetrics(registry: Registry, { map, replicator }: Core): void {
+  for (const { name, help, read } of TASK_GAUGES) {
+    new Gauge({
+      name,
+      help,
+      labelNames: ["kind"],
+      registers: [registry],
+      collect() {
+        this.reset();
+        for (const task of map.tasks.progress) {
+          const value = read(task);
+          if (value !== undefined) {
+            this.set({ kind: task.kind }, value);
+          }
+        }
+      },
+    });
+  }
+
+  registerGauge(registry, {
+    name: "dnd_pacer_share_ratio",
+    help: "Fraction of the time that background work may take; below 1 after slow requests",
+    read: () => map.pacer.share,
+  });
+  registerGauge(registry, {
+    name: "dnd_transfer_stalled",
+    help: "Whether this node's transfer of partitions has stopped advancing (1) or not (0)",
+    read: createSampler(async () => {
+      const issues = await replicator.issues();
+      return Number(issues.some(({ code }) => code === "transfer-stalled"));
+    }),
+  });
+}
