@@ -49,7 +49,7 @@ describe("bench:service", function () {
 
   // Commands may time out on a busy machine, so only some have to succeed.
   it("ends every phase without a wrong reply", async () => {
-    const { phases, seconds } = await run();
+    const { phases, seconds, levels } = await run();
 
     expect(phases.map(({ name }) => name).join(" ")).to.equal(
       "start fill steady dbsize export restart join leave pre-expire expire",
@@ -57,5 +57,13 @@ describe("bench:service", function () {
     const sum = (counts: number[]) => counts.reduce((total, count) => total + count, 0);
     const errorCount = sum(seconds.flatMap(({ errors }) => Object.values(errors)));
     expect(errorCount).to.be.below(sum(seconds.map(({ commands }) => commands)));
+    expect(levels.flatMap(({ nodes }) => Object.keys(nodes.node1 ?? {}))).to.include.members([
+      "privateMegabytes",
+      "diskMegabytes",
+      "pacerShare",
+      "hints",
+      "pendingPartitions",
+      "repairBacklog",
+    ]);
   });
 });

@@ -6,12 +6,15 @@ import process from "node:process";
 import { setImmediate } from "node:timers/promises";
 import { cpuTimeMs } from "@dnd/harness";
 import type { Deployment } from "./deployment.ts";
+import { formatLevels, type Levels, readLevels } from "./levels.ts";
 import type { Outcome } from "./load.ts";
 import type { Options } from "./options.ts";
 import { formatRow, type PhaseReport, type Report, summarize, type Summary } from "./report.ts";
 import { UsageMeter } from "./usage.ts";
 
 const SAMPLE_INTERVAL_MS = 200;
+const LEVELS_INTERVAL_MS = 10_000;
+const LEVELS_PER_PROGRESS_LINE = 3;
 
 export interface PhaseControl {
   /** Aborted when the phase is over, for whatever reason. */
@@ -29,18 +32,24 @@ export class Recorder {
   readonly #meter = new UsageMeter();
   #seconds: Seconds = new Map();
   #published = Promise.resolve();
+  #phase = "start";
+  #tickCount = 0;
+  /** The replies since the last progress line. */
+  readonly #recent: Outcome[] = [];
 
   constructor(deployment: Deployment, options: Options) {
     this.#deployment = deployment;
-    this.#report = { options, phases: [], seconds: [] };
+    this.#report = { options, phases: [], seconds: [], levels: [] };
     mkdirSync(dirname(options.report), { recursive: true });
     setInterval(() => this.#sample(), SAMPLE_INTERVAL_MS).unref();
+    setInterval(() => void this.#tick(), LEVELS_INTERVAL_MS).unref();
   }
 
   readonly record = (dueAt: number, outcome: Promise<Outcome>): void => {
     const second = Math.floor(dueAt / 1000);
     const outcomes = this.#seconds.get(second) ?? [];
     outcomes.push(outcome);
+    void outcome.then((reply) => this.#recent.push(reply));
     this.#seconds.set(second, outcomes);
   };
 
@@ -50,6 +59,7 @@ export class Recorder {
     work: (control: PhaseControl) => Promise<void>,
     { hasTimeLimit = true } = {},
   ): Promise<boolean> {
+    this.#phase = name;
     const startSecond = performance.now() / 1000;
     const elapsedSeconds = () => performance.now() / 1000 - startSecond;
     const cpuMsBefore = cpuTimeMs(process.pid);
@@ -90,7 +100,9 @@ export class Recorder {
     };
     const seconds = this.#seconds;
     this.#seconds = new Map();
-    this.#published = this.#published.then(() => this.#publish(phase, seconds));
+    this.#published = Promise.all([this.#published, this.#recordLevels()]).then(() =>
+      this.#publish(phase, seconds),
+    );
     return result === "ended";
   }
 
@@ -102,6 +114,32 @@ export class Recorder {
 
   #sample(): void {
     this.#meter.sample(this.#deployment.running);
+  }
+
+  async #recordLevels(): Promise<Record<string, Levels>> {
+    const moment = { second: performance.now() / 1000, phase: this.#phase };
+    const entries = this.#deployment.running.map(
+      async (node) => [node.name, await readLevels(node)] as const,
+    );
+    const nodes = Object.fromEntries(await Promise.all(entries));
+    this.#report.levels.push({ ...moment, nodes });
+    return nodes;
+  }
+
+  async #tick(): Promise<void> {
+    const nodes = await this.#recordLevels();
+    if (++this.#tickCount % LEVELS_PER_PROGRESS_LINE !== 0) {
+      return;
+    }
+
+    const { commands, errors, p999Ms } = summarize(this.#recent.splice(0));
+    const errorCount = Object.values(errors).reduce((sum, count) => sum + count, 0);
+    const load =
+      commands === 0
+        ? "no replies"
+        : `${errorCount} of ${commands} failed, p99.9 ${p999Ms.toFixed()} ms`;
+    const second = Math.round(performance.now() / 1000);
+    console.log(`  [${second} s, ${this.#phase}] ${load} | ${formatLevels(nodes)}`);
   }
 
   async #publish(

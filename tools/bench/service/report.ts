@@ -1,5 +1,6 @@
 // The JSON report, and its rows on the terminal. A command belongs to the phase and the second in
 // which it was due. Latencies include those of failed commands, and are null without commands.
+import type { Levels } from "./levels.ts";
 import type { Outcome } from "./load.ts";
 import type { Options } from "./options.ts";
 import type { Usage } from "./usage.ts";
@@ -32,6 +33,8 @@ export interface Report {
   phases: PhaseReport[];
   /** A second in which the phase changes has an entry for each phase. */
   seconds: (Summary & { second: number; phase: string })[];
+  /** Every ten seconds, and after each phase. */
+  levels: { second: number; phase: string; nodes: Record<string, Levels> }[];
 }
 
 export function summarize(outcomes: readonly Outcome[]): Summary {
