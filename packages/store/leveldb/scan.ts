@@ -87,12 +87,17 @@ export async function* scanSnapshot(
   { gte, lt }: RowRange,
   { isReadToEnd }: SnapshotOptions,
 ): AsyncGenerator<Row[]> {
+  if (isReadToEnd) {
+    yield* scanAhead(level, { gte, lt });
+    return;
+  }
+
   // The end is inclusive, because a seek beyond the range would read the end of the whole database.
   const iterator = openIterator(level, { gte, lt: successorOf(lt), ...ITERATOR_OPTIONS });
   try {
     for (let pageRows = FIRST_PAGE_ROWS; ; pageRows = PAGE_ROWS) {
       const { rows, hasEnded } = await readPage(iterator, pageRows);
-      if (!hasEnded && !isReadToEnd && iterator.seek !== undefined) {
+      if (!hasEnded && iterator.seek !== undefined) {
         gte = successorOf(lastNameOf(rows, { gte, lt }));
         iterator.seek(lt);
         await iterator.nextv(1);
@@ -103,6 +108,28 @@ export async function* scanSnapshot(
       if (hasEnded) {
         return;
       }
+    }
+  } finally {
+    await iterator.close();
+  }
+}
+
+/** Yields unchecked pages. The thread pool reads the next one while the caller is busy. */
+async function* scanAhead(level: Level, { gte, lt }: RowRange): AsyncGenerator<Row[]> {
+  const iterator = openIterator(level, {
+    gte,
+    lt,
+    highWaterMarkBytes: MAX_PAGE_BYTES,
+    ...ROW_ENCODING,
+  });
+  try {
+    let rows = await iterator.nextv(PAGE_ROWS);
+    while (rows.length > 0) {
+      const next = iterator.nextv(PAGE_ROWS);
+      // A failure is thrown below, unless the caller has given up the scan.
+      next.catch(() => undefined);
+      yield rows as Row[];
+      rows = await next;
     }
   } finally {
     await iterator.close();
