@@ -18,6 +18,11 @@ export function sleep(delayMs: number, ...signals: (AbortSignal | undefined)[]):
   });
 }
 
+/** Waits for `delayMs`, but lets the process exit if it has nothing else to do. */
+export function sleepInBackground(delayMs: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, delayMs).unref());
+}
+
 /** For callers with a fallback: resolves to undefined if the promise rejects or is too slow. */
 export function resultWithin<T>(promise: Promise<T>, timeoutMs: number): Promise<T | undefined> {
   // This avoids `withTimeout`, which creates an error at the timeout. In a burst, every request may

@@ -32,7 +32,7 @@ export {
   type TimeoutOptions,
   withTimeout,
 } from "./deadline.ts";
-export { resultWithin, sleep } from "./delay.ts";
+export { resultWithin, sleep, sleepInBackground } from "./delay.ts";
 export { InFlightMap } from "./in_flight.ts";
 export { Pacer, SLICE_ENTRIES, SLICE_MS, type SliceOptions } from "./pacer.ts";
 export { Semaphore } from "./semaphore.ts";

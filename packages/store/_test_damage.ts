@@ -74,13 +74,6 @@ export function corruptManifestPointer(directory: string): void {
   writeFileSync(join(directory, "CURRENT"), "MANIFEST-999999\n");
 }
 
-/** Scrubs a map of a few keys. A busy machine may need a time slice for each row. */
-export async function finishScrub(map: VersionedMap): Promise<void> {
-  for (let run = 0; run < 10; run++) {
-    await map.collectGarbage();
-  }
-}
-
 /** Returns a live set of the partitions that the map reports as corrupted. */
 export function watchCorruption(map: VersionedMap): Set<number | undefined> {
   const partitions = new Set<number | undefined>();

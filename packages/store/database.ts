@@ -1,6 +1,7 @@
 // What the store needs from a storage engine: sorted rows, atomic writes, and an honest account of
 // what it has lost. `leveldb/` implements it, and nothing else knows of files, logs or compaction.
 import type { DndError } from "@dnd/api";
+import type { Pacer, TaskList } from "@dnd/async";
 import { prependChecksum, verifyChecksum } from "./checksum.ts";
 import type { DataLoss, StorePosition } from "./model/position.ts";
 
@@ -27,6 +28,12 @@ export interface SnapshotOptions {
    * no check of their own, and the event loop is never blocked.
    */
   isReadToEnd: boolean;
+}
+
+/** Where long work asks for time, and shows its progress. */
+export interface WorkContext {
+  pacer: Pacer;
+  tasks: TaskList;
 }
 
 export interface Database {
@@ -89,9 +96,9 @@ export interface Database {
   /** Returns the size of the database's files in bytes, or 0 if the caller supplied it. */
   diskUsage(): Promise<number>;
   /** Frees the space of obsolete rows, if that is worthwhile now. It may take minutes. */
-  reclaimSpace(): Promise<void>;
-  /** Verifies the checksums of one file per step, and records any corruption. */
-  verifyFiles(): AsyncGenerator<void>;
+  reclaimSpace(context: WorkContext): Promise<void>;
+  /** Verifies the checksums of the files in short steps, and records any corruption. */
+  verifyFiles(tasks: TaskList): AsyncGenerator<void>;
   /** Closes the database and releases its directory. Saves `checkpoint` only if it is healthy. */
   close(checkpoint?: Uint8Array): Promise<void>;
 }
@@ -119,8 +126,13 @@ export function successorOf(name: string): string {
   return `${name}\0`;
 }
 
+const SURROGATE = /[\ud800-\udfff]/;
+
 /** Compares two strings by their UTF-8 bytes, as rows are sorted. JavaScript's `<` uses UTF-16. */
 export function sortsBefore(left: string, right: string): boolean {
+  if (!SURROGATE.test(left) && !SURROGATE.test(right)) {
+    return left < right;
+  }
   return Buffer.compare(Buffer.from(left), Buffer.from(right)) < 0;
 }
 

@@ -25,7 +25,14 @@
 export { prependChecksum, verifyChecksum } from "./checksum.ts";
 export { Clock, type ClockEvents, type ClockOptions } from "./model/clock.ts";
 export { createEntry, type NewEntryOptions, supersedes } from "./model/entry.ts";
-export { hasValue, headerOf, isCounted, type RecordForm, type Records } from "./model/header.ts";
+export {
+  hasValue,
+  headerOf,
+  isCounted,
+  type RecordForm,
+  type Records,
+  tombstoneOf,
+} from "./model/header.ts";
 export {
   allowsShortTombstone,
   applyExpiry,

@@ -59,6 +59,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     | "scanHeaders"
     | "scanValues"
     | "keysInPartitions"
+    | "scanAllEntries"
     | "scanInternalEntries"
   >;
   /** The state of the write queue. */
@@ -260,14 +261,17 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    * Removes keys without leaving tombstones, for example after handing them off. A key that no
    * longer has the given version is kept.
    */
-  async purge(versions: readonly KeyVersion[]): Promise<void> {
+  async purge(
+    versions: readonly KeyVersion[],
+    { isBulk }: Pick<MergeOptions, "isBulk"> = {},
+  ): Promise<void> {
     const purges = versions.map(({ key, version }) => {
       const decide = (current: EntryHeader | undefined): Decision => ({
         action: current?.version === version ? "purge" : "skip",
       });
-      return this.#engine.writer.apply({ key, decide });
+      return { key, isBulk, decide };
     });
-    await Promise.all(purges);
+    await this.#engine.writer.applyAllOrThrow(purges);
   }
 
   /**
@@ -281,8 +285,8 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   }
 
   /**
-   * Frees expired values, purges old tombstones and checks some rows for corruption. The map does
-   * this every second, so calling it is mainly useful in tests that control the clock.
+   * Frees expired values, purges old tombstones, and completes the daily search for corruption if
+   * it is due. The map does this by itself, so it is mainly useful in tests that control the clock.
    */
   collectGarbage(): Promise<void> {
     return this.#engine.runMaintenance();

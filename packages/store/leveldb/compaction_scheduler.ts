@@ -13,6 +13,7 @@ import {
   type Database,
   decodeCounter,
   type RowWrite,
+  type WorkContext,
   type WriteSizes,
 } from "../database.ts";
 
@@ -28,18 +29,12 @@ const HORIZON_MS = 3_600_000;
 /** The write rate is that of the current or the previous window, whichever is higher. */
 const RATE_WINDOW_MS = 10_000;
 
-/** The pause after a compaction, as a multiple of its duration, to leave the disk to requests. */
-const PAUSE_FACTOR = 4;
-
-/** Limits that pause, because a compaction may have spent most of its time waiting for a scan. */
-const MAX_PAUSE_MS = 60_000;
-
 /** A failure makes the database reopen and rebuild its digests, so it must not repeat quickly. */
 const PAUSE_AFTER_FAILURE_MS = 10_000;
 
 interface CompactableDatabase extends Pick<Database, "getEach" | "recovery" | "isFull"> {
   dataBytes(): Promise<number>;
-  compact(options: { rewriteAll: boolean }): Promise<boolean>;
+  compact(context: WorkContext, options: { rewriteAll: boolean }): Promise<boolean>;
 }
 
 /** Counts the garbage in a database, and compacts the database when that is worthwhile. */
@@ -91,7 +86,7 @@ export class CompactionScheduler {
   }
 
   /** Compacts the database, unless that is already happening or is not worthwhile. */
-  async runIfDue(): Promise<void> {
+  async runIfDue(context: WorkContext): Promise<void> {
     const expectedWriteBytes = this.#forecastWriteBytes();
     const isPaused = performance.now() < this.#pausedUntil || this.#database.recovery.isNeeded;
     if (this.#isRunning || isPaused) {
@@ -103,9 +98,9 @@ export class CompactionScheduler {
       const isDiskFull = await this.#database.isFull();
       const minBytes = isDiskFull ? 1 : Math.max(MIN_GARBAGE_BYTES, expectedWriteBytes);
       if (await this.#hasMuchGarbage(minBytes)) {
-        await this.#compact({ rewriteAll: true, pauseFactor: isDiskFull ? 0 : PAUSE_FACTOR });
+        await this.#compact(context, { rewriteAll: true });
       } else if (isDiskFull && this.#hasNewGarbage) {
-        await this.#compact({ rewriteAll: false, pauseFactor: 0 });
+        await this.#compact(context, { rewriteAll: false });
       }
     } catch (error) {
       this.#pausedUntil = performance.now() + PAUSE_AFTER_FAILURE_MS;
@@ -139,15 +134,13 @@ export class CompactionScheduler {
     return exceedsThreshold();
   }
 
-  async #compact(options: { rewriteAll: boolean; pauseFactor: number }): Promise<void> {
-    const { rewriteAll, pauseFactor } = options;
-    const startedAt = performance.now();
+  async #compact(context: WorkContext, { rewriteAll }: { rewriteAll: boolean }): Promise<void> {
     const garbageBytes = this.#garbageBytes;
 
     this.#hasNewGarbage = false;
     let isComplete = false;
     try {
-      isComplete = await this.#database.compact({ rewriteAll });
+      isComplete = await this.#database.compact(context, { rewriteAll });
     } finally {
       this.#hasNewGarbage ||= !isComplete;
     }
@@ -156,8 +149,5 @@ export class CompactionScheduler {
       this.#garbageBytes -= garbageBytes;
       this.#databaseBytes = 0;
     }
-
-    const durationMs = performance.now() - startedAt;
-    this.#pausedUntil = performance.now() + Math.min(pauseFactor * durationMs, MAX_PAUSE_MS);
   }
 }

@@ -4,6 +4,7 @@ import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { mock } from "node:test";
 import { setTimeout } from "node:timers/promises";
+import { Pacer, TaskList } from "@dnd/async";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { collectKeys, createDirectory, numberedKeys } from "../_test_utils.ts";
@@ -122,12 +123,31 @@ describe("Background compaction", () => {
     await compact(level, {
       rewriteAll: true,
       sizes: sizesFor(0),
+      tasks: new TaskList(),
+      pauseAfter: () => Promise.resolve(),
       mayContinue: () => Promise.resolve(true),
       waitForOpenScans: () => Promise.resolve(),
     });
 
     await level.close();
     expect(await directorySize(level.location)).to.be.below(10 * VALUE_BYTES);
+  });
+
+  it("pauses for as long as the pacer asks, until the disk is full", async () => {
+    const database = (await openDatabase(undefined, { sync: false })) as LevelDatabase;
+    const [pacer, tasks] = [new Pacer(), new TaskList()];
+    const kinds: string[] = [];
+    pacer.pauseAfter = () => Infinity;
+    database.isFull = () => {
+      kinds.push(tasks.running[0]?.kind ?? "none");
+      return Promise.resolve(kinds.length === 2);
+    };
+
+    const isComplete = await database.compact({ pacer, tasks }, { rewriteAll: true });
+    await database.close();
+
+    expect([isComplete, tasks.running]).to.deep.equal([true, []]);
+    expect(kinds).to.deep.equal(["compaction", "compaction"]);
   });
 
   it("reports a failure", async () => {
@@ -158,6 +178,7 @@ describe("CompactionScheduler", () => {
   const DELETE = { addedBytes: 3, obsoleteBytes: 1e6 };
   const HEARTBEAT = { addedBytes: 100, obsoleteBytes: 0 };
 
+  const context = { pacer: new Pacer(), tasks: new TaskList() };
   let database: LevelDatabase;
   let scheduler: CompactionScheduler;
   let compactionCount: number;
@@ -183,7 +204,7 @@ describe("CompactionScheduler", () => {
     for (let second = 0; second < seconds; second++) {
       changes.forEach((sizes) => scheduler.recordWrite(sizes));
       now += 1000;
-      await scheduler.runIfDue();
+      await scheduler.runIfDue(context);
     }
   }
 
@@ -243,7 +264,7 @@ describe("CompactionScheduler", () => {
     await runFor(200, OVERWRITE);
 
     database.isFull = () => Promise.resolve(true);
-    await scheduler.runIfDue();
+    await scheduler.runIfDue(context);
 
     expect(compactionCount).to.equal(1);
   });

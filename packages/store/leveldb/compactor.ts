@@ -4,6 +4,7 @@
 // A call of `compactRange` cannot be interrupted, delays `close()`, and temporarily needs as much
 // space as the live data that it rewrites. The key space is therefore compacted in small chunks.
 // Their boundaries come from LevelDB's list of tables, because a scan cannot see deleted rows.
+import type { TaskList } from "@dnd/async";
 import type { ClassicLevel } from "classic-level";
 import { AFTER_ALL_ROWS, BEFORE_ALL_ROWS } from "./level.ts";
 import type { Sizes } from "./sizes.ts";
@@ -30,6 +31,9 @@ export interface CompactionOptions {
    */
   rewriteAll: boolean;
   sizes: Sizes;
+  tasks: TaskList;
+  /** Waits after each chunk, which takes too long to be a slice of the pacer. */
+  pauseAfter: (durationMs: number) => Promise<void>;
   /** Called before each chunk. The compaction stops if it resolves to false. */
   mayContinue: () => Promise<boolean>;
   /** Resolves when the scans that are open at the time of the call have ended. */
@@ -54,7 +58,7 @@ interface Chunk {
  * @returns false if `mayContinue` stopped the compaction
  */
 export async function compact(level: ClassicLevel, options: CompactionOptions): Promise<boolean> {
-  const { rewriteAll, sizes, mayContinue, waitForOpenScans } = options;
+  const { rewriteAll, sizes, tasks, pauseAfter, mayContinue, waitForOpenScans } = options;
 
   // An open scan keeps the replaced tables on disk, so compacting now would only take more space.
   await waitForOpenScans();
@@ -63,16 +67,25 @@ export async function compact(level: ClassicLevel, options: CompactionOptions): 
   }
   await flushWriteBuffer(level);
 
-  for (const { start, end, tables } of splitIntoChunks(listTables(level), sizes)) {
-    if (rewriteAll) {
-      await markForRewrite(level, tables);
-    }
-    await level.compactRange(start, end, BINARY_NAMES);
-    await assertWritable(level);
+  const allTables = listTables(level);
+  const task = tasks.start("compaction", allTables.length);
+  try {
+    for (const { start, end, tables } of splitIntoChunks(allTables, sizes)) {
+      const startedAt = performance.now();
+      if (rewriteAll) {
+        await markForRewrite(level, tables);
+      }
+      await level.compactRange(start, end, BINARY_NAMES);
+      await assertWritable(level);
+      task.advance(tables.length);
 
-    if (!(await mayContinue())) {
-      return false;
+      await pauseAfter(performance.now() - startedAt);
+      if (!(await mayContinue())) {
+        return false;
+      }
     }
+  } finally {
+    task.end();
   }
 
   // A scan that began during the compaction keeps the replaced tables on disk, and LevelDB does not

@@ -1,6 +1,7 @@
 // Row-level access to LevelDB. Every failure passes through `#fail`, which records corruption for
 // `recovery/database_recovery.ts` and converts the error into a DndError.
 import { DndError } from "@dnd/api";
+import { type Pacer, sleepInBackground, type TaskList } from "@dnd/async";
 import { ClassicLevel } from "classic-level";
 import type {
   Database,
@@ -8,6 +9,7 @@ import type {
   RowRange,
   RowWrite,
   SnapshotOptions,
+  WorkContext,
   WriteSizes,
 } from "../database.ts";
 import { consumeCheckpoint, saveCheckpoint } from "../directory/checkpoint.ts";
@@ -40,6 +42,8 @@ const GET_SYNC_ENCODING = { keyEncoding: "buffer", valueEncoding: "buffer" } as 
 
 /** For this long after a commit, the disk needs no other test to show that it is not stalled. */
 const RECENT_COMMIT_MS = 5;
+
+const PAUSE_POLL_INTERVAL_MS = 100;
 
 /** Where the data lives. Free space is managed only for a `directory`. */
 export type DatabaseLocation =
@@ -233,9 +237,9 @@ export class LevelDatabase implements Database {
     return directorySize(location.directory.path).catch((error: unknown) => this.#fail(error));
   }
 
-  reclaimSpace(): Promise<void> {
+  reclaimSpace(context: WorkContext): Promise<void> {
     void this.#measureData({ isLogEmpty: false });
-    return this.#compactions.runIfDue();
+    return this.#compactions.runIfDue(context);
   }
 
   /** Like {@linkcode Database.diskUsage}, but without the reserve file. */
@@ -250,7 +254,10 @@ export class LevelDatabase implements Database {
    *
    * @returns whether the compaction was completed
    */
-  async compact({ rewriteAll }: Pick<CompactionOptions, "rewriteAll">): Promise<boolean> {
+  async compact(
+    { pacer, tasks }: WorkContext,
+    { rewriteAll }: Pick<CompactionOptions, "rewriteAll">,
+  ): Promise<boolean> {
     const level = this.#level;
     if (this.#location.type === "caller-supplied" || !(level instanceof ClassicLevel)) {
       return false;
@@ -260,6 +267,8 @@ export class LevelDatabase implements Database {
       const isComplete = await compact(level as ClassicLevel, {
         rewriteAll,
         sizes: this.#sizes,
+        tasks,
+        pauseAfter: (durationMs) => this.#pauseCompaction(pacer, durationMs),
         mayContinue: () => this.#canCompact(level as ClassicLevel),
         waitForOpenScans: () => Promise.all(this.#openScans),
       });
@@ -275,12 +284,12 @@ export class LevelDatabase implements Database {
     }
   }
 
-  async *verifyFiles(): AsyncGenerator<void> {
+  async *verifyFiles(tasks: TaskList): AsyncGenerator<void> {
     if (this.#directory === undefined) {
       return;
     }
 
-    for await (const isIntact of verifyTables(this.#directory.path)) {
+    for await (const isIntact of verifyTables(this.#directory.path, tasks)) {
       this.#assertOpen();
       if (!isIntact) {
         this.recovery.recordCorruption();
@@ -360,6 +369,15 @@ export class LevelDatabase implements Database {
       // The database is being closed or reopened, and the last measurement stays in use.
     } finally {
       this.#isMeasuring = false;
+    }
+  }
+
+  /** The pause can be long, so it ends early when the load subsides or the disk becomes full. */
+  async #pauseCompaction(pacer: Pacer, durationMs: number): Promise<void> {
+    const startedAt = performance.now();
+    const isOver = () => performance.now() - startedAt >= pacer.pauseAfter(durationMs);
+    while (!isOver() && !this.#isClosed && !(await this.isFull())) {
+      await sleepInBackground(PAUSE_POLL_INTERVAL_MS);
     }
   }
 

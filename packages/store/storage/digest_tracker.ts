@@ -9,6 +9,7 @@
 // Writes continue during a rebuild. The scan reads a snapshot that is taken between two commits,
 // and each later commit applies its own difference. Because XOR is commutative, it does not matter
 // whether a commit removes an entry before or after the scan adds it.
+import type { Task } from "@dnd/async";
 import type { EntryHeader } from "@dnd/protocol";
 import { Digests } from "./digests.ts";
 import type { KeyChange } from "./row_layout.ts";
@@ -16,6 +17,8 @@ import type { KeyChange } from "./row_layout.ts";
 export interface DigestTrackerOptions {
   /** Scans a snapshot of the index. Calls `onSkip` before it has a corrupted row repaired. */
   scanIndex: (onSkip: (key: string) => void) => AsyncGenerator<EntryHeader[]>;
+  /** Shows the progress of a scan, in keys. It is not paced, as the node is waiting for it. */
+  startTask: () => Task;
   /** Calls a function at the next moment when no commit is running. */
   betweenCommits: (run: () => Promise<void>) => Promise<void>;
   /** Checks every key, and resolves when the inconsistent ones have been repaired. */
@@ -47,6 +50,10 @@ export class DigestTracker {
   /** Undefined unless they cover every key. */
   get digests(): Digests | undefined {
     return this.#state === "complete" ? this.#tracked : undefined;
+  }
+
+  get isRebuilding(): boolean {
+    return this.#state === "rebuilding";
   }
 
   get epoch(): number {
@@ -164,14 +171,18 @@ export class DigestTracker {
     // Nothing may be awaited between here and the loop, whose first step takes the snapshot.
     const digests = new Digests();
     this.#tracked = digests;
+    const task = this.#options.startTask();
     try {
       for await (const headers of this.#options.scanIndex((key) => this.#skippedKeys.add(key))) {
         if (digests !== this.#tracked) {
           return;
         }
         headers.forEach((header) => digests.add(header));
+        task.advance(headers.length);
+        task.total = Math.max(task.total, task.done);
       }
     } finally {
+      task.end();
       this.#skippedKeys.clear();
     }
   }

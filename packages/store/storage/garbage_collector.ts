@@ -2,14 +2,15 @@
 // `model/tombstone.ts`). The GC rows are sorted by time, so a run reads only the keys that are due.
 //
 // Both steps are irreversible, so they go by the confirmed time (see `model/clock.ts`).
+import { SLICE_ENTRIES, type Task } from "@dnd/async";
 import type { EntryHeader } from "@dnd/protocol";
+import type { Database, Row, RowRange, WorkContext } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
 import { hasValue, tombstoneOf } from "../model/header.ts";
 import { HOUR_MS, isDueForGc } from "../model/tombstone.ts";
 import type { GroupCommit } from "./group_commit.ts";
-import type { RecordReader } from "./record_reader.ts";
-import { gcRange } from "./row_layout.ts";
-import type { Decision } from "./write_group.ts";
+import { dueTimeOf, gcRange, keyOfRow } from "./row_layout.ts";
+import type { Decision, Mutation } from "./write_group.ts";
 
 /**
  * No tombstone is purged this soon after a start or a jump in time. If its grace period has ended
@@ -23,11 +24,15 @@ const PURGE_DELAY_MS = HOUR_MS;
  */
 const LOOKAHEAD_MS = 10_000;
 
-export interface GarbageCollectorOptions {
-  reader: RecordReader;
+/** A run with fewer keys is routine, and is not shown as a task. */
+const MIN_TASK_KEYS = 1_000;
+
+export interface GarbageCollectorOptions extends WorkContext {
+  database: Pick<Database, "scan" | "isFull">;
   writer: GroupCommit;
   clock: Clock;
-  isDiskFull: () => Promise<boolean>;
+  /** Aborts when the store closes. */
+  signal: AbortSignal;
 }
 
 /** Removes expired values and old tombstones. Runs must not overlap. */
@@ -51,11 +56,11 @@ export class GarbageCollector {
 
   /** Handles every key that is due by now. */
   async run(): Promise<void> {
-    const { reader, writer, clock, isDiskFull } = this.#options;
+    const { database, writer, clock } = this.#options;
 
     // Expired values are normally kept until the time is confirmed. On a full disk that would block
     // writes, because the expired keys are hidden and no client could delete them to make room.
-    const mustFreeSpace = !clock.isConfirmed && (await isDiskFull());
+    const mustFreeSpace = !clock.isConfirmed && (await database.isFull());
     const confirmedTime = clock.confirmed();
     const upTo = mustFreeSpace ? clock.earliest() : confirmedTime;
 
@@ -72,9 +77,7 @@ export class GarbageCollector {
     await writer.flush();
 
     const decide = (current: EntryHeader | undefined) => this.#decide(current, upTo, confirmedTime);
-    for await (const keys of reader.scanKeys(gcRange(scanStart, upTo))) {
-      await Promise.all(keys.map((key) => writer.apply({ key, decide })));
-    }
+    await this.#collect(gcRange(scanStart, upTo), decide);
     this.#collectedUpTo = upTo;
 
     if (isIdle && !(await this.#hasRowsBetween(upTo, upTo + LOOKAHEAD_MS))) {
@@ -82,12 +85,54 @@ export class GarbageCollector {
     }
   }
 
+  async #collect({ gte, lt }: RowRange, decide: Mutation["decide"]): Promise<void> {
+    const { database, writer, tasks } = this.#options;
+    let handledCount = 0;
+    let task: Task | undefined;
+
+    try {
+      for await (const page of database.scan({ gte, lt, values: false })) {
+        const [oldestName] = page[0] as Row;
+        const dueAt = dueTimeOf(oldestName);
+        if (handledCount >= MIN_TASK_KEYS) {
+          task ??= tasks.start("expiry", await this.#countRows({ gte: oldestName, lt }, dueAt));
+        }
+
+        const mutations = page.map(([name]) => ({ key: keyOfRow(name), decide }));
+        while (mutations.length > 0) {
+          const slice = mutations.splice(0, SLICE_ENTRIES);
+          await this.#pace(() => writer.applyAllOrThrow(slice), dueAt);
+          task?.advance(slice.length);
+        }
+        handledCount += page.length;
+      }
+    } finally {
+      task?.end();
+    }
+  }
+
+  async #countRows({ gte, lt }: RowRange, dueAt: number): Promise<number> {
+    const pages = this.#options.database.scan({ gte, lt, values: false });
+    for (let count = 0; ;) {
+      const page = await this.#pace(() => pages.next(), dueAt);
+      if (page.done === true) {
+        return count;
+      }
+      count += page.value.length;
+    }
+  }
+
+  /** Expiry must keep up with the writes, and on a full disk the writes are waiting for it. */
+  async #pace<T>(slice: () => Promise<T>, dueAt: number): Promise<T> {
+    const { database, clock, pacer, signal } = this.#options;
+    const overdueMs = (await database.isFull()) ? Infinity : clock.now() - dueAt;
+    return pacer.run(slice, { signal, overdueMs });
+  }
+
   async #hasRowsBetween(fromMs: number, toMs: number): Promise<boolean> {
-    for await (const keys of this.#options.reader.scanKeys({
-      ...gcRange(fromMs, toMs),
-      limit: 1,
-    })) {
-      return keys.length > 0;
+    const { gte, lt } = gcRange(fromMs, toMs);
+    for await (const rows of this.#options.database.scan({ gte, lt, limit: 1, values: false })) {
+      return rows.length > 0;
     }
     return false;
   }

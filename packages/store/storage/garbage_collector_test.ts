@@ -67,6 +67,28 @@ describe("Garbage collection", () => {
     expect(map.size).to.equal(0);
   });
 
+  for (const [title, isFull, overdueMs] of [
+    ["tells the pacer the age of its backlog", false, 59_000],
+    ["is not paced on a full disk", true, Infinity],
+  ] as const) {
+    it(title, async () => {
+      await using map = await openMap();
+      await map.collectGarbage();
+      await Promise.all(numberedKeys(2_000).map((key) => map.set(key, 1, { ttlMs: 1_000 })));
+      map.disk.isFull = () => Promise.resolve(isFull);
+      const run = mock.method(map.pacer, "run").mock;
+      const start = mock.method(map.tasks, "start").mock;
+
+      await advanceClock(60_000, [map]);
+
+      const ages = new Set(run.calls.map((call) => call.arguments[1]?.overdueMs));
+      const task = start.calls.find((call) => call.arguments[0] === "expiry")?.result;
+      expect([map.size, ...ages]).to.deep.equal([0, overdueMs]);
+      expect(task?.done).to.be.above(0).and.equal(task?.total);
+      expect(map.tasks.running).not.to.include(task);
+    });
+  }
+
   it("purges no tombstone in the first hour after a restart", async () => {
     const directory = createDirectory();
     const original = await openMap(directory);

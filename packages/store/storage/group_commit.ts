@@ -120,6 +120,14 @@ export class GroupCommit {
     return this.#enqueue.all(mutations);
   }
 
+  /** Like {@linkcode applyAll}, but rejects with the first error. */
+  async applyAllOrThrow(mutations: readonly Mutation[]): Promise<void> {
+    const error = (await this.applyAll(mutations)).find((result) => result instanceof Error);
+    if (error !== undefined) {
+      throw error;
+    }
+  }
+
   /** Waits until every queued mutation has completed, and any pending recovery has run. */
   async flush(): Promise<void> {
     await this.apply(BARRIER);

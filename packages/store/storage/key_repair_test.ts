@@ -7,7 +7,6 @@ import {
   describeWithBothReadPaths,
   editFile,
   expectRestoredByMerge,
-  finishScrub,
   openRawLevel,
   watchCorruption,
 } from "../_test_damage.ts";
@@ -144,7 +143,7 @@ describeWithBothReadPaths("Key repair", () => {
 
       // Complete the initial scrub, so that it does not find the corruption first.
       await map.digestsReady;
-      await finishScrub(map);
+      await map.collectGarbage();
       return { level, map, intact, victim, [Symbol.asyncDispose]: () => map.close() };
     }
 

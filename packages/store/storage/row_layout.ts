@@ -62,6 +62,9 @@ const AFTER_INDEX = `${INDEX_PREFIX}g`;
 /** Covers every value row and every index row. */
 export const VALUE_AND_INDEX_RANGE: RowRange = { gte: VALUE_PREFIX, lt: AFTER_INDEX };
 
+/** Covers every value row, including those of internal keys. */
+export const ALL_VALUES_RANGE: RowRange = { gte: VALUE_PREFIX, lt: INDEX_PREFIX };
+
 /** Covers the value rows of all internal keys. */
 export const INTERNAL_VALUE_RANGE: RowRange = { gte: INTERNAL_VALUE_PREFIX, lt: INDEX_PREFIX };
 
@@ -108,6 +111,11 @@ export function indexRange(fromBucket: number, toBucket: number, after?: string)
 /** Covers the GC rows that are due from `fromMs` to `toMs`, both inclusive. */
 export function gcRange(fromMs: number, toMs: number): RowRange {
   return { gte: gcPrefix(fromMs), lt: gcPrefix(toMs + 1) };
+}
+
+/** Returns when a GC row is due, in milliseconds since the Unix epoch. */
+export function dueTimeOf(gcRowName: string): number {
+  return parseInt(gcRowName.slice(GC_PREFIX.length, GC_PREFIX.length + GC_TIME_DIGITS), 36);
 }
 
 /** A key's entry or tombstone before and after a write. Undefined means that it has neither. */
@@ -175,7 +183,7 @@ export function decodeIndexRow(content: Buffer | undefined, key?: string): Entry
   // Corruption can give a value row the name of an index row. The field then holds a value of any
   // length instead of a 4-byte size, and reading it as a size could throw.
   const { value, version, expiresAt, shortTombstone, receivedAt } = row;
-  const size = value && (value.length === VALUE_SIZE_BYTES ? Buffer.from(value).readUInt32LE() : 0);
+  const size = value && (value.length === VALUE_SIZE_BYTES ? (value as Buffer).readUInt32LE() : 0);
   return { key: row.key, version, size, expiresAt, shortTombstone, receivedAt };
 }
 

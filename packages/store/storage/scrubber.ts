@@ -11,7 +11,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { bucketOf, type Entry, type EntryHeader } from "@dnd/protocol";
 import { prependChecksum, verifyChecksum } from "../checksum.ts";
-import { type Database, type Row, successorOf } from "../database.ts";
+import { type Database, type Row, successorOf, type WorkContext } from "../database.ts";
 import { AGREEMENT_MS, type Clock } from "../model/clock.ts";
 import { hasValue } from "../model/header.ts";
 import type { StorePosition } from "../model/position.ts";
@@ -35,15 +35,13 @@ import {
 import type { Decision } from "./write_group.ts";
 
 const SCRUB_INTERVAL_MS = 24 * HOUR_MS;
-/** How long one maintenance run spends on the scrub. */
-const SLICE_MS = 50;
 
 const PROGRESS_FILE = "scrub";
 
 /** A smaller store is scrubbed within seconds, so it starts over whenever it is opened. */
 const MIN_LARGE_KEYS = 10_000;
 
-/** A step checks one file or one page of rows, and leaves no iterator open. */
+/** A step checks a part of a file or one page of rows, and leaves no iterator open. */
 type Steps = AsyncGenerator<void>;
 
 interface Progress {
@@ -57,11 +55,13 @@ interface SavedProgress extends Progress, StorePosition {
   comparison?: SavedComparison | undefined;
 }
 
-export interface ScrubberOptions {
+export interface ScrubberOptions extends WorkContext {
   reader: RecordReader;
   writer: GroupCommit;
   keyCounter: KeyCounter;
   clock: Clock;
+  /** Aborts when the store closes. */
+  signal: AbortSignal;
   /** Called during the commit that removes a key whose value was expired too early. */
   onEarlyExpiry: (key: string) => void;
 }
@@ -73,6 +73,7 @@ export class Scrubber {
   #progress: Progress = { latestExpiry: 0 };
   #savedProgress: Progress = { latestExpiry: 0 };
   #lastSave = Promise.resolve();
+  #lastSlice: Promise<unknown> = Promise.resolve();
   /** The periodic scrub, while one is running. */
   #steps: Steps | undefined;
   #periodicComparison: RowComparison | undefined;
@@ -99,14 +100,16 @@ export class Scrubber {
         this.#periodicComparison = new RowComparison(saved.comparison);
       }
       if (this.#database.recovery.hasUncheckedFiles) {
-        this.#steps = this.#database.verifyFiles();
+        this.#steps = this.#database.verifyFiles(this.#options.tasks);
       }
     }
   }
 
   /** Saves the progress, after the last commit. Never rejects. */
-  close(): Promise<void> {
-    return this.#save(this.#periodicComparison?.save());
+  async close(): Promise<void> {
+    await this.#lastSlice;
+    await this.#abandonSteps();
+    await this.#save(this.#periodicComparison?.save());
   }
 
   recordChanges(changes: readonly KeyChange[]): void {
@@ -133,18 +136,29 @@ export class Scrubber {
     }
   }
 
-  /** Advances the periodic scrub by one time slice. Calls must not overlap. */
-  async runSliceIfDue(): Promise<void> {
-    const { clock, writer } = this.#options;
+  /** Advances the periodic scrub by one paced slice. Resolves to false if it had nothing to do. */
+  runSliceIfDue(): Promise<boolean> {
+    const slice = this.#lastSlice.then(() => this.#runSliceIfDue());
+    // The caller receives the failure.
+    this.#lastSlice = slice.catch(() => undefined);
+    return slice;
+  }
+
+  async #runSliceIfDue(): Promise<boolean> {
+    const { clock, writer, pacer, signal } = this.#options;
     if (isClearlyAhead(this.#progress.latestExpiry, clock)) {
       this.#progress = { latestExpiry: 0 };
-      this.#steps = undefined;
       this.#periodicComparison = undefined;
+      await this.#abandonSteps();
     }
 
     const isDue = Math.abs(clock.now() - (this.#progress.endedAt ?? Infinity)) >= SCRUB_INTERVAL_MS;
-    if ((isDue || this.#steps !== undefined) && !this.#database.recovery.isUnrecoverable) {
-      await this.#runSlice();
+    const hasWork =
+      (isDue || this.#steps !== undefined) && !this.#database.recovery.isUnrecoverable;
+    if (hasWork) {
+      await pacer.run(() => this.#runStep(), { signal });
+    } else {
+      await this.#abandonSteps();
     }
 
     const { endedAt, latestExpiry } = this.#progress;
@@ -154,26 +168,29 @@ export class Scrubber {
     if (hasChanged && !writer.isClosed) {
       await this.#save();
     }
+    return hasWork;
   }
 
-  async #runSlice(): Promise<void> {
-    // The steps are put back only if this slice succeeds. New ones continue from the cursor.
+  async #runStep(): Promise<void> {
+    // The steps are put back only if this one succeeds. New ones continue from the cursor.
     const steps = this.#steps ?? this.#scrub();
     this.#steps = undefined;
 
-    const deadline = performance.now() + SLICE_MS;
-    while (performance.now() < deadline) {
-      if ((await steps.next()).done) {
-        return;
-      }
+    if (!(await steps.next()).done) {
+      this.#steps = steps;
     }
-    this.#steps = steps;
+  }
+
+  /** Lets the steps end their task. */
+  async #abandonSteps(): Promise<void> {
+    await this.#steps?.return(undefined);
+    this.#steps = undefined;
   }
 
   async *#scrub(): Steps {
     this.#progress.endedAt = undefined;
     if (this.#periodicComparison === undefined) {
-      yield* this.#database.verifyFiles();
+      yield* this.#database.verifyFiles(this.#options.tasks);
       // If a file is damaged, the flush runs the pending repair before the rows are read.
       await this.#options.writer.flush();
       this.#periodicComparison = new RowComparison();
@@ -189,10 +206,18 @@ export class Scrubber {
     const addPage = (rows: DecodedRow[], end: string) =>
       this.#options.writer.betweenCommits(async () => comparison.addPage(rows, end));
 
-    for await (const rows of this.#database.scan({ gte: comparison.cursor, lt })) {
-      const [lastName] = rows.at(-1) as Row;
-      await addPage(await this.#verifyPage(rows), successorOf(lastName));
-      yield;
+    // A value has two rows. The number of tombstones is unknown.
+    const task = this.#options.tasks.start("scrub", 2 * this.#options.keyCounter.count);
+    try {
+      for await (const rows of this.#database.scan({ gte: comparison.cursor, lt })) {
+        const [lastName] = rows.at(-1) as Row;
+        await addPage(await this.#verifyPage(rows), successorOf(lastName));
+        task.advance(rows.length);
+        task.total = Math.max(task.total, task.done);
+        yield;
+      }
+    } finally {
+      task.end();
     }
     await addPage([], lt);
 

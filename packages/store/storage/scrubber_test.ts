@@ -1,9 +1,12 @@
+import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
+import process from "node:process";
 import { mock } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
-import { copyStore, expectRestoredByMerge, finishScrub } from "../_test_damage.ts";
-import { createDirectory, DAY_MS, HOUR_MS, numberedKeys } from "../_test_utils.ts";
+import { copyStore, expectRestoredByMerge } from "../_test_damage.ts";
+import { createDirectory, DAY_MS, HOUR_MS, MODULE_URL, numberedKeys } from "../_test_utils.ts";
 import { LevelDatabase } from "../leveldb/level_database.ts";
 import type { LiveEntry } from "../model/entry.ts";
 import { VersionedMap } from "../versioned_map.ts";
@@ -28,7 +31,7 @@ describe("Scrubber", () => {
   it("finds a corrupted value that is never read, soon after the map is opened", async () => {
     await level.put(valueRow("user1"), "corrupted");
 
-    await finishScrub(map);
+    await map.collectGarbage();
 
     await expectRestoredByMerge(map, [entry]);
   });
@@ -39,18 +42,18 @@ describe("Scrubber", () => {
     const newer = await map.set("user1", randomBytes(9));
     await level.put(valueRow("user1"), olderRow, encoding);
 
-    await finishScrub(map);
+    await map.collectGarbage();
 
     await expectRestoredByMerge(map, [newer]);
   });
 
   it("runs again after a day, and reports a vanished row as unrecoverable", async () => {
-    await finishScrub(map);
+    await map.collectGarbage();
     // A corrupted name has this effect: LevelDB silently skips a row that is out of order.
     await level.del(indexRow("user1"));
 
     now += DAY_MS;
-    await finishScrub(map);
+    await map.collectGarbage();
 
     expect(map.isUnrecoverable).to.equal(true);
   });
@@ -66,11 +69,11 @@ describe("The scrub of a large store", () => {
 
   const open = (path: string) => VersionedMap.open(path, { now: () => now });
 
-  async function runUntilIdle(): Promise<void> {
-    for (let idleRuns = 0; idleRuns < 5;) {
-      const pageCount = countPages();
-      await map.collectGarbage();
-      idleRuns = countPages() === pageCount ? idleRuns + 1 : 0;
+  async function waitUntil(condition: () => boolean): Promise<void> {
+    const deadline = Date.now() + 20_000;
+    while (!condition()) {
+      expect(Date.now()).to.be.below(deadline);
+      await setTimeout(1);
     }
   }
 
@@ -78,7 +81,7 @@ describe("The scrub of a large store", () => {
     now = Date.UTC(2026, 0, 1);
     directory = createDirectory();
     map = await open(directory);
-    await finishScrub(map);
+    await map.collectGarbage();
     await Promise.all(keys.map((key) => map.set(key, "value")));
     await map.collectGarbage();
 
@@ -97,7 +100,7 @@ describe("The scrub of a large store", () => {
     now += DAY_MS;
 
     let isDone = false;
-    const scrub = runUntilIdle().finally(() => (isDone = true));
+    const scrub = map.collectGarbage().finally(() => (isDone = true));
     for (let round = 0; !isDone; round++) {
       const some = keys.filter((_, index) => index % 300 === round % 300);
       await Promise.all(some.flatMap((key) => [map.set(`${key}+`, round), map.delete(key)]));
@@ -109,10 +112,41 @@ describe("The scrub of a large store", () => {
     expect(lookups.filter((name) => name.startsWith(valueRow("")))).to.deep.equal([]);
   });
 
+  it("does not delay expiry while it waits for its turn", async () => {
+    await map.set("session", "value", { ttlMs: DAY_MS + HOUR_MS });
+    now += DAY_MS;
+    await waitUntil(() => countPages() > 0);
+    const run = mock.method(map.pacer, "run").mock;
+    run.mockImplementationOnce(async (slice) => {
+      now += HOUR_MS;
+      await waitUntil(() => map.size === keys.length);
+      return slice();
+    });
+
+    await waitUntil(() => map.size === keys.length);
+
+    expect(map.tasks.running.map(({ kind }) => kind)).to.deep.equal(["scrub"]);
+    await waitUntil(() => map.tasks.running.length === 0);
+  });
+
+  it("lets a script exit that has not closed its map", () => {
+    const script = `
+      import { VersionedMap } from ${JSON.stringify(MODULE_URL)};
+      const map = await VersionedMap.open(process.argv[1], { now: () => ${now + DAY_MS} });
+      const isScrubbing = () => map.tasks.running.some(({ kind }) => kind === "scrub");
+      const timer = setInterval(() => isScrubbing() && clearInterval(timer), 1);
+      process.on("exit", () => console.log(String(isScrubbing())));`;
+    const args = ["--input-type=module", "-e", script, copyStore(directory)];
+
+    const output = execFileSync(process.execPath, args, { encoding: "utf8", timeout: 30_000 });
+
+    expect(output.trim()).to.equal("true");
+  });
+
   it("does not start again after a crash", async () => {
     await using restarted = await open(copyStore(directory));
 
-    await finishScrub(restarted);
+    await restarted.collectGarbage();
 
     expect(countPages()).to.equal(0);
   });
@@ -125,21 +159,19 @@ describe("The scrub of a large store", () => {
     map = await open(directory);
     slowOpen.restore();
 
-    await finishScrub(map);
+    await map.collectGarbage();
 
     expect([verifyFiles.callCount(), countPages()]).to.deep.equal([1, 0]);
   });
 
   it("continues after a clean shutdown", async () => {
     now += DAY_MS;
-    const realNow = performance.now.bind(performance);
-    mock.method(performance, "now", () => realNow() + 20 * countPages());
-    await map.collectGarbage();
+    await waitUntil(() => countPages() > 0);
     await map.close();
     expect(countRows()).to.be.below(keys.length);
 
     map = await open(directory);
-    await runUntilIdle();
+    await map.collectGarbage();
 
     expect(countRows()).to.equal(2 * keys.length);
   });
@@ -153,7 +185,7 @@ describe("The scrub of a large store", () => {
     now -= 2 * HOUR_MS;
 
     map = await open(crashed);
-    await runUntilIdle();
+    await map.collectGarbage();
 
     expect(await map.reader.read("session", "header")).to.equal(undefined);
   });

@@ -7,10 +7,11 @@
 //     Scrubber             the background search for corruption
 import type { EventEmitter } from "node:events";
 import process from "node:process";
-import { Pacer, TaskList } from "@dnd/async";
+import { Pacer, sleepInBackground, TaskList } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import type { Database } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
+import { closedError } from "../store_error.ts";
 import { DigestTracker } from "./digest_tracker.ts";
 import { GarbageCollector } from "./garbage_collector.ts";
 import { GroupCommit } from "./group_commit.ts";
@@ -36,9 +37,10 @@ export class StorageEngine {
   readonly #garbageCollector: GarbageCollector;
   readonly #scrubber: Scrubber;
   readonly #events: EventEmitter<MapEvents>;
+  readonly #closing = new AbortController();
+  readonly #runningJobs = new Set<BackgroundTask>();
   #maintenanceTimer: NodeJS.Timeout | undefined;
-  #lastMaintenance = Promise.resolve();
-  #isCheckingWrites = false;
+  #lastCollection = Promise.resolve();
   #closed: Promise<void> | undefined;
 
   constructor(database: Database, clock: Clock, events: EventEmitter<MapEvents>) {
@@ -54,6 +56,7 @@ export class StorageEngine {
 
     this.digestTracker = new DigestTracker({
       scanIndex: (onSkip) => this.reader.scanIndex(onSkip),
+      startTask: () => this.tasks.start("digest-rebuild", this.keyCounter.count),
       betweenCommits: (run) => this.writer.betweenCommits(run),
       scrubAll: () => this.#scrubber.scrubAll(),
       onError: (error) => this.#reportFailure("recovery", error),
@@ -83,17 +86,19 @@ export class StorageEngine {
       },
     });
 
+    const pacing = { pacer: this.pacer, tasks: this.tasks, signal: this.#closing.signal };
     this.#garbageCollector = new GarbageCollector({
-      reader: this.reader,
+      database,
       writer: this.writer,
       clock,
-      isDiskFull: () => database.isFull(),
+      ...pacing,
     });
     this.#scrubber = new Scrubber(database, {
       reader: this.reader,
       writer: this.writer,
       keyCounter: this.keyCounter,
       clock,
+      ...pacing,
       onEarlyExpiry: (key) => {
         this.digestTracker.recordLoss(key, { isIndexRowLost: false });
         events.emit("earlyExpiry", partitionOf(key));
@@ -114,11 +119,13 @@ export class StorageEngine {
     }
 
     this.#maintenanceTimer = setInterval(() => {
-      // A failure has been emitted as an event, and the next run repeats the work.
-      this.runMaintenance().catch(() => undefined);
-      this.#runTask("recovery", () => this.#checkRecentWrites()).catch(() => undefined);
-      // A compaction can take minutes, so the other tasks do not wait for it.
-      this.#runTask("compaction", () => this.database.reclaimSpace()).catch(() => undefined);
+      this.digestTracker.retry();
+      this.#startJob("recovery", () => this.#runTask("recovery", () => this.#checkRecentWrites()));
+      // Each of these can take minutes, so none waits for another.
+      this.#startJob("garbage-collection", () => this.#collectGarbage());
+      this.#startJob("scrub", () => this.#scrubInBackground());
+      // The scheduler measures the write rate at every call. A failure has been emitted.
+      this.#runTask("compaction", () => this.database.reclaimSpace(this)).catch(() => undefined);
     }, MAINTENANCE_INTERVAL_MS);
     this.#maintenanceTimer.unref();
 
@@ -133,23 +140,14 @@ export class StorageEngine {
     }
   }
 
-  /** Collects garbage and continues the scrub, after all earlier maintenance runs have finished. */
-  runMaintenance(): Promise<void> {
-    this.digestTracker.retry();
-
-    // A failure of the previous run has been reported to that run's caller.
-    const previousRun = this.#lastMaintenance.catch(() => undefined);
-
-    this.#lastMaintenance = previousRun.then(async () => {
-      // Recovery runs at the start of a commit. A node that is not ready receives no writes, so
-      // without this empty commit it would never recover.
-      if (this.database.recovery.isNeeded) {
-        await this.#runTask("recovery", () => this.writer.flush());
+  /** Collects garbage, and completes the scrub if one is due. */
+  async runMaintenance(): Promise<void> {
+    await this.#collectGarbage();
+    await this.#runTask("scrub", async () => {
+      while (await this.#scrubber.runSliceIfDue()) {
+        await new Promise((resolve) => setImmediate(resolve));
       }
-      await this.#runTask("garbage-collection", () => this.#garbageCollector.run());
-      await this.#runTask("scrub", () => this.#scrubber.runSliceIfDue());
     });
-    return this.#lastMaintenance;
   }
 
   /** Commits the queued writes, rejects later ones, and closes the database. Idempotent. */
@@ -159,18 +157,49 @@ export class StorageEngine {
   }
 
   async #checkRecentWrites(): Promise<void> {
-    // Checks must not pile up on a stalled disk.
-    if (this.#isCheckingWrites) {
-      return;
+    if (!(await this.database.areRecentWritesIntact())) {
+      await this.writer.flush();
     }
+  }
 
-    this.#isCheckingWrites = true;
-    try {
-      if (!(await this.database.areRecentWritesIntact())) {
-        await this.writer.flush();
+  /** Starts a periodic job, unless its previous run is still going on. */
+  #startJob(name: BackgroundTask, run: () => Promise<void>): void {
+    if (!this.#runningJobs.has(name)) {
+      this.#runningJobs.add(name);
+      // A failure has been emitted as an event, and the next run repeats the work.
+      const end = () => this.#runningJobs.delete(name);
+      run().then(end, end);
+    }
+  }
+
+  #collectGarbage(): Promise<void> {
+    // A failure of the previous run has been reported to that run's caller.
+    const previousRun = this.#lastCollection.catch(() => undefined);
+
+    this.#lastCollection = previousRun.then(async () => {
+      // Recovery runs at the start of a commit. A node that is not ready receives no writes, so
+      // without this empty commit it would never recover.
+      if (this.database.recovery.isNeeded) {
+        await this.#runTask("recovery", () => this.writer.flush());
       }
-    } finally {
-      this.#isCheckingWrites = false;
+      await this.#runTask("garbage-collection", () => this.#garbageCollector.run());
+    });
+    return this.#lastCollection;
+  }
+
+  async #scrubInBackground(): Promise<void> {
+    // The node is not ready until it has recovered, and the scrub would compete with that.
+    const isRecovering = () => this.digestTracker.isRebuilding || this.database.recovery.isNeeded;
+    const startedAt = performance.now();
+    try {
+      while (!isRecovering() && (await this.#scrubber.runSliceIfDue())) {
+        // With a read always in flight, a script that has not closed its map could not exit.
+        await sleepInBackground(0);
+      }
+    } catch (error) {
+      this.#reportFailure("scrub", error as Error);
+      // The check of the files starts over, and would otherwise read a failing disk all the time.
+      await sleepInBackground(performance.now() - startedAt);
     }
   }
 
@@ -202,6 +231,7 @@ export class StorageEngine {
 
   async #close(): Promise<void> {
     clearInterval(this.#maintenanceTimer);
+    this.#closing.abort(closedError());
     await this.writer.close();
     await this.#scrubber.close();
     this.#cache.clear();

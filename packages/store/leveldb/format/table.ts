@@ -14,29 +14,57 @@ const TRAILER_BYTES = 5;
 const SNAPPY = 1;
 const WORD_BYTES = 4;
 
+const BYTES_PER_STEP = 2 * 1024 * 1024;
+
 /** The position of a block, including its trailer. */
 interface Block {
   start: number;
   end: number;
 }
 
+interface Layout {
+  dataBlocks: Block[];
+  filter: Block;
+  metaindex: Block;
+}
+
 /** A table is `unusable` if its index is lost, so that its blocks cannot be found. */
 export type TableCondition = "intact" | "salvaged" | "unusable";
 
+/** Checks a table in memory in short steps. Yields false, and ends, if it finds damage. */
+export function* verifyTable(table: Buffer): Generator<boolean> {
+  const layout = readLayout(table);
+  if (layout === undefined) {
+    yield false;
+    return;
+  }
+
+  let stepStart = 0;
+  for (const block of [...layout.dataBlocks, layout.filter, layout.metaindex]) {
+    if (!isIntact(table, block)) {
+      yield false;
+      return;
+    }
+    if (block.end - stepStart >= BYTES_PER_STEP) {
+      stepStart = block.end;
+      yield true;
+    }
+  }
+  yield true;
+}
+
 /** Checks a table in memory, and replaces each damaged block with a valid, empty one. */
 export function salvageTable(table: Buffer): TableCondition {
-  const layout = readFooter(table);
-  if (layout === undefined || !isIntact(table, layout.index)) {
+  const layout = readLayout(table);
+  if (layout === undefined) {
     return "unusable";
   }
 
-  const { metaindex, index } = layout;
-  const dataBlocks = readIndex(table.subarray(index.start, index.end));
+  const { dataBlocks, filter, metaindex } = layout;
   const damaged = dataBlocks.filter((block) => !isIntact(table, block));
 
   // A damaged Bloom filter cannot just be emptied, because it would then report every row as
   // absent. Empty the metaindex too, so that LevelDB does not find the filter.
-  const filter = { start: dataBlocks.at(-1)?.end ?? 0, end: metaindex.start };
   if (!isIntact(table, filter) || !isIntact(table, metaindex)) {
     damaged.push(filter, metaindex);
   }
@@ -46,6 +74,19 @@ export function salvageTable(table: Buffer): TableCondition {
     table.writeUInt32LE(maskedChecksum(content), end - WORD_BYTES);
   }
   return damaged.length === 0 ? "intact" : "salvaged";
+}
+
+/** Returns undefined if the footer or the index is damaged. */
+function readLayout(table: Buffer): Layout | undefined {
+  const footer = readFooter(table);
+  if (footer === undefined || !isIntact(table, footer.index)) {
+    return undefined;
+  }
+
+  const { metaindex, index } = footer;
+  const dataBlocks = readIndex(table.subarray(index.start, index.end));
+  const filter = { start: dataBlocks.at(-1)?.end ?? 0, end: metaindex.start };
+  return { dataBlocks, filter, metaindex };
 }
 
 /** The footer has no checksum, but the two blocks that it locates must directly precede it. */

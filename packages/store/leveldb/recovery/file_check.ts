@@ -6,10 +6,11 @@
 // Damaged files are kept in the subdirectory `lost`, where LevelDB's own repair puts them too.
 import { mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import type { TaskList } from "@dnd/async";
 import { linkOrCopy, readIfExists } from "../../directory/durable_files.ts";
 import { WITNESS_FILE } from "../../directory/witness_file.ts";
 import { listByNumber, readManifest } from "../format/manifest.ts";
-import { salvageTable } from "../format/table.ts";
+import { salvageTable, verifyTable } from "../format/table.ts";
 
 const LOST_DIRECTORY = "lost";
 const DATA_FILE_PATTERN = /\.(ldb|log)/;
@@ -68,18 +69,24 @@ export async function findFileDamage(
   return undefined;
 }
 
-/** Yields whether each table of an open database is intact. */
-export async function* verifyTables(directory: string): AsyncGenerator<boolean> {
-  const manifest = await readManifest(directory);
-  for (const name of manifest?.tables.keys() ?? []) {
-    const table = await readIfExists(join(directory, name));
-    if (table === undefined) {
-      // A compaction removes a table from the manifest before it deletes the file. A missing table
-      // is therefore damage only if the manifest still lists it.
-      yield (await readManifest(directory))?.tables.has(name) !== true;
-    } else {
-      yield salvageTable(table) === "intact";
+/** Checks the tables of an open database in short steps, and yields false for damage. */
+export async function* verifyTables(directory: string, tasks: TaskList): AsyncGenerator<boolean> {
+  const names = [...((await readManifest(directory))?.tables.keys() ?? [])];
+  const task = tasks.start("table-check", names.length);
+  try {
+    for (const name of names) {
+      const table = await readIfExists(join(directory, name));
+      if (table === undefined) {
+        // A compaction removes a table from the manifest before it deletes the file. A missing
+        // table is therefore damage only if the manifest still lists it.
+        yield (await readManifest(directory))?.tables.has(name) !== true;
+      } else {
+        yield* verifyTable(table);
+      }
+      task.advance(1);
     }
+  } finally {
+    task.end();
   }
 }
 
