@@ -67,7 +67,7 @@ export class Purger {
     const purgeBatch = async () => {
       // Once the purge is cancelled, the scan may have seen a write that only this node has.
       const isWanted = placement.states.isPurging(partition);
-      await map.purge(isWanted ? batch.splice(0) : []);
+      await map.purge(isWanted ? batch.splice(0) : [], { isBulk: true });
       return isWanted;
     };
     const runSlice = () => map.pacer.run(purgeBatch, { signal, overdueMs });

@@ -10,17 +10,18 @@
 //
 // A wrong clock would decide wrongly either way, so the absence is measured in confirmed time only.
 import { DndError } from "@dnd/api";
+import { sleepInBackground, SLICE_ENTRIES } from "@dnd/async";
 import {
   BUCKETS_PER_PARTITION,
+  type Entry,
   type KeyVersion,
   PARTITION_COUNT,
   type RpcName,
 } from "@dnd/protocol";
 import { type Level, VersionedMap } from "@dnd/store";
-import { TOMBSTONE_GRACE_MS, versionTime } from "@dnd/store/replica";
+import { hasValue, TOMBSTONE_GRACE_MS, tombstoneOf, versionTime } from "@dnd/store/replica";
 import type { ReplicationEmitter } from "../events.ts";
 import type { Peer } from "../peer.ts";
-import { readBatch } from "./read.ts";
 
 /** The end of the grace period is reserved for finishing the merge, and for clock skew. */
 const MERGE_MARGIN_MS = 3_600_000;
@@ -31,7 +32,6 @@ const CLOCK_POLL_INTERVAL_MS = 100;
  * The wait for the time fails after this long, so that the caller can log why before it retries.
  */
 const CLOCK_TIMEOUT_MS = 5_000;
-const BATCH_SIZE = 500;
 const BUCKET_COUNT = PARTITION_COUNT * BUCKETS_PER_PARTITION;
 
 export interface QuarantineOptions {
@@ -159,7 +159,7 @@ export class Quarantine {
             "node's clock, and that it has a running member as a seed",
         );
       }
-      await new Promise((resolve) => setTimeout(resolve, CLOCK_POLL_INTERVAL_MS).unref());
+      await sleepInBackground(CLOCK_POLL_INTERVAL_MS);
     }
   }
 
@@ -172,40 +172,61 @@ export class Quarantine {
   async #moveEntriesBefore(cutoff: number): Promise<number> {
     const location = this.#options.quarantineLocation?.(cutoff);
     const quarantineStore = await VersionedMap.open(location, { sync: true });
-    let movedCount = 0;
+    const task = this.#map.tasks.start("quarantine", this.#map.size);
+    const batches = scanOutdated(this.#map, cutoff);
 
-    const isOutdated = ({ version }: KeyVersion) => versionTime(version) < cutoff;
-    const move = async (keys: string[]) => {
-      while (keys.length > 0) {
-        const { entries, remainingKeys } = await readBatch(this.#map, keys);
-        // A client may have overwritten a key since it was scanned.
-        const outdated = entries.filter(isOutdated);
-        await quarantineStore.merge(outdated);
-        await this.#map.purge(outdated);
-        movedCount += outdated.length;
-        keys = remainingKeys;
+    const moveBatch = async () => {
+      const batch = await batches.next();
+      if (batch.done === true) {
+        return false;
       }
+      await quarantineStore.merge(batch.value, { isBulk: true });
+      // This keeps a key that a client has overwritten since it was scanned.
+      await this.#map.purge(batch.value, { isBulk: true });
+      task.advance(batch.value.length);
+      return true;
     };
 
     try {
-      // An open scan keeps compacted files on disk, so each scan covers only one partition.
-      const batch: string[] = [];
-      for (let from = 0; from < BUCKET_COUNT; from += BUCKETS_PER_PARTITION) {
-        for await (const { key } of this.#map.reader.scanHeaders(
-          from,
-          from + BUCKETS_PER_PARTITION,
-        )) {
-          batch.push(key);
-          if (batch.length >= BATCH_SIZE) {
-            await move(batch.splice(0));
-          }
-        }
+      while (await this.#map.pacer.run(moveBatch)) {
+        // The size of the map leaves out tombstones and internal keys.
+        task.total = Math.max(task.total, task.done);
       }
-      await move(batch);
     } finally {
+      task.end();
       await quarantineStore.close();
     }
 
-    return movedCount;
+    return task.done;
   }
+}
+
+/**
+ * Yields the entries from before a time in batches, each of which the caller must purge. Tombstones
+ * come last, so that a value which expires in the meantime is not missed.
+ */
+async function* scanOutdated({ reader }: VersionedMap, cutoff: number): AsyncGenerator<Entry[]> {
+  const isOutdated = ({ version }: KeyVersion) => versionTime(version) < cutoff;
+
+  for await (const page of reader.scanAllEntries()) {
+    while (page.length > 0) {
+      yield page.splice(0, SLICE_ENTRIES).filter(isOutdated);
+    }
+  }
+
+  const batch: Entry[] = [];
+  let scannedCount = 0;
+  for await (const header of reader.scanHeaders(0, BUCKET_COUNT)) {
+    if (isOutdated(header)) {
+      // A value is left only if its row is damaged, or was written behind the first scan.
+      const entry = hasValue(header) ? await reader.read(header.key, "entry") : tombstoneOf(header);
+      if (entry !== undefined && isOutdated(entry)) {
+        batch.push(entry);
+      }
+    }
+    if (++scannedCount % SLICE_ENTRIES === 0) {
+      yield batch.splice(0);
+    }
+  }
+  yield batch;
 }

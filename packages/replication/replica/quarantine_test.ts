@@ -1,5 +1,7 @@
 import { EventEmitter } from "node:events";
+import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
+import { internalKey } from "@dnd/protocol";
 import { VersionedMap } from "@dnd/store";
 import { Clock, createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
@@ -68,6 +70,34 @@ describe("Quarantine", () => {
     await quarantine.prepareToRejoin();
 
     expect(map.get("key")).to.equal(undefined);
+  });
+
+  it("moves every kind of outdated entry in slices, without looking up values", async () => {
+    const quarantine = await restartAfterDays(8);
+    const value = Buffer.from("1");
+    const { version } = createEntry({ key: "old" }, now - DAY_MS);
+    const keys = Array.from({ length: 400 }, (_, index) => `old${index}`);
+    const outdated = [
+      ...keys.map((key) => ({ key, version, value })),
+      { key: internalKey("p", "old"), version, value },
+      { key: "expired", version, value, expiresAt: now + 1 },
+      { key: "deleted", version },
+    ];
+    await map.merge(outdated);
+    now++;
+    await map.set("new", "value");
+    const read = mock.method(map.reader, "read").mock;
+    const run = mock.method(map.pacer, "run").mock;
+
+    await quarantine.prepareToRejoin();
+
+    expect([read.callCount(), map.size, map.get("new")]).to.deep.equal([0, 1, "value"]);
+    expect(run.callCount()).to.be.above(3);
+    const headers = await map.reader.readAll(
+      outdated.map(({ key }) => key),
+      "header",
+    );
+    expect(headers.filter((header) => header !== undefined)).to.deep.equal([]);
   });
 
   for (const [absentDays, clockErrorDays, expected] of [
