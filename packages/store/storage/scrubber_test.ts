@@ -97,6 +97,8 @@ describe("The scrub of a large store", () => {
 
   it("looks up no value, although keys are written, added and deleted meanwhile", async () => {
     const getEach = mock.method(LevelDatabase.prototype, "getEach").mock;
+    // On a busy machine, the writes would slow the scrub down tenfold.
+    map.pacer.recordRequest = () => {};
     now += DAY_MS;
 
     let isDone = false;
