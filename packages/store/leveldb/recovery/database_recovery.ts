@@ -30,7 +30,7 @@ import { setAsideDatabase } from "./set_aside.ts";
 import type { Witness } from "./witness.ts";
 
 /** Bounds the startup time of a large store. The scrub verifies the remaining tables later. */
-const TABLE_CHECK_TIME_LIMIT_MS = 2_000;
+const TABLE_CHECK_TIME_LIMIT_MS = 10_000;
 
 const FOUND_WHILE_RUNNING: FileDamage = { description: "a table is damaged", needsRepair: false };
 const INTERRUPTED: FileDamage = { description: "its repair was interrupted", needsRepair: true };
