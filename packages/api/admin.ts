@@ -75,7 +75,7 @@ export interface AdminApi {
   metrics(options?: CallOptions): Promise<string>;
 }
 
-/** Options for {@linkcode AdminApi.export}. */
+/** Options for {@linkcode AdminApi.export}. `timeoutMs` is for each page, and 30 s by default. */
 export interface ExportOptions extends CallOptions {
   /** Exports only keys with this prefix. Default: all keys. */
   prefix?: string;

@@ -93,7 +93,12 @@ export {
 } from "./operations.ts";
 export { BulkWrite } from "./bulk_write.ts";
 export { addImportFailure } from "./import_failures.ts";
-export { DEFAULT_TIMEOUT_MS, MAX_KEY_BYTES } from "./limits.ts";
+export {
+  BACKGROUND_PRIORITY,
+  DEFAULT_TIMEOUT_MS,
+  MAX_KEY_BYTES,
+  PACED_TIMEOUT_MS,
+} from "./limits.ts";
 export {
   checkAmount,
   checkIncrementOptions,

@@ -106,7 +106,7 @@ export interface LockOptions {
   signal?: AbortSignal;
 }
 
-/** Options for `deletePrefix()`. */
+/** Options for `deletePrefix()`. `timeoutMs` is for each step, and by default up to 30 s. */
 export interface DeletePrefixOptions extends CallOptions {
   /** How many replicas must acknowledge each delete. Default: `one`. */
   w?: ConsistencyLevel;

@@ -12,6 +12,7 @@ export const RPC_NAMES = [
   "Copy",
   "List",
   "Scan",
+  "Count",
   "PollChanges",
   "Paxos",
   "GetDigests",

@@ -216,6 +216,16 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
     hex: "0a020102120c0a02018010ffffffffffff3f1a010722100a090a016110021a02018010031a0176",
   },
   {
+    name: "CountRequest",
+    message: { prefix: "p", buckets: [1], after: "a", includeHeaders: true },
+    hex: "0a01701201011a01612001",
+  },
+  {
+    name: "CountResponse",
+    message: { keyCount: 2, expiringCount: 1, headers: [], nextCursor: "a" },
+    hex: "08021001220161",
+  },
+  {
     name: "ScanRequest",
     message: { prefix: "p", position: 2 ** 48 - 1, count: 10, requireCaughtUp: true },
     hex: "0a017010ffffffffffff3f180a2001",

@@ -12,6 +12,7 @@ import type { Heartbeats } from "./heartbeat/heartbeats.ts";
 import type { HintDelivery } from "./peers/hint_delivery.ts";
 import { PartitionSet } from "./placement/partition_set.ts";
 import { voteOnAll } from "./replica/acceptor.ts";
+import { countLocal } from "./replica/count_page.ts";
 import { handleGetDigests } from "./replica/digests.ts";
 import { listLocal } from "./replica/list_page.ts";
 import type { Quarantine } from "./replica/quarantine.ts";
@@ -46,6 +47,7 @@ const handlers: Handlers = {
   Read: handleRead,
   FetchPartitions: handleFetchPartitions,
   Copy: handleCopy,
+  Count: countLocal,
   GetDigests: handleGetDigests,
   PollChanges: ({ changeFeed }, request) => changeFeed.handlePoll(request),
   GetStatus: (context) => context.localStatus(),
@@ -123,7 +125,7 @@ export function createRpcHandler(context: HandlerContext): RpcHandler {
         };
         return await inBackground(() => pacer.run(slice));
       }
-      if (CLIENT_RPCS.has(name)) {
+      if (CLIENT_RPCS.has(name) && (request as { isBulk?: boolean }).isBulk !== true) {
         pacer.recordRequest();
       }
       return encode(`${name}Response`, await handler(context, request));

@@ -62,9 +62,10 @@ export {
 } from "@dnd/api";
 export type { ListedEntry } from "@dnd/protocol";
 export type { ChangeFeed } from "./change_feed.ts";
+export type { CountRequest } from "./coordinator/count.ts";
 export { needsQuorum } from "./coordinator/quorum.ts";
 export type { CoordinatorReadOptions } from "./coordinator/read.ts";
-export type { ScanResult } from "./coordinator/scan.ts";
+export { partitionAt, type ScanResult } from "./coordinator/scan.ts";
 export {
   checkOperation,
   checkValueSize,
@@ -84,6 +85,7 @@ export { unreachableMembers } from "./peers/peer_status.ts";
 export type { SnapshotProblem } from "./placement/snapshot_seal.ts";
 export { preferenceList, type ReplicationFactor } from "./placement/consistent_hashing.ts";
 export type { ReplacementOptions } from "./rebalance/replacement.ts";
+export type { KeyCount } from "./replica/count_page.ts";
 export type { ListRequest, ListResult } from "./replica/list_page.ts";
 export type { QuarantineOptions } from "./replica/quarantine.ts";
 export type { ScanRequest } from "./replica/scan_page.ts";

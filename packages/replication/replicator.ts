@@ -13,6 +13,8 @@ import type { VersionedMap } from "@dnd/store";
 import { update } from "./atomic/update.ts";
 import { UpdateQueue } from "./atomic/update_queue.ts";
 import { ChangeFeed } from "./change_feed.ts";
+import { paceWrites } from "./coordinator/bulk_writes.ts";
+import { count, type CountRequest } from "./coordinator/count.ts";
 import { list } from "./coordinator/list.ts";
 import {
   checkOperation,
@@ -22,6 +24,7 @@ import {
   soleResult,
   type WriteOperation,
 } from "./coordinator/operation.ts";
+import { awaitJoined } from "./coordinator/quorum.ts";
 import { listQuorum } from "./coordinator/quorum_list.ts";
 import { type CoordinatorReadOptions, read } from "./coordinator/read.ts";
 import { scan, type ScanResult } from "./coordinator/scan.ts";
@@ -55,6 +58,7 @@ import { type SealOptions, type SnapshotProblem, SnapshotSeal } from "./placemen
 import { decommission, handoffShares } from "./rebalance/decommission.ts";
 import { partitionsAtRisk } from "./rebalance/last_replica.ts";
 import { withdraw } from "./rebalance/withdrawal.ts";
+import { estimateCount, type KeyCount } from "./replica/count_page.ts";
 import type { ListRequest, ListResult } from "./replica/list_page.ts";
 import { LocalReplica } from "./replica/local_replica.ts";
 import { Quarantine, type QuarantineOptions } from "./replica/quarantine.ts";
@@ -134,6 +138,7 @@ export class Replicator {
   /** Measures this node's absence from its cluster, for {@linkcode rejoin}. */
   readonly quarantine: Pick<Quarantine, "lastInMajorityAt" | "observePeers">;
   readonly #context: NodeComponents;
+  readonly #backgroundContext: NodeComponents;
   readonly #seal: SnapshotSeal;
   readonly #otherIssues: () => Issue[];
   readonly #credentials: ReplicatorOptions["credentials"];
@@ -161,6 +166,7 @@ export class Replicator {
     const placement = new Placement(this.#seal.placementOptions);
     const context = createComponents(placement, this.events, options);
     this.#context = context;
+    this.#backgroundContext = { ...context, isBackground: true };
     this.changeFeed = context.changeFeed;
     this.quarantine = context.quarantine;
     this.handleRpc = createRpcHandler({ ...context, localStatus: () => this.#localStatus() });
@@ -268,7 +274,7 @@ export class Replicator {
    */
   async executeRun<T extends Operation>(
     run: readonly T[],
-    { r, w, maxValueBytes, signal }: ExecuteOptions = {},
+    { r, w, maxValueBytes, signal, isBackground }: ExecuteOptions = {},
   ): Promise<PromiseSettledResult<ResultOf<T>>[]> {
     const [first] = run;
     if (first === undefined) {
@@ -287,7 +293,7 @@ export class Replicator {
       (kind === "read" ? this.#readRate : this.#writeRate).record();
     }
 
-    const context = this.#context;
+    const context = this.#begin(isBackground);
     if (kind === "read") {
       const entry = await this.#coordinate((signal) => read(context, key, { r, signal }), {
         signal,
@@ -321,7 +327,8 @@ export class Replicator {
    */
   scan(request: ScanRequest, options: CoordinatorReadOptions = {}): Promise<ScanResult> {
     this.#readRate.record();
-    return this.#coordinate((signal) => scan(this.#context, request, { r: options.r, signal }), {
+    const context = this.#begin(request.isBackground);
+    return this.#coordinate((signal) => scan(context, request, { r: options.r, signal }), {
       signal: options.signal,
     });
   }
@@ -337,7 +344,40 @@ export class Replicator {
   list(request: ListRequest, signal?: AbortSignal): Promise<ListResult> {
     this.#readRate.record();
     const listPage = request.r === "quorum" ? listQuorum : list;
-    return this.#coordinate((deadline) => listPage(this.#context, request, deadline), { signal });
+    const context = this.#begin(request.isBackground);
+    return this.#coordinate((deadline) => listPage(context, request, deadline), { signal });
+  }
+
+  /**
+   * Counts keys on their replicas, as long work. It reads the whole index however small the prefix
+   * is. At `quorum` it reflects every write and delete that was acknowledged at `quorum` before.
+   *
+   * @throws {DndError} `quorum-unavailable`, or `not-ready` at `one`, after 10 s without progress
+   */
+  count(request: CountRequest): Promise<KeyCount> {
+    const awaitStart = async (signal: AbortSignal) => {
+      if (request.r === "quorum") {
+        await awaitJoined(this.#context.placement, signal);
+      }
+    };
+    return this.#coordinate(awaitStart, { signal: undefined }).then(() =>
+      count(this.#backgroundContext, request),
+    );
+  }
+
+  /** Estimates the number of keys with a prefix from a local sample, to show progress. */
+  estimateCount(prefix: string): Promise<number> {
+    return estimateCount(this.#context, prefix);
+  }
+
+  /**
+   * Runs a batch of about 150 writes with `isBackground`, no faster than this node and its peers
+   * can afford. It waits up to 2 s before the batch, and as long afterwards.
+   *
+   * @throws the error of the batch, or the reason of the signal if it aborts before the batch
+   */
+  paceWrites<T>(batch: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+    return paceWrites(this.#context, batch, signal);
   }
 
   /** Call this once gossip is running, so that a slow start is not mistaken for silent seeds. */
@@ -496,6 +536,15 @@ export class Replicator {
     // This save only updates the store's commit number in the seal. Ignoring a failure is safe,
     // because the previous snapshot remains valid.
     await this.#context.placement.save().catch(() => undefined);
+  }
+
+  /** Returns the context for an operation, and records it as a request unless it is long work. */
+  #begin(isBackground = false): NodeComponents {
+    if (isBackground) {
+      return this.#backgroundContext;
+    }
+    this.#context.map.pacer.recordRequest();
+    return this.#context;
   }
 
   /** Runs a client request through the startup gate, with a default timeout. */

@@ -35,6 +35,13 @@ const PARTITIONS_LIMITS: RequestLimits<"FetchPartitions" | "GetDigests"> = {
   },
 };
 
+const BUCKETS_LIMITS: RequestLimits<"ListVersions" | "Count"> = {
+  check({ buckets }) {
+    checkCount(buckets, "buckets", MAX_BUCKETS_PER_PAGE);
+    checkRange(buckets, PARTITION_COUNT * BUCKETS_PER_PARTITION);
+  },
+};
+
 const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
   SyncRoutingTable: { shape: { 1: { 1: {} } } },
   Replicate: UPDATE_LIMITS,
@@ -44,18 +51,14 @@ const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
   Copy: {},
   List: {},
   Scan: { check: ({ position }) => checkRange([position], END_POSITION) },
+  Count: BUCKETS_LIMITS,
   PollChanges: {},
   Paxos: {
     shape: { 1: { 3: { 1: {}, 2: {} } } },
     check: ({ messages }) => checkCount(messages, "messages"),
   },
   GetDigests: { ...PARTITIONS_LIMITS, shape: { 2: { 1: {} } } },
-  ListVersions: {
-    check({ buckets }) {
-      checkCount(buckets, "buckets", MAX_BUCKETS_PER_PAGE);
-      checkRange(buckets, PARTITION_COUNT * BUCKETS_PER_PARTITION);
-    },
-  },
+  ListVersions: BUCKETS_LIMITS,
   AwaitHints: { check: ({ memberIds }) => checkCount(memberIds, "members", 2) },
   GetStatus: {},
   GetTime: {},

@@ -2,7 +2,9 @@ import { setImmediate } from "node:timers/promises";
 import type {
   ChangeFunction,
   CommandReport,
+  FullScan,
   Host,
+  KeyCount,
   Keyspace,
   Permissions,
   Reserve,
@@ -59,10 +61,26 @@ export class MemoryKeyspace implements Keyspace {
     return result;
   }
 
-  async scan({ prefix }: KeyScan): Promise<ScanPage> {
+  async scan({ prefix }: Pick<KeyScan, "prefix">): Promise<ScanPage> {
     await this.#begin(`scan ${prefix}`);
     const keys = [...this.values.keys()].filter((key) => key.startsWith(prefix) && this.#live(key));
     return { keys: keys.sort() };
+  }
+
+  async *scanAll({ prefix, substring }: FullScan): AsyncGenerator<string[], void> {
+    yield (await this.scan({ prefix })).keys.filter((key) => key.includes(substring));
+  }
+
+  async deleteAll(keys: string[]): Promise<void> {
+    for (const key of keys) {
+      await this.delete(key);
+    }
+  }
+
+  async count(prefix: string, except: ReadonlySet<string>): Promise<KeyCount> {
+    const keys = (await this.scan({ prefix })).keys.filter((key) => !except.has(key));
+    const expiring = keys.filter((key) => this.#live(key)?.expiresAt !== undefined);
+    return { keyCount: keys.length, expiringCount: expiring.length };
   }
 
   async #begin(operation: string): Promise<void> {

@@ -38,6 +38,9 @@ class Fixture {
       delete: unused,
       modify: unused,
       scan: unused,
+      scanAll: () => expect.fail(),
+      deleteAll: unused,
+      count: unused,
     };
 
     this.connection = new Connection(this.socket, {

@@ -12,6 +12,8 @@ const ANY_BYTE = new Uint8Array(256).fill(1);
 export interface Glob {
   /** The bytes that every match starts with. */
   prefix: Buffer;
+  /** The longest ASCII text after the prefix that every match contains. */
+  substring: string;
   matches(subject: Uint8Array): boolean;
 }
 
@@ -39,10 +41,21 @@ export function compileGlob(pattern: string, maxSubjectBytes: number): Glob {
   const literals = tokens.slice(0, firstWildcard === -1 ? tokens.length : firstWildcard);
   return {
     prefix: Buffer.from(literals as number[]),
+    substring: longestAsciiRun(tokens.slice(literals.length)),
     // Redis does not match the empty key with `**`.
     matches: (subject) =>
       subject.length === 0 ? pattern === "" || pattern === "*" : matches(tokens, subject),
   };
+}
+
+function longestAsciiRun(tokens: readonly Token[]): string {
+  let longest = "";
+  let run = "";
+  for (const token of tokens) {
+    run = typeof token === "number" && token < 0x80 ? run + String.fromCharCode(token) : "";
+    longest = run.length > longest.length ? run : longest;
+  }
+  return longest;
 }
 
 function readToken(pattern: string, at: number): { token: Token; end: number } {

@@ -28,6 +28,10 @@ describe("compileGlob", () => {
     expect(matches("[a]".repeat(1_000_000), "a".repeat(2048))).to.equal(false);
   });
 
+  it("finds the longest text after the prefix that escaping leaves unchanged", () => {
+    expect(compileGlob("session:*a?b\\*c\xffde[fghi]", 2048).substring).to.equal("b*c");
+  });
+
   it("finds the literal prefix", () => {
     expect(compileGlob("sess\\*:?a*", 2048).prefix.toString()).to.equal("sess*:");
   });

@@ -19,6 +19,20 @@ export interface ScanPage {
   next?: number | undefined;
 }
 
+export interface FullScan {
+  prefix: string;
+  /** The store may leave out the keys that do not contain this text. */
+  substring: string;
+  /** What the keys are listed for, to show the progress. */
+  purpose: "scan" | "flush";
+}
+
+export interface KeyCount {
+  keyCount: number;
+  /** How many of the keys have an expiry time. */
+  expiringCount: number;
+}
+
 /** The store behind a connection. Methods reject with a `DndError`, whose `outcome` is reported. */
 export interface Keyspace {
   /** The longest key, in UTF-8 bytes. */
@@ -40,6 +54,12 @@ export interface Keyspace {
   modify<T>(key: string, change: ChangeFunction<T>): Promise<T>;
   /** Lists a page of keys. A key that exists throughout a scan is on one of its pages. */
   scan(request: KeyScan): Promise<ScanPage>;
+  /** Lists all pages of keys. Like `deleteAll` and `count`, it is long work, and may be paced. */
+  scanAll(request: FullScan): AsyncIterable<string[]>;
+  /** Deletes a page of keys. Even after a failure, it settles only once no delete is running. */
+  deleteAll(keys: string[]): Promise<void>;
+  /** Counts the keys with a prefix, other than those in `except`. */
+  count(prefix: string, except: ReadonlySet<string>): Promise<KeyCount>;
 }
 
 /**

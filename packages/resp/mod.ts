@@ -9,6 +9,7 @@
  *
  * // A store in memory, which ignores expiry.
  * const values = new Map<string, StoredValue>();
+ * const keysOf = (prefix: string) => [...values.keys()].filter((key) => key.startsWith(prefix));
  * const keyspace: Keyspace = {
  *   maxKeyBytes: 2048,
  *   maxValueBytes: 1024,
@@ -16,8 +17,14 @@
  *   get: async (key) => values.get(key),
  *   put: async (key, value) => void values.set(key, value),
  *   delete: async (key) => void values.delete(key),
- *   async scan({ prefix }) {
- *     return { keys: [...values.keys()].filter((key) => key.startsWith(prefix)) };
+ *   deleteAll: async (keys) => keys.forEach((key) => values.delete(key)),
+ *   scan: async ({ prefix }) => ({ keys: keysOf(prefix) }),
+ *   async *scanAll({ prefix }) {
+ *     yield keysOf(prefix);
+ *   },
+ *   async count(prefix, except) {
+ *     const keyCount = keysOf(prefix).filter((key) => !except.has(key)).length;
+ *     return { keyCount, expiringCount: 0 };
  *   },
  *   async modify(key, change) {
  *     const { next, result } = change(values.get(key), Date.now());
@@ -47,7 +54,9 @@ export type {
   Changed,
   CommandReport,
   CommandStatus,
+  FullScan,
   Host,
+  KeyCount,
   Keyspace,
   Permissions,
   Reserve,

@@ -31,6 +31,15 @@ export function confine(plan: Plan, permitted: () => readonly string[]): Plan {
 function confineToPrefixes(plan: DatabasePlan, permitted: () => readonly string[]): DatabasePlan {
   const prefixes = intersect(plan.prefixes, permitted());
 
+  // Listing a large database takes long, and the token file may be reloaded meanwhile, so the
+  // permissions are checked again for each page.
+  const checkPermissions = () => {
+    const current = permitted();
+    if (!prefixes.every((planned) => isUnderAny(current, planned))) {
+      throw new ReplyError("NOPERM the permissions changed while the command was running");
+    }
+  };
+
   return {
     ...plan,
     prefixes,
@@ -38,13 +47,27 @@ function confineToPrefixes(plan: DatabasePlan, permitted: () => readonly string[
       plan.run({
         ...databases,
         async scan(prefix, position, count) {
-          // Listing a large database takes long, and the token file may be reloaded meanwhile, so
-          // the permissions are checked again for each page.
-          const current = permitted();
-          if (!prefixes.every((planned) => isUnderAny(current, planned))) {
-            throw new ReplyError("NOPERM the permissions changed while the command was running");
-          }
+          checkPermissions();
           return scanInTurn(databases, intersect([prefix], prefixes), { cursor: position, count });
+        },
+        async *scanAll(prefix, substring) {
+          checkPermissions();
+          for (const part of intersect([prefix], prefixes)) {
+            for await (const keys of databases.scanAll(part, substring)) {
+              yield keys;
+              checkPermissions();
+            }
+          }
+        },
+        async count(prefix) {
+          const total = { keyCount: 0, expiringCount: 0 };
+          for (const part of intersect([prefix], prefixes)) {
+            const { keyCount, expiringCount } = await databases.count(part);
+            checkPermissions();
+            total.keyCount += keyCount;
+            total.expiringCount += expiringCount;
+          }
+          return total;
         },
       }),
   };

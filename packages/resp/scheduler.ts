@@ -119,16 +119,6 @@ export class Scheduler {
     return result;
   }
 
-  /**
-   * Deletes keys on behalf of an exclusive task. If a delete fails, this still waits for the
-   * others, so that none of them can overlap with the connection's next command.
-   */
-  async delete(keys: string[]): Promise<void> {
-    const deletes = keys.map((key) => this.#limit(() => this.#keyspace.delete(key)));
-    await Promise.allSettled(deletes);
-    await Promise.all(deletes);
-  }
-
   /** Reads keys on behalf of an exclusive task, and returns those whose values pass. */
   async filter(keys: string[], passes: (value: StoredValue) => boolean): Promise<string[]> {
     const check = async (key: string) => {

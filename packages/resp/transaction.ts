@@ -21,6 +21,9 @@ interface Context {
   reserve: Reserve;
 }
 
+/** A key of the transaction that exists, as the reply of a step. */
+type OwnKey = [key: string, hasExpiry: 0 | 1];
+
 /** A failure of the store, and whether the transaction can have changed anything. */
 export class StoreFailure extends Error {
   readonly mayHaveApplied: boolean;
@@ -98,7 +101,7 @@ export async function runTransaction(plans: readonly Plan[], context: Context): 
       }
 
       const run = async () => {
-        const existing = (await parts).filter((key) => typeof key === "string");
+        const existing = (await parts).filter((part) => Array.isArray(part)) as OwnKey[];
         return runOnDatabases(plan, context, { ownKeys, existing, onWrite });
       };
       return track(scheduler.exclusively(run), plan.deletesKeys);
@@ -114,7 +117,7 @@ export async function runTransaction(plans: readonly Plan[], context: Context): 
 /**
  * Returns the steps with which a command on whole databases handles the transaction's *own keys*,
  * those that its other commands name. In `MULTI; SET a 1; KEYS *; DEL a; EXEC`, KEYS must list `a`,
- * although the store never contains it. Each step replies with its key if the key is to be listed.
+ * although the store never contains it. Each step replies with an `OwnKey` if it is to be listed.
  */
 function stepsOnOwnKeys(
   { prefixes, deletesKeys, filter }: DatabasePlan,
@@ -126,7 +129,9 @@ function stepsOnOwnKeys(
       deletesKeys
         ? modify(key, () => ({ next: null, result: null }))
         : readStep(key, (current) =>
-            current === undefined || filter?.(current) === false ? null : key,
+            current === undefined || filter?.(current) === false
+              ? null
+              : [key, current.expiresAt === undefined ? 0 : 1],
           ),
     );
 }
@@ -138,9 +143,10 @@ function stepsOnOwnKeys(
 function runOnDatabases(
   plan: DatabasePlan,
   { keyspace, scheduler, reserve }: Context,
-  options: { ownKeys: Set<string>; existing: string[]; onWrite: () => void },
+  options: { ownKeys: Set<string>; existing: OwnKey[]; onWrite: () => void },
 ): Promise<Reply> {
   const { ownKeys, existing, onWrite } = options;
+  const takeExisting = () => existing.splice(0).map(([key]) => key);
 
   return plan.run({
     reserve,
@@ -148,12 +154,26 @@ function runOnDatabases(
       const { keys, next } = await keyspace.scan({ prefix, position, count });
       const others = keys.filter((key) => !ownKeys.has(key));
       const passing = plan.filter ? await scheduler.filter(others, plan.filter) : others;
-      return { keys: [...existing.splice(0), ...passing], next };
+      return { keys: [...takeExisting(), ...passing], next };
+    },
+    async *scanAll(prefix, substring = "") {
+      const purpose = plan.deletesKeys ? "flush" : "scan";
+      for await (const keys of keyspace.scanAll({ prefix, substring, purpose })) {
+        yield [...takeExisting(), ...keys.filter((key) => !ownKeys.has(key))];
+      }
+    },
+    async count(prefix) {
+      const own = existing.filter(([key]) => key.startsWith(prefix));
+      const others = await keyspace.count(prefix, ownKeys);
+      return {
+        keyCount: others.keyCount + own.length,
+        expiringCount: own.reduce((sum, [, hasExpiry]) => sum + hasExpiry, others.expiringCount),
+      };
     },
     async delete(keys) {
       if (keys.length > 0) {
         onWrite();
-        await scheduler.delete(keys);
+        await keyspace.deleteAll(keys);
       }
     },
   });

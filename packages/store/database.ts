@@ -62,8 +62,11 @@ export interface Database {
   getEach(rowNames: string[]): Promise<(Buffer | undefined)[]>;
   /** Reads rows from one snapshot. Like `getSync`, it may cause writes if it is used often. */
   getTogether(rowNames: string[]): Promise<(Buffer | undefined)[]>;
-  /** Yields the rows of a range in pages. A write during the scan may or may not be seen. */
-  scan(range: RowRange & { values?: false }): AsyncGenerator<Row[]>;
+  /**
+   * Yields the rows of a range in pages. A write during the scan may or may not be seen. `isShort`
+   * is a hint that the range has at most about 2,000 small rows, all of which are wanted.
+   */
+  scan(range: RowRange & { values?: false; isShort?: boolean }): AsyncGenerator<Row[]>;
   /** Yields the rows of a range in pages, from a snapshot taken by the first `next()` call. */
   scanSnapshot(range: RowRange, options: SnapshotOptions): AsyncGenerator<Row[]>;
   /** Writes an atomic batch. After a failure, `recoverIfNeeded()` must precede the next write. */

@@ -57,6 +57,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     | "readAll"
     | "peek"
     | "scanHeaders"
+    | "scanHeaderPages"
     | "scanValues"
     | "keysInPartitions"
     | "scanAllEntries"

@@ -7,6 +7,7 @@ import {
   ExportVerifier,
   type ImportOptions,
   type ImportResult,
+  PACED_TIMEOUT_MS,
   splitLines,
 } from "@dnd/api";
 import { Backoff } from "@dnd/async";
@@ -35,7 +36,8 @@ export async function* exportEntries(
   transport: Transport,
   options: ExportOptions,
 ): AsyncGenerator<ExportLine, void> {
-  const { prefix, r, signal, timeoutMs = transport.defaultTimeoutMs } = options;
+  const defaultTimeoutMs = Math.max(transport.defaultTimeoutMs, PACED_TIMEOUT_MS);
+  const { prefix, r, signal, timeoutMs = defaultTimeoutMs } = options;
   const path = withQuery("/export", { prefix, r });
   const request = {
     action: "export",

@@ -106,7 +106,7 @@ export function batchRequest(
     action: `send a batch of ${operations.length}`,
     method: "POST",
     path: withQuery("/batch", consistencyQuery(options, defaultTimeoutMs)),
-    headers: { "content-type": "application/json" },
+    headers: { "content-type": "application/json", ...options.headers },
     body: JSON.stringify({ ops: operations }),
     isWrite: operations.some((operation) => kindOf(operation) !== "read"),
     signal: options.signal,

@@ -1,4 +1,5 @@
 import {
+  BACKGROUND_PRIORITY,
   BulkWrite,
   checkLevel,
   checkPrefix,
@@ -6,6 +7,7 @@ import {
   type EntriesOptions,
   invalidArgument,
   type ListOptions,
+  PACED_TIMEOUT_MS,
   type Page,
   type WireOperation,
 } from "@dnd/api";
@@ -69,12 +71,14 @@ export async function deletePrefix(
 
   const bulkWrite = new BulkWrite();
   const stepOptions = { ...options, ...bulkOptions(options) };
+  const { timeoutMs = Math.max(transport.defaultTimeoutMs, PACED_TIMEOUT_MS) } = options;
+  const batchOptions = { ...stepOptions, timeoutMs, headers: { priority: BACKGROUND_PRIORITY } };
   let deletedCount = 0;
 
   try {
     for await (const page of listAllPages(transport, { ...stepOptions, prefix })) {
       const deletes = page.items.map(({ key }): WireOperation => ({ op: "delete", key }));
-      const results = await sendBatch(transport, deletes, stepOptions);
+      const results = await sendBatch(transport, deletes, batchOptions);
       bulkWrite.record(results);
       results.forEach(throwIfFailed);
 

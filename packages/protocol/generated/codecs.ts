@@ -3284,6 +3284,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             ReplicateRequest.prototype.update = null;
             ReplicateRequest.prototype.routingDigest = null;
+            ReplicateRequest.prototype.isBulk = null;
 
             let $oneOfFields;
 
@@ -3299,6 +3300,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 set: $util.oneOfSetter($oneOfFields)
             });
 
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ReplicateRequest.prototype, "_isBulk", {
+                get: $util.oneOfGetter($oneOfFields = ["isBulk"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
             ReplicateRequest.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -3310,6 +3317,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     $root.dnd.v1.Update.encode(message.update, writer.uint32(10).fork(), _depth + 1).ldelim();
                 if (message.routingDigest != null && $Object.hasOwnProperty.call(message, "routingDigest"))
                     writer.uint32(16).uint64(message.routingDigest);
+                if (message.isBulk != null && $Object.hasOwnProperty.call(message, "isBulk"))
+                    writer.uint32(24).bool(message.isBulk);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3357,6 +3366,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._routingDigest = "routingDigest";
                             continue;
                         }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            message.isBulk = reader.bool();
+                            message._isBulk = "isBulk";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -3398,6 +3414,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.routingDigest = object.routingDigest;
                     else if (typeof object.routingDigest === "object")
                         message.routingDigest = new $util.LongBits(object.routingDigest.low >>> 0, object.routingDigest.high >>> 0).toNumber(true);
+                if (object.isBulk != null)
+                    message.isBulk = $Boolean(object.isBulk);
                 return message;
             };
 
@@ -3418,6 +3436,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.routingDigest = options.longs === $String ? $String(message.routingDigest) : message.routingDigest;
                     else
                         object.routingDigest = options.longs === $String ? $util.Long.prototype.toString.call(message.routingDigest) : options.longs === $Number ? new $util.LongBits(message.routingDigest.low >>> 0, message.routingDigest.high >>> 0).toNumber(true) : message.routingDigest;
+                if (message.isBulk != null && $Object.hasOwnProperty.call(message, "isBulk"))
+                    object.isBulk = message.isBulk;
                 return object;
             };
 
@@ -3442,12 +3462,19 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReplicateResponse.prototype.status = null;
             ReplicateResponse.prototype.drainingPartitions = $util.emptyArray;
             ReplicateResponse.prototype.refusedEntries = $util.emptyArray;
+            ReplicateResponse.prototype.backgroundShare = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ReplicateResponse.prototype, "_status", {
                 get: $util.oneOfGetter($oneOfFields = ["status"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ReplicateResponse.prototype, "_backgroundShare", {
+                get: $util.oneOfGetter($oneOfFields = ["backgroundShare"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -3464,6 +3491,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(18).uint32s(message.drainingPartitions);
                 if (message.refusedEntries != null && message.refusedEntries.length)
                     writer.uint32(26).uint32s(message.refusedEntries);
+                if (message.backgroundShare != null && $Object.hasOwnProperty.call(message, "backgroundShare"))
+                    writer.uint32(33).double(message.backgroundShare);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3532,6 +3561,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.refusedEntries.push(reader.uint32());
                             continue;
                         }
+                    case 4: {
+                            if (wireType !== 1)
+                                break;
+                            message.backgroundShare = reader.double();
+                            message._backgroundShare = "backgroundShare";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -3578,6 +3614,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let i = 0; i < object.refusedEntries.length; ++i)
                         message.refusedEntries[i] = object.refusedEntries[i] >>> 0;
                 }
+                if (object.backgroundShare != null)
+                    message.backgroundShare = $Number(object.backgroundShare);
                 return message;
             };
 
@@ -3605,6 +3643,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let j = 0; j < message.refusedEntries.length; ++j)
                         object.refusedEntries[j] = message.refusedEntries[j];
                 }
+                if (message.backgroundShare != null && $Object.hasOwnProperty.call(message, "backgroundShare"))
+                    object.backgroundShare = options.json && !$isFinite(message.backgroundShare) ? $String(message.backgroundShare) : message.backgroundShare;
                 return object;
             };
 
@@ -3915,12 +3955,19 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReadRequest.prototype.requireCaughtUp = false;
             ReadRequest.prototype.headerKeys = $util.emptyArray;
             ReadRequest.prototype.isBackground = null;
+            ReadRequest.prototype.isBulk = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ReadRequest.prototype, "_isBackground", {
                 get: $util.oneOfGetter($oneOfFields = ["isBackground"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ReadRequest.prototype, "_isBulk", {
+                get: $util.oneOfGetter($oneOfFields = ["isBulk"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -3941,6 +3988,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         writer.uint32(42).string(message.headerKeys[i]);
                 if (message.isBackground != null && $Object.hasOwnProperty.call(message, "isBackground"))
                     writer.uint32(48).bool(message.isBackground);
+                if (message.isBulk != null && $Object.hasOwnProperty.call(message, "isBulk"))
+                    writer.uint32(56).bool(message.isBulk);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4006,6 +4055,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._isBackground = "isBackground";
                             continue;
                         }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            message.isBulk = reader.bool();
+                            message._isBulk = "isBulk";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -4052,6 +4108,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (object.isBackground != null)
                     message.isBackground = $Boolean(object.isBackground);
+                if (object.isBulk != null)
+                    message.isBulk = $Boolean(object.isBulk);
                 return message;
             };
 
@@ -4083,6 +4141,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (message.isBackground != null && $Object.hasOwnProperty.call(message, "isBackground"))
                     object.isBackground = message.isBackground;
+                if (message.isBulk != null && $Object.hasOwnProperty.call(message, "isBulk"))
+                    object.isBulk = message.isBulk;
                 return object;
             };
 
@@ -4964,6 +5024,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ListRequest.prototype.includeValues = false;
             ListRequest.prototype.upTo = null;
             ListRequest.prototype.allowStale = null;
+            ListRequest.prototype.isBackground = null;
 
             let $oneOfFields;
 
@@ -4976,6 +5037,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ListRequest.prototype, "_allowStale", {
                 get: $util.oneOfGetter($oneOfFields = ["allowStale"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ListRequest.prototype, "_isBackground", {
+                get: $util.oneOfGetter($oneOfFields = ["isBackground"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -5000,6 +5067,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(50).string(message.upTo);
                 if (message.allowStale != null && $Object.hasOwnProperty.call(message, "allowStale"))
                     writer.uint32(56).bool(message.allowStale);
+                if (message.isBackground != null && $Object.hasOwnProperty.call(message, "isBackground"))
+                    writer.uint32(64).bool(message.isBackground);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -5092,6 +5161,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._allowStale = "allowStale";
                             continue;
                         }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            message.isBackground = reader.bool();
+                            message._isBackground = "isBackground";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -5141,6 +5217,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     message.upTo = $String(object.upTo);
                 if (object.allowStale != null)
                     message.allowStale = $Boolean(object.allowStale);
+                if (object.isBackground != null)
+                    message.isBackground = $Boolean(object.isBackground);
                 return message;
             };
 
@@ -5179,6 +5257,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.upTo = message.upTo;
                 if (message.allowStale != null && $Object.hasOwnProperty.call(message, "allowStale"))
                     object.allowStale = message.allowStale;
+                if (message.isBackground != null && $Object.hasOwnProperty.call(message, "isBackground"))
+                    object.isBackground = message.isBackground;
                 return object;
             };
 
@@ -5606,6 +5686,22 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ScanRequest.prototype.position = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             ScanRequest.prototype.count = 0;
             ScanRequest.prototype.requireCaughtUp = false;
+            ScanRequest.prototype.isBackground = null;
+            ScanRequest.prototype.substring = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ScanRequest.prototype, "_isBackground", {
+                get: $util.oneOfGetter($oneOfFields = ["isBackground"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ScanRequest.prototype, "_substring", {
+                get: $util.oneOfGetter($oneOfFields = ["substring"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
 
             ScanRequest.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -5622,6 +5718,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(24).uint32(message.count);
                 if (message.requireCaughtUp != null && $Object.hasOwnProperty.call(message, "requireCaughtUp") && message.requireCaughtUp !== false)
                     writer.uint32(32).bool(message.requireCaughtUp);
+                if (message.isBackground != null && $Object.hasOwnProperty.call(message, "isBackground"))
+                    writer.uint32(40).bool(message.isBackground);
+                if (message.substring != null && $Object.hasOwnProperty.call(message, "substring"))
+                    writer.uint32(50).string(message.substring);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -5691,6 +5791,20 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.requireCaughtUp;
                             continue;
                         }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            message.isBackground = reader.bool();
+                            message._isBackground = "isBackground";
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            message.substring = reader.stringVerify();
+                            message._substring = "substring";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -5737,6 +5851,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (object.requireCaughtUp != null)
                     if (object.requireCaughtUp)
                         message.requireCaughtUp = $Boolean(object.requireCaughtUp);
+                if (object.isBackground != null)
+                    message.isBackground = $Boolean(object.isBackground);
+                if (object.substring != null)
+                    message.substring = $String(object.substring);
                 return message;
             };
 
@@ -5771,6 +5889,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.count = message.count;
                 if (message.requireCaughtUp != null && $Object.hasOwnProperty.call(message, "requireCaughtUp"))
                     object.requireCaughtUp = message.requireCaughtUp;
+                if (message.isBackground != null && $Object.hasOwnProperty.call(message, "isBackground"))
+                    object.isBackground = message.isBackground;
+                if (message.substring != null && $Object.hasOwnProperty.call(message, "substring"))
+                    object.substring = message.substring;
                 return object;
             };
 
@@ -5964,6 +6086,407 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             return ScanResponse;
+        })();
+
+        v1.CountRequest = (function() {
+
+            const CountRequest = function (properties) {
+                this.buckets = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            CountRequest.prototype.prefix = "";
+            CountRequest.prototype.buckets = $util.emptyArray;
+            CountRequest.prototype.after = null;
+            CountRequest.prototype.includeHeaders = false;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(CountRequest.prototype, "_after", {
+                get: $util.oneOfGetter($oneOfFields = ["after"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            CountRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.prefix != null && $Object.hasOwnProperty.call(message, "prefix") && message.prefix !== "")
+                    writer.uint32(10).string(message.prefix);
+                if (message.buckets != null && message.buckets.length)
+                    writer.uint32(18).uint32s(message.buckets);
+                if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
+                    writer.uint32(26).string(message.after);
+                if (message.includeHeaders != null && $Object.hasOwnProperty.call(message, "includeHeaders") && message.includeHeaders !== false)
+                    writer.uint32(32).bool(message.includeHeaders);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            CountRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.CountRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.prefix = value;
+                            else
+                                delete message.prefix;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType === 2) {
+                                if (!(message.buckets && message.buckets.length))
+                                    message.buckets = [];
+                                reader.uint32s(message.buckets);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.buckets && message.buckets.length))
+                                message.buckets = [];
+                            message.buckets.push(reader.uint32());
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            message.after = reader.stringVerify();
+                            message._after = "after";
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.includeHeaders = value;
+                            else
+                                delete message.includeHeaders;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            CountRequest.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.CountRequest)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.CountRequest: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.CountRequest();
+                if (object.prefix != null)
+                    if (typeof object.prefix !== "string" || object.prefix.length)
+                        message.prefix = $String(object.prefix);
+                if (object.buckets) {
+                    if (!$Array.isArray(object.buckets))
+                        throw $TypeError(".dnd.v1.CountRequest.buckets: array expected");
+                    message.buckets = $Array(object.buckets.length);
+                    for (let i = 0; i < object.buckets.length; ++i)
+                        message.buckets[i] = object.buckets[i] >>> 0;
+                }
+                if (object.after != null)
+                    message.after = $String(object.after);
+                if (object.includeHeaders != null)
+                    if (object.includeHeaders)
+                        message.includeHeaders = $Boolean(object.includeHeaders);
+                return message;
+            };
+
+            CountRequest.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.buckets = [];
+                if (options.defaults) {
+                    object.prefix = "";
+                    object.includeHeaders = false;
+                }
+                if (message.prefix != null && $Object.hasOwnProperty.call(message, "prefix"))
+                    object.prefix = message.prefix;
+                if (message.buckets && message.buckets.length) {
+                    object.buckets = $Array(message.buckets.length);
+                    for (let j = 0; j < message.buckets.length; ++j)
+                        object.buckets[j] = message.buckets[j];
+                }
+                if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
+                    object.after = message.after;
+                if (message.includeHeaders != null && $Object.hasOwnProperty.call(message, "includeHeaders"))
+                    object.includeHeaders = message.includeHeaders;
+                return object;
+            };
+
+            CountRequest.prototype.toJSON = function() {
+                return CountRequest.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return CountRequest;
+        })();
+
+        v1.CountResponse = (function() {
+
+            const CountResponse = function (properties) {
+                this.headers = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            CountResponse.prototype.keyCount = 0;
+            CountResponse.prototype.expiringCount = 0;
+            CountResponse.prototype.headers = $util.emptyArray;
+            CountResponse.prototype.nextCursor = null;
+            CountResponse.prototype.status = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(CountResponse.prototype, "_nextCursor", {
+                get: $util.oneOfGetter($oneOfFields = ["nextCursor"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(CountResponse.prototype, "_status", {
+                get: $util.oneOfGetter($oneOfFields = ["status"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            CountResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.keyCount != null && $Object.hasOwnProperty.call(message, "keyCount") && message.keyCount !== 0)
+                    writer.uint32(8).uint32(message.keyCount);
+                if (message.expiringCount != null && $Object.hasOwnProperty.call(message, "expiringCount") && message.expiringCount !== 0)
+                    writer.uint32(16).uint32(message.expiringCount);
+                if (message.headers != null && message.headers.length)
+                    for (let i = 0; i < message.headers.length; ++i)
+                        $root.dnd.v1.EntryHeader.encode(message.headers[i], writer.uint32(26).fork(), _depth + 1).ldelim();
+                if (message.nextCursor != null && $Object.hasOwnProperty.call(message, "nextCursor"))
+                    writer.uint32(34).string(message.nextCursor);
+                if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
+                    $root.dnd.v1.ReplicaStatus.encode(message.status, writer.uint32(42).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            CountResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.CountResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.keyCount = value;
+                            else
+                                delete message.keyCount;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.expiringCount = value;
+                            else
+                                delete message.expiringCount;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.headers && message.headers.length))
+                                message.headers = [];
+                            message.headers.push($root.dnd.v1.EntryHeader.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.nextCursor = reader.stringVerify();
+                            message._nextCursor = "nextCursor";
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            message.status = $root.dnd.v1.ReplicaStatus.decode(reader, reader.size(), $undefined, _depth + 1, message.status);
+                            message._status = "status";
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            CountResponse.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.CountResponse)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.CountResponse: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.CountResponse();
+                if (object.keyCount != null)
+                    if ($Number(object.keyCount) !== 0)
+                        message.keyCount = object.keyCount >>> 0;
+                if (object.expiringCount != null)
+                    if ($Number(object.expiringCount) !== 0)
+                        message.expiringCount = object.expiringCount >>> 0;
+                if (object.headers) {
+                    if (!$Array.isArray(object.headers))
+                        throw $TypeError(".dnd.v1.CountResponse.headers: array expected");
+                    message.headers = $Array(object.headers.length);
+                    for (let i = 0; i < object.headers.length; ++i) {
+                        if (!$util.isObject(object.headers[i]))
+                            throw $TypeError(".dnd.v1.CountResponse.headers: object expected");
+                        message.headers[i] = $root.dnd.v1.EntryHeader.fromObject(object.headers[i], _depth + 1);
+                    }
+                }
+                if (object.nextCursor != null)
+                    message.nextCursor = $String(object.nextCursor);
+                if (object.status != null) {
+                    if (!$util.isObject(object.status))
+                        throw $TypeError(".dnd.v1.CountResponse.status: object expected");
+                    message.status = $root.dnd.v1.ReplicaStatus.fromObject(object.status, _depth + 1);
+                }
+                return message;
+            };
+
+            CountResponse.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.headers = [];
+                if (options.defaults) {
+                    object.keyCount = 0;
+                    object.expiringCount = 0;
+                }
+                if (message.keyCount != null && $Object.hasOwnProperty.call(message, "keyCount"))
+                    object.keyCount = message.keyCount;
+                if (message.expiringCount != null && $Object.hasOwnProperty.call(message, "expiringCount"))
+                    object.expiringCount = message.expiringCount;
+                if (message.headers && message.headers.length) {
+                    object.headers = $Array(message.headers.length);
+                    for (let j = 0; j < message.headers.length; ++j)
+                        object.headers[j] = $root.dnd.v1.EntryHeader.toObject(message.headers[j], options, _depth + 1);
+                }
+                if (message.nextCursor != null && $Object.hasOwnProperty.call(message, "nextCursor"))
+                    object.nextCursor = message.nextCursor;
+                if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
+                    object.status = $root.dnd.v1.ReplicaStatus.toObject(message.status, options, _depth + 1);
+                return object;
+            };
+
+            CountResponse.prototype.toJSON = function() {
+                return CountResponse.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return CountResponse;
         })();
 
         v1.PollChangesRequest = (function() {

@@ -1188,6 +1188,12 @@ export declare namespace dnd {
 
             /** The digest of the sender's routing table. If the receiver's is the same, it need not forward. */
             routingDigest: (number|null);
+
+            /**
+             * All entries belong to long work, such as an import, so they do not count as client traffic. The
+             * receiver does not delay them: the caller pauses instead, according to `background_share`.
+             */
+            isBulk: (boolean|null);
         }
 
         namespace ReplicateRequest {
@@ -1200,6 +1206,12 @@ export declare namespace dnd {
 
                 /** The digest of the sender's routing table. If the receiver's is the same, it need not forward. */
                 routingDigest?: (number|null);
+
+                /**
+                 * All entries belong to long work, such as an import, so they do not count as client traffic. The
+                 * receiver does not delay them: the caller pauses instead, according to `background_share`.
+                 */
+                isBulk?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1239,6 +1251,9 @@ export declare namespace dnd {
 
             /** The positions in the request, from 0, of the entries that the receiver's full disk has refused. */
             refusedEntries: number[];
+
+            /** The fraction of the time that the receiver gives to long work, from 0.1 to 1. Absent means 1. */
+            backgroundShare: (number|null);
         }
 
         namespace ReplicateResponse {
@@ -1257,6 +1272,9 @@ export declare namespace dnd {
 
                 /** The positions in the request, from 0, of the entries that the receiver's full disk has refused. */
                 refusedEntries?: number[];
+
+                /** The fraction of the time that the receiver gives to long work, from 0.1 to 1. Absent means 1. */
+                backgroundShare?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1389,6 +1407,9 @@ export declare namespace dnd {
 
             /** Whether this is a part of long work, which may wait up to 2 s for the pacer. */
             isBackground: (boolean|null);
+
+            /** See ReplicateRequest.is_bulk. */
+            isBulk: (boolean|null);
         }
 
         namespace ReadRequest {
@@ -1410,6 +1431,9 @@ export declare namespace dnd {
 
                 /** Whether this is a part of long work, which may wait up to 2 s for the pacer. */
                 isBackground?: (boolean|null);
+
+                /** See ReplicateRequest.is_bulk. */
+                isBulk?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1724,6 +1748,9 @@ export declare namespace dnd {
 
             /** Also covers the partitions for which the receiver is stale. */
             allowStale: (boolean|null);
+
+            /** The page is part of long work, and the receiver may delay it by up to 2 seconds. */
+            isBackground: (boolean|null);
         }
 
         namespace ListRequest {
@@ -1754,6 +1781,9 @@ export declare namespace dnd {
 
                 /** Also covers the partitions for which the receiver is stale. */
                 allowStale?: (boolean|null);
+
+                /** The page is part of long work, and the receiver may delay it by up to 2 seconds. */
+                isBackground?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1919,6 +1949,12 @@ export declare namespace dnd {
 
             /** See ReadRequest.require_caught_up. */
             requireCaughtUp: boolean;
+
+            /** The page is part of long work, and the receiver may delay it by up to 2 seconds. */
+            isBackground: (boolean|null);
+
+            /** The receiver may leave out the keys that do not contain this text. */
+            substring: (string|null);
         }
 
         namespace ScanRequest {
@@ -1937,6 +1973,12 @@ export declare namespace dnd {
 
                 /** See ReadRequest.require_caught_up. */
                 requireCaughtUp?: boolean;
+
+                /** The page is part of long work, and the receiver may delay it by up to 2 seconds. */
+                isBackground?: (boolean|null);
+
+                /** The receiver may leave out the keys that do not contain this text. */
+                substring?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1995,6 +2037,132 @@ export declare namespace dnd {
 
             /** Shape of a ScanResponse. */
             type $Shape = dnd.v1.ScanResponse.$Properties;
+        }
+
+        /**
+         * Properties of a CountRequest.
+         * @deprecated Use dnd.v1.CountRequest.$Properties instead.
+         */
+        interface ICountRequest extends dnd.v1.CountRequest.$Properties {
+        }
+
+        /** The request of PeerService.Count. */
+        class CountRequest {
+
+            /**
+             * Constructs a new CountRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.CountRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** Selects keys that start with this prefix. Internal keys are never selected. */
+            prefix: string;
+
+            /** At most 1,024 buckets, in ascending order. */
+            buckets: number[];
+
+            /** Continues after this key, which must be in the first of the buckets. */
+            after: (string|null);
+
+            /** Whether to return the headers, so that the caller can merge replicas that differ. */
+            includeHeaders: boolean;
+        }
+
+        namespace CountRequest {
+
+            /** Properties of a CountRequest. */
+            interface $Properties {
+
+                /** Selects keys that start with this prefix. Internal keys are never selected. */
+                prefix?: string;
+
+                /** At most 1,024 buckets, in ascending order. */
+                buckets?: number[];
+
+                /** Continues after this key, which must be in the first of the buckets. */
+                after?: (string|null);
+
+                /** Whether to return the headers, so that the caller can merge replicas that differ. */
+                includeHeaders?: boolean;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CountRequest. */
+            type $Shape = dnd.v1.CountRequest.$Properties;
+        }
+
+        /**
+         * Properties of a CountResponse.
+         * @deprecated Use dnd.v1.CountResponse.$Properties instead.
+         */
+        interface ICountResponse extends dnd.v1.CountResponse.$Properties {
+        }
+
+        /** The response of PeerService.Count. */
+        class CountResponse {
+
+            /**
+             * Constructs a new CountResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.CountResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The number of selected keys on this page that have a live value. */
+            keyCount: number;
+
+            /** How many of those have an expiry time. */
+            expiringCount: number;
+
+            /** The headers of the selected keys, including tombstones, if `include_headers` was set. */
+            headers: dnd.v1.EntryHeader[];
+
+            /**
+             * The last key that the receiver has examined, which may be in a bucket between the requested
+             * ones. Absent on the last page.
+             */
+            nextCursor: (string|null);
+
+            /** The page is complete only for `in_sync_partitions`, which were in sync for the whole count. */
+            status: (dnd.v1.ReplicaStatus|null);
+        }
+
+        namespace CountResponse {
+
+            /** Properties of a CountResponse. */
+            interface $Properties {
+
+                /** The number of selected keys on this page that have a live value. */
+                keyCount?: number;
+
+                /** How many of those have an expiry time. */
+                expiringCount?: number;
+
+                /** The headers of the selected keys, including tombstones, if `include_headers` was set. */
+                headers?: dnd.v1.EntryHeader.$Properties[];
+
+                /**
+                 * The last key that the receiver has examined, which may be in a bucket between the requested
+                 * ones. Absent on the last page.
+                 */
+                nextCursor?: (string|null);
+
+                /** The page is complete only for `in_sync_partitions`, which were in sync for the whole count. */
+                status?: (dnd.v1.ReplicaStatus.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CountResponse. */
+            type $Shape = dnd.v1.CountResponse.$Properties;
         }
 
         /**

@@ -57,6 +57,8 @@ export interface ExecuteOptions {
   w?: ConsistencyLevel;
   /** The largest value to put, or to produce by a patch. Default: the store's limit of 16 MiB. */
   maxValueBytes?: number;
+  /** Marks a plain write within `Replicator.paceWrites`. Default: false. */
+  isBackground?: boolean;
   /** Ends the wait for replicas, but does not undo a write. Default: a timeout of 10 s. */
   signal?: AbortSignal;
 }

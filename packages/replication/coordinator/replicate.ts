@@ -19,7 +19,7 @@ export function replicateToQuorum(
     partition,
     required,
     signal,
-    send: (replica) => replica.replicate(entry),
+    send: (replica) => replica.replicate(entry, context),
     ...hooks,
   });
 }

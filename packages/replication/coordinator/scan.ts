@@ -2,11 +2,12 @@
 // and a page has the keys in a range of positions. A number is therefore enough to resume a scan,
 // on any node and whatever has been written or moved since, and no key is on two pages.
 //
-// The coordinator asks every node for its page, and needs a quorum for each partition in the range.
+// The coordinator asks the nodes for pages, and needs a quorum for each partition in the range.
 // A write or a delete that a quorum has acknowledged is on at least one of those replicas. If all
 // of them list a key, or none does, then so does the one with the newest version. Only the keys on
 // which they disagree are read again, so pages need neither versions nor tombstones.
 import { checkLevel, type ConsistencyLevel, DndError, isWellFormed, MAX_KEY_BYTES } from "@dnd/api";
+import { resultWithin } from "@dnd/async";
 import { BUCKETS_PER_PARTITION, partitionOf, POSITIONS_PER_BUCKET } from "@dnd/protocol";
 import { isLive } from "@dnd/store/replica";
 import type { Peer } from "../peer.ts";
@@ -21,6 +22,7 @@ import {
   scanLocal,
   type ScanRequest,
 } from "../replica/scan_page.ts";
+import { LIST_HEDGE_DELAY_MS } from "./list.ts";
 import {
   awaitJoined,
   awaitQuorum,
@@ -59,7 +61,7 @@ interface Coverage {
 /** Coordinates one page of a scan. */
 export async function scan(
   context: NodeContext,
-  { prefix, position, count }: ScanRequest,
+  { prefix, position, count, substring, isBackground }: ScanRequest,
   { r = "one", signal }: CoordinatorReadOptions & { signal: AbortSignal },
 ): Promise<ScanResult> {
   if (!isWellFormed(prefix) || !Number.isSafeInteger(position) || Number.isNaN(count)) {
@@ -72,7 +74,14 @@ export async function scan(
 
   const start = Math.max(0, position);
   const limit = pageLimit(count);
-  const request = { prefix, position: start, count: limit, requireCaughtUp: !needsQuorum(r) };
+  const request = {
+    prefix,
+    substring,
+    isBackground,
+    position: start,
+    count: limit,
+    requireCaughtUp: !needsQuorum(r),
+  };
   checkLevel(r);
   if (needsQuorum(r)) {
     await awaitJoined(context.placement, signal);
@@ -115,18 +124,38 @@ async function queryAllNodes(context: NodeContext, query: Query): Promise<Covera
     }
   }
 
-  const pending = new Set(placement.livePeers);
-  const remote = [...pending].map(async (peer) => {
+  const pending = new Set<Peer>();
+  const remote = new Map<string, Promise<unknown>>();
+  const isUnasked = ({ id }: Peer) => !remote.has(id);
+  const ask = async (peer: Peer) => {
+    pending.add(peer);
     try {
       return pages.set(peer.id, await scanRemote(context, peer, query));
     } finally {
       pending.delete(peer);
     }
-  });
+  };
+
+  // Long work asks one replica after another. A needless page would cost a slice, and the requests
+  // would pile up on a busy node for which nothing waits.
+  while (request.isBackground === true && !signal.aborted) {
+    const { end, isCutShort } = coverage();
+    if (!isCutShort) {
+      return coverage();
+    }
+    const peer = rpc.preferredOf(placement.liveReplicas(partitionAt(end)).filter(isUnasked));
+    if (peer === undefined || !rpc.to(peer).isResponsive) {
+      break;
+    }
+    remote.set(peer.id, ask(peer));
+    await resultWithin(Promise.allSettled([local, remote.get(peer.id)]), LIST_HEDGE_DELAY_MS);
+  }
+
+  placement.livePeers.filter(isUnasked).forEach((peer) => void remote.set(peer.id, ask(peer)));
   // A short page is better than waiting for a peer that has gone silent.
   const shouldGiveUp = () =>
     rpc.areAllUnresponsive([...pending]) && coverage().end > request.position;
-  await gatherResponses([local, ...remote], { isSufficient, shouldGiveUp, signal });
+  await gatherResponses([local, ...remote.values()], { isSufficient, shouldGiveUp, signal });
   return coverage();
 }
 
@@ -225,7 +254,8 @@ async function scanRemote(
   return { keys: response.keys, end: response.end, covered: inSyncPartitionsOf(response) };
 }
 
-function partitionAt(position: number): number {
+/** Returns the partition of a scan's position, which shows how far the scan has come. */
+export function partitionAt(position: number): number {
   return Math.floor(position / POSITIONS_PER_PARTITION);
 }
 

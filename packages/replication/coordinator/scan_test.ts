@@ -94,6 +94,14 @@ describe("scan", () => {
         expect(await keysOf("a/", r, cluster.nodes.slice(0, 4))).to.deep.equal(keys);
       });
 
+      it("completes in the background while a node is silent", async () => {
+        cluster.network.intercept = ({ to }) => (to === "node4" ? blackhole() : undefined);
+        const pages = await pagesOf({ prefix: "a/", count: 7, isBackground: true }, r, [
+          cluster.node(0),
+        ]);
+        expect(pages.flat().sort()).to.deep.equal(keys);
+      });
+
       it("fails rather than omit the keys of unreachable partitions", async () => {
         cluster.stop(...cluster.nodes.slice(r === "one" ? 2 : 3));
         const failure = await failureOf(keysOf("a/", r, [cluster.node(0)]));
@@ -152,6 +160,16 @@ describe("scan", () => {
     expect(await keysOf("", "quorum")).to.deep.equal(keys);
     expect(await keysOf(keys[0] as string, "quorum")).to.deep.equal([keys[0]]);
     expect(await keysOf("k".repeat(100_000), "quorum")).to.deep.equal([]);
+  });
+
+  it("asks only a quorum in the background, and only for keys with the substring", async () => {
+    cluster = await StaticCluster.create(3);
+    await writeAll(numbered("a/", 60));
+    cluster.network.rpcs.length = 0;
+
+    const request = { prefix: "a/", substring: "42", count: 7, isBackground: true };
+    expect(await pagesOf(request, "quorum")).to.deep.equal([["a/42"]]);
+    expect(cluster.network.rpcs).to.have.length(1);
   });
 
   it("accepts any safe integer as the position", async () => {

@@ -43,7 +43,7 @@ export async function sloppyWrite(
     throw new DndError("too-many-requests", message);
   }
 
-  const remoteWrites = peers.map((peer) => rpc.to(peer).replicate(entry));
+  const remoteWrites = peers.map((peer) => rpc.to(peer).replicate(entry, context));
   for (const remoteWrite of remoteWrites) {
     // If the local write succeeds, nothing awaits these promises. Ignoring a failure is safe,
     // because it leaves a hint.
@@ -111,7 +111,7 @@ async function writeToFallback(
 
   for (const member of preferSelf ? [placement.self, ...ranking] : ranking) {
     if (placement.isPeer(member)) {
-      const acks = await gatherResponses([rpc.to(member).replicate(entry)], {
+      const acks = await gatherResponses([rpc.to(member).replicate(entry, context)], {
         isSufficient: () => true,
         shouldGiveUp: () => !rpc.to(member).isResponsive,
       });

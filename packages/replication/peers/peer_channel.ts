@@ -51,18 +51,23 @@ const FAST_RPCS: ReadonlySet<RpcName> = new Set(["Read", "Replicate", "Paxos", "
 /** The approximate memory use of an entry, apart from its key and value. */
 const ENTRY_OVERHEAD_BYTES = 200;
 
-interface PendingWrite {
+interface Origin {
+  /** Whether the request is part of long work. An RPC with only such requests is marked as bulk. */
+  isBackground?: boolean | undefined;
+}
+
+interface PendingWrite extends Origin {
   entry: Entry;
   /** Set as soon as the write is queued. */
   response: Promise<ReplicaResponse> | undefined;
 }
 
-interface KeyRequest {
+interface KeyRequest extends Origin {
   key: string;
   form: RecordForm;
 }
 
-interface ReplicaReadOptions {
+interface ReplicaReadOptions extends Origin {
   /** For a read that relies on one replica: a stale one is not reported as in sync. */
   requireCaughtUp?: boolean;
   /** Drops the read if it aborts while the read is still queued. */
@@ -90,6 +95,8 @@ export function inSyncPartitionsOf({ status }: { status?: ReplicaStatus }): Part
  */
 export class PeerChannel {
   readonly latency: LatencyTracker;
+  /** The share of the peer's pacer, according to its last acknowledgement of a write. */
+  backgroundShare = 1;
   #peer: Peer;
   readonly #node: ChannelOptions;
   readonly #breaker: CircuitBreaker;
@@ -231,7 +238,7 @@ export class PeerChannel {
    * @throws {DndError} `storage-full`
    * @throws {Error} if the RPC fails, the partition is draining on the peer, or the queue is full
    */
-  replicate(entry: Entry): Promise<ReplicaResponse> {
+  replicate(entry: Entry, { isBackground }: Origin = {}): Promise<ReplicaResponse> {
     if (!this.hasRoomFor(entry)) {
       this.#node.events.emit("rejection", "send-queue-full");
       this.#node.hints.add(this.#peer.id, entry.key);
@@ -239,7 +246,7 @@ export class PeerChannel {
       return Promise.reject(new Error(message));
     }
 
-    const write: PendingWrite = { entry, response: undefined };
+    const write: PendingWrite = { entry, isBackground, response: undefined };
     write.response = this.#enqueueWrite(write);
     this.#lastWrite = write;
     this.#pendingWrites.set(entry.key, write);
@@ -273,13 +280,13 @@ export class PeerChannel {
   read(
     key: string,
     form: RecordForm,
-    { requireCaughtUp = false, signal, isNeeded }: ReplicaReadOptions = {},
+    { requireCaughtUp = false, signal, isNeeded, isBackground }: ReplicaReadOptions = {},
   ): Promise<ReadResponse> {
     if (!requireCaughtUp) {
-      return this.#enqueueQuorumRead({ key, form }, { signal, isNeeded });
+      return this.#enqueueQuorumRead({ key, form, isBackground }, { signal, isNeeded });
     }
 
-    const enqueue = () => this.#enqueuePlainRead({ key, form }, { signal, isNeeded });
+    const enqueue = () => this.#enqueuePlainRead({ key, form, isBackground }, { signal, isNeeded });
     return this.#pendingWrites.has(key)
       ? this.awaitPendingWrites(key, signal).then(enqueue)
       : enqueue();
@@ -300,7 +307,11 @@ export class PeerChannel {
     let response: RpcResponse<"Replicate">;
     try {
       const routingDigest = this.#node.placement.routingTable.digest;
-      response = await this.call("Replicate", { update: { entries }, routingDigest });
+      response = await this.call("Replicate", {
+        update: { entries },
+        isBulk: isBulk(writes),
+        routingDigest,
+      });
     } catch (error) {
       entries.forEach(({ key }) => this.#node.hints.add(this.#peer.id, key));
       throw error;
@@ -308,6 +319,7 @@ export class PeerChannel {
       writes.forEach((write) => this.#forget(write));
     }
 
+    this.backgroundShare = response.backgroundShare ?? 1;
     const inSync = inSyncPartitionsOf(response);
     const draining = new Set(response.drainingPartitions);
     const refused = new Set(response.refusedEntries);
@@ -347,6 +359,7 @@ export class PeerChannel {
       keys,
       headerKeys: [...wanted.header],
       requireCaughtUp,
+      isBulk: isBulk(requests),
     });
     if (keys.length > 0 && response.remainingKeys.length >= keys.length) {
       throw new Error(`${displayName(this.#peer)} read none of ${keys.length} requested keys`);
@@ -414,6 +427,10 @@ export class PeerChannel {
       events.emit("rpc", { name, peer, durationMs: performance.now() - startedAt, error });
     }
   }
+}
+
+function isBulk(requests: readonly Origin[]): boolean {
+  return requests.every(({ isBackground }) => isBackground === true);
 }
 
 function entryBytes({ key, value }: Entry): number {

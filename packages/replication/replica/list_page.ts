@@ -2,7 +2,7 @@
 import { type ListedEntry, partitionOf } from "@dnd/protocol";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
-import { type ReplicaContext, toClientEntry, trackCoverage } from "./replica.ts";
+import { inTurn, type ReplicaContext, toClientEntry, trackCoverage } from "./replica.ts";
 
 export const MAX_PAGE_ENTRIES = 1000;
 
@@ -11,6 +11,8 @@ export const MAX_SCANNED_BYTES: number = 64 * 1024 * 1024;
 
 /** Limits the keys that a page examines. It skips other partitions, and might never fill up. */
 export const MAX_SCANNED_ENTRIES = 50_000;
+
+const SURROGATE = /[\ud800-\udfff]/;
 
 /** The range and size of one page of `Replicator.list`. */
 export interface ListRequest {
@@ -26,6 +28,8 @@ export interface ListRequest {
   upTo?: string | undefined;
   /** How many replicas of each partition must respond. Default: `one`. */
   r?: "one" | "quorum" | undefined;
+  /** Whether the page is part of long work. It may wait 2 s on each node. Default: false. */
+  isBackground?: boolean | undefined;
 }
 
 /** One page of live entries, sorted by the UTF-8 bytes of their keys. */
@@ -41,7 +45,15 @@ export interface PartialList extends ListResult {
 }
 
 /** Lists the local entries of those of the given partitions that this node can serve. */
-export async function listLocal(
+export function listLocal(
+  context: ReplicaContext,
+  request: ListRequest & { allowStale?: boolean | undefined },
+  requested: PartitionSet,
+): Promise<PartialList> {
+  return inTurn(context, () => readPage(context, request, requested));
+}
+
+async function readPage(
   { map, placement }: ReplicaContext,
   request: ListRequest & { allowStale?: boolean | undefined },
   requested: PartitionSet,
@@ -93,5 +105,8 @@ export async function listLocal(
 
 /** Keys sort by their UTF-8 bytes. JavaScript's string order differs from that above U+FFFF. */
 export function compareKeys(a: string, b: string): number {
-  return Buffer.compare(Buffer.from(a), Buffer.from(b));
+  if (SURROGATE.test(a) || SURROGATE.test(b)) {
+    return Buffer.compare(Buffer.from(a), Buffer.from(b));
+  }
+  return a < b ? -1 : Number(a > b);
 }

@@ -15,6 +15,8 @@ export interface ReplicaContext {
   /** The local store. */
   readonly map: VersionedMap;
   readonly placement: Placement;
+  /** Set while coordinating long work, which is paced and does not count as requests. */
+  readonly isBackground?: true;
   /** Tells watchers of the client writes that this node has stored. */
   readonly publish: (entries: readonly Entry[]) => void;
   /** Passes a stored entry on to the live replicas of its partition, without waiting. */
@@ -51,6 +53,14 @@ export function trackCoverage(
   const eligible = () => (requireCaughtUp ? states.caughtUp : states.inSync);
   const before = eligible();
   return () => before.intersection(eligible());
+}
+
+/** Reads a local page: as a slice if it is part of long work, and otherwise at once. */
+export function inTurn<T>(
+  { map, isBackground }: ReplicaContext,
+  read: () => Promise<T>,
+): Promise<T> {
+  return isBackground === true ? map.pacer.run(read) : read();
 }
 
 /** A draining partition takes no write and no vote, because its handoff could miss them. */

@@ -18,8 +18,9 @@ import {
 import type { VersionedMap } from "@dnd/store";
 import { isLive } from "@dnd/store/replica";
 import type { PartitionSet } from "../placement/partition_set.ts";
+import { INDEX_ROWS_PER_SLICE } from "./count_page.ts";
 import { MAX_PAGE_ENTRIES, MAX_SCANNED_BYTES, MAX_SCANNED_ENTRIES } from "./list_page.ts";
-import { type ReplicaContext, trackCoverage } from "./replica.ts";
+import { inTurn, type ReplicaContext, trackCoverage } from "./replica.ts";
 
 const BUCKET_COUNT = PARTITION_COUNT * BUCKETS_PER_PARTITION;
 
@@ -37,6 +38,10 @@ export interface ScanRequest {
   position: number;
   /** About how many keys the page should have. At most 1,000 are returned. */
   count: number;
+  /** Only keys that contain this text. Default: all. */
+  substring?: string | undefined;
+  /** Whether the page is part of long work. It may wait 2 s on each node. Default: false. */
+  isBackground?: boolean | undefined;
 }
 
 /** The live keys from the requested position (inclusive) to `end` (exclusive). */
@@ -59,12 +64,14 @@ export function pageLimit(count: number): number {
 export class PageBuilder {
   readonly #start: number;
   readonly #limit: number;
+  readonly #substring: string;
   #end: number;
   #found: { key: string; position: number }[] = [];
 
-  constructor({ position, count }: ScanRequest, end: number = END_POSITION) {
+  constructor({ position, count, substring = "" }: ScanRequest, end: number = END_POSITION) {
     this.#start = position;
     this.#limit = pageLimit(count);
+    this.#substring = substring;
     this.#end = end;
   }
 
@@ -73,6 +80,10 @@ export class PageBuilder {
   }
 
   add(key: string): void {
+    if (!key.includes(this.#substring)) {
+      return;
+    }
+
     // The bucket is much cheaper to compute than the position, and rules out most keys.
     const bucketStart = bucketOf(key) * POSITIONS_PER_BUCKET;
     if (bucketStart >= this.#end || bucketStart + POSITIONS_PER_BUCKET <= this.#start) {
@@ -110,11 +121,11 @@ export class PageBuilder {
 
 /** Returns this node's page. It is also the handler of the `Scan` RPC. */
 export async function scanLocal(
-  { map, placement }: ReplicaContext,
+  context: ReplicaContext,
   request: ScanRequest & { requireCaughtUp: boolean },
 ): Promise<ReplicaPage> {
-  const covered = trackCoverage(placement, request);
-  const range = await walkIndex(map, request);
+  const covered = trackCoverage(context.placement, request);
+  const range = await inTurn(context, () => walkIndex(context.map, request));
   return { ...range, covered: covered() };
 }
 
@@ -122,6 +133,7 @@ async function walkIndex(map: VersionedMap, request: ScanRequest): Promise<KeyRa
   const page = new PageBuilder(request);
   const now = map.clock.now();
   let bucket = Math.floor(request.position / POSITIONS_PER_BUCKET);
+  let maxRows = request.isBackground === true ? INDEX_ROWS_PER_SLICE : MAX_SCANNED_ENTRIES;
   let rows = 0;
   let matches = 0;
 
@@ -130,7 +142,7 @@ async function walkIndex(map: VersionedMap, request: ScanRequest): Promise<KeyRa
     const { key } = header;
     const previousBucket = bucket;
     bucket = bucketOf(key);
-    if (bucket > previousBucket && (page.isFull || rows >= MAX_SCANNED_ENTRIES)) {
+    if (bucket > previousBucket && (page.isFull || rows >= maxRows)) {
       return page.finish(bucket * POSITIONS_PER_BUCKET);
     }
 
@@ -146,6 +158,10 @@ async function walkIndex(map: VersionedMap, request: ScanRequest): Promise<KeyRa
       const range = isPrefixCheaper ? await readPrefix(map, request) : undefined;
       if (range !== undefined) {
         return range;
+      }
+      if (isPrefixCheaper) {
+        // Every page will read the prefix in vain, so there should be few pages.
+        maxRows = MAX_SCANNED_ENTRIES;
       }
     }
   }

@@ -16,7 +16,7 @@ export const MAX_BUCKETS_PER_PAGE = 1_024;
 export const MAX_VERSIONS_PER_PAGE = 2_000;
 
 /** Starting a scan costs about as much as reading this many keys. */
-const SCAN_COST_IN_KEYS = 32;
+export const SCAN_COST_IN_KEYS = 32;
 
 /**
  * The most unwanted buckets that one scan reads through. `map.size` does not count tombstones, so a
@@ -98,11 +98,20 @@ function maxGapIn(map: VersionedMap): number {
 }
 
 /** Joins nearby buckets into half-open ranges, each of which takes only one scan. */
-function toRanges(buckets: Iterable<number>, maxGap: number): { from: number; to: number }[] {
+export function toRanges(
+  buckets: Iterable<number>,
+  maxGap: number,
+  maxWidth: number = Infinity,
+): { from: number; to: number }[] {
   const ranges: { from: number; to: number }[] = [];
   for (const bucket of buckets) {
     const last = ranges.at(-1);
-    if (last !== undefined && bucket >= last.to && bucket - last.to <= maxGap) {
+    if (
+      last !== undefined &&
+      bucket >= last.to &&
+      bucket - last.to <= maxGap &&
+      bucket - last.from < maxWidth
+    ) {
       last.to = bucket + 1;
     } else {
       ranges.push({ from: bucket, to: bucket + 1 });

@@ -85,7 +85,8 @@ export async function handleReplicate(
 
   const drainingPartitions = [...new Set([...wereDraining, ...findDraining()])];
   const refusedEntries = refused.map((entry) => entries.indexOf(entry));
-  return { drainingPartitions, refusedEntries, status: replicaStatus(placement) };
+  const backgroundShare = context.map.pacer.share;
+  return { drainingPartitions, refusedEntries, backgroundShare, status: replicaStatus(placement) };
 }
 
 /** The error for a write that a replica refuses because it is handing the partition off. */

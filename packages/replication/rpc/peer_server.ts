@@ -39,6 +39,7 @@ const EXPENSIVE_RPCS: readonly RpcName[] = [
   "Copy",
   "List",
   "Scan",
+  "Count",
   "ListVersions",
 ];
 const MAX_CONCURRENT_PER_RPC = 8;

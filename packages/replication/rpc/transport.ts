@@ -21,6 +21,7 @@ export const MAX_REQUEST_BYTES: Record<RpcName, number> = {
   Copy: 64 * KIB,
   List: 64 * KIB,
   Scan: 64 * KIB,
+  Count: 64 * KIB,
   PollChanges: 64 * KIB,
   Paxos: 24 * MIB,
   GetDigests: 4 * MIB,
@@ -31,7 +32,13 @@ export const MAX_REQUEST_BYTES: Record<RpcName, number> = {
   Heartbeat: 64 * KIB,
 };
 
-const BACKGROUND_RPCS = new Set<RpcName>(["Copy", "FetchPartitions", "ListVersions", "Repair"]);
+const BACKGROUND_RPCS = new Set<RpcName>([
+  "Copy",
+  "FetchPartitions",
+  "ListVersions",
+  "Count",
+  "Repair",
+]);
 
 /** Whether a request is a slice of long work, and so waits for the pacer of its receiver. */
 export function isBackground(name: RpcName, request: unknown): boolean {

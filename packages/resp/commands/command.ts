@@ -1,7 +1,15 @@
 // A command turns its arguments into a plan without any I/O. Most plans are pure functions from the
 // state of one key to the next. Several of those compose into one, which is all that a transaction
 // or a script needs to be atomic on that key.
-import type { Changed, ChangeFunction, Host, Reserve, ScanPage, StoredValue } from "../host.ts";
+import type {
+  Changed,
+  ChangeFunction,
+  Host,
+  KeyCount,
+  Reserve,
+  ScanPage,
+  StoredValue,
+} from "../host.ts";
 import { type ProtocolVersion, type Reply, ReplyError } from "../reply.ts";
 import type { ScriptClient } from "../scripting/script_client.ts";
 
@@ -43,6 +51,9 @@ export interface KeyPlan {
  */
 export interface Databases {
   scan(prefix: string, position: number, count: number): Promise<ScanPage>;
+  /** May leave out the keys that do not contain the substring. */
+  scanAll(prefix: string, substring?: string): AsyncIterable<string[]>;
+  count(prefix: string): Promise<KeyCount>;
   delete(keys: string[]): Promise<void>;
   reserve: Reserve;
 }

@@ -27,14 +27,19 @@ const TIME_SLICE_MS = 5;
 /** The memory that a key in a reply takes, besides its bytes. */
 const LISTED_KEY_BYTES = 64;
 
-/** Lists one page of the keys that match. Without `next`, it is the last one. */
-type ListPage = (position: number, count: number) => Promise<{ keys: string[]; next?: number }>;
+/** A pattern in terms of the store's keys. */
+interface Selection {
+  prefix: string;
+  substring: string;
+  /** Returns the Redis keys that match, and reserves their memory. */
+  select: (storeKeys: string[]) => Promise<string[]>;
+}
 
 /** The plan of a command that lists the matching keys of the client's database. */
 function listing(
   client: ClientState,
   pattern: string,
-  run: (listPage: ListPage, databases: Databases) => Promise<Reply>,
+  run: (selection: Selection, databases: Databases) => Promise<Reply>,
 ): DatabasePlan {
   const database = databasePrefix(client.database);
 
@@ -45,15 +50,16 @@ function listing(
     run(databases) {
       // A compiled glob takes far more memory than its pattern. It is compiled only when the
       // command runs, so that the commands that wait in a pipeline do not each hold one.
-      let glob: Glob | undefined;
+      const glob = compileGlob(pattern, client.host.keyspace.maxKeyBytes);
+      const prefix = database + escapePrefix(glob.prefix);
 
-      return run(async (position, count) => {
-        glob ??= compileGlob(pattern, client.host.keyspace.maxKeyBytes);
-        const prefix = database + escapePrefix(glob.prefix);
-        const { keys, next } = await databases.scan(prefix, position, count);
-        const escapedKeys = keys.map((key) => key.slice(database.length));
-        return { keys: await filterKeys(escapedKeys, glob), next };
-      }, databases);
+      const select = async (storeKeys: string[]) => {
+        const escapedKeys = storeKeys.map((key) => key.slice(database.length));
+        const keys = await filterKeys(escapedKeys, glob);
+        reserveKeys(databases, keys);
+        return keys;
+      };
+      return run({ prefix, substring: glob.substring, select }, databases);
     },
   };
 }
@@ -73,15 +79,6 @@ async function filterKeys(escapedKeys: string[], glob: Glob): Promise<string[]> 
     }
   }
   return matching;
-}
-
-async function* allPages(listPage: ListPage): AsyncGenerator<string[], void> {
-  let position: number | undefined = 0;
-  while (position !== undefined) {
-    const { keys, next }: Awaited<ReturnType<ListPage>> = await listPage(position, MAX_PAGE_KEYS);
-    yield keys;
-    position = next;
-  }
 }
 
 function reserveKeys({ reserve }: Databases, keys: string[]): void {
@@ -137,8 +134,7 @@ function flush(args: readonly Buffer[], prefixes: string[]): Plan {
     deletesKeys: true,
     async run(databases) {
       for (const prefix of prefixes) {
-        const pages = allPages((position, count) => databases.scan(prefix, position, count));
-        for await (const keys of pages) {
+        for await (const keys of databases.scanAll(prefix)) {
           await databases.delete(keys);
         }
       }
@@ -208,10 +204,9 @@ export const GENERIC_COMMANDS: Command[] = [
       const position = toPosition(cursor);
       const { pattern, count, type } = parseScanOptions(options);
 
-      const plan = listing(client, pattern, async (listPage, databases) => {
-        const { keys, next } = await listPage(position, count);
-        reserveKeys(databases, keys);
-        return [String(next ?? 0), keys];
+      const plan = listing(client, pattern, async ({ prefix, select }, databases) => {
+        const { keys, next } = await databases.scan(prefix, position, count);
+        return [String(next ?? 0), await select(keys)];
       });
       return type === undefined ? plan : { ...plan, filter: (value) => typeOf(value) === type };
     },
@@ -223,11 +218,10 @@ export const GENERIC_COMMANDS: Command[] = [
     arity: 2,
     access: "read",
     plan: ([pattern], client) =>
-      listing(client, toText(pattern), async (listPage, databases) => {
+      listing(client, toText(pattern), async ({ prefix, substring, select }, databases) => {
         const pages: string[][] = [];
-        for await (const keys of allPages(listPage)) {
-          reserveKeys(databases, keys);
-          pages.push(keys);
+        for await (const keys of databases.scanAll(prefix, substring)) {
+          pages.push(await select(keys));
         }
         return pages.flat();
       }),
@@ -235,17 +229,15 @@ export const GENERIC_COMMANDS: Command[] = [
   {
     name: "dbsize",
     group: "server",
-    summary: "Counts the keys of the database, by listing them.",
+    summary: "Counts the keys of the database, by scanning the index.",
     arity: 1,
     access: "read",
     plan: (_args, client) =>
-      listing(client, "*", async (listPage) => {
-        let count = 0;
-        for await (const keys of allPages(listPage)) {
-          count += keys.length;
-        }
-        return count;
-      }),
+      listing(
+        client,
+        "*",
+        async ({ prefix }, databases) => (await databases.count(prefix)).keyCount,
+      ),
   },
   {
     name: "flushdb",

@@ -1,24 +1,35 @@
 // The store as the commands of Redis clients see it: the operations that the HTTP routes call,
 // with the same checks and deadline.
 //
-// Admission control applies to each operation rather than to each command, because one MGET or
-// FLUSHDB can have any number of them. Unlike HTTP requests, operations are not shed on arrival:
-// Redis clients do not retry, and the window of each connection already slows its client down. An
-// operation is rejected only when it has waited too long.
+// Admission control applies to each operation rather than to each command, because one MGET can
+// have any number of them. Unlike HTTP requests, operations are not shed on arrival: Redis clients
+// do not retry, and the window of each connection already slows its client down. An operation is
+// rejected only when it has waited too long.
+//
+// KEYS, DBSIZE and FLUSHDB are paced instead. They take no slots, and may wait for any time.
 import {
   type BatchOptions,
   type ChangeFunction,
   DEFAULT_TIMEOUT_MS,
   kindOf,
   MAX_KEY_BYTES,
+  PACED_TIMEOUT_MS,
   type StoredValue,
 } from "@dnd/api";
-import { type Operation, type ResultOf, valueBytesOf } from "@dnd/replication";
-import type { Keyspace, KeyScan, ScanPage } from "@dnd/resp";
+import { Semaphore } from "@dnd/async";
+import { PARTITION_COUNT } from "@dnd/protocol";
+import { type Operation, partitionAt, type ResultOf, valueBytesOf } from "@dnd/replication";
+import type { FullScan, KeyCount, Keyspace, KeyScan, ScanPage } from "@dnd/resp";
 import { queueFor, type QueueName, REJECTIONS } from "../limits/admission.ts";
+import { runBulkBatch } from "../services/bulk_batch.ts";
 import { toDndError } from "../services/errors.ts";
 import { execute, withDeadline } from "../services/execute.ts";
 import type { RedisContext } from "./context.ts";
+
+const PAGE_KEYS = 1000;
+
+/** Bounds the memory of long work, which an idle node's pacer does not. */
+const MAX_CONCURRENT_PAGES = 4;
 
 /** The keyspace that all connections of a node share. */
 export class ReplicatedKeyspace implements Keyspace {
@@ -26,6 +37,9 @@ export class ReplicatedKeyspace implements Keyspace {
   readonly maxValueBytes: number;
   readonly #context: RedisContext;
   readonly #level: "quorum" | "one";
+  readonly #pages = new Semaphore(MAX_CONCURRENT_PAGES);
+  /** One count already keeps every replica busy. */
+  readonly #counts = new Semaphore(1);
 
   constructor(context: RedisContext) {
     const { core } = context;
@@ -65,6 +79,70 @@ export class ReplicatedKeyspace implements Keyspace {
     return this.#admit("list", (timeoutMs) =>
       withDeadline((signal) => replicator.scan(request, { r: this.#level, signal }), { timeoutMs }),
     );
+  }
+
+  async *scanAll({ prefix, substring, purpose }: FullScan): AsyncGenerator<string[], void> {
+    const { map, replicator } = this.#context.core;
+    const request = { prefix, substring, position: 0, count: PAGE_KEYS, isBackground: true };
+    const task = map.tasks.start(purpose, PARTITION_COUNT);
+
+    try {
+      while (true) {
+        const { keys, next } = await this.#readPage((signal) =>
+          replicator.scan(request, { r: this.#level, signal }),
+        );
+        yield keys;
+        if (next === undefined) {
+          return;
+        }
+        request.position = next;
+        task.advance(partitionAt(next) - task.done);
+      }
+    } finally {
+      task.end();
+    }
+  }
+
+  async deleteAll(keys: string[]): Promise<void> {
+    const deletes = keys.map((key): Operation => ({ op: "delete", key }));
+    const results = await this.#pages.run(1, () =>
+      runBulkBatch(this.#context.core, deletes, { w: this.#level }),
+    );
+    const failure = results.find(({ error }) => error !== undefined)?.error;
+    if (failure !== undefined) {
+      throw failure;
+    }
+  }
+
+  async count(prefix: string, except: ReadonlySet<string>): Promise<KeyCount> {
+    const { replicator } = this.#context.core;
+    const r = this.#level;
+
+    // A count reads the index of all databases, so one that fits on a page is listed instead.
+    const request = {
+      prefix,
+      after: "",
+      limit: PAGE_KEYS,
+      includeValues: false,
+      r,
+      isBackground: true,
+    };
+    const { entries, nextCursor } = await this.#readPage((signal) =>
+      replicator.list(request, signal),
+    );
+    if (nextCursor !== undefined) {
+      return this.#counts.run(1, () => replicator.count({ prefix, except, r })).catch(this.#report);
+    }
+
+    const counted = entries.filter(({ key }) => !except.has(key));
+    const expiring = counted.filter(({ expiresAt }) => expiresAt !== undefined);
+    return { keyCount: counted.length, expiringCount: expiring.length };
+  }
+
+  #readPage<T>(read: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    return this.#pages
+      .run(1, () => withDeadline(read, { timeoutMs: PACED_TIMEOUT_MS }))
+      .catch(this.#report);
   }
 
   #execute<T extends Operation>(operation: T): Promise<ResultOf<T>> {

@@ -14,6 +14,7 @@ import {
   invalidArgument,
   writeEtag,
 } from "@dnd/api";
+import { SLICE_ENTRIES } from "@dnd/async";
 import type { ListedEntry } from "@dnd/protocol";
 import type { Operation } from "@dnd/replication";
 import { z } from "zod";
@@ -22,10 +23,9 @@ import { runBulkBatch } from "./bulk_batch.ts";
 import { toDndError } from "./errors.ts";
 import { exportEntrySchema, parseImportLine } from "./import_line.ts";
 import { toItem } from "./item.ts";
-import { scanEntries } from "./list.ts";
+import { scanAsTask } from "./list.ts";
 
-/** An import writes a batch as soon as it reaches either of these limits. */
-const MAX_BATCH_LINES = 500;
+/** A batch of large values ends at this size, before it has the lines of a whole slice. */
 const MAX_BATCH_CHARACTERS = 4 * 1024 * 1024;
 
 /** Any line of an export: an entry, the header or the trailer. */
@@ -49,8 +49,9 @@ export async function* exportLines(
   }
 
   try {
-    for await (const entries of scanEntries(core, prefix, { ...options, r, values: true })) {
-      yield* entries.map(toExportLine);
+    const pages = scanAsTask(core, prefix, { ...options, kind: "export", r, values: true });
+    for await (const entries of pages) {
+      yield* await core.map.pacer.run(async () => entries.map(toExportLine), options);
     }
   } catch (cause) {
     if (r === "quorum" && hasCode(cause, "quorum-unavailable")) {
@@ -90,7 +91,11 @@ function toExportLine(entry: ListedEntry): ExportLine {
 export async function importLines(
   core: Core,
   lines: AsyncIterable<ExportLine | string | DndError> | Iterable<ExportLine | string>,
-  { w = "quorum", ...options }: ImportOptions & { authorize?: (operation: Operation) => void } = {},
+  {
+    w = "quorum",
+    authorize,
+    ...options
+  }: ImportOptions & { authorize?: (operation: Operation) => void } = {},
 ): Promise<ImportResult> {
   checkLevel(w);
   const result: ImportResult = { imported: 0, failed: [] };
@@ -99,6 +104,8 @@ export async function importLines(
   let batchFailures: ImportResult["failed"] = [];
   let batchCharacters = 0;
   let batchLines = 0;
+  // The length of a stream is unknown, so the task has no total.
+  const task = core.map.tasks.start("import", 0);
 
   const recordFailure = (lineNumber: number, { code, message, outcome }: DndError) => {
     batchFailures.push({ line: lineNumber, code, detail: message, outcome });
@@ -119,6 +126,7 @@ export async function importLines(
       addImportFailure(result, failure);
     }
 
+    task.advance(batch.length);
     batch = [];
     batchFailures = [];
     batchCharacters = 0;
@@ -142,7 +150,7 @@ export async function importLines(
       const { expiresAt, ...content } = parseImportLine(text, core.settings.maxValueBytes);
       const ttlMs = expiresAt === undefined ? undefined : expiresAt - core.map.clock.now();
       const operation: Operation = { op: "put", ttlMs, ...content };
-      options.authorize?.(operation);
+      authorize?.(operation);
       if (ttlMs !== undefined && ttlMs <= 0) {
         result.skipped = (result.skipped ?? 0) + 1;
       } else {
@@ -153,19 +161,24 @@ export async function importLines(
     }
   };
 
-  for await (const line of lines) {
-    lineNumber++;
-    const text = typeof line === "string" || line instanceof DndError ? line : JSON.stringify(line);
-    readLine(text);
+  try {
+    for await (const line of lines) {
+      lineNumber++;
+      const text =
+        typeof line === "string" || line instanceof DndError ? line : JSON.stringify(line);
+      readLine(text);
 
-    batchLines++;
-    batchCharacters += typeof text === "string" ? text.length : 0;
-    if (batchLines >= MAX_BATCH_LINES || batchCharacters >= MAX_BATCH_CHARACTERS) {
-      await writeBatch();
+      batchLines++;
+      batchCharacters += typeof text === "string" ? text.length : 0;
+      if (batchLines >= SLICE_ENTRIES || batchCharacters >= MAX_BATCH_CHARACTERS) {
+        await writeBatch();
+      }
     }
-  }
 
-  verifier.end();
-  await writeBatch();
-  return result;
+    verifier.end();
+    await writeBatch();
+    return result;
+  } finally {
+    task.end();
+  }
 }

@@ -77,7 +77,11 @@ interface ClientLimits {
 /** Limits on the values that several batches load together, by the replicas that they wait for. */
 type SharedLoading = Partial<Record<QueueName, Semaphore>>;
 
-type Options = BatchOptions & { limits?: ClientLimits; sharedLoading?: SharedLoading };
+type Options = BatchOptions & {
+  limits?: ClientLimits;
+  sharedLoading?: SharedLoading;
+  isBackground?: boolean;
+};
 
 /**
  * Creates the limits for batches that bypass admission control. Only reads of several replicas need
@@ -262,7 +266,7 @@ class Batch {
       replicator,
       settings: { maxValueBytes },
     } = this.#core;
-    const { r, w, limits } = this.#options;
+    const { r, w, limits, isBackground } = this.#options;
     const isRead = kindOf(run[0] as Operation) === "read";
     const deadline = isRead ? this.#readDeadline : this.#deadline;
     const { signal } = deadline;
@@ -275,7 +279,7 @@ class Batch {
     }
 
     const outcomes = await deadline.wait(
-      replicator.executeRun(run, { r, w, maxValueBytes, signal }),
+      replicator.executeRun(run, { r, w, maxValueBytes, signal, isBackground }),
     );
     return outcomes.map((outcome, position) => {
       const operation = run[position] as Operation;

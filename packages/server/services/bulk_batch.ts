@@ -1,5 +1,5 @@
-import type { BatchOptions } from "@dnd/api";
-import { Backoff, sleep } from "@dnd/async";
+import { type BatchOptions, DndError } from "@dnd/api";
+import { Backoff, sleep, SLICE_ENTRIES } from "@dnd/async";
 import type { Operation } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { type OperationResult, runBatch } from "./batch.ts";
@@ -7,8 +7,11 @@ import { type OperationResult, runBatch } from "./batch.ts";
 /** By default, an overloaded node may reject every operation for this long. */
 const OVERLOAD_TIMEOUT_MS = 30_000;
 
+type Options = BatchOptions & { authorize?: (operation: Operation) => void };
+
 /**
- * Runs one batch of a long job, such as an import, and slows down while the node is overloaded.
+ * Runs plain writes of long work, such as an import, in paced slices. `timeoutMs` applies to each
+ * slice once it has its turn. After a timeout or a failure of the cluster, no further slice starts.
  * Operations that are rejected with 429 are retried, for as long as the batch makes progress.
  *
  * @returns one result per operation, in the same order
@@ -16,19 +19,40 @@ const OVERLOAD_TIMEOUT_MS = 30_000;
 export async function runBulkBatch(
   core: Core,
   operations: readonly Operation[],
-  options: BatchOptions = {},
+  options: Options = {},
+): Promise<OperationResult[]> {
+  const results: OperationResult[] = [];
+  while (results.length < operations.length) {
+    const slice = operations.slice(results.length, results.length + SLICE_ENTRIES);
+    results.push(...(await runSlice(core, slice, options)));
+
+    const failure = results.find(({ status }) => status === 429 || status >= 500)?.error;
+    if (failure !== undefined) {
+      const error = new DndError(failure.code, failure.message, { outcome: "not-applied" });
+      return operations.map((_, index) => results[index] ?? { status: error.status, error });
+    }
+  }
+  return results;
+}
+
+async function runSlice(
+  core: Core,
+  operations: readonly Operation[],
+  options: Options,
 ): Promise<OperationResult[]> {
   const { signal, timeoutMs = OVERLOAD_TIMEOUT_MS } = options;
   const results: OperationResult[] = [];
   const pending = new Map(operations.entries());
   let backoff = new Backoff(timeoutMs);
+  const parse = (operation: Operation) => {
+    options.authorize?.(operation);
+    return operation;
+  };
 
   while (pending.size > 0) {
-    const roundResults = await runBatch(
-      core,
-      [...pending.values()],
-      (operation) => operation,
-      options,
+    const roundResults = await core.replicator.paceWrites(
+      () => runBatch(core, [...pending.values()], parse, { ...options, isBackground: true }),
+      signal,
     );
 
     const indexes = [...pending.keys()];

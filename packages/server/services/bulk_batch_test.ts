@@ -1,4 +1,5 @@
 import { DndError } from "@dnd/api";
+import { TaskList } from "@dnd/async";
 import { expect } from "chai";
 import type { Core } from "../core/core.ts";
 import { importLines } from "./backup.ts";
@@ -15,7 +16,8 @@ describe("an import on an overloaded node", () => {
       return run.map((entry) => ({ status: "fulfilled", value: { entry } }));
     };
     const core = {
-      replicator: { executeRun },
+      replicator: { executeRun, paceWrites: (batch: () => unknown) => batch() },
+      map: { tasks: new TaskList() },
       settings: { maxValueBytes: 100 },
     } as unknown as Core;
     const lines = ["a", "b", "a"].map((key, index) => JSON.stringify({ key, value: `${index}` }));

@@ -12,6 +12,7 @@ import {
   DndError,
   type ListOptions,
   MAX_KEY_BYTES,
+  PACED_TIMEOUT_MS,
 } from "@dnd/api";
 import type { ListedEntry, Operation } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
@@ -144,6 +145,12 @@ function decodeCursor(cursor: string, prefix: string): string {
   return cursor === "" ? "" : prefix + suffix.toString();
 }
 
+interface ScanOptions extends CallOptions {
+  values?: boolean;
+  r?: "one" | "quorum";
+  isBackground?: boolean;
+}
+
 /**
  * Yields all entries with a key prefix, in key order and in chunks of up to 1,000. Values are
  * omitted unless `values` is set. `timeoutMs` applies to each chunk.
@@ -151,17 +158,13 @@ function decodeCursor(cursor: string, prefix: string): string {
 export async function* scanEntries(
   { replicator }: Core,
   prefix: string,
-  {
-    values = false,
-    r,
-    ...callOptions
-  }: CallOptions & { values?: boolean; r?: "one" | "quorum" } = {},
+  { values = false, r, isBackground, ...callOptions }: ScanOptions = {},
 ): AsyncGenerator<ListedEntry[], void> {
   checkPrefix(prefix);
   let after = "";
 
   while (true) {
-    const request = { prefix, after, limit: MAX_PAGE_SIZE, includeValues: values, r };
+    const request = { prefix, after, limit: MAX_PAGE_SIZE, includeValues: values, r, isBackground };
     const { entries, nextCursor } = await withDeadline(
       (signal) => replicator.list(request, signal),
       callOptions,
@@ -174,6 +177,36 @@ export async function* scanEntries(
       return;
     }
     after = nextCursor;
+  }
+}
+
+/** Like {@linkcode scanEntries}, as paced work with a task. `timeoutMs` defaults to 30 s. */
+export async function* scanAsTask(
+  core: Core,
+  prefix: string,
+  { kind, timeoutMs = PACED_TIMEOUT_MS, ...options }: ScanOptions & { kind: "export" | "delete" },
+): AsyncGenerator<ListedEntry[], void> {
+  const task = core.map.tasks.start(kind, 0);
+  let chunkCount = 0;
+  try {
+    for await (const entries of scanEntries(core, prefix, {
+      ...options,
+      timeoutMs,
+      isBackground: true,
+    })) {
+      // An estimate costs more than a small prefix does. If it fails, only the progress is wrong.
+      if (++chunkCount === 2) {
+        core.replicator.estimateCount(prefix).then(
+          (count) => (task.total = Math.max(task.total, count)),
+          () => undefined,
+        );
+      }
+      task.total = Math.max(task.total, task.done + entries.length);
+      yield entries;
+      task.advance(entries.length);
+    }
+  } finally {
+    task.end();
   }
 }
 
@@ -197,7 +230,7 @@ export async function deletePrefix(
   const bulkWrite = new BulkWrite();
   let deletedCount = 0;
   try {
-    for await (const entries of scanEntries(core, prefix, options)) {
+    for await (const entries of scanAsTask(core, prefix, { ...options, kind: "delete" })) {
       const deletes = entries.map(({ key }): Operation => ({ op: "delete", key }));
       const results = await runBulkBatch(core, deletes, options);
       bulkWrite.record(results.map(({ error }) => error));

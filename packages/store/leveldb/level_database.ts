@@ -142,7 +142,7 @@ export class LevelDatabase implements Database {
     return this.#pointReader.readTogether(rowNames).catch((error: unknown) => this.#fail(error));
   }
 
-  async *scan(range: RowRange & { values?: false }): AsyncGenerator<Row[]> {
+  async *scan(range: RowRange & { values?: false; isShort?: boolean }): AsyncGenerator<Row[]> {
     try {
       yield* scanPages(this.#level, range);
     } catch (error) {

@@ -50,11 +50,18 @@ interface Page {
 /** Yields the rows of a range. Each page has its own snapshot, and none stays open in between. */
 export async function* scanPages(
   level: Level,
-  { gte, lt, limit = Infinity, values = true }: RowRange & { values?: boolean },
+  {
+    gte,
+    lt,
+    limit = Infinity,
+    values = true,
+    isShort = false,
+  }: RowRange & { values?: boolean; isShort?: boolean },
 ): AsyncGenerator<Row[]> {
   let remaining = limit;
   let pageEnd = lt;
-  let maxRows = Math.min(FIRST_PAGE_ROWS, limit + 1);
+  // A range that fits on the first page is read only once.
+  let maxRows = Math.min(isShort ? Infinity : FIRST_PAGE_ROWS, limit + 1);
 
   while (remaining > 0) {
     const { rows, bytes, hasEnded } = await readRange(level, { gte, lt: pageEnd, values }, maxRows);

@@ -169,6 +169,16 @@ export class RecordReader {
     }
   }
 
+  /** Like `scanHeaders`, in pages. It is much cheaper for a range of up to about 2,000 keys. */
+  scanHeaderPages(
+    fromBucket: number,
+    toBucket: number,
+    after?: string,
+  ): AsyncGenerator<EntryHeader[]> {
+    const range = { ...indexRange(fromBucket, toBucket, after), isShort: true };
+    return this.#decodePages(this.#database.scan(range), "header");
+  }
+
   /**
    * Returns up to `limit` keys of the given partitions. For the next page, pass the last key as
    * `after`, and start `partitions` with that key's partition.

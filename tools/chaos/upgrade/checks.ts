@@ -9,6 +9,7 @@ import {
   sample,
   waitUntilSettled,
 } from "@dnd/harness";
+import { Redis } from "ioredis";
 
 /** The cluster after one of its nodes has been replaced. It is settled, and under load. */
 export interface Stage {
@@ -50,6 +51,30 @@ export const CHECKS: Record<string, (stage: Stage) => Promise<void>> = {
         }
       }
       assert.deepEqual(keys.sort(), KEYS);
+    }
+  },
+
+  async "every node imports, counts, lists and flushes a database"({ cluster }) {
+    // A database that fits on one page would be listed instead of counted.
+    const lines = Array.from({ length: 1100 }, (_, index) =>
+      JSON.stringify({ key: `redis/0/key${index}`, value: "1" }),
+    );
+
+    for (const { client, redisUrl } of cluster.nodes) {
+      const redis = new Redis(redisUrl);
+      try {
+        assert.equal((await client.import(lines)).imported, lines.length);
+        // The baseline imports at the level `one`.
+        await eventually(async () => assert.equal((await redis.keys("*")).length, lines.length));
+        assert.equal(await redis.del("key0"), 1);
+        assert.equal(await redis.dbsize(), lines.length - 1);
+        assert.deepEqual(await redis.keys("*y777"), ["key777"]);
+        await client.deletePrefix("redis/0/key2", { w: "quorum" });
+        await redis.flushdb();
+        assert.equal(await redis.dbsize(), 0);
+      } finally {
+        redis.disconnect();
+      }
     }
   },
 

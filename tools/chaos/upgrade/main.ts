@@ -82,7 +82,13 @@ async function main(): Promise<number> {
 
   try {
     const flags = ["--profile=local", `--key-file=${keyFile}`];
-    await using cluster = new Cluster({ bin: baseline, logDirectory, flags, execArgv });
+    await using cluster = new Cluster({
+      bin: baseline,
+      redis: true,
+      logDirectory,
+      flags,
+      execArgv,
+    });
     await cluster.start(NODE_COUNT);
     await writeFixture(cluster);
 

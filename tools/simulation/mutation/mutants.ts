@@ -287,6 +287,30 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "includeValues: true",
     caughtBy: "export-traffic",
   },
+  "count: one replica decides at quorum": {
+    file: "replication/coordinator/count.ts",
+    original: "isCoveredByQuorum(placement, responses, partition, required)",
+    replacement: "true",
+    caughtBy: "count-through-stale-replica",
+  },
+  "count: the digests are not compared": {
+    file: "replication/coordinator/count.ts",
+    original: "digests[index] === first?.[index]",
+    replacement: "true",
+    caughtBy: "count-through-stale-replica",
+  },
+  "count: any header of a key decides": {
+    file: "replication/coordinator/count.ts",
+    original: "supersedes(header, newest.get(header.key))",
+    replacement: "true",
+    caughtBy: "count-through-stale-replica",
+  },
+  "count: a partition that has been handed off is counted": {
+    file: "replication/coordinator/count_source.ts",
+    original: "lost !== undefined",
+    replacement: "false",
+    caughtBy: "count-during-rebalancing",
+  },
   "scan: one replica decides at quorum": {
     file: "replication/coordinator/scan.ts",
     original: "isCoveredByQuorum(placement, pages, partition, required)",

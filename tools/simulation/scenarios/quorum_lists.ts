@@ -1,4 +1,4 @@
-// Lists at quorum, which are the pages of an export.
+// Lists at quorum, which are the pages of an export, and counts.
 import { decode, type ListedEntry } from "@dnd/protocol";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
@@ -88,6 +88,40 @@ export const QUORUM_LIST_SCENARIOS: readonly Scenario[] = [
       }
     },
   },
+  {
+    id: "count-through-stale-replica",
+    title: "counts at quorum through any node while one replica is stale",
+    size: 4,
+    replicationFactor: 3,
+    async run({ network, nodes }, [stale, writer]) {
+      await writeAll(writer, BEFORE, "all");
+      network.isolate([stale]);
+      // With as many creates as deletes, the errors of a wrong count could cancel out.
+      const swapped: Values = (index) => (BEFORE(index) === undefined ? "new" : undefined);
+      await writeAll(writer, swapped, "quorum");
+      await assertFails(assertCount(stale, swapped), "quorum-unavailable");
+
+      network.heal();
+      const repairs = ["Replicate", "Repair", "ListVersions", "FetchPartitions"];
+      const release = network.hold(({ name }) => repairs.includes(name));
+      for (const node of nodes) {
+        await assertCount(node, swapped);
+      }
+      release();
+    },
+  },
+  {
+    id: "count-during-rebalancing",
+    title: "counts every key once while partitions move to a new node",
+    size: 3,
+    replicationFactor: 1,
+    async run(cluster, [node]) {
+      await writeAll(node, AFTER, "quorum");
+      cluster.network.serviceDelayMs = ({ name }) => (name === "Count" ? SECOND_MS : 0);
+      await Promise.all([assertCount(node, AFTER), cluster.addNode().start()]);
+      await assertCount(node, AFTER);
+    },
+  },
 ];
 
 async function listThroughStaleReplica(
@@ -136,4 +170,10 @@ async function assertLists({ id, replicator }: SimulatedNode, values: Values): P
   );
   invariant(actual.join() === expected.join(), `${id} listed ${actual.join()}`);
   return entries.length;
+}
+
+async function assertCount({ id, replicator }: SimulatedNode, values: Values): Promise<void> {
+  const { keyCount } = await replicator.count({ prefix: "", r: "quorum" });
+  const expected = KEYS.filter((_, index) => values(index) !== undefined).length;
+  invariant(keyCount === expected, `${id} counted ${keyCount} keys instead of ${expected}`);
 }

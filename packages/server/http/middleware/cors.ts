@@ -10,6 +10,7 @@ const ALLOWED_HEADERS = [
   "If-Match",
   "If-None-Match",
   "Last-Event-ID",
+  "Priority",
   "X-Request-Id",
 ].join(", ");
 

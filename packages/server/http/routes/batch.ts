@@ -1,6 +1,7 @@
 // `POST /batch`: many independent operations in one request.
 import { setImmediate } from "node:timers/promises";
 import {
+  BACKGROUND_PRIORITY,
   DndError,
   type DndErrorCode,
   encodeValue,
@@ -17,6 +18,7 @@ import type { Core } from "../../core/core.ts";
 import { LARGE_REQUEST_BYTES, REJECTIONS } from "../../limits/admission.ts";
 import { isServerFailure } from "../../metrics/traffic_history.ts";
 import { MAX_OPERATIONS, type OperationResult, runBatch } from "../../services/batch.ts";
+import { runBulkBatch } from "../../services/bulk_batch.ts";
 import { asBuffer, decodeBytes, toItem, toWireItem, toWireValue } from "../../services/item.ts";
 import type { ApiContext } from "../api_context.ts";
 import { toProblem } from "../problem.ts";
@@ -173,7 +175,8 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       "with any operation other than `get` also needs the `write` role. " +
       "If an operation fails with status 429 or 5xx, the later ones on its key that have not " +
       "started fail as `not-applied`, so that a retry keeps their order. Operations that have " +
-      "not started when the client disconnects are skipped.",
+      "not started when the client disconnects are skipped. With the header `Priority: u=7`, " +
+      "a batch of unconditional deletes instead yields to other requests, like a prefix delete.",
     op: "batch",
     role: "read",
     scope: "operations",
@@ -211,7 +214,10 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       if (!tryReserve(keyCount * WAITING_KEY_BYTES + ops.length * WAITING_OPERATION_BYTES)) {
         throw REJECTIONS.memory;
       }
-      const results = await runBatch(core, ops, parse, { r, w, timeoutMs, signal, limits });
+      const results =
+        ctx.get("Priority") === BACKGROUND_PRIORITY && ops.every(isPlainDelete)
+          ? await runBulkBatch(core, ops, { w, timeoutMs, signal, authorize })
+          : await runBatch(core, ops, parse, { r, w, timeoutMs, signal, limits });
 
       // The status of a batch says nothing about its operations, so each is counted by itself.
       const errors = results.filter(({ status }) => isServerFailure(status)).length;
@@ -225,6 +231,10 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       return undefined;
     },
   });
+}
+
+function isPlainDelete(operation: WireOperation): operation is z.output<typeof deleteSchema> {
+  return operation.op === "delete" && kindOf(operation) === "write";
 }
 
 function embedsJson(operation: WireOperation): boolean {

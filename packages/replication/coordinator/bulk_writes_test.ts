@@ -1,0 +1,20 @@
+import { sleep } from "@dnd/async";
+import { expect } from "chai";
+import { patiently, put, StaticCluster, textEntry } from "../_test_utils.ts";
+import { paceWrites } from "./bulk_writes.ts";
+
+describe("paceWrites", () => {
+  for (const share of [1, 0.25]) {
+    it(`keeps to a share of ${share} on a replica that the writes do not wait for`, async () => {
+      await using cluster = await StaticCluster.create(3);
+      Object.defineProperty(cluster.node(2).map.pacer, "share", { value: share });
+      const node = { ...cluster.node(0), isBackground: true as const };
+
+      const startedAt = performance.now();
+      await paceWrites(node, () =>
+        Promise.all([put(node, textEntry("k", "1"), patiently()), sleep(100)]),
+      );
+      expect(performance.now() - startedAt).to.be.closeTo(100 / share, 20);
+    });
+  }
+});
