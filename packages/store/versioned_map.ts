@@ -60,7 +60,6 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     | "scanHeaderPages"
     | "scanValues"
     | "keysInPartitions"
-    | "scanAllEntries"
     | "scanInternalEntries"
   >;
   /** The state of the write queue. */

@@ -208,7 +208,7 @@ export class Quarantine {
 async function* scanOutdated({ reader }: VersionedMap, cutoff: number): AsyncGenerator<Entry[]> {
   const isOutdated = ({ version }: KeyVersion) => versionTime(version) < cutoff;
 
-  for await (const page of reader.scanAllEntries()) {
+  for await (const page of reader.scanValues()) {
     while (page.length > 0) {
       yield page.splice(0, SLICE_ENTRIES).filter(isOutdated);
     }

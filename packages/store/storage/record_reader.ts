@@ -8,7 +8,6 @@ import type { Database, Row, RowRange } from "../database.ts";
 import { hasValue, type RecordForm, type Records, tombstoneOf } from "../model/header.ts";
 import type { CacheHit, RecordCache } from "./record_cache.ts";
 import {
-  ALL_VALUES_RANGE,
   BUCKET_COUNT,
   decodeIndexRow,
   decodeRows,
@@ -212,11 +211,6 @@ export class RecordReader {
   /** Yields the entries that have a value, in pages: in key order, and the internal keys last. */
   scanValues(after?: string): AsyncGenerator<Entry[]> {
     return this.scanEntries(valuesAfter(after), { snapshot: false });
-  }
-
-  /** Yields every entry that has a value, even an expired or internal one, in pages. */
-  scanAllEntries(): AsyncGenerator<Entry[]> {
-    return this.scanEntries(ALL_VALUES_RANGE, { snapshot: false });
   }
 
   /** Yields the entries of the internal keys, in pages. */

@@ -62,9 +62,6 @@ const AFTER_INDEX = `${INDEX_PREFIX}g`;
 /** Covers every value row and every index row. */
 export const VALUE_AND_INDEX_RANGE: RowRange = { gte: VALUE_PREFIX, lt: AFTER_INDEX };
 
-/** Covers every value row, including those of internal keys. */
-export const ALL_VALUES_RANGE: RowRange = { gte: VALUE_PREFIX, lt: INDEX_PREFIX };
-
 /** Covers the value rows of all internal keys. */
 export const INTERNAL_VALUE_RANGE: RowRange = { gte: INTERNAL_VALUE_PREFIX, lt: INDEX_PREFIX };
 

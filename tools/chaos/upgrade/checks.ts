@@ -26,6 +26,12 @@ const KEYS = Array.from({ length: 200 }, (_, index) => `${PREFIX}${index}`).sort
 /** Writes the keys that the checks expect, before the first node is replaced. */
 export async function writeFixture({ nodes }: Cluster): Promise<void> {
   await Promise.all(KEYS.map((key) => sample(nodes).client.put(key, key, { w: "all" })));
+  // With this many keys, an upgraded node that joins makes a bulk copy.
+  const ballast = Array.from(
+    { length: 3_000 },
+    (_, index) => `{"key":"ballast/${index}","value":1}`,
+  );
+  await sample(nodes).client.import(ballast);
 }
 
 async function assertFixtureOnAllReplicas({ client }: NodeProcess): Promise<void> {
