@@ -1,7 +1,9 @@
 // How much data this node lacks. Keys are spread evenly over the partitions, so the size of any
 // peer tells. The estimate only chooses how to fetch the data, so it may be wrong.
-import type { RpcResponse } from "@dnd/protocol";
+import { BUCKETS_PER_PARTITION, type RpcResponse } from "@dnd/protocol";
+import type { VersionedMap } from "@dnd/store";
 import { inSyncPartitionsOf } from "../peers/peer_channel.ts";
+import { EMPTY_DIGEST, mayHaveData } from "../replica/digests.ts";
 import type { ReplicaContext } from "../replica/replica.ts";
 
 export interface SizeEstimate {
@@ -23,10 +25,38 @@ export function estimateSize(
   }
 
   const registeredCount = states.registered.size;
-  const bootstrapCount = registeredCount - states.inSync.size;
+  const bootstrapping = states.registered
+    .toArray()
+    .filter((partition) => !states.isInSync(partition));
+  const bootstrapCount = bootstrapping.length;
   const keysPerPartition = peerKeys / Math.max(inSyncPartitionsOf(response).size, 1);
   const shortfall = keysPerPartition * (registeredCount + states.purging.length) - map.size;
-  const missingKeys = Math.max(Math.min(shortfall, keysPerPartition * bootstrapCount), 0);
+  const bySize = Math.min(shortfall, keysPerPartition * bootstrapCount);
+  // In a takeover, the peer lacks as much as this node, so their sizes show no shortfall.
+  const byBuckets = estimateFromEmptyBuckets(map, bootstrapping, keysPerPartition);
+  const missingKeys = Math.max(bySize, byBuckets, 0);
   const missingKeysPerPartition = missingKeys / Math.max(bootstrapCount, 1);
   return { peerKeys, keysPerPartition, missingKeys, missingKeysPerPartition };
+}
+
+/** Errs on the low side, because it takes a bucket with any entry for complete. */
+function estimateFromEmptyBuckets(
+  map: VersionedMap,
+  partitions: number[],
+  keysPerPartition: number,
+): number {
+  if (keysPerPartition === 0) {
+    return 0;
+  }
+
+  let usedBuckets = 0;
+  for (const partition of partitions.filter((candidate) => mayHaveData(map, candidate))) {
+    const used = map.digests?.bucketsOf(partition).filter((digest) => digest !== EMPTY_DIGEST);
+    usedBuckets += used?.length ?? BUCKETS_PER_PARTITION;
+  }
+
+  // The number of keys in a bucket has a Poisson distribution, so some are empty on every replica.
+  const keysPerBucket = keysPerPartition / BUCKETS_PER_PARTITION;
+  const keysPerUsedBucket = keysPerBucket / (1 - Math.exp(-keysPerBucket));
+  return keysPerPartition * partitions.length - keysPerUsedBucket * usedBuckets;
 }
