@@ -58,6 +58,8 @@ interface Origin {
 
 interface PendingWrite extends Origin {
   entry: Entry;
+  /** The routing table to all of whose replicas the write was sent, if there is one. */
+  routingDigest: number | undefined;
   /** Set as soon as the write is queued. */
   response: Promise<ReplicaResponse> | undefined;
 }
@@ -186,15 +188,16 @@ export class PeerChannel {
     signal?: AbortSignal,
     timeoutMs: number = RPC_TIMEOUT_MS,
   ): Promise<RpcResponse<Name>> {
+    const isPaced = isBackground(name, request);
     const transmit = () =>
-      this.#transmit(name, encode(`${name}Request`, request), timeoutMs, signal);
+      this.#transmit(name, encode(`${name}Request`, request), timeoutMs, { signal, isPaced });
 
     // A long poll says little about the peer's health, and has its own retry loop.
     const body =
       name === "PollChanges"
         ? await transmit()
         : await this.#breaker.run(transmit, {
-            isFast: FAST_RPCS.has(name) && !isBackground(name, request),
+            isFast: FAST_RPCS.has(name) && !isPaced,
             signal,
           });
 
@@ -246,7 +249,8 @@ export class PeerChannel {
       return Promise.reject(new Error(message));
     }
 
-    const write: PendingWrite = { entry, isBackground, response: undefined };
+    const routingDigest = this.#routingDigestFor(entry);
+    const write: PendingWrite = { entry, isBackground, routingDigest, response: undefined };
     write.response = this.#enqueueWrite(write);
     this.#lastWrite = write;
     this.#pendingWrites.set(entry.key, write);
@@ -302,16 +306,24 @@ export class PeerChannel {
     }
   }
 
+  /** Writes go only to live peers, and the routing table can name a member before gossip does. */
+  #routingDigestFor({ key }: Entry): number | undefined {
+    const { placement } = this.#node;
+    const replicaIds = placement.routingTable.replicasOf(partitionOf(key));
+    const isLive = (id: string) => id === placement.self.id || placement.findPeer(id)?.isAlive;
+    return replicaIds.every(isLive) ? placement.routingTable.digest : undefined;
+  }
+
   async #sendWrites(writes: PendingWrite[]): Promise<(ReplicaResponse | Error)[]> {
     const entries = writes.map(({ entry }) => entry);
     let response: RpcResponse<"Replicate">;
     try {
-      const routingDigest = this.#node.placement.routingTable.digest;
-      response = await this.call("Replicate", {
-        update: { entries },
-        isBulk: isBulk(writes),
-        routingDigest,
-      });
+      // A write queued under an earlier table has not been sent to the replicas added since.
+      const { digest } = this.#node.placement.routingTable;
+      const routingDigest = writes.every((write) => write.routingDigest === digest)
+        ? digest
+        : undefined;
+      response = await this.call("Replicate", { update: { entries }, isBulk: isBulk(writes), routingDigest });
     } catch (error) {
       entries.forEach(({ key }) => this.#node.hints.add(this.#peer.id, key));
       throw error;
@@ -404,7 +416,7 @@ export class PeerChannel {
     name: RpcName,
     body: Uint8Array,
     timeoutMs: number,
-    signal?: AbortSignal,
+    { signal, isPaced = false }: { signal?: AbortSignal | undefined; isPaced?: boolean } = {},
   ): Promise<Uint8Array> {
     const { quarantine, transport, events } = this.#node;
     const peer = this.#peer;
@@ -415,8 +427,8 @@ export class PeerChannel {
       quarantine.checkRpc(name);
       const send = (timeout: AbortSignal) => transport(peer, { name, body, signal: timeout });
       const response = await this.#deadlines.run(send, { timeoutMs, signal });
-      // The other RPCs wait for an fsync or a scan, so their durations are not comparable.
-      if (name === "Read" || name === "Heartbeat") {
+      // Other RPCs wait for an fsync, a scan or the pacer, so their durations are not comparable.
+      if ((name === "Read" && !isPaced) || name === "Heartbeat") {
         this.latency.record(name, startedAt, performance.now());
       }
       return response;

@@ -1,4 +1,5 @@
 import { decode } from "@dnd/protocol";
+import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import {
   put,
@@ -30,6 +31,28 @@ describe("PeerChannel", () => {
 
     const request = decode("ReadRequest", rpcsTo(first.id, "Read").at(-1)?.body as Uint8Array);
     expect(request).to.deep.include({ keys: ["a"], headerKeys: ["b"] });
+  });
+
+  it("does not take the wait for a peer's pacer for its latency", async () => {
+    const { outsider, first } = cluster.rolesFor("key");
+    const channel = outsider.rpc.to(outsider.placement.findPeer(first.id) as Peer);
+
+    await channel.call("Read", { keys: ["key"], isBackground: true });
+
+    expect(channel.latency.averageMs).to.equal(undefined);
+  });
+
+  it("omits the routing digest if the table has changed since a write was queued", async () => {
+    const { outsider, first, second } = cluster.rolesFor("key");
+    const channel = outsider.rpc.to(outsider.placement.findPeer(first.id) as Peer);
+    const entry = createEntry(textEntry("key", "1"), Date.now());
+
+    const writes = [channel.replicate(entry), channel.replicate(entry)];
+    outsider.placement.removeMember(second.id);
+    await Promise.all(writes);
+
+    const body = rpcsTo(first.id, "Replicate").at(-1)?.body as Uint8Array;
+    expect(decode("ReplicateRequest", body).routingDigest).to.equal(undefined);
   });
 
   it("drops the reads for a slow replica once a quorum has responded, but no write", async () => {
