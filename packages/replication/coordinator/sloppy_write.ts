@@ -118,7 +118,13 @@ async function writeToFallback(
       if (acks.length > 0) {
         return;
       }
-    } else if (isWritable(placement, entry.key)) {
+      continue;
+    }
+
+    // A purge can take minutes, during which an isolated node would refuse the partition's writes.
+    // The entries that it leaves are handed off again, together with this one.
+    placement.states.stopPurging([partition]);
+    if (isWritable(placement, entry.key)) {
       try {
         await context.localReplica.replicate(entry);
         return;

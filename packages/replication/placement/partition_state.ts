@@ -170,9 +170,8 @@ export class PartitionStates {
     partitions.forEach((partition) => this.#purging.add(partition));
   }
 
-  /** @returns whether any of the partitions was being purged */
-  stopPurging(partitions: readonly number[]): boolean {
-    return partitions.filter((partition) => this.#purging.delete(partition)).length > 0;
+  stopPurging(partitions: readonly number[]): void {
+    partitions.forEach((partition) => this.#purging.delete(partition));
   }
 
   /** Replaces all states. In-sync partitions become stale: writes may have been missed since. */

@@ -6,6 +6,7 @@ import type { NodeContext } from "../peers/context.ts";
 
 export class Purger {
   readonly #context: NodeContext;
+  #lastSlice: { partition: number; committed: Promise<void> } | undefined;
   #running: Promise<void> | undefined;
 
   constructor(context: NodeContext) {
@@ -20,10 +21,10 @@ export class Purger {
 
   /** Resolves once no more entries of these partitions will be deleted. */
   async cancel(partitions: readonly number[]): Promise<void> {
-    const { map, placement } = this.#context;
-    if (placement.states.stopPurging(partitions)) {
+    this.#context.placement.states.stopPurging(partitions);
+    if (this.#lastSlice !== undefined && partitions.includes(this.#lastSlice.partition)) {
       // The last slice may still be queued, and a session would take its entries for present.
-      await map.writer.flush();
+      await Promise.allSettled([this.#lastSlice.committed]);
     }
   }
 
@@ -67,7 +68,10 @@ export class Purger {
     const purgeBatch = async () => {
       // Once the purge is cancelled, the scan may have seen a write that only this node has.
       const isWanted = placement.states.isPurging(partition);
-      await map.purge(isWanted ? batch.splice(0) : [], { isBulk: true });
+      if (isWanted) {
+        this.#lastSlice = { partition, committed: map.purge(batch.splice(0), { isBulk: true }) };
+        await this.#lastSlice.committed;
+      }
       return isWanted;
     };
     const runSlice = () => map.pacer.run(purgeBatch, { signal, overdueMs });
