@@ -5,6 +5,7 @@
  * @module
  */
 import { CONSENSUS_MUTANTS } from "./consensus_mutants.ts";
+import { LONG_WORK_MUTANTS } from "./long_work_mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { STORAGE_MUTANTS } from "./storage_mutants.ts";
 
@@ -481,6 +482,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
 
   ...CONSENSUS_MUTANTS,
   ...STORAGE_MUTANTS,
+  ...LONG_WORK_MUTANTS,
 
   // Startup
   "a stale replica serves plain reads alone": {

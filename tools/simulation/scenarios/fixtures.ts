@@ -1,5 +1,5 @@
 // Keys, entries and setup steps that the scenarios share.
-import { decode, type Entry, partitionOf } from "@dnd/protocol";
+import { decode, encode, type Entry, partitionOf } from "@dnd/protocol";
 import {
   type ExecuteOptions,
   type StoredValue,
@@ -121,4 +121,11 @@ export async function awaitState(
 export function isInSync(partitions: Uint8Array | undefined, key: string): boolean {
   const partition = partitionOf(key);
   return ((partitions?.[partition >> 3] ?? 0) & (1 << (partition & 7))) !== 0;
+}
+
+/** Calls the Replicate RPC as a coordinator would. Returns the partitions that were refused. */
+export async function sendReplicate(node: SimulatedNode, entries: Entry[]): Promise<number[]> {
+  const request = encode("ReplicateRequest", { update: { entries } });
+  const response = await node.replicator.handleRpc("Replicate", request);
+  return decode("ReplicateResponse", response).drainingPartitions;
 }

@@ -1,4 +1,5 @@
 import { ANTI_ENTROPY_SCENARIOS } from "./anti_entropy.ts";
+import { BULK_COPY_SCENARIOS } from "./bulk_copy.ts";
 import { CLOCK_SCENARIOS } from "./clocks.ts";
 import { CONSENSUS_SCENARIOS } from "./consensus.ts";
 import { CONSISTENCY_SCENARIOS } from "./consistency.ts";
@@ -9,6 +10,8 @@ import { GROWTH_SCENARIOS } from "./growth.ts";
 import { HEARTBEAT_SCENARIOS } from "./heartbeats.ts";
 import { HINT_SCENARIOS } from "./hints.ts";
 import { NODE_REMOVAL_SCENARIOS } from "./node_removal.ts";
+import { PACING_SCENARIOS } from "./pacing.ts";
+import { PURGE_SCENARIOS } from "./purges.ts";
 import { QUARANTINE_SCENARIOS } from "./quarantine.ts";
 import { QUORUM_LIST_SCENARIOS } from "./quorum_lists.ts";
 import { REBALANCING_SCENARIOS } from "./rebalancing.ts";
@@ -34,6 +37,9 @@ export const SCENARIOS: readonly Scenario[] = [
   ...REGISTER_SCENARIOS,
   ...STARTUP_SCENARIOS,
   ...REBALANCING_SCENARIOS,
+  ...BULK_COPY_SCENARIOS,
+  ...PURGE_SCENARIOS,
+  ...PACING_SCENARIOS,
   ...GROWTH_SCENARIOS,
   ...NODE_REMOVAL_SCENARIOS,
   ...REPLACEMENT_SCENARIOS,

@@ -1,6 +1,6 @@
 // Bootstrap and handoff. These scenarios test the rules in rebalance/transfer.ts and
 // rebalance/rebalancer.ts of @dnd/replication.
-import { decode, encode, type Entry, partitionOf } from "@dnd/protocol";
+import { type Entry, partitionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { seedKeys } from "../cluster/growth.ts";
@@ -15,6 +15,7 @@ import {
   put,
   rankNodes,
   rebalanceTo,
+  sendReplicate,
   textEntry,
 } from "./fixtures.ts";
 import type { Nodes, Scenario } from "./scenario.ts";
@@ -239,13 +240,6 @@ async function leaveWithoutSuccessor(
   invariant(copies >= 2, `Only ${copies} of the replicas have kept the write`);
 
   await assertReadableAfterHealing(cluster, entry);
-}
-
-/** Calls the Replicate RPC as a coordinator would. Returns the partitions that were refused. */
-async function sendReplicate(node: SimulatedNode, entries: Entry[]): Promise<number[]> {
-  const request = encode("ReplicateRequest", { update: { entries } });
-  const response = await node.replicator.handleRpc("Replicate", request);
-  return decode("ReplicateResponse", response).drainingPartitions;
 }
 
 function stores({ map }: SimulatedNode, { key, version }: Entry): boolean {
