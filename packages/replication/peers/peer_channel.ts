@@ -323,7 +323,11 @@ export class PeerChannel {
       const routingDigest = writes.every((write) => write.routingDigest === digest)
         ? digest
         : undefined;
-      response = await this.call("Replicate", { update: { entries }, isBulk: isBulk(writes), routingDigest });
+      response = await this.call("Replicate", {
+        update: { entries },
+        isBulk: isBulk(writes),
+        routingDigest,
+      });
     } catch (error) {
       entries.forEach(({ key }) => this.#node.hints.add(this.#peer.id, key));
       throw error;
