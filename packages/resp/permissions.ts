@@ -54,8 +54,8 @@ function confineToPrefixes(plan: DatabasePlan, permitted: () => readonly string[
           checkPermissions();
           for (const part of intersect([prefix], prefixes)) {
             for await (const keys of databases.scanAll(part, substring)) {
-              yield keys;
               checkPermissions();
+              yield keys;
             }
           }
         },

@@ -271,7 +271,7 @@ async function repairPartitions(session: Session, partitions: number[]): Promise
     (partition) => partitionDigests[partition] !== peerDigests[partition],
   );
   let buckets = await findDivergedBuckets(session, differing);
-  if (buckets.length > 0 && shared !== undefined) {
+  if (buckets.length > 0 && shared !== undefined && session.isUrgent !== true) {
     const hasPendingHints = await shared.hints.awaitClusterHints(peer, signal);
     if (hasPendingHints) {
       return;

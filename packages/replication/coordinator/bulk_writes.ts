@@ -2,11 +2,14 @@
 // they share an ordered queue with the clients' writes, and a replica outside the quorum would fall
 // behind without slowing the coordinator. Each replica therefore reports its share of the time, and
 // the coordinator pauses for the busiest.
-import { sleep } from "@dnd/async";
+import { resultWithin, sleep, SLICE_MS } from "@dnd/async";
 import type { NodeContext } from "../peers/context.ts";
 
 /** A batch that has waited for a hung replica took long without being much work. */
 const MAX_PAUSE_MS = 2_000;
+
+/** After this time, a batch is probably waiting for peers, and lets the other tasks go on. */
+const MAX_TURN_MS = 5 * SLICE_MS;
 
 /** Runs a batch as one slice of this node's pacer, and then pauses for the peers. */
 export async function paceWrites<T>(
@@ -14,12 +17,13 @@ export async function paceWrites<T>(
   batch: () => Promise<T>,
   signal?: AbortSignal,
 ): Promise<T> {
-  let startedAt = 0;
-  const slice = () => {
-    startedAt = performance.now();
-    return batch();
+  const slice = async () => {
+    const started = { startedAt: performance.now(), pending: batch() };
+    await resultWithin(started.pending, MAX_TURN_MS);
+    return started;
   };
-  const result = await map.pacer.run(slice, { signal });
+  const { startedAt, pending } = await map.pacer.run(slice, { signal });
+  const result = await pending;
 
   const share = Math.min(...placement.livePeers.map((peer) => rpc.to(peer).backgroundShare));
   if (share < 1) {

@@ -75,7 +75,9 @@ class Count {
     const isQuorum = this.#request.r === "quorum";
     const rules: Rule[] = isQuorum ? ["quorum"] : ["caught-up", "stale"];
 
-    while (performance.now() - this.#task.advancedAt < MAX_STALL_MS) {
+    // One paced round can outlast the limit, so the stall is measured from the end of the first.
+    let stalledSince = Infinity;
+    while (performance.now() - stalledSince < MAX_STALL_MS) {
       if (this.#context.rpc.isClosed) {
         throw new DndError("closed", "The node is closed", { outcome: "not-applied" });
       }
@@ -84,6 +86,9 @@ class Count {
         if (this.#remaining.size === 0) {
           return this.#total;
         }
+      }
+      if (stalledSince === Infinity || this.#task.advancedAt > stalledSince) {
+        stalledSince = performance.now();
       }
       await sleep(RETRY_DELAY_MS);
     }

@@ -44,6 +44,8 @@ export class HintDelivery {
   /** The running deliveries, by peer id. They never reject. */
   readonly #deliveries = new Map<string, Promise<void>>();
   readonly #waits = new Map<string, Wait>();
+  /** A shutdown has no time to wait for any pacer. */
+  #isFlushing = false;
 
   constructor(context: NodeContext, reports: ReportTable) {
     this.#context = context;
@@ -124,6 +126,7 @@ export class HintDelivery {
 
   /** Gives the hints for reachable peers a last moment to be delivered before a shutdown. */
   async flush(): Promise<void> {
+    this.#isFlushing = true;
     this.start();
     await resultWithin(Promise.all(this.#deliveries.values()), 2 * LONG_POLL_MS);
   }
@@ -231,17 +234,19 @@ export class HintDelivery {
   async #sendEntries(target: Peer, source: Peer | "local", keys: string[]): Promise<void> {
     const { map, rpc, events } = this.#context;
     const { signal } = this.#shutdown;
+    const isUrgent = this.#isFlushing;
+    const overdueMs = isUrgent ? Infinity : 0;
     let remaining = keys;
 
     while (remaining.length > 0) {
       const { entries, remainingKeys } =
         source === "local"
-          ? await map.pacer.run(() => readBatch(map, remaining), { signal })
-          : await rpc.to(source).call("Read", { keys: remaining, isBackground: true }, signal);
+          ? await map.pacer.run(() => readBatch(map, remaining), { signal, overdueMs })
+          : await rpc.to(source).call("Read", { keys: remaining, isBackground: !isUrgent }, signal);
       if (remainingKeys.length >= remaining.length) {
         throw new Error(`Cannot deliver hints: none of ${remaining.length} keys was read`);
       }
-      await rpc.to(target).call("Repair", { update: { entries } }, signal);
+      await rpc.to(target).call("Repair", { update: { entries }, isUrgent }, signal);
 
       events.emit("hints", { result: "delivered", count: remaining.length - remainingKeys.length });
       remaining = remainingKeys;

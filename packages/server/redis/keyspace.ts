@@ -40,6 +40,7 @@ export class ReplicatedKeyspace implements Keyspace {
   readonly #pages = new Semaphore(MAX_CONCURRENT_PAGES);
   /** One count already keeps every replica busy. */
   readonly #counts = new Semaphore(1);
+  readonly #waitingCounts = new Map<string, Promise<KeyCount>>();
 
   constructor(context: RedisContext) {
     const { core } = context;
@@ -131,12 +132,28 @@ export class ReplicatedKeyspace implements Keyspace {
       replicator.list(request, signal),
     );
     if (nextCursor !== undefined) {
-      return this.#counts.run(1, () => replicator.count({ prefix, except, r })).catch(this.#report);
+      return this.#countInTurn(prefix, except).catch(this.#report);
     }
 
     const counted = entries.filter(({ key }) => !except.has(key));
     const expiring = counted.filter(({ expiresAt }) => expiresAt !== undefined);
     return { keyCount: counted.length, expiringCount: expiring.length };
+  }
+
+  /**
+   * Callers share a count that has not started, and so will see their earlier writes. A monitor
+   * that times out and retries would otherwise queue counts faster than they end.
+   */
+  #countInTurn(prefix: string, except: ReadonlySet<string>): Promise<KeyCount> {
+    const id = JSON.stringify([prefix, ...except]);
+    const start = () => {
+      this.#waitingCounts.delete(id);
+      return this.#context.core.replicator.count({ prefix, except, r: this.#level });
+    };
+    const count =
+      this.#waitingCounts.get(id) ?? Promise.resolve().then(() => this.#counts.run(1, start));
+    this.#waitingCounts.set(id, count);
+    return count;
   }
 
   #readPage<T>(read: (signal: AbortSignal) => Promise<T>): Promise<T> {

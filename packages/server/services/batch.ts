@@ -63,7 +63,7 @@ export interface OperationResult {
 }
 
 /** The limits of a batch from the network. An embedded caller has none. */
-interface ClientLimits {
+export interface ClientLimits {
   /** Admits each run like a request of its own. */
   admission: Admission;
   /** Reserves memory for a result. */

@@ -2,12 +2,13 @@ import { type BatchOptions, DndError } from "@dnd/api";
 import { Backoff, sleep, SLICE_ENTRIES } from "@dnd/async";
 import type { Operation } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
-import { type OperationResult, runBatch } from "./batch.ts";
+import { REJECTIONS } from "../limits/admission.ts";
+import { type ClientLimits, type OperationResult, runBatch } from "./batch.ts";
 
 /** By default, an overloaded node may reject every operation for this long. */
 const OVERLOAD_TIMEOUT_MS = 30_000;
 
-type Options = BatchOptions & { authorize?: (operation: Operation) => void };
+type Options = BatchOptions & { limits?: ClientLimits; authorize?: (operation: Operation) => void };
 
 /**
  * Runs plain writes of long work, such as an import, in paced slices. `timeoutMs` applies to each
@@ -48,12 +49,22 @@ async function runSlice(
     options.authorize?.(operation);
     return operation;
   };
+  // Earlier slices have been applied, so an overload must not refuse the request as a whole.
+  const rejectEach = (thrown: unknown): OperationResult[] => {
+    const error = REJECTIONS.overloaded;
+    if (thrown !== error) {
+      throw thrown;
+    }
+    return Array.from(pending, () => ({ status: error.status, error }));
+  };
 
   while (pending.size > 0) {
-    const roundResults = await core.replicator.paceWrites(
-      () => runBatch(core, [...pending.values()], parse, { ...options, isBackground: true }),
-      signal,
-    );
+    const roundResults = await core.replicator
+      .paceWrites(
+        () => runBatch(core, [...pending.values()], parse, { ...options, isBackground: true }),
+        signal,
+      )
+      .catch(rejectEach);
 
     const indexes = [...pending.keys()];
     for (const [position, result] of roundResults.entries()) {

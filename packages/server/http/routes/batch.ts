@@ -216,7 +216,7 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       }
       const results =
         ctx.get("Priority") === BACKGROUND_PRIORITY && ops.every(isPlainDelete)
-          ? await runBulkBatch(core, ops, { w, timeoutMs, signal, authorize })
+          ? await runBulkBatch(core, ops, { w, timeoutMs, signal, limits, authorize })
           : await runBatch(core, ops, parse, { r, w, timeoutMs, signal, limits });
 
       // The status of a batch says nothing about its operations, so each is counted by itself.
