@@ -27,6 +27,9 @@ const CONCURRENCY = 16;
 const SLOW_SEEK_MS = 5;
 const MAX_GAPS = 256;
 
+/** On a busy machine every seek is slow, and looking for gaps would make it busier. */
+const MEASUREMENT_INTERVAL_MS = 100;
+
 /** New rows and compactions close a gap. One that is still open is then found again. */
 const GAP_LIFETIME_MS = 60_000;
 
@@ -43,7 +46,7 @@ export class PointReader {
   readonly #level: Level;
   /** The oldest comes first. */
   readonly #gaps: Gap[] = [];
-  #isMeasuringGap = false;
+  #nextMeasurementAt = 0;
 
   constructor(level: Level) {
     this.#level = level;
@@ -91,7 +94,7 @@ export class PointReader {
         // Until the iterator has reported its end, this may be an overwritten row (see scan.ts).
         await iterator.nextv(1);
       }
-      if (performance.now() - startedAt > SLOW_SEEK_MS && !this.#isMeasuringGap) {
+      if (performance.now() - startedAt > SLOW_SEEK_MS && startedAt > this.#nextMeasurementAt) {
         void this.#measureGap(name);
       }
       return row?.[1];
@@ -107,20 +110,22 @@ export class PointReader {
     return this.#gaps.some(({ from, to }) => from <= name && name < to);
   }
 
-  /** Records the gap at a name, if its seek is slow a second time. Never rejects. */
+  /** Records the gap at a name, if its seek takes longer than a trivial one. Never rejects. */
   async #measureGap(name: string): Promise<void> {
-    this.#isMeasuringGap = true;
+    this.#nextMeasurementAt = Infinity;
     try {
-      const startedAt = performance.now();
-      const to = (await this.#firstName({ gt: name })) ?? AFTER_ALL_ROWS;
-      if (performance.now() - startedAt > SLOW_SEEK_MS) {
+      const [to = AFTER_ALL_ROWS, trivialEndedAt] = await Promise.all([
+        this.#firstName({ gt: name }),
+        this.#firstName({ gt: AFTER_ALL_ROWS }).then(() => performance.now()),
+      ]);
+      if (performance.now() - trivialEndedAt > SLOW_SEEK_MS) {
         const from = (await this.#firstName({ lte: name, reverse: true })) ?? BEFORE_ALL_ROWS;
         this.#gaps.push({ from, to, expiresAt: performance.now() + GAP_LIFETIME_MS });
       }
     } catch {
       // The database is closed or failing, which the reads themselves report.
     } finally {
-      this.#isMeasuringGap = false;
+      this.#nextMeasurementAt = performance.now() + MEASUREMENT_INTERVAL_MS;
     }
   }
 
