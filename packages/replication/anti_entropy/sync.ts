@@ -59,7 +59,7 @@ export interface PartitionPlan {
   mode: "push" | "exchange" | "merge";
   /** If false, the difference is only reported. */
   isRepairDue: boolean;
-  /** A routine repair waits while either side sweeps its registers, as their digests then differ. */
+  /** A routine repair waits while either side sweeps its registers, as their digests differ. */
   isRoutine?: boolean;
 }
 

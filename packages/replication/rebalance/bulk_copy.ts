@@ -96,7 +96,7 @@ export class BulkCopy {
     return inSync.length > this.#context.placement.preferenceList(partition).length / 2;
   }
 
-  /** Chooses the source that has the most wanted partitions, and avoids one that has just failed. */
+  /** Chooses the source with the most wanted partitions, and avoids one that has just failed. */
   #choosePass(wanted: number[], sessions: ReadonlyMap<string, SyncResult>): Pass | undefined {
     const eligible = wanted.filter((partition) => this.#hasQuorum(partition, sessions));
     const passes: Pass[] = [];
