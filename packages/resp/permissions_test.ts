@@ -160,7 +160,7 @@ describe("Permissions", () => {
     host.keyspace.intercept = () => host.passwords?.set("mixed", { read: [OWN], write: [OWN] });
 
     expect((await send("flushdb"))[0]).to.match(/^-NOPERM/);
-    expect(deletedKeys()).to.deep.equal(["redis/0/own:a"]);
+    expect(deletedKeys()).to.deep.equal([]);
   });
 
   it("runs a pipelined command with the password that preceded it", async () => {

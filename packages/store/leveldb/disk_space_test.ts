@@ -189,6 +189,8 @@ describeWithBothReadPaths("A map on a full disk @slow", () => {
     [40, 1_000_000],
   ] as const) {
     it(`deletes ${count} values one by one after another program has filled the disk`, async () => {
+      // The values, the reserve and a running compaction must fit beside the headroom.
+      resize(count * valueBytes > 30e6 ? 320 : 250);
       await using map = await VersionedMap.open(mapDirectory);
       const keys = numberedKeys(count);
       for (const key of keys) {

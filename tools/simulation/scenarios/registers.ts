@@ -321,18 +321,18 @@ async function loseAcceptedIncrement(
 
 /** Stalls the last read of a replica's next promise, until the returned function is called. */
 function pauseNextVote({ map: { reader } }: SimulatedNode): () => void {
-  const read = reader.read.bind(reader);
+  const readAll = reader.readAll.bind(reader);
   let resume = (): void => {};
   const resumed = new Promise<void>((resolve) => (resume = resolve));
 
   Object.assign(reader, {
-    async read(...args: Parameters<typeof read>) {
-      const record = await read(...args);
-      if (args[0] === KEY && args[1] === "entry") {
-        Object.assign(reader, { read });
+    async readAll(...args: Parameters<typeof readAll>) {
+      const records = await readAll(...args);
+      if (args[0].includes(KEY) && args[1] === "entry") {
+        Object.assign(reader, { readAll });
         await resumed;
       }
-      return record;
+      return records;
     },
   });
   return resume;
