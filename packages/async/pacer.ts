@@ -21,6 +21,12 @@ const MAX_SLOW_FRACTION = 0.1;
 const MIN_SHARE = 0.1;
 const SHARE_STEP = 0.05;
 
+/**
+ * A slice that takes longer has mostly waited, behind requests or other programs. If that time were
+ * charged too, long work would almost stop on a busy machine.
+ */
+const MAX_CHARGED_MS = 3 * SLICE_MS;
+
 /** Well below an RPC's timeout. It also keeps a slice that hangs from stopping all the others. */
 const MAX_WAIT_MS = 2_000;
 
@@ -55,7 +61,8 @@ export class Pacer {
   /** Each function starts a waiting slice. The oldest comes first. */
   readonly #queue = new Set<() => void>();
   #share = 1;
-  #window = { startedAt: performance.now(), slowMs: 0, hasRequests: false, hasSlices: false };
+  #window = { startedAt: performance.now(), slowMs: 0, hasSlices: false };
+  #lastRequestAt = -Infinity;
   #slowUntil = 0;
   #isProbing = false;
   /** The slice that has the turn, until the pause after it has ended. */
@@ -70,7 +77,7 @@ export class Pacer {
   /** Records a request of a client, or of a peer on its behalf. Without any, nothing is paced. */
   recordRequest(): void {
     this.#adjustIfDue();
-    this.#window.hasRequests = true;
+    this.#lastRequestAt = performance.now();
 
     if (!this.#isProbing && (this.#window.hasSlices || this.#share < 1)) {
       this.#isProbing = true;
@@ -110,14 +117,18 @@ export class Pacer {
     try {
       return await slice();
     } finally {
-      const pauseMs = Math.min(this.pauseAfter(performance.now() - startedAt), MAX_WAIT_MS);
-      setTimeout(() => this.#pass(turn), pauseMs).unref();
+      const chargedMs = Math.min(performance.now() - startedAt, MAX_CHARGED_MS);
+      setTimeout(() => this.#pass(turn), chargedMs * (1 / this.share - 1)).unref();
     }
   }
 
-  /** Returns the pause in milliseconds that is due after work which is too long for a slice. */
-  pauseAfter(durationMs: number): number {
-    return durationMs * (1 / this.share - 1);
+  /**
+   * Returns the pause in milliseconds after a step of housekeeping, such as a scrub. Nobody waits
+   * for its end, so it gets the smallest share as long as there are requests.
+   */
+  pauseAfterHousekeeping(durationMs: number): number {
+    const isIdle = performance.now() - this.#lastRequestAt >= WINDOW_MS;
+    return isIdle ? 0 : durationMs * (1 / MIN_SHARE - 1);
   }
 
   async #take(turn: object, { signal, overdueMs = 0 }: SliceOptions): Promise<void> {
@@ -161,19 +172,19 @@ export class Pacer {
   }
 
   #adjustIfDue(): void {
-    const { startedAt, slowMs, hasRequests } = this.#window;
+    const { startedAt, slowMs } = this.#window;
     const now = performance.now();
     if (now - startedAt < WINDOW_MS) {
       return;
     }
 
-    if (!hasRequests) {
+    if (this.#lastRequestAt < startedAt) {
       this.#share = 1;
     } else if (slowMs > MAX_SLOW_FRACTION * (now - startedAt)) {
       this.#share = Math.max(this.#share / 2, MIN_SHARE);
     } else {
       this.#share = Math.min(this.#share + SHARE_STEP, 1);
     }
-    this.#window = { startedAt: now, slowMs: 0, hasRequests: false, hasSlices: false };
+    this.#window = { startedAt: now, slowMs: 0, hasSlices: false };
   }
 }

@@ -67,6 +67,24 @@ describe("Pacer", () => {
     expect(other).to.be.above(0.04);
   });
 
+  it("does not charge a slice for a long wait behind requests", async () => {
+    const startedAt = performance.now();
+    void pacer.run(() => sleep(200));
+    const next = pacer.run(async () => performance.now() - startedAt);
+    await clock.tickAsync(3_000);
+    expect(await next).to.be.within(250, 500);
+  });
+
+  it("gives housekeeping the smallest share until the requests stop", async () => {
+    waitMs = 5;
+    await clock.tickAsync(60_000);
+    expect(pacer.pauseAfterHousekeeping(10)).to.equal(90);
+
+    hasRequests = false;
+    await clock.tickAsync(1_000);
+    expect(pacer.pauseAfterHousekeeping(10)).to.equal(0);
+  });
+
   it("goes on when a slice hangs", async () => {
     void pacer.run(() => new Promise(() => {}));
     expect((await measureShares({}))[0]).to.be.above(0.07);

@@ -48,8 +48,8 @@ export class CompactionScheduler {
   /** The size of the database when it was last measured. Measuring visits every file. */
   #databaseBytes = 0;
   /**
-   * The bytes written in the last two windows. The rate before the store was opened is unknown, so
-   * it starts as infinite, which postpones compaction until one window has been measured.
+   * The bytes written or deleted in the last two windows. The rate before the store was opened is
+   * unknown, so it starts as infinite, which postpones compaction until a window has been measured.
    */
   #writtenBytes = { previous: Infinity, current: 0 };
   #windowStartedAt = performance.now();
@@ -78,7 +78,8 @@ export class CompactionScheduler {
   recordWrite({ addedBytes, obsoleteBytes }: WriteSizes): RowWrite[] {
     this.#garbageBytes += obsoleteBytes;
     this.#hasNewGarbage ||= obsoleteBytes > 0;
-    this.#writtenBytes.current += addedBytes;
+    // A compaction in the middle of a mass deletion would have to be repeated after it.
+    this.#writtenBytes.current += Math.max(addedBytes, obsoleteBytes);
 
     const writes = this.hasUnsavedCount ? [counterRowWrite(GARBAGE_ROW, this.#garbageBytes)] : [];
     this.#savedGarbageBytes = this.#garbageBytes;

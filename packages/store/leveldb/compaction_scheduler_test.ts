@@ -137,7 +137,7 @@ describe("Background compaction", () => {
     const database = (await openDatabase(undefined, { sync: false })) as LevelDatabase;
     const [pacer, tasks] = [new Pacer(), new TaskList()];
     const kinds: string[] = [];
-    pacer.pauseAfter = () => Infinity;
+    pacer.pauseAfterHousekeeping = () => Infinity;
     database.isFull = () => {
       kinds.push(tasks.running[0]?.kind ?? "none");
       return Promise.resolve(kinds.length === 2);
@@ -215,6 +215,14 @@ describe("CompactionScheduler", () => {
 
     await runFor(50, DELETE);
     await runFor(60);
+    expect(compactionCount).to.equal(1);
+  });
+
+  it("waits for the end of a mass deletion", async () => {
+    await runFor(500, DELETE);
+    expect(compactionCount).to.equal(0);
+
+    await runFor(20, HEARTBEAT);
     expect(compactionCount).to.equal(1);
   });
 

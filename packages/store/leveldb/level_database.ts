@@ -375,7 +375,7 @@ export class LevelDatabase implements Database {
   /** The pause can be long, so it ends early when the load subsides or the disk becomes full. */
   async #pauseCompaction(pacer: Pacer, durationMs: number): Promise<void> {
     const startedAt = performance.now();
-    const isOver = () => performance.now() - startedAt >= pacer.pauseAfter(durationMs);
+    const isOver = () => performance.now() - startedAt >= pacer.pauseAfterHousekeeping(durationMs);
     while (!isOver() && !this.#isClosed && !(await this.isFull())) {
       await sleepInBackground(PAUSE_POLL_INTERVAL_MS);
     }

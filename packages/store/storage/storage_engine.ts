@@ -7,7 +7,7 @@
 //     Scrubber             the background search for corruption
 import type { EventEmitter } from "node:events";
 import process from "node:process";
-import { Pacer, sleepInBackground, TaskList } from "@dnd/async";
+import { Pacer, SLICE_MS, sleepInBackground, TaskList } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import type { Database } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
@@ -193,8 +193,9 @@ export class StorageEngine {
     const startedAt = performance.now();
     try {
       while (!isRecovering() && (await this.#scrubber.runSliceIfDue())) {
-        // With a read always in flight, a script that has not closed its map could not exit.
-        await sleepInBackground(0);
+        // Even a pause of 0 matters: with a read always in flight, a script that has not closed its
+        // map could not exit.
+        await sleepInBackground(this.pacer.pauseAfterHousekeeping(SLICE_MS));
       }
     } catch (error) {
       this.#reportFailure("scrub", error as Error);
