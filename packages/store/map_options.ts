@@ -62,8 +62,6 @@ export interface MapEntriesOptions {
 
 /** Options for `VersionedMap.merge`. */
 export interface MergeOptions {
-  /** For a one-time move of many keys: saves CPU time, at the cost of more disk writes. */
-  isBulk?: boolean;
   /** Receives each entry that a full disk refuses. Default: the merge fails with `storage-full`. */
   onRefused?: ((entry: Entry) => void) | undefined;
 }

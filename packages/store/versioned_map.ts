@@ -63,7 +63,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     | "scanInternalEntries"
   >;
   /** The state of the write queue. */
-  readonly writer: Pick<GroupCommit, "isStalled" | "hasRoomFor" | "flush">;
+  readonly writer: Pick<GroupCommit, "isStalled" | "hasRoomFor" | "flush" | "withBulkLoad">;
   readonly disk: Pick<Database, "availableBytes" | "isFull" | "diskUsage">;
   /** Lets the caller tie a snapshot of its own state to the contents of this map. */
   readonly witness: Database["witness"];
@@ -227,10 +227,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    *   entry is invalid, in which case none is merged; `storage-full` or `too-many-requests`, in
    *   which case some may be
    */
-  async merge(
-    entries: readonly Entry[],
-    { onRefused, isBulk }: MergeOptions = {},
-  ): Promise<Entry[]> {
+  async merge(entries: readonly Entry[], { onRefused }: MergeOptions = {}): Promise<Entry[]> {
     for (const entry of entries) {
       checkEntry(entry);
     }
@@ -240,7 +237,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
         const entry = mergeEntry(incoming, current, this.clock);
         return entry === undefined ? { action: "skip" } : { action: "put", entry };
       };
-      return { key: incoming.key, valueBytes: incoming.value?.length, isBulk, decide };
+      return { key: incoming.key, valueBytes: incoming.value?.length, decide };
     });
     const results = await this.#engine.writer.applyAll(mutations);
 
@@ -261,15 +258,12 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    * Removes keys without leaving tombstones, for example after handing them off. A key that no
    * longer has the given version is kept.
    */
-  async purge(
-    versions: readonly KeyVersion[],
-    { isBulk }: Pick<MergeOptions, "isBulk"> = {},
-  ): Promise<void> {
+  async purge(versions: readonly KeyVersion[]): Promise<void> {
     const purges = versions.map(({ key, version }) => {
       const decide = (current: EntryHeader | undefined): Decision => ({
         action: current?.version === version ? "purge" : "skip",
       });
-      return { key, isBulk, decide };
+      return { key, decide };
     });
     await this.#engine.writer.applyAllOrThrow(purges);
   }

@@ -123,8 +123,10 @@ export class BulkCopy {
   }
 
   async #run(pass: Pass, task: Task, signal: AbortSignal): Promise<void> {
+    const { partitions, keysPerPartition } = pass;
+    const load = { partitions, expectedKeys: keysPerPartition * partitions.length };
     try {
-      await this.#copy(pass, task, signal);
+      await this.#context.map.writer.withBulkLoad(load, () => this.#copy(pass, task, signal));
     } catch (error) {
       this.#failedSourceId = pass.source.id;
       task.error = error as Error;
@@ -177,7 +179,7 @@ export class BulkCopy {
   async #store(entries: Entry[]): Promise<void> {
     // A partition may have been reassigned since its page was requested.
     const wanted = entries.filter(({ key }) => this.#isWanted(partitionOf(key)));
-    const stored = await mergeReplicated(this.#context, wanted, "copy");
+    const stored = await mergeReplicated(this.#context, wanted);
     this.#context.events.emit("entriesRepaired", { direction: "pulled", count: stored.length });
   }
 }

@@ -69,7 +69,7 @@ export class Purger {
       // Once the purge is cancelled, the scan may have seen a write that only this node has.
       const isWanted = placement.states.isPurging(partition);
       if (isWanted) {
-        this.#lastSlice = { partition, committed: map.purge(batch.splice(0), { isBulk: true }) };
+        this.#lastSlice = { partition, committed: map.purge(batch.splice(0)) };
         await this.#lastSlice.committed;
       }
       return isWanted;

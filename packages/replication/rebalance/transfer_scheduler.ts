@@ -122,7 +122,9 @@ export class TransferScheduler {
 
   #forecast(attempts: Attempt[], hasHeardFromAllPeers: boolean): Forecast[] {
     const evidence = { stateOf: this.#expectedState.bind(this), hasHeardFromAllPeers };
-    return attempts.map((attempt) => ({ ...attempt, ...assess(this.#context, attempt, evidence) }));
+    return attempts.map((attempt) =>
+      Object.assign(assess(this.#context, attempt, evidence), attempt),
+    );
   }
 
   #expectedState(id: string, partition: number): PartnerState {
@@ -154,7 +156,7 @@ export class TransferScheduler {
    */
   #isReplicaHandoff({ partition }: Forecast): boolean {
     const { placement } = this.#context;
-    return !placement.isAssigned(partition) && placement.states.registered.has(partition);
+    return !placement.isAssigned(partition) && placement.states.stateOf(partition) !== "absent";
   }
 
   #awaitsBootstrap(forecast: Forecast): boolean {

@@ -180,9 +180,9 @@ export class Quarantine {
       if (batch.done === true) {
         return false;
       }
-      await quarantineStore.merge(batch.value, { isBulk: true });
+      await quarantineStore.merge(batch.value);
       // This keeps a key that a client has overwritten since it was scanned.
-      await this.#map.purge(batch.value, { isBulk: true });
+      await this.#map.purge(batch.value);
       task.advance(batch.value.length);
       return true;
     };

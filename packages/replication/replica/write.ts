@@ -21,7 +21,7 @@ import { isWritable, type ReplicaContext, replicaStatus } from "./replica.ts";
 export async function mergeWhatFits(
   { map, placement, publish }: ReplicaContext,
   received: readonly Entry[],
-  origin: "write" | "repair" | "copy" = "repair",
+  origin: "write" | "repair" = "repair",
 ): Promise<{ stored: Entry[]; refused: Entry[] }> {
   const isAccepted = ({ key }: Entry) => isWritable(placement, key);
   const entries = origin === "write" ? received.filter(isAccepted) : received;
@@ -29,10 +29,7 @@ export async function mergeWhatFits(
   try {
     const hasRegisters = entries.some(({ key }) => isInternalKey(key));
     const needed = hasRegisters ? await withoutObsoleteRegisters(map, entries) : entries;
-    const stored = await map.merge(needed, {
-      isBulk: origin === "copy",
-      onRefused: (entry) => refused.push(entry),
-    });
+    const stored = await map.merge(needed, { onRefused: (entry) => refused.push(entry) });
     placement.markMissed(refused);
     if (origin === "write") {
       publish(stored);
@@ -50,9 +47,8 @@ export async function mergeWhatFits(
 export async function mergeReplicated(
   context: ReplicaContext,
   entries: readonly Entry[],
-  origin: "repair" | "copy" = "repair",
 ): Promise<Entry[]> {
-  const { stored, refused } = await mergeWhatFits(context, entries, origin);
+  const { stored, refused } = await mergeWhatFits(context, entries);
   if (refused.length > 0) {
     throw diskFullError();
   }

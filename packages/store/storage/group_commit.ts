@@ -17,13 +17,13 @@ import { counterRowWrite, type Database, type RowWrite } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
 import { closedError } from "../store_error.ts";
 import type { DigestTracker } from "./digest_tracker.ts";
+import { IndexLookup } from "./index_lookup.ts";
 import type { KeyCounter } from "./key_counter.ts";
 import type { CommitEvent } from "./map_events.ts";
 import type { RecordCache } from "./record_cache.ts";
 import {
   decodeIndexRow,
   decodeValueRow,
-  indexRow,
   type KeyChange,
   rowWritesFor,
   SIZE_ROW,
@@ -62,6 +62,7 @@ export interface GroupCommitOptions {
 /** Serializes all writes to a database, and commits them in groups. */
 export class GroupCommit {
   readonly #database: Database;
+  readonly #index: IndexLookup;
   readonly #options: GroupCommitOptions;
   readonly #enqueue = batched<Mutation, Entry | undefined>(
     (mutations) => this.#commit(mutations).finally(() => this.#endCommit()),
@@ -80,6 +81,7 @@ export class GroupCommit {
 
   constructor(database: Database, options: GroupCommitOptions) {
     this.#database = database;
+    this.#index = new IndexLookup(database);
     this.#options = options;
   }
 
@@ -139,6 +141,22 @@ export class GroupCommit {
       return run();
     }
     return new Promise((resolve) => this.#afterCommit.push(() => resolve(run())));
+  }
+
+  /**
+   * Makes it cheaper to write new keys into partitions that are almost empty, while `load` runs.
+   * That takes two bytes of memory for each expected key, and changes no result.
+   */
+  async withBulkLoad(
+    { partitions, expectedKeys }: { partitions: readonly number[]; expectedKeys: number },
+    load: () => Promise<void>,
+  ): Promise<void> {
+    try {
+      await this.betweenCommits(() => this.#index.startFilter(partitions, expectedKeys));
+      await load();
+    } finally {
+      this.#index.dropFilter();
+    }
   }
 
   /** Rejects new mutations, and waits for the queued ones. */
@@ -209,6 +227,8 @@ export class GroupCommit {
     const { cache } = this.#options;
     for (const { key } of mutations.filter(({ bypassesCache }) => bypassesCache)) {
       cache.invalidate(key);
+      // Corruption can create a row that no commit has written.
+      this.#index.recordWrite(key);
     }
 
     const headers = new Map<string, EntryHeader>();
@@ -224,11 +244,8 @@ export class GroupCommit {
       }
     }
 
-    const method = mutations.some(({ isBulk }) => isBulk) ? "getTogether" : "getEach";
-    const contents =
-      uncachedKeys.length === 0 ? [] : await this.#database[method](uncachedKeys.map(indexRow));
-    for (const [position, key] of uncachedKeys.entries()) {
-      const content = contents[position];
+    const contents = uncachedKeys.length === 0 ? [] : await this.#index.read(uncachedKeys);
+    for (const [key, content] of contents) {
       const header = decodeIndexRow(content, key);
       if (header !== undefined) {
         headers.set(key, header);
@@ -261,6 +278,7 @@ export class GroupCommit {
       sizes.addedBytes += change.after ? storedBytesOf(change.after) : 0;
       sizes.obsoleteBytes += change.before ? storedBytesOf(change.before) : 0;
       rowWrites.push(...rowWritesFor(change));
+      this.#index.recordWrite(change.key);
     }
     rowWrites.push(counterRowWrite(SIZE_ROW, keyCounter.count + sizeDelta));
 
@@ -283,6 +301,7 @@ export class GroupCommit {
   /** Reloads the cache, the key count and the digests, which may not match a reopened database. */
   async #reloadState(): Promise<void> {
     this.#options.cache.clear();
+    this.#index.dropFilter();
     this.#options.digestTracker.clear();
     await this.#options.keyCounter.load();
   }

@@ -27,8 +27,6 @@ export interface Mutation {
   valueBytes?: number;
   /** Whether `decide` must see what is on disk, even if the key is cached. */
   bypassesCache?: boolean;
-  /** See `MergeOptions.isBulk`. */
-  isBulk?: boolean | undefined;
   decide: (current: EntryHeader | undefined) => Decision;
 }
 

@@ -1,4 +1,5 @@
 // These scenarios test rebalance/bulk_copy.ts of @dnd/replication.
+import { SLICE_ENTRIES } from "@dnd/async";
 import { decode, encode, partitionOf } from "@dnd/protocol";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { SimulatedDisk } from "../cluster/disk.ts";
@@ -190,7 +191,8 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
       const merge = receiver.map.merge.bind(receiver.map);
       const deletedKeys: string[] = [];
       receiver.map.merge = async (entries, options) => {
-        if (options?.isBulk === true) {
+        // The batches of client writes are much smaller than the slices of a copy.
+        if (entries.length === SLICE_ENTRIES && isRunning(receiver, "copy")) {
           const keys = [...entries].slice(0, 3).map(({ key }) => key);
           deletedKeys.push(...keys);
           await deleteKeys(source, keys);

@@ -1,0 +1,129 @@
+// Finds the index rows that a commit compares its mutations with. Clients' writes wait meanwhile,
+// and a point read for each key would take most of the time of a transfer. Two shortcuts avoid it:
+//
+// - A bulk copy writes keys that are new. A Bloom filter proves that without reading.
+// - A purge deletes many keys of one bucket. Their rows are adjacent, so one scan finds them.
+import { crc32 } from "node:zlib";
+import { bucketOf, BUCKETS_PER_PARTITION, partitionOf } from "@dnd/protocol";
+import { type Database, type Row, type RowRange, sortsBefore, successorOf } from "../database.ts";
+import { indexRange, indexRow, keyOfRow } from "./row_layout.ts";
+
+/** With one hash function, the filter then fails to rule out at most 6% of the new keys. */
+const FILTER_BYTES_PER_KEY = 2;
+const MAX_FILTER_BYTES = 32 * 1024 * 1024;
+
+/** The filter leaves out a partition that has this many keys, because loading it is not paced. */
+const MAX_LOADED_KEYS = 100;
+
+const MIN_KEYS_PER_SCAN = 8;
+
+/** If the wanted rows are further apart than this, point reads are cheaper. */
+const MAX_SCANNED_ROWS_PER_KEY = 4;
+
+/** A Bloom filter that has every key of some partitions, including those of tombstones. */
+class KeyFilter {
+  readonly partitions = new Set<number>();
+  readonly #bytes: Uint8Array;
+
+  constructor(expectedKeys: number) {
+    const size = Math.min(Math.ceil(expectedKeys) * FILTER_BYTES_PER_KEY, MAX_FILTER_BYTES);
+    this.#bytes = new Uint8Array(size + 1);
+  }
+
+  add(key: string): void {
+    const { index, mask } = this.#locate(key);
+    this.#bytes[index] = (this.#bytes[index] ?? 0) | mask;
+  }
+
+  rulesOut(key: string): boolean {
+    const { index, mask } = this.#locate(key);
+    return ((this.#bytes[index] ?? mask) & mask) === 0 && this.partitions.has(partitionOf(key));
+  }
+
+  #locate(key: string): { index: number; mask: number } {
+    const hash = crc32(key);
+    return { index: (hash >>> 3) % this.#bytes.length, mask: 1 << (hash & 7) };
+  }
+}
+
+export class IndexLookup {
+  readonly #database: Database;
+  #filter: KeyFilter | undefined;
+
+  constructor(database: Database) {
+    this.#database = database;
+  }
+
+  /** Returns the contents of the index rows that exist, by key. */
+  async read(keys: readonly string[]): Promise<Map<string, Buffer | undefined>> {
+    const contents = new Map<string, Buffer | undefined>();
+    const candidates = keys.filter((key) => this.#filter?.rulesOut(key) !== true);
+    if (candidates.length >= MIN_KEYS_PER_SCAN) {
+      const groups = groupByBucket(candidates).filter(({ length }) => length >= MIN_KEYS_PER_SCAN);
+      await Promise.all(groups.map((group) => this.#scanInto(contents, group)));
+    }
+
+    const rest = candidates.filter((key) => !contents.has(key));
+    if (rest.length > 0) {
+      const rows = await this.#database.getEach(rest.map(indexRow));
+      rest.forEach((key, position) => contents.set(key, rows[position]));
+    }
+    return contents;
+  }
+
+  /** Must be called before the key's row is written. */
+  recordWrite(key: string): void {
+    this.#filter?.add(key);
+  }
+
+  /** Replaces the filter. Call it between commits, or it could miss the keys of the running one. */
+  async startFilter(partitions: readonly number[], expectedKeys: number): Promise<void> {
+    const filter = new KeyFilter(expectedKeys);
+    this.#filter = filter;
+
+    for (const partition of partitions) {
+      const from = partition * BUCKETS_PER_PARTITION;
+      const range = indexRange(from, from + BUCKETS_PER_PARTITION);
+      const rows = await this.#scan(range, MAX_LOADED_KEYS);
+      if (rows.length < MAX_LOADED_KEYS) {
+        rows.forEach(([name]) => filter.add(keyOfRow(name)));
+        filter.partitions.add(partition);
+      }
+    }
+  }
+
+  dropFilter(): void {
+    this.#filter = undefined;
+  }
+
+  async #scanInto(contents: Map<string, Buffer | undefined>, keys: string[]): Promise<void> {
+    const first = keys.reduce((a, b) => (sortsBefore(a, b) ? a : b));
+    const last = keys.reduce((a, b) => (sortsBefore(a, b) ? b : a));
+    const range = { gte: indexRow(first), lt: successorOf(indexRow(last)) };
+    const rows = await this.#scan(range, MAX_SCANNED_ROWS_PER_KEY * keys.length);
+
+    const wanted = new Set(keys.map(indexRow));
+    for (const [name, content] of rows.filter(([candidate]) => wanted.has(candidate))) {
+      contents.set(keyOfRow(name), content);
+    }
+  }
+
+  async #scan(range: RowRange, limit: number): Promise<Row[]> {
+    const rows: Row[] = [];
+    for await (const page of this.#database.scan({ ...range, limit, isShort: true })) {
+      rows.push(...page);
+    }
+    return rows;
+  }
+}
+
+function groupByBucket(keys: readonly string[]): string[][] {
+  const groups = new Map<number, string[]>();
+  for (const key of keys) {
+    const bucket = bucketOf(key);
+    const group = groups.get(bucket) ?? [];
+    group.push(key);
+    groups.set(bucket, group);
+  }
+  return [...groups.values()];
+}
