@@ -5,16 +5,14 @@
 //     npx nx run bench:comparison -- --only put,get      runs some cases
 //     npx nx run bench:comparison -- --checkout ../old   measures another built checkout
 import { resolve } from "node:path";
-import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { parsePositive, runProgram, select } from "@dnd/harness";
+import { ROOT } from "../pages.ts";
 import { CASES } from "./cases.ts";
 import { describeEnvironment, withInstalledDrivers } from "./environment.ts";
 import { DEFAULT_SETTINGS, measureCases } from "./measure.ts";
 import { publish } from "./report/publish.ts";
 import { renderReport } from "./report/tables.ts";
-
-const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 
 await runProgram(async () => {
   const { values: flags } = parseArgs({

@@ -1,17 +1,25 @@
 // Runs a cluster as a session store under a fixed load, through the events of its life. Linux only.
 // It exits with 1 after a wrong reply, or a phase that has failed or has not ended.
 // options.ts has the flags.
+import { join } from "node:path";
 import { runProgram, select } from "@dnd/harness";
+import { ROOT } from "../pages.ts";
 import { Deployment, poll } from "./deployment.ts";
 import { fill } from "./fill.ts";
 import { Load } from "./load.ts";
 import { parseOptions } from "./options.ts";
 import { type Bench, PHASES } from "./phases.ts";
+import { publish } from "./publish.ts";
 import { Recorder } from "./recorder.ts";
 import { HEADER } from "./report.ts";
 
 await runProgram(async () => {
   const options = parseOptions();
+  if (options.publish !== undefined) {
+    await publish(options.publish, join(ROOT, "packages/docs"));
+    return 0;
+  }
+
   const phases = select(PHASES, options.phases);
   await using deployment = new Deployment(options);
   const recorder = new Recorder(deployment, options);

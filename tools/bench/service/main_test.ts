@@ -1,10 +1,12 @@
 import { execFile } from "node:child_process";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { copyFile, mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { TEST_TIMEOUT_MS } from "@dnd/harness";
 import { expect } from "chai";
+import { ROOT } from "../pages.ts";
+import { publish } from "./publish.ts";
 import type { Report } from "./report.ts";
 
 /** Starting processes takes most of the time, and one node is enough for every phase. */
@@ -48,7 +50,7 @@ describe("bench:service", function () {
   }
 
   // Commands may time out on a busy machine, so only some have to succeed.
-  it("ends every phase without a wrong reply", async () => {
+  it("ends every phase without a wrong reply, in a report that can be published", async () => {
     const { phases, seconds, levels } = await run();
 
     expect(phases.map(({ name }) => name).join(" ")).to.equal(
@@ -65,5 +67,12 @@ describe("bench:service", function () {
       "pendingPartitions",
       "repairBacklog",
     ]);
+
+    const page = join(directory, "benchmarks.md");
+    await copyFile(join(ROOT, "packages/docs/benchmarks.md"), page);
+    await publish(join(directory, "report.json"), directory);
+    expect(await readFile(page, "utf8")).to.match(/\| steady +\| \d\.\d\d /);
+    const chart = await readFile(join(directory, "service.svg"), "utf8");
+    expect(chart).to.include(">steady<").and.not.include("NaN");
   });
 });

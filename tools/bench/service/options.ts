@@ -12,12 +12,13 @@ const USAGE = `npx nx run bench:service -- --memory-mib 1024 --phases steady,res
 --nodes 3             not counting the one that joins
 --phases <list>       any of steady,dbsize,export,restart,join,leave,expire; they may repeat
 --steady-seconds 60   the length of the steady phase
---limit-seconds 900   for each phase, except the fill and the steady one
+--limit-seconds 3600  for each phase, except the fill and the steady one
 --expiring-keys <n>   default: a tenth of --keys
 --data-dir <path>     the data and logs, which are kept; default: in the temporary directory
 --memory-mib <n>      a cgroup for each node, which needs root; the Helm chart allows 1024
 --open-files <n>      "ulimit -n" for each node
---report <file>       default: .reports/service/<time>.json, see "report.ts"`;
+--report <file>       default: .reports/service/<time>.json, see "report.ts"
+--publish <file>      runs nothing, and writes that report into packages/docs`;
 
 export function parseOptions() {
   const text = { type: "string" } as const;
@@ -34,6 +35,7 @@ export function parseOptions() {
       "memory-mib": text,
       "open-files": text,
       report: text,
+      publish: text,
       help: { type: "boolean" },
     },
   });
@@ -59,11 +61,12 @@ export function parseOptions() {
     rate: integer("rate") ?? 500,
     phases: values.phases,
     steadySeconds: integer("steady-seconds") ?? 60,
-    limitSeconds: integer("limit-seconds") ?? 900,
+    limitSeconds: integer("limit-seconds") ?? 3600,
     expiringKeys: integer("expiring-keys") ?? Math.ceil(keys / 10),
     dataDir: resolve(values["data-dir"] ?? join(tmpdir(), `dnd-bench-service-${nodes}`)),
     memoryMib: integer("memory-mib"),
     openFiles: integer("open-files"),
+    publish: values.publish,
     report: values.report ?? `.reports/service/${timestamp}.json`,
   };
 }

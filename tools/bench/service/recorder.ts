@@ -9,7 +9,14 @@ import type { Deployment } from "./deployment.ts";
 import { formatLevels, type Levels, readLevels } from "./levels.ts";
 import type { Outcome } from "./load.ts";
 import type { Options } from "./options.ts";
-import { formatRow, type PhaseReport, type Report, summarize, type Summary } from "./report.ts";
+import {
+  countErrors,
+  formatRow,
+  type PhaseReport,
+  type Report,
+  summarize,
+  type Summary,
+} from "./report.ts";
 import { UsageMeter } from "./usage.ts";
 
 const SAMPLE_INTERVAL_MS = 200;
@@ -133,7 +140,7 @@ export class Recorder {
     }
 
     const { commands, errors, p999Ms } = summarize(this.#recent.splice(0));
-    const errorCount = Object.values(errors).reduce((sum, count) => sum + count, 0);
+    const errorCount = countErrors({ errors });
     const load =
       commands === 0
         ? "no replies"

@@ -63,7 +63,7 @@ const MIN_COLUMN_WIDTH = 7;
 const COLUMNS: [title: string, digits: number, valueOf: (phase: PhaseReport) => number][] = [
   ["seconds", 1, (phase) => phase.durationSeconds],
   ["commands", 0, (phase) => phase.commands],
-  ["errors", 0, (phase) => Object.values(phase.errors).reduce((sum, count) => sum + count, 0)],
+  ["errors", 0, countErrors],
   ["p50 ms", 1, (phase) => phase.p50Ms],
   ["p99 ms", 0, (phase) => phase.p99Ms],
   ["p99.9 ms", 0, (phase) => phase.p999Ms],
@@ -95,6 +95,14 @@ export function formatRow(phase: PhaseReport): string {
   ].join("\n  ");
 }
 
-function total({ nodes }: PhaseReport, counter: keyof Usage): number {
+export function phasesUnderLoad({ phases }: Report): PhaseReport[] {
+  return phases.filter(({ commands }) => commands > 0);
+}
+
+export function countErrors({ errors }: Pick<Summary, "errors">): number {
+  return Object.values(errors).reduce((sum, count) => sum + count, 0);
+}
+
+export function total({ nodes }: PhaseReport, counter: keyof Usage): number {
   return Object.values(nodes).reduce((sum, usage) => sum + usage[counter], 0);
 }

@@ -1,14 +1,7 @@
 // Draws throughput as bar charts: one panel for each case that compares systems.
-//
-// The colours are mid-tones that are legible on light and dark backgrounds. A media query would
-// follow the operating system instead of the embedding page, and needs an inline style sheet, which
-// the Content Security Policy of the documentation forbids.
+import { COLORS, formatNumber, svgDocument } from "../../pages.ts";
 import type { Result } from "../measure.ts";
-import { formatNumber, medianOf } from "./figures.ts";
-
-const TEXT_COLOR = "#777d86";
-const DND_COLOR = "#3f7fe8";
-const RIVAL_COLOR = "#8f969f";
+import { medianOf } from "./figures.ts";
 
 const COLUMN_COUNT = 2;
 const COLUMN_WIDTH = 380;
@@ -44,15 +37,7 @@ export function renderChart(results: readonly Result[]): string {
 
   const width = COLUMN_COUNT * COLUMN_WIDTH;
   const height = top - LINE_HEIGHT;
-  return [
-    `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" ` +
-      `viewBox="0 0 ${width} ${height}" role="img" font-family="system-ui, sans-serif" ` +
-      `font-size="14" fill="${TEXT_COLOR}">`,
-    `<title>${TITLE}</title>`,
-    `<text y="18">${TITLE}</text>`,
-    ...panels,
-    "</svg>\n",
-  ].join("\n");
+  return svgDocument({ title: TITLE, width, height }, panels);
 }
 
 function renderBars(results: readonly Result[]): string[] {
@@ -62,7 +47,7 @@ function renderBars(results: readonly Result[]): string[] {
     const opsPerSecond = medianOf(result, "opsPerSecond");
     const baseline = (index + 1) * LINE_HEIGHT;
     const width = Math.round((MAX_BAR_WIDTH * opsPerSecond) / maximum);
-    const color = result.driver.startsWith("dnd") ? DND_COLOR : RIVAL_COLOR;
+    const color = result.driver.startsWith("dnd") ? COLORS.primary : COLORS.secondary;
 
     return [
       `<text y="${baseline}">${result.driver}</text>`,

@@ -1,12 +1,12 @@
 // Renders a run as Markdown, for the terminal, the benchmarks page and the README.
 import { joinBlocks, table } from "@dnd/reference/markdown";
+import { formatNumber } from "../../pages.ts";
 import type { CaseName } from "../cases.ts";
 import type { Environment } from "../environment.ts";
 import { DEFAULT_SETTINGS, type Result, type Settings } from "../measure.ts";
 import { dndWithClient, dndWithWrk } from "../systems/dnd.ts";
 import { etcd } from "../systems/etcd.ts";
-import { formatNumber, formatRange, medianOf, valuesOf } from "./figures.ts";
-import { renderTargets } from "./targets.ts";
+import { formatRange, medianOf, valuesOf } from "./figures.ts";
 
 const SUMMARY_CASES: CaseName[] = ["put", "get", "single-put"];
 
@@ -19,7 +19,6 @@ export interface Report extends Environment {
 export function renderReport(report: Report): string {
   const { date, machine, loadAverage, settings, results } = report;
   const versions = Object.entries(report.versions).map((entry) => entry.join(" "));
-  const targets = renderTargets(results);
 
   return joinBlocks([
     renderWarning(settings),
@@ -29,10 +28,8 @@ export function renderReport(report: Report): string {
       `- Machine: ${machine}. Load average at the start: ${loadAverage.toFixed(2)}.`,
       `- Versions: ${versions.join(", ")}.`,
     ].join("\n"),
-    "## Results",
     "Each figure is the median of the rounds. CPU time is in microseconds per operation.",
     renderResults(results),
-    targets === "" ? "" : `## Targets\n\n${targets}`,
   ]);
 }
 
