@@ -91,6 +91,8 @@ export interface Host {
   readonly keyspace: Keyspace;
   /** The version of the server, for `INFO`. */
   readonly version: string;
+  /** Whether the data survives a restart, for `CONFIG GET appendonly`. Default: false. */
+  readonly isPersistent?: boolean;
   /**
    * Returns what a password permits, or undefined if it is not valid. It is called for every
    * command, and `password` is undefined before `AUTH`. A server that requires no password returns

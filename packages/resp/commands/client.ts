@@ -1,9 +1,9 @@
 // The commands that set up a connection, and those with which a client learns about the server.
 import { compileGlob } from "../glob.ts";
-import { DATABASE_COUNT } from "../keys.ts";
+import { DATABASE_COUNT, databasePrefix } from "../keys.ts";
 import { OK, type ProtocolVersion, type Reply, ReplyError, toText } from "../reply.ts";
 import { arityError, quote, syntaxError, toInteger, toKeyword } from "./arguments.ts";
-import { type ClientState, type Command, replyWith } from "./command.ts";
+import { type ClientState, type Command, type Plan, replyWith } from "./command.ts";
 
 /**
  * The Redis version that the server reports, and whose replies and error texts it follows. Clients
@@ -97,8 +97,11 @@ function hello([version, ...options]: readonly Buffer[], client: ClientState): R
   ]);
 }
 
-/** To a client, every node looks like a primary without replicas. */
-function info(requested: string[], { host }: ClientState): Reply {
+/**
+ * To a client, every node looks like a primary without replicas. A field that dnd does not measure,
+ * such as `avg_ttl`, is left out, because tools would take a zero for a fact.
+ */
+function info(requested: string[], { host }: ClientState): Plan {
   const sections = {
     Server: {
       redis_version: REDIS_VERSION,
@@ -118,11 +121,35 @@ function info(requested: string[], { host }: ClientState): Reply {
     [title.toLowerCase(), "default", "all", "everything"].some((name) => requested.includes(name));
   const texts = Object.entries(sections)
     .filter(([title]) => isRequested(title))
-    .map(([title, fields]) => {
-      const lines = Object.entries(fields).map(([name, value]) => `${name}:${value}\r\n`);
-      return `# ${title}\r\n${lines.join("")}`;
-    });
-  return { verbatim: texts.join("\r\n") };
+    .map(([title, fields]) => formatSection(title, fields));
+
+  // Counting scans the index. Clients send INFO when they connect, and monitoring tools send
+  // INFO ALL at every scrape, so neither includes the keyspace.
+  if (!requested.includes("keyspace")) {
+    return replyWith({ verbatim: texts.join("\r\n") });
+  }
+
+  const prefixes = Array.from({ length: DATABASE_COUNT }, (_, index) => databasePrefix(index));
+  return {
+    type: "databases",
+    prefixes,
+    deletesKeys: false,
+    async run(databases) {
+      const counts: Record<string, string> = {};
+      for (const [index, prefix] of prefixes.entries()) {
+        const { keyCount, expiringCount } = await databases.count(prefix);
+        if (keyCount > 0) {
+          counts[`db${index}`] = `keys=${keyCount},expires=${expiringCount}`;
+        }
+      }
+      return { verbatim: [...texts, formatSection("Keyspace", counts)].join("\r\n") };
+    },
+  };
+}
+
+function formatSection(title: string, fields: Record<string, string | number>): string {
+  const lines = Object.entries(fields).map(([name, value]) => `${name}:${value}\r\n`);
+  return `# ${title}\r\n${lines.join("")}`;
 }
 
 function getConfig(patterns: readonly Buffer[], { host }: ClientState): Reply {
@@ -131,7 +158,7 @@ function getConfig(patterns: readonly Buffer[], { host }: ClientState): Reply {
   }
 
   const parameters = {
-    appendonly: "yes",
+    appendonly: host.isPersistent === true ? "yes" : "no",
     "cluster-enabled": "no",
     databases: String(DATABASE_COUNT),
     maxmemory: "0",
@@ -263,10 +290,10 @@ export const CLIENT_COMMANDS: Command[] = [
   {
     name: "info",
     group: "server",
-    summary: "Returns the fields that clients check when they connect.",
+    summary: "Describes the server. Counts keys only if `keyspace` is named.",
     arity: -1,
     access: "read",
-    plan: (sections, client) => replyWith(info(sections.map(toKeyword), client)),
+    plan: (sections, client) => info(sections.map(toKeyword), client),
   },
   {
     name: "time",

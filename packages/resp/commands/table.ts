@@ -205,6 +205,10 @@ function named(names: readonly Buffer[], commandName: string): (CommandSpec | nu
 function describe({ name, arity, access, keys }: CommandSpec): Reply {
   const flag = { public: "no_auth", read: keys && "readonly", write: "write" }[access];
   const flags = new Set(flag === undefined ? [] : [{ simple: flag }]);
+  if (name.startsWith("eval")) {
+    // Without this flag, key positions of zero would mean that the command has no keys.
+    flags.add({ simple: "movablekeys" });
+  }
   const [categories, tips, keySpecs] = [new Set<Reply>(), new Set<Reply>(), new Set<Reply>()];
   const subcommands = subcommandsOf(name).map(describe);
 
