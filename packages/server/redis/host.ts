@@ -14,10 +14,18 @@ import type { RedisContext } from "./context.ts";
 const COMMAND_NAME = /^[a-z][a-z._| -]{0,31}$/;
 
 /**
- * An unsupported command that is not reported, because current clients send it on every connection
- * and work without it.
+ * Unsupported commands that are not reported, because no application's data depends on them.
+ * Clients send the first on every connection, and monitoring tools the others at every scrape. They
+ * still get an error: an empty SLOWLOG would claim that no command has been slow.
  */
-const FEATURE_PROBE = "client|maint_notifications";
+const PROBES = new Set([
+  "client|maint_notifications",
+  "client|list",
+  "commandlog",
+  "latency",
+  "memory",
+  "slowlog",
+]);
 
 /** The last valid password that a connection has looked up. */
 interface Login {
@@ -31,12 +39,14 @@ interface Login {
 export class ConnectionHost implements Host {
   readonly keyspace: Keyspace;
   readonly version: string = VERSION;
+  readonly isPersistent: boolean;
   readonly #context: RedisContext;
   readonly #credentials: Credentials;
   #login: Login | undefined;
 
   constructor(context: RedisContext, keyspace: Keyspace, credentials: Credentials) {
     this.keyspace = keyspace;
+    this.isPersistent = !context.core.settings.ephemeral;
     this.#context = context;
     this.#credentials = credentials;
   }
@@ -80,7 +90,7 @@ export class ConnectionHost implements Host {
 
   /** Some libraries swallow the error, so the operator has to learn of it from the node. */
   #reportUnsupported(input: string): void {
-    if (input === FEATURE_PROBE) {
+    if (PROBES.has(input)) {
       return;
     }
 

@@ -120,8 +120,10 @@ describe("The Redis port", function () {
     const { node, connect, metric } = await start({ logger });
     const client = connect();
 
-    // The client works without this feature, and every new connection asks for it.
-    expect(await client.call("CLIENT", "MAINT_NOTIFICATIONS", "ON")).to.match(/^-ERR/);
+    // Clients and monitoring tools send these all the time, and work without them.
+    for (const probe of ["CLIENT MAINT_NOTIFICATIONS ON", "LATENCY LATEST", "SLOWLOG LEN"]) {
+      expect(await client.call(...probe.split(" "))).to.match(/^-ERR/);
+    }
     for (const name of ["WATCH", "FUNCTION", "LPUSH", "ZADD", "ZADD", "forged\nline"]) {
       expect(await client.call(name)).to.match(/^-ERR/);
     }
@@ -135,6 +137,8 @@ describe("The Redis port", function () {
       70,
     );
     expect(warnings.filter((line) => String(line).includes("ZADD failed"))).to.have.length(1);
-    expect(warnings.join() + (await node.metrics())).not.to.match(/forged|maint_notifications/i);
+    expect(warnings.join() + (await node.metrics())).not.to.match(
+      /forged|maint_notifications|"latency"|slowlog/i,
+    );
   });
 });

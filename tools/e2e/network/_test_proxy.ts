@@ -2,10 +2,11 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
-import { type AddressInfo, connect, createServer } from "node:net";
+import { connect } from "node:net";
 import { join } from "node:path";
 import { becomesTrue, DEADLINE_MS } from "@dnd/harness";
 import { temporaryPath } from "../support/fixtures.ts";
+import { findFreePort } from "../support/free_port.ts";
 
 export type ProxyProgram = "nginx" | "haproxy";
 
@@ -79,14 +80,6 @@ function wrapNginxConfig(http: string): string {
   return `daemon off; master_process off; pid nginx.pid; error_log stderr;
     events {}
     http { access_log off; ${temporaryPaths} ${http} }`;
-}
-
-async function findFreePort(host: string): Promise<number> {
-  const server = createServer().listen(0, host);
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), "close");
-  return port;
 }
 
 function isListening(host: string, port: number): Promise<boolean> {
