@@ -1,9 +1,13 @@
 // Renders the "HTTP API" section of the reference page from a node's OpenAPI document.
 import { STATUS_CODES } from "node:http";
+import { isDeepStrictEqual } from "node:util";
 import { codeBlock, inlineCode, joinBlocks, table } from "./markdown.ts";
 
 /** Every response has these headers, so the page mentions them only once. */
 const COMMON_HEADERS = ["Dnd-Node", "X-Request-Id"];
+
+/** Many operations have these parameters, so the page describes them only once. */
+const COMMON_PARAMETERS = ["w", "r", "timeout", "ttl", "prefix", "if-match", "if-none-match"];
 
 /** The parts of an OpenAPI document that the page uses. */
 export interface OpenApiDocument {
@@ -16,9 +20,16 @@ interface Operation {
   operationId: string;
   summary: string;
   description?: string;
-  parameters: { name: string; in: string; description?: string; schema: JsonSchema }[];
+  parameters: Parameter[];
   requestBody?: { content: ContentByMediaType };
   responses: Record<string, OperationResponse>;
+}
+
+interface Parameter {
+  name: string;
+  in: string;
+  description?: string;
+  schema: JsonSchema;
 }
 
 interface OperationResponse {
@@ -45,13 +56,24 @@ interface JsonSchema {
 
 export function renderHttpApi({ paths, components }: OpenApiDocument): string {
   const inlinedPaths = inlineReferences(paths, components.schemas);
+  const parameters = Object.values(inlinedPaths)
+    .flatMap((operations) => Object.values(operations))
+    .flatMap((operation) => operation.parameters);
+  const common = COMMON_PARAMETERS.flatMap((name) => {
+    const named = parameters.filter((parameter) => parameter.name === name);
+    return named.find((parameter, index) => isAmong(named.slice(index + 1), parameter)) ?? [];
+  });
 
   return joinBlocks([
     "## HTTP API",
     "Every node also serves this API as an OpenAPI document at `/openapi.json`. All responses " +
       "identify the node in `Dnd-Node` and the request in `X-Request-Id`. Roles apply only if " +
       "the node has a token file.",
-    ...Object.entries(inlinedPaths).flatMap(([path, operations]) => renderPath(path, operations)),
+    "### Common parameters",
+    renderParameters(common),
+    ...Object.entries(inlinedPaths).flatMap(([path, operations]) =>
+      renderPath(path, operations, common),
+    ),
   ]);
 }
 
@@ -68,24 +90,38 @@ function inlineReferences<T>(json: T, schemas: Record<string, JsonSchema>): T {
   }) as T;
 }
 
-function renderPath(path: string, operations: Record<string, Operation>): string[] {
+/** An operation may give a common name its own meaning, so the whole definition is compared. */
+function isAmong(parameters: Parameter[], parameter: Parameter): boolean {
+  return parameters.some((other) => isDeepStrictEqual(other, parameter));
+}
+
+function renderParameters(parameters: Parameter[]): string {
+  const rows = parameters.map((parameter) => [
+    inlineCode(parameter.name),
+    parameter.in,
+    inlineCode(formatType(parameter.schema)),
+    parameter.description ?? "",
+  ]);
+  return table(["Parameter", "In", "Value", "Description"], rows);
+}
+
+function renderPath(
+  path: string,
+  operations: Record<string, Operation>,
+  common: Parameter[],
+): string[] {
   return Object.entries(operations).map(([method, operation]) => {
     const heading = inlineCode(`${method.toUpperCase()} ${path}`);
-    return joinBlocks([`### ${heading}`, renderOperation(operation)]);
+    return joinBlocks([`### ${heading}`, renderOperation(operation, common)]);
   });
 }
 
-function renderOperation(operation: Operation): string {
+function renderOperation(operation: Operation, common: Parameter[]): string {
   const { operationId, summary, description, parameters, requestBody, responses } = operation;
 
-  const parameterRows = parameters
-    .filter((parameter) => parameter.in !== "path")
-    .map((parameter) => [
-      inlineCode(parameter.name),
-      parameter.in,
-      inlineCode(formatType(parameter.schema)),
-      parameter.description ?? "",
-    ]);
+  const shared = parameters.filter((parameter) => isAmong(common, parameter));
+  const own = parameters.filter((each) => each.in !== "path" && !shared.includes(each));
+  const sharedNames = shared.map(({ name }) => inlineCode(name)).join(", ");
 
   const requestBodies = formatContent(requestBody?.content).map((body) => `Request body: ${body}`);
 
@@ -97,7 +133,8 @@ function renderOperation(operation: Operation): string {
   return joinBlocks([
     description === undefined ? `${summary}.` : `${summary}. ${description}`,
     `Operation id: ${inlineCode(operationId)}`,
-    table(["Parameter", "In", "Value", "Description"], parameterRows),
+    shared.length === 0 ? "" : `[Common parameters](#common-parameters): ${sharedNames}`,
+    renderParameters(own),
     codeBlock(joinBlocks([...requestBodies, ...successResponses])),
   ]);
 }
