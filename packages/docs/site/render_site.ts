@@ -12,6 +12,7 @@ const PAGE_NAMES = [
   "integrations.md",
   "languages.md",
   "redis.md",
+  "redis_migration.md",
   "deployment.md",
   "proxies.md",
   "private_ca.md",

@@ -5,7 +5,8 @@
 // - `<!-- run: command -->` performs a step that the reader does by hand, such as killing a node.
 // - A comment of the form `# prints text` or `// prints text` states expected output.
 // - A `bash` block does not run here. It is for steps that rebuild the repository, or that need
-//   Kubernetes or the tools of `e2e:openapi-check`.
+//   Kubernetes, a Redis server (see redis/migration_test.ts) or the
+//   tools of `e2e:openapi-check`.
 // - `~/dnd` is this repository. A page that runs `npm install` starts with nothing installed. The
 //   other pages have the `dnd` command and the workspace's packages.
 import { spawn, spawnSync } from "node:child_process";

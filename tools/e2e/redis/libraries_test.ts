@@ -15,7 +15,7 @@ import Keyv from "keyv";
 import { createClient } from "redis";
 import { serveApp } from "../adapters/_test_utils.ts";
 import { temporaryPath, useNodeProcesses } from "../support/fixtures.ts";
-import { requirePrograms, skip } from "../support/prerequisites.ts";
+import { PYTHON_CANDIDATES, requirePrograms, skip } from "../support/prerequisites.ts";
 import { encode } from "./_test_connection.ts";
 
 const ADMIN_TOKEN = "admin-0123456789abcdef0123456789abcdef";
@@ -24,8 +24,6 @@ const HOUR_SECONDS = 3600;
 const KEYS = Array.from({ length: 50 }, (_, index) => `key:${index}`);
 
 const DJANGO_APP = fileURLToPath(new URL("../../redis/django_app.py", import.meta.url));
-/** Debian installs its packages for the system's Python, which may not be first on the PATH. */
-const PYTHON_CANDIDATES = ["python3", "/usr/bin/python3"];
 
 for (const password of [undefined, WRITE_TOKEN]) {
   describe(`Redis libraries on a cluster ${password ? "with" : "without"} a password`, function () {
