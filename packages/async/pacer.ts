@@ -23,7 +23,8 @@ const SHARE_STEP = 0.05;
 
 /**
  * A slice that takes longer has mostly waited, behind requests or other programs. If that time were
- * charged too, long work would almost stop on a busy machine.
+ * charged too, long work would almost stop on a busy machine. The price is that a slice which
+ * really works for longer, as on a cold disk, gets more than its share.
  */
 const MAX_CHARGED_MS = 3 * SLICE_MS;
 

@@ -59,6 +59,7 @@ export type {
 } from "./messages.ts";
 export { ENCRYPTION_OVERHEAD, PacketCipher } from "./packet_cipher.ts";
 export {
+  BUCKET_COUNT,
   BUCKETS_PER_PARTITION,
   bucketOf,
   PARTITION_COUNT,

@@ -13,6 +13,9 @@ export const PARTITION_COUNT = 1024;
  */
 export const BUCKETS_PER_PARTITION = 64;
 
+/** The number of buckets in all partitions. */
+export const BUCKET_COUNT: number = PARTITION_COUNT * BUCKETS_PER_PARTITION;
+
 /** The number of scan positions in a bucket. */
 export const POSITIONS_PER_BUCKET: number = 2 ** 32;
 

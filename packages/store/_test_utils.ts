@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
+import { BUCKET_COUNT } from "@dnd/protocol";
 import { ClassicLevel } from "classic-level";
 import type { Level } from "./leveldb/level.ts";
-import { BUCKET_COUNT } from "./storage/row_layout.ts";
 import type { VersionedMap } from "./versioned_map.ts";
 
 export const HOUR_MS = 3_600_000;

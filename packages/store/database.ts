@@ -60,7 +60,7 @@ export interface Database {
   getSync(rowName: string): Buffer | undefined;
   /** Reads rows without blocking the event loop. Each may be from a different moment. */
   getEach(rowNames: string[]): Promise<(Buffer | undefined)[]>;
-  /** Reads rows from one snapshot. Like `getSync`, it may cause writes if it is used often. */
+  /** Reads rows from one snapshot. As with `getSync`, frequent use makes the engine compact. */
   getTogether(rowNames: string[]): Promise<(Buffer | undefined)[]>;
   /**
    * Yields the rows of a range in pages. A write during the scan may or may not be seen. `isShort`

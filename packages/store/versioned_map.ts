@@ -170,7 +170,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     }
 
     this.pacer.recordRequest();
-    const entry = this.#engine.reader.readValueSync(key);
+    const entry = this.#engine.reader.readEntrySync(key);
     return entry !== undefined && this.#isLive(entry) ? entry : undefined;
   }
 

@@ -43,7 +43,7 @@ export class BulkCopy {
   }
 
   /** Whether the sessions of a partition should wait for the copy. */
-  covers(partition: number): boolean {
+  delaysSessionsOf(partition: number): boolean {
     return this.#waiting.has(partition) && this.#isWanted(partition);
   }
 
@@ -88,7 +88,10 @@ export class BulkCopy {
     return isBootstrapping && placement.isAssigned(partition);
   }
 
-  /** Without a quorum, requests wait for this node, so it should finish partition by partition. */
+  /**
+   * Whether a majority is in sync. Otherwise requests wait for this node, and sessions restore the
+   * first partitions sooner than a copy does.
+   */
   #hasQuorum(partition: number, sessions: ReadonlyMap<string, SyncResult>): boolean {
     const inSync = [...sessions.values()].filter(
       ({ outcomes }) => outcomes[partition]?.isPeerInSync,
@@ -123,10 +126,9 @@ export class BulkCopy {
   }
 
   async #run(pass: Pass, task: Task, signal: AbortSignal): Promise<void> {
-    const { partitions, keysPerPartition } = pass;
-    const load = { partitions, expectedKeys: keysPerPartition * partitions.length };
+    const keyCount = pass.keysPerPartition * pass.partitions.length;
     try {
-      await this.#context.map.writer.withBulkLoad(load, () => this.#copy(pass, task, signal));
+      await this.#context.map.writer.withBulkLoad(keyCount, () => this.#copy(pass, task, signal));
     } catch (error) {
       this.#failedSourceId = pass.source.id;
       task.error = error as Error;

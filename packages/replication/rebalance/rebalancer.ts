@@ -104,7 +104,7 @@ export class Rebalancer {
     const chosenPartners = this.#scheduler.planSessions(attempts, hasHeardFromAllPeers);
     const transfers = new Map<number, Attempt & TransferSessions>();
     for (const attempt of attempts) {
-      const awaitsCopy = this.#copy.covers(attempt.partition);
+      const awaitsCopy = this.#copy.delaysSessionsOf(attempt.partition);
       const syncWith = new Set(awaitsCopy ? [] : chosenPartners.get(attempt.partition));
       const mergesSurvivors = this.#partitionsToMerge.has(attempt.partition);
       transfers.set(attempt.partition, { syncWith, mergesSurvivors, awaitsCopy, ...attempt });

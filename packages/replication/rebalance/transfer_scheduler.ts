@@ -122,6 +122,7 @@ export class TransferScheduler {
 
   #forecast(attempts: Attempt[], hasHeardFromAllPeers: boolean): Forecast[] {
     const evidence = { stateOf: this.#expectedState.bind(this), hasHeardFromAllPeers };
+    // This runs for hundreds of partitions in every round, and spreading two objects is slow.
     return attempts.map((attempt) =>
       Object.assign(assess(this.#context, attempt, evidence), attempt),
     );

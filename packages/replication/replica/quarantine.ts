@@ -11,13 +11,7 @@
 // A wrong clock would decide wrongly either way, so the absence is measured in confirmed time only.
 import { DndError } from "@dnd/api";
 import { sleepInBackground, SLICE_ENTRIES } from "@dnd/async";
-import {
-  BUCKETS_PER_PARTITION,
-  type Entry,
-  type KeyVersion,
-  PARTITION_COUNT,
-  type RpcName,
-} from "@dnd/protocol";
+import { BUCKET_COUNT, type Entry, type KeyVersion, type RpcName } from "@dnd/protocol";
 import { type Level, VersionedMap } from "@dnd/store";
 import { hasValue, TOMBSTONE_GRACE_MS, tombstoneOf, versionTime } from "@dnd/store/replica";
 import type { ReplicationEmitter } from "../events.ts";
@@ -32,7 +26,6 @@ const CLOCK_POLL_INTERVAL_MS = 100;
  * The wait for the time fails after this long, so that the caller can log why before it retries.
  */
 const CLOCK_TIMEOUT_MS = 5_000;
-const BUCKET_COUNT = PARTITION_COUNT * BUCKETS_PER_PARTITION;
 
 export interface QuarantineOptions {
   /** The last saved value of `quarantine.lastInMajorityAt`. Absent for a new node. */

@@ -8,10 +8,9 @@
 //
 // A page starts with the walk, whose first rows tell how large the prefix is.
 import {
-  BUCKETS_PER_PARTITION,
+  BUCKET_COUNT,
   bucketOf,
   isInternalKey,
-  PARTITION_COUNT,
   POSITIONS_PER_BUCKET,
   positionOf,
 } from "@dnd/protocol";
@@ -21,8 +20,6 @@ import type { PartitionSet } from "../placement/partition_set.ts";
 import { INDEX_ROWS_PER_SLICE } from "./count_page.ts";
 import { MAX_PAGE_ENTRIES, MAX_SCANNED_BYTES, MAX_SCANNED_ENTRIES } from "./list_page.ts";
 import { inTurn, type ReplicaContext, trackCoverage } from "./replica.ts";
-
-const BUCKET_COUNT = PARTITION_COUNT * BUCKETS_PER_PARTITION;
 
 /** The position after that of every key. */
 export const END_POSITION: number = BUCKET_COUNT * POSITIONS_PER_BUCKET;

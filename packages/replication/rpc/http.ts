@@ -1,4 +1,4 @@
-// What the client and the server of the HTTP transport have in common.
+// The identity, TLS options and response limit of both transports, and the reading of HTTP bodies.
 import type { IncomingMessage } from "node:http";
 import type { Psk } from "@dnd/protocol";
 
@@ -12,7 +12,7 @@ export interface PeerIdentity {
   clusterId?: () => string | undefined;
   /** The node id. Requests for another id, such as a previous user of the address, are refused. */
   id: string;
-  /** The first key encrypts outgoing requests, and all are accepted. Empty for plain HTTP. */
+  /** The first key encrypts outgoing requests, and all are accepted. Empty without encryption. */
   psks: readonly Psk[];
 }
 

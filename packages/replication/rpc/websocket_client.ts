@@ -48,7 +48,7 @@ export class WebSocketPool {
     this.#destination = destination;
   }
 
-  /** Whether a new pool would be no different. */
+  /** Whether the pool can be dropped: it has no call, connection or recent refusal. */
   get isUnused(): boolean {
     const hasConnections = this.#connections.some(({ isClosed }) => !isClosed);
     return this.#callCount === 0 && !hasConnections && performance.now() >= this.#refusedUntil;

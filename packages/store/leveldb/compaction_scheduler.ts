@@ -23,7 +23,7 @@ const GARBAGE_ROW = "c/garbage";
 const MIN_GARBAGE_BYTES = 4 * 1024 * 1024;
 const MIN_GARBAGE_FRACTION = 0.1;
 
-/** Garbage is left to LevelDB if as many bytes will be written within this time. */
+/** Garbage is left to LevelDB if as many bytes will be written or deleted within this time. */
 const HORIZON_MS = 3_600_000;
 
 /** The write rate is that of the current or the previous window, whichever is higher. */
@@ -49,7 +49,7 @@ export class CompactionScheduler {
   #databaseBytes = 0;
   /**
    * The bytes written or deleted in the last two windows. The rate before the store was opened is
-   * unknown, so it starts as infinite, which postpones compaction until a window has been measured.
+   * unknown, so it starts as infinite, which postpones compaction for the first window.
    */
   #writtenBytes = { previous: Infinity, current: 0 };
   #windowStartedAt = performance.now();

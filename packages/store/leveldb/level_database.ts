@@ -372,7 +372,7 @@ export class LevelDatabase implements Database {
     }
   }
 
-  /** The pause can be long, so it ends early when the load subsides or the disk becomes full. */
+  /** The pause can be long, so it ends early when the requests stop or the disk becomes full. */
   async #pauseCompaction(pacer: Pacer, durationMs: number): Promise<void> {
     const startedAt = performance.now();
     const isOver = () => performance.now() - startedAt >= pacer.pauseAfterHousekeeping(durationMs);

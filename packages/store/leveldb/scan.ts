@@ -24,7 +24,10 @@ const FIRST_PAGE_ROWS = 100;
 const PAGE_ROWS = 1_000;
 const MAX_PAGE_BYTES = 512 * 1024;
 
-/** An iterator keeps the memory of one trip to the thread pool until a full garbage collection. */
+/**
+ * An iterator keeps the memory of its last trip to the thread pool until a full garbage collection.
+ * A page with a known number of rows can take one large trip, because an empty one follows it.
+ */
 const TRIP_ROWS = 250;
 const TRIP_BYTES = 64 * 1024;
 
@@ -35,8 +38,6 @@ const TRIP_BYTES = 64 * 1024;
  * visible to V8, so large rows trigger the collection.
  */
 const retainedRows = new FinalizationRegistry(() => {});
-
-const ITERATOR_OPTIONS = { ...ROW_ENCODING, highWaterMarkBytes: TRIP_BYTES };
 
 type RowIterator = ReturnType<Level["iterator"]>;
 
@@ -62,12 +63,15 @@ export async function* scanPages(
   let pageEnd = lt;
   // A range that fits on the first page is read only once.
   let maxRows = Math.min(isShort ? Infinity : FIRST_PAGE_ROWS, limit + 1);
+  let knownRows: number | undefined;
 
   while (remaining > 0) {
-    const { rows, bytes, hasEnded } = await readRange(level, { gte, lt: pageEnd, values }, maxRows);
+    const range = { gte, lt: pageEnd, values };
+    const { rows, bytes, hasEnded } = await readRange(level, range, maxRows, knownRows);
     maxRows = 2 * PAGE_ROWS;
     if (!hasEnded) {
       pageEnd = lastNameOf(rows, { gte, lt: pageEnd });
+      knownRows = rows.length - 1;
       continue;
     }
 
@@ -85,6 +89,7 @@ export async function* scanPages(
     gte = pageEnd;
     const names = await readRange(level, { gte, lt, values: false }, pageRows + 1);
     pageEnd = names.hasEnded ? lt : lastNameOf(names.rows, { gte, lt });
+    knownRows = names.hasEnded ? names.rows.length : names.rows.length - 1;
   }
 }
 
@@ -100,7 +105,12 @@ export async function* scanSnapshot(
   }
 
   // The end is inclusive, because a seek beyond the range would read the end of the whole database.
-  const iterator = openIterator(level, { gte, lt: successorOf(lt), ...ITERATOR_OPTIONS });
+  const iterator = openIterator(level, {
+    gte,
+    lt: successorOf(lt),
+    highWaterMarkBytes: TRIP_BYTES,
+    ...ROW_ENCODING,
+  });
   try {
     for (let pageRows = FIRST_PAGE_ROWS; ; pageRows = PAGE_ROWS) {
       const { rows, hasEnded } = await readPage(iterator, pageRows);
@@ -143,22 +153,32 @@ async function* scanAhead(level: Level, { gte, lt }: RowRange): AsyncGenerator<R
   }
 }
 
-async function readRange(level: Level, range: object, maxRows: number): Promise<Page> {
-  const iterator = openIterator(level, { ...range, ...ITERATOR_OPTIONS });
+async function readRange(
+  level: Level,
+  range: object,
+  maxRows: number,
+  knownRows?: number,
+): Promise<Page> {
+  const highWaterMarkBytes = knownRows === undefined ? TRIP_BYTES : MAX_PAGE_BYTES;
+  const iterator = openIterator(level, { ...range, ...ROW_ENCODING, highWaterMarkBytes });
   try {
-    return await readPage(iterator, maxRows);
+    return await readPage(iterator, maxRows, knownRows);
   } finally {
     await iterator.close();
   }
 }
 
 /** Reads at least two rows, so that a page which ends before the last of them is not empty. */
-async function readPage(iterator: RowIterator, maxRows: number): Promise<Page> {
+async function readPage(
+  iterator: RowIterator,
+  maxRows: number,
+  maxTripRows = TRIP_ROWS,
+): Promise<Page> {
   const rows: Row[] = [];
   let bytes = 0;
 
   while (rows.length < 2 || (rows.length < maxRows && bytes < MAX_PAGE_BYTES)) {
-    const tripRows = Math.max(1, Math.min(maxRows - rows.length, TRIP_ROWS));
+    const tripRows = Math.max(1, Math.min(maxRows - rows.length, maxTripRows));
     const trip = (await iterator.nextv(tripRows)) as Row[];
     if (trip.length === 0) {
       return { rows, bytes, hasEnded: true };

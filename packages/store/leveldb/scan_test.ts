@@ -1,9 +1,9 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
+import { BUCKET_COUNT } from "@dnd/protocol";
 import { expect } from "chai";
 import { editFile, openRawLevel } from "../_test_damage.ts";
 import { collectKeys, createDirectory, numberedKeys } from "../_test_utils.ts";
-import { BUCKET_COUNT } from "../storage/row_layout.ts";
 import { VersionedMap } from "../versioned_map.ts";
 
 /** Opens a map whose keys have all been deleted, in a table of which most blocks are unreadable. */

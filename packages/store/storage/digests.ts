@@ -6,6 +6,7 @@
 // writes, and a write updates it in constant time without reading other keys.
 import { hash } from "node:crypto";
 import {
+  BUCKET_COUNT,
   bucketOf,
   BUCKETS_PER_PARTITION,
   type Entry,
@@ -13,7 +14,6 @@ import {
   PARTITION_COUNT,
 } from "@dnd/protocol";
 import { isCounted } from "../model/header.ts";
-import { BUCKET_COUNT } from "./row_layout.ts";
 
 const HASH_HEX_DIGITS = 16;
 

@@ -144,17 +144,25 @@ export class GroupCommit {
   }
 
   /**
-   * Makes it cheaper to write new keys into partitions that are almost empty, while `load` runs.
-   * That takes two bytes of memory for each expected key, and changes no result.
+   * Makes it cheaper to write many new keys while `load` runs, from the moment when the existing
+   * keys have been `scanned`. That takes two bytes of memory for each key, and changes no result.
    */
   async withBulkLoad(
-    { partitions, expectedKeys }: { partitions: readonly number[]; expectedKeys: number },
-    load: () => Promise<void>,
+    newKeyCount: number,
+    load: (scanned: Promise<void>) => Promise<void>,
   ): Promise<void> {
+    const { keyCounter, pacer } = this.#options;
+    const ended = new AbortController();
+    const loadFilter = () =>
+      this.#index.loadFilter(keyCounter.count + newKeyCount, pacer, ended.signal);
+    // The database reports a failed scan, and an incomplete filter rules nothing out.
+    const scanned = this.betweenCommits(loadFilter).catch(() => undefined);
+
     try {
-      await this.betweenCommits(() => this.#index.startFilter(partitions, expectedKeys));
-      await load();
+      await load(scanned);
     } finally {
+      ended.abort();
+      await scanned;
       this.#index.dropFilter();
     }
   }
@@ -227,7 +235,7 @@ export class GroupCommit {
     const { cache } = this.#options;
     for (const { key } of mutations.filter(({ bypassesCache }) => bypassesCache)) {
       cache.invalidate(key);
-      // Corruption can create a row that no commit has written.
+      // Corruption can create a row that no commit wrote, which the filter would hide.
       this.#index.recordWrite(key);
     }
 

@@ -4,25 +4,24 @@
 // - A bulk copy writes keys that are new. A Bloom filter proves that without reading.
 // - A purge deletes many keys of one bucket. Their rows are adjacent, so one scan finds them.
 import { crc32 } from "node:zlib";
-import { bucketOf, BUCKETS_PER_PARTITION, partitionOf } from "@dnd/protocol";
-import { type Database, type Row, type RowRange, sortsBefore, successorOf } from "../database.ts";
+import type { Pacer } from "@dnd/async";
+import { BUCKET_COUNT, bucketOf } from "@dnd/protocol";
+import { type Database, sortsBefore, successorOf } from "../database.ts";
 import { indexRange, indexRow, keyOfRow } from "./row_layout.ts";
 
 /** With one hash function, the filter then fails to rule out at most 6% of the new keys. */
 const FILTER_BYTES_PER_KEY = 2;
 const MAX_FILTER_BYTES = 32 * 1024 * 1024;
 
-/** The filter leaves out a partition that has this many keys, because loading it is not paced. */
-const MAX_LOADED_KEYS = 100;
-
 const MIN_KEYS_PER_SCAN = 8;
 
 /** If the wanted rows are further apart than this, point reads are cheaper. */
 const MAX_SCANNED_ROWS_PER_KEY = 4;
 
-/** A Bloom filter that has every key of some partitions, including those of tombstones. */
+/** A Bloom filter of the keys in the index, including those of tombstones. */
 class KeyFilter {
-  readonly partitions = new Set<number>();
+  /** Whether it also has the keys from before its creation. */
+  isComplete = false;
   readonly #bytes: Uint8Array;
 
   constructor(expectedKeys: number) {
@@ -37,7 +36,7 @@ class KeyFilter {
 
   rulesOut(key: string): boolean {
     const { index, mask } = this.#locate(key);
-    return ((this.#bytes[index] ?? mask) & mask) === 0 && this.partitions.has(partitionOf(key));
+    return this.isComplete && ((this.#bytes[index] ?? mask) & mask) === 0;
   }
 
   #locate(key: string): { index: number; mask: number } {
@@ -54,7 +53,7 @@ export class IndexLookup {
     this.#database = database;
   }
 
-  /** Returns the contents of the index rows that exist, by key. */
+  /** Returns index rows by key. A key without one is absent, or maps to undefined. */
   async read(keys: readonly string[]): Promise<Map<string, Buffer | undefined>> {
     const contents = new Map<string, Buffer | undefined>();
     const candidates = keys.filter((key) => this.#filter?.rulesOut(key) !== true);
@@ -77,19 +76,16 @@ export class IndexLookup {
   }
 
   /** Replaces the filter. Call it between commits, or it could miss the keys of the running one. */
-  async startFilter(partitions: readonly number[], expectedKeys: number): Promise<void> {
+  async loadFilter(expectedKeys: number, pacer: Pacer, signal: AbortSignal): Promise<void> {
     const filter = new KeyFilter(expectedKeys);
     this.#filter = filter;
 
-    for (const partition of partitions) {
-      const from = partition * BUCKETS_PER_PARTITION;
-      const range = indexRange(from, from + BUCKETS_PER_PARTITION);
-      const rows = await this.#scan(range, MAX_LOADED_KEYS);
-      if (rows.length < MAX_LOADED_KEYS) {
-        rows.forEach(([name]) => filter.add(keyOfRow(name)));
-        filter.partitions.add(partition);
-      }
+    const pages = this.#database.scan({ ...indexRange(0, BUCKET_COUNT), values: false });
+    const nextPage = () => pacer.run(() => pages.next(), { signal });
+    for (let page = await nextPage(); !page.done; page = await nextPage()) {
+      page.value.forEach(([name]) => filter.add(keyOfRow(name)));
     }
+    filter.isComplete = true;
   }
 
   dropFilter(): void {
@@ -100,20 +96,14 @@ export class IndexLookup {
     const first = keys.reduce((a, b) => (sortsBefore(a, b) ? a : b));
     const last = keys.reduce((a, b) => (sortsBefore(a, b) ? b : a));
     const range = { gte: indexRow(first), lt: successorOf(indexRow(last)) };
-    const rows = await this.#scan(range, MAX_SCANNED_ROWS_PER_KEY * keys.length);
+    const limit = MAX_SCANNED_ROWS_PER_KEY * keys.length;
 
     const wanted = new Set(keys.map(indexRow));
-    for (const [name, content] of rows.filter(([candidate]) => wanted.has(candidate))) {
-      contents.set(keyOfRow(name), content);
+    for await (const rows of this.#database.scan({ ...range, limit, isShort: true })) {
+      for (const [name, content] of rows.filter(([candidate]) => wanted.has(candidate))) {
+        contents.set(keyOfRow(name), content);
+      }
     }
-  }
-
-  async #scan(range: RowRange, limit: number): Promise<Row[]> {
-    const rows: Row[] = [];
-    for await (const page of this.#database.scan({ ...range, limit, isShort: true })) {
-      rows.push(...page);
-    }
-    return rows;
   }
 }
 

@@ -1,9 +1,7 @@
-import { bucketOf, PARTITION_COUNT } from "@dnd/protocol";
+import { bucketOf } from "@dnd/protocol";
 import { expect } from "chai";
 import { InstrumentedLevel, numberedKeys } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
-
-const LOAD = { partitions: [...Array(PARTITION_COUNT).keys()], expectedKeys: 1_000 };
 
 describe("IndexLookup", () => {
   let level: InstrumentedLevel;
@@ -30,14 +28,16 @@ describe("IndexLookup", () => {
   const mergeOld = (keys: string[]) =>
     map.merge(keys.map((key) => ({ key, version: oldVersion, value: Buffer.from("old") })));
 
+  const withFilter = (load: () => Promise<void>) =>
+    map.writer.withBulkLoad(1_000, (scanned) => scanned.then(load));
+
   /** The keys of one large commit do not enter the cache. */
   const deleteAll = (keys: string[]) => Promise.all(keys.map((key) => map.delete(key)));
 
-  /** Takes 65,536 attempts for each key, divided by the number of buckets. */
-  function keysInFirstBuckets(bucketCount: number, count: number): string[] {
+  function keysInOneBucket(count: number): string[] {
     const keys: string[] = [];
     for (let index = 0; keys.length < count; index++) {
-      if (bucketOf(`key${index}`) < bucketCount) {
+      if (bucketOf(`key${index}`) === 0) {
         keys.push(`key${index}`);
       }
     }
@@ -47,7 +47,7 @@ describe("IndexLookup", () => {
   it("stores the new keys of a bulk load without reading their rows", async () => {
     const keys = numberedKeys(1_000);
 
-    await map.writer.withBulkLoad(LOAD, async () => {
+    await withFilter(async () => {
       await mergeOld(keys.slice(0, 500));
       await mergeOld(keys.slice(500));
     });
@@ -60,17 +60,17 @@ describe("IndexLookup", () => {
     const keys = numberedKeys(100);
     await deleteAll(keys.slice(0, 50));
 
-    await map.writer.withBulkLoad(LOAD, async () => {
+    await withFilter(async () => {
       await deleteAll(keys.slice(50));
       expect(await mergeOld(keys)).to.deep.equal([]);
     });
   });
 
   it("keeps the tombstones of a commit that is running when a bulk load starts", async () => {
-    const keys = keysInFirstBuckets(64, 10);
+    const keys = numberedKeys(10);
     let loaded: Promise<void> | undefined;
     level.interceptNextWrite((write) => {
-      loaded = map.writer.withBulkLoad(LOAD, async () => {
+      loaded = withFilter(async () => {
         expect(await mergeOld(keys)).to.deep.equal([]);
       });
       return write();
@@ -80,17 +80,18 @@ describe("IndexLookup", () => {
     await loaded;
   });
 
-  it("keeps the tombstones of large partitions, and of those outside the bulk load", async () => {
-    const keys = [...keysInFirstBuckets(64, 120), ...numberedKeys(50)];
+  it("keeps the tombstones that a failed scan has not reached", async () => {
+    const keys = numberedKeys(50);
     await deleteAll(keys);
+    level.beforeNextScanStep(() => Promise.reject(new Error("Too many open files")));
 
-    await map.writer.withBulkLoad({ ...LOAD, partitions: [0] }, async () => {
+    await withFilter(async () => {
       expect(await mergeOld(keys)).to.deep.equal([]);
     });
   });
 
   it("purges the keys of a bucket without point reads", async () => {
-    const entries = await mergeOld(keysInFirstBuckets(1, 10));
+    const entries = await mergeOld(keysInOneBucket(10));
     pointReadCount = 0;
 
     await map.purge(entries.slice(1));

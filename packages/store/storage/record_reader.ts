@@ -3,12 +3,11 @@
 // The read waits for the repair and fails with it, so a lost key is reported before it is absent.
 import { DndError } from "@dnd/api";
 import { batched, DEFERRED, type ItemResult, type Pacer } from "@dnd/async";
-import { BUCKETS_PER_PARTITION, type Entry, type EntryHeader } from "@dnd/protocol";
+import { BUCKET_COUNT, BUCKETS_PER_PARTITION, type Entry, type EntryHeader } from "@dnd/protocol";
 import type { Database, Row, RowRange } from "../database.ts";
 import { hasValue, type RecordForm, type Records, tombstoneOf } from "../model/header.ts";
 import type { CacheHit, RecordCache } from "./record_cache.ts";
 import {
-  BUCKET_COUNT,
   decodeIndexRow,
   decodeRows,
   decodeValueRow,
@@ -69,7 +68,7 @@ export class RecordReader {
   }
 
   /** Reads an entry synchronously. It cannot wait for a repair, so a corrupted value fails it. */
-  readValueSync(key: string): Entry | undefined {
+  readEntrySync(key: string): Entry | undefined {
     const valueContent = this.#database.getSync(valueRow(key));
     const stored = decodeValueRow(valueContent, key);
     if (stored !== undefined) {
@@ -201,8 +200,8 @@ export class RecordReader {
         from + BUCKETS_PER_PARTITION,
         position === 0 ? after : undefined,
       );
-      for await (const page of this.scanKeys({ ...range, limit: remaining })) {
-        keys.push(...page);
+      for await (const rows of this.#database.scan({ ...range, limit: remaining, values: false })) {
+        keys.push(...rows.map(([rowName]) => keyOfRow(rowName)));
       }
     }
     return keys;
@@ -251,13 +250,6 @@ export class RecordReader {
     }
   }
 
-  /** Yields the keys in a range of rows, a page at a time, without reading the rows' contents. */
-  async *scanKeys(range: RowRange): AsyncGenerator<string[]> {
-    for await (const rows of this.#database.scan({ ...range, values: false })) {
-      yield rows.map(([rowName]) => keyOfRow(rowName));
-    }
-  }
-
   /** Decodes the rows of a scan. A corrupted row is replaced with what its repair has saved. */
   async *#decodePages<F extends RecordForm>(
     pages: AsyncIterable<Row[]>,
@@ -301,7 +293,10 @@ export class RecordReader {
     return hasValue(indexed) ? undefined : { record: indexed && tombstoneOf(indexed) };
   }
 
-  /** Defers the rest after large values, whose readers may then have no use for more. */
+  /**
+   * Reads up to the byte target and queues the rest again, so that a caller whose response is full
+   * by then can withdraw its reads.
+   */
   async #readRows(rowNames: string[]): Promise<ItemResult<Buffer | undefined>[]> {
     const rows: (Buffer | undefined)[] = [];
     let totalBytes = 0;

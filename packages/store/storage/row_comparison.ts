@@ -7,11 +7,10 @@
 // The scan can take hours, so it holds no snapshot. Instead, each commit corrects the balances for
 // its rows that lie behind the cursor. A commit that goes uncounted only costs a closer look.
 import { crc32 } from "node:zlib";
-import { bucketOf, type Entry, type EntryHeader } from "@dnd/protocol";
+import { BUCKET_COUNT, bucketOf, type Entry, type EntryHeader } from "@dnd/protocol";
 import { sortsBefore } from "../database.ts";
 import { hasValue } from "../model/header.ts";
 import {
-  BUCKET_COUNT,
   indexRow,
   isIndexRow,
   type KeyChange,

@@ -18,14 +18,7 @@
 //
 // Any change to this layout requires a new version in `directory/format_version.ts`.
 import { MAX_KEY_BYTES } from "@dnd/api";
-import {
-  bucketOf,
-  BUCKETS_PER_PARTITION,
-  decode,
-  encode,
-  isInternalKey,
-  PARTITION_COUNT,
-} from "@dnd/protocol";
+import { BUCKET_COUNT, bucketOf, decode, encode, isInternalKey } from "@dnd/protocol";
 import type { Entry, EntryHeader } from "@dnd/protocol";
 import { prependChecksum, verifyChecksum } from "../checksum.ts";
 import { type RowRange, type RowWrite, sortsBefore, successorOf } from "../database.ts";
@@ -39,7 +32,6 @@ const INDEX_PREFIX = "i/";
 const GC_PREFIX = "d/";
 export const SIZE_ROW = "c/size";
 
-export const BUCKET_COUNT: number = PARTITION_COUNT * BUCKETS_PER_PARTITION;
 const BUCKET_DIGITS = 4;
 const GC_TIME_DIGITS = 9;
 const VALUE_SIZE_BYTES = 4;

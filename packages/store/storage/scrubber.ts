@@ -68,6 +68,8 @@ export interface ScrubberOptions extends WorkContext {
 
 /** Verifies every key, either at once or in short slices. */
 export class Scrubber {
+  /** Whether reads may be wrong until the current check has ended, so that it is not routine. */
+  isUrgent = false;
   readonly #database: Database;
   readonly #options: ScrubberOptions;
   #progress: Progress = { latestExpiry: 0 };
@@ -86,6 +88,8 @@ export class Scrubber {
 
   /** Continues from the previous run. No commit may have happened yet. */
   async load(): Promise<void> {
+    this.isUrgent = this.#database.recovery.hasUncheckedFiles;
+
     // A missing or damaged file only costs a scrub.
     const file = this.#progressFile;
     const content = file === undefined ? undefined : await readFile(file).catch(() => undefined);
@@ -147,6 +151,7 @@ export class Scrubber {
   async #runSliceIfDue(): Promise<boolean> {
     const { clock, writer, pacer, signal } = this.#options;
     if (isClearlyAhead(this.#progress.latestExpiry, clock)) {
+      this.isUrgent = true;
       this.#progress = { latestExpiry: 0 };
       this.#periodicComparison = undefined;
       await this.#abandonSteps();
@@ -158,6 +163,7 @@ export class Scrubber {
     if (hasWork) {
       await pacer.run(() => this.#runStep(), { signal });
     } else {
+      this.isUrgent = false;
       await this.#abandonSteps();
     }
 

@@ -193,9 +193,10 @@ export class StorageEngine {
     const startedAt = performance.now();
     try {
       while (!isRecovering() && (await this.#scrubber.runSliceIfDue())) {
+        const pauseMs = this.#scrubber.isUrgent ? 0 : this.pacer.pauseAfterHousekeeping(SLICE_MS);
         // Even a pause of 0 matters: with a read always in flight, a script that has not closed its
         // map could not exit.
-        await sleepInBackground(this.pacer.pauseAfterHousekeeping(SLICE_MS));
+        await sleepInBackground(pauseMs);
       }
     } catch (error) {
       this.#reportFailure("scrub", error as Error);

@@ -4,7 +4,7 @@ import type { Mutant } from "./mutant.ts";
 export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
   "sessions do not wait for a bulk copy": {
     file: "replication/rebalance/rebalancer.ts",
-    original: "this.#copy.covers(attempt.partition)",
+    original: "this.#copy.delaysSessionsOf(attempt.partition)",
     replacement: "false",
     caughtBy: "copy-on-join",
   },
@@ -13,6 +13,18 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     original: "Math.max(bySize, byBuckets, 0)",
     replacement: "Math.max(bySize, 0)",
     caughtBy: "copy-from-removed-member",
+  },
+  "the filter of a bulk load misses concurrent writes": {
+    file: "store/storage/group_commit.ts",
+    original: "this.#index.recordWrite(change.key);",
+    replacement: "",
+    caughtBy: "deletes-during-copy",
+  },
+  "the filter of a bulk load misses the existing keys": {
+    file: "store/storage/index_lookup.ts",
+    original: "filter.add(keyOfRow(name))",
+    replacement: "name",
+    caughtBy: "copy-receiver-crashes",
   },
   "a few keys are worth a bulk copy": {
     file: "replication/rebalance/bulk_copy.ts",

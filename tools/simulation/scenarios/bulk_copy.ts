@@ -193,7 +193,8 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
       receiver.map.merge = async (entries, options) => {
         // The batches of client writes are much smaller than the slices of a copy.
         if (entries.length === SLICE_ENTRIES && isRunning(receiver, "copy")) {
-          const keys = [...entries].slice(0, 3).map(({ key }) => key);
+          // Fewer tombstones would stay in the cache, and the index would not be consulted.
+          const keys = [...entries].slice(0, 10).map(({ key }) => key);
           deletedKeys.push(...keys);
           await deleteKeys(source, keys);
         }
