@@ -14,6 +14,7 @@ import {
 } from "./assertions.ts";
 import { Dataset } from "./dataset.ts";
 import { awaitState, KEY, keyRankedFirstOn, put, textEntry, VALUE } from "./fixtures.ts";
+import { awaitThat } from "./long_work.ts";
 import type { Scenario } from "./scenario.ts";
 
 export const FAILING_READ_SCENARIOS: readonly Scenario[] = [
@@ -151,18 +152,17 @@ export const FAILING_READ_SCENARIOS: readonly Scenario[] = [
       await awaitState(fallback, key, "draining");
 
       const purge = fallback.map.purge.bind(fallback.map);
-      let isCommitted = false;
-      let isPurgedEarly = false;
-      fallback.map.purge = (versions) => {
-        isPurgedEarly ||= !isCommitted;
-        return purge(versions);
+      let isPurged = false;
+      fallback.map.purge = (versions, options) => {
+        isPurged = true;
+        return purge(versions, options);
       };
       fallback.disk.extraLatencyMs = 2 * SECOND_MS;
       await fallback.map.merge([createEntry(textEntry(key, "late"), Date.now())]);
-      isCommitted = true;
 
-      invariant(!isPurgedEarly, `Partition ${partitionOf(key)} was purged before a write ended`);
+      invariant(!isPurged, `Partition ${partitionOf(key)} was purged before a write ended`);
       await assertBecomesHealthy(cluster.nodes);
+      await awaitThat("the partition is purged", () => isPurged);
       assertStored([owner], { key, value: "late" });
     },
   },

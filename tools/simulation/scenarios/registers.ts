@@ -26,6 +26,7 @@ import {
   Stage,
   STEP_MS,
 } from "./interleaving.ts";
+import { awaitThat, Gate } from "./long_work.ts";
 import type { Scenario } from "./scenario.ts";
 
 export const REGISTER_SCENARIOS: readonly Scenario[] = [
@@ -113,13 +114,15 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
         await intact.start();
         await sleep(2 * SECOND_MS);
 
-        const resumeVote = pauseNextVote(damaged);
+        const vote = pauseNextVote(damaged);
         const finishSync = async () => {
           await sleep(STEP_MS);
-          resumeSync();
           const isInSync = () => damaged.replicator.partitionsBehind === 0;
+          invariant(vote.isReached && !isInSync(), "No vote was paused while out of sync");
+          resumeSync();
           await waitUntil(isInSync, { timeoutMs: 3 * SECOND_MS, intervalMs: 10 });
-          resumeVote();
+          invariant(isInSync(), "The replica did not catch up during its vote");
+          vote.open();
         };
         await Promise.all([stage.expect(coordinator, INCREMENT, 2), finishSync()]);
       },
@@ -159,18 +162,26 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
   interleaving(
     "promise-during-sweep",
     "keeps a promise that is made while a sweep is about to remove the previous one",
-    async (stage, [first, , , proposer]) => {
-      // The sweep decides on the promise, and then waits for the round that finishes the proposal.
-      await stage.interrupt(proposer, INCREMENT, { step: "write", reaching: [] });
+    async (stage, [first]) => {
       const key = keyRankedFirstOn(stage.cluster, first, "other");
-      await sendPaxos(first, { key, ballot: nextVersion(Date.now()) });
-      const release = stage.cluster.network.hold(({ name }) => name === "Paxos");
+      const oldBallot = nextVersion(Date.now());
+      await sendPaxos(first, { key, ballot: oldBallot });
+
+      const gate = new Gate();
+      const purge = first.map.purge.bind(first.map);
+      first.map.purge = async (registers, options) => {
+        if (registers.some(({ version }) => version === oldBallot)) {
+          await gate.pass();
+        }
+        return purge(registers, options);
+      };
       await expireRegisters(stage.cluster);
+      await awaitThat("the sweep is about to remove the promise", () => gate.isReached);
 
       stage.holdAntiEntropy();
       const ballot = nextVersion(first.map.clock.now());
       await sendPaxos(first, { key, ballot });
-      release();
+      gate.open();
       await sleep(2 * SECOND_MS);
 
       const isKept = (await registersOf(first)).some(({ version }) => version === ballot);
@@ -319,23 +330,21 @@ async function loseAcceptedIncrement(
   await sleep(2 * SECOND_MS);
 }
 
-/** Stalls the last read of a replica's next promise, until the returned function is called. */
-function pauseNextVote({ map: { reader } }: SimulatedNode): () => void {
+/** Stalls the last read of a replica's next promise, until the returned gate is opened. */
+function pauseNextVote({ map: { reader } }: SimulatedNode): Gate {
   const readAll = reader.readAll.bind(reader);
-  let resume = (): void => {};
-  const resumed = new Promise<void>((resolve) => (resume = resolve));
+  const gate = new Gate();
 
   Object.assign(reader, {
     async readAll(...args: Parameters<typeof readAll>) {
       const records = await readAll(...args);
-      if (args[0].includes(KEY) && args[1] === "entry") {
-        Object.assign(reader, { readAll });
-        await resumed;
+      if (!gate.isReached && args[0].includes(KEY) && args[1] === "entry") {
+        await gate.pass();
       }
       return records;
     },
   });
-  return resume;
+  return gate;
 }
 
 /** Holds back the Accept of an increment until a competitor has finished, and a step after that. */
