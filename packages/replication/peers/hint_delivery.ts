@@ -234,18 +234,20 @@ export class HintDelivery {
   async #sendEntries(target: Peer, source: Peer | "local", keys: string[]): Promise<void> {
     const { map, rpc, events } = this.#context;
     const { signal } = this.#shutdown;
-    const isUrgent = this.#isFlushing;
-    const overdueMs = isUrgent ? Infinity : 0;
     let remaining = keys;
 
     while (remaining.length > 0) {
+      // A flush may begin during any wait, so each step checks for it again.
+      const isBackground = !this.#isFlushing;
+      const overdueMs = isBackground ? 0 : Infinity;
       const { entries, remainingKeys } =
         source === "local"
           ? await map.pacer.run(() => readBatch(map, remaining), { signal, overdueMs })
-          : await rpc.to(source).call("Read", { keys: remaining, isBackground: !isUrgent }, signal);
+          : await rpc.to(source).call("Read", { keys: remaining, isBackground }, signal);
       if (remainingKeys.length >= remaining.length) {
         throw new Error(`Cannot deliver hints: none of ${remaining.length} keys was read`);
       }
+      const isUrgent = this.#isFlushing;
       await rpc.to(target).call("Repair", { update: { entries }, isUrgent }, signal);
 
       events.emit("hints", { result: "delivered", count: remaining.length - remainingKeys.length });

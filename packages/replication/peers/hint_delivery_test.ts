@@ -1,6 +1,6 @@
 import { DndError } from "@dnd/api";
 import { MAX_QUEUED_ITEMS, sleep } from "@dnd/async";
-import { PARTITION_COUNT, partitionOf } from "@dnd/protocol";
+import { decode, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import {
@@ -128,6 +128,38 @@ describe("HintDelivery", () => {
     cluster.network.intercept = () => {};
     await coordinator.hintDelivery.flush();
     expect(coordinator.hints.size).to.equal(0);
+  });
+
+  it("stops pacing a running delivery once a flush begins", async () => {
+    // The first entry is sent alone. The others are taken together, but need two messages.
+    const keys = Array.from({ length: 100 }, (_, index) => `key${index}`)
+      .filter((key) => cluster.rolesFor(key).outsider === outsider)
+      .slice(0, 6);
+    for (const key of keys) {
+      await coordinator.map.set(key, "x".repeat(1_000_000));
+      coordinator.hints.add(target.id, key);
+    }
+
+    const urgentReads: boolean[] = [];
+    coordinator.map.pacer.run = (slice, options) => {
+      urgentReads.push(options?.overdueMs === Infinity);
+      return slice();
+    };
+    const urgentRepairs: boolean[] = [];
+    let flushed: Promise<void> | undefined;
+    cluster.network.intercept = ({ name, body }) => {
+      if (name === "Repair") {
+        urgentRepairs.push(decode("RepairRequest", body).isUrgent === true);
+        if (urgentRepairs.length === 2) {
+          flushed = coordinator.hintDelivery.flush();
+        }
+      }
+    };
+    await awaitHints();
+    await flushed;
+
+    expect(urgentReads).to.deep.equal([false, false, true]);
+    expect(urgentRepairs).to.deep.equal([false, false, true]);
   });
 
   it("drops the hints whose entries the peer rejects", async () => {
