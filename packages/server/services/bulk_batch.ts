@@ -13,7 +13,8 @@ type Options = BatchOptions & { limits?: ClientLimits; authorize?: (operation: O
 /**
  * Runs plain writes of long work, such as an import, in paced slices. `timeoutMs` applies to each
  * slice once it has its turn. After a timeout or a failure of the cluster, no further slice starts.
- * Operations that are rejected with 429 are retried, for as long as the batch makes progress.
+ * Operations that are rejected with 429 are retried, for as long as the batch makes progress and
+ * its client has not left.
  *
  * @returns one result per operation, in the same order
  */
@@ -81,7 +82,7 @@ async function runSlice(
       continue;
     }
     const delayMs = backoff.nextDelayMs();
-    if (delayMs === undefined) {
+    if (delayMs === undefined || options.limits?.isAbandoned() === true) {
       return operations.map((_, index) => results[index] ?? rejection);
     }
     // If the signal aborts the wait, the next round throws its reason.

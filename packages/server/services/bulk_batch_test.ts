@@ -2,7 +2,31 @@ import { DndError } from "@dnd/api";
 import { TaskList } from "@dnd/async";
 import { expect } from "chai";
 import type { Core } from "../core/core.ts";
+import { Admission } from "../limits/admission.ts";
 import { importLines } from "./backup.ts";
+import { runBulkBatch } from "./bulk_batch.ts";
+
+describe("runBulkBatch", () => {
+  it("stops retrying once the client has left", async () => {
+    let rounds = 0;
+    const paceWrites = (batch: () => unknown) => {
+      rounds++;
+      return batch();
+    };
+    const core = { replicator: { paceWrites }, settings: {} } as unknown as Core;
+    const admission = new Admission();
+    admission.isOverloaded = () => true;
+    const limits = { admission, tryReserve: () => true, isAbandoned: () => rounds >= 2 };
+
+    const [result] = await runBulkBatch(core, [{ op: "delete", key: "a" }], {
+      limits,
+      timeoutMs: 5_000,
+    });
+
+    expect(rounds).to.equal(2);
+    expect(result?.error).to.include({ code: "too-many-requests", outcome: "not-applied" });
+  });
+});
 
 describe("an import on an overloaded node", () => {
   it("retries rejected lines, and keeps the order of each key", async () => {
