@@ -17,4 +17,14 @@ describe("paceWrites", () => {
       expect(performance.now() - startedAt).to.be.closeTo(100 / share, 20);
     });
   }
+
+  it("lets other tasks go on while a batch waits for its peers", async () => {
+    await using cluster = await StaticCluster.create(1);
+    const { pacer } = cluster.node(0).map;
+    Object.defineProperty(pacer, "share", { value: 0.5 });
+
+    const batch = paceWrites(cluster.node(0), () => sleep(1_000)).then(() => "batch");
+    expect(await Promise.race([batch, pacer.run(async () => "other")])).to.equal("other");
+    await batch;
+  });
 });

@@ -1,4 +1,5 @@
 import { DndError } from "@dnd/api";
+import { sleep } from "@dnd/async";
 import { decode } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
@@ -34,6 +35,24 @@ describe("count", () => {
 
     const except = new Set(keys.slice(0, 100));
     expect(await countKeys({ prefix: "", except })).to.include({ keyCount: 900 });
+  });
+
+  it("retries after a round that has outlasted the limit for a stall", async () => {
+    cluster = await StaticCluster.create(1);
+    const { map } = cluster.node(0);
+    await fill(map, 10);
+    let hasFailed = false;
+    map.pacer.run = async (slice) => {
+      if (hasFailed) {
+        return slice();
+      }
+      await sleep(11_000);
+      hasFailed = true;
+      throw new Error("The read has failed");
+    };
+
+    expect(await countKeys({ prefix: "" })).to.include({ keyCount: 10 });
+    expect(hasFailed).to.equal(true);
   });
 
   describe("with more nodes than replicas", () => {

@@ -1,5 +1,7 @@
-import type { WireResult } from "@dnd/api";
+import { mock } from "node:test";
+import { BACKGROUND_PRIORITY, type WireResult } from "@dnd/api";
 import { expect } from "chai";
+import { Admission } from "../../limits/admission.ts";
 import { useNode } from "../_test_utils.ts";
 
 describe("POST /batch", () => {
@@ -14,6 +16,23 @@ describe("POST /batch", () => {
     const [result] = await postBatch([{ op: "put", key: "counted", value: 1, ttl: "1h" }]);
 
     expect(result).to.include({ status: 200, acked: 1, required: 1, replicas: 1 });
+  });
+
+  describe("with an overloaded key", () => {
+    before(() => {
+      mock.method(Admission.prototype, "isOverloaded", (_: string, key?: string) => key === "hot");
+    });
+    after(() => mock.restoreAll());
+
+    it("rejects a background delete, but not the request as a whole", async () => {
+      const { status, body } = await api.request("POST /batch?timeout=300ms", {
+        headers: { Priority: BACKGROUND_PRIORITY },
+        body: JSON.stringify({ ops: [{ op: "delete", key: "hot" }] }),
+      });
+
+      expect(status).to.equal(200);
+      expect(JSON.parse(body)).to.have.nested.property("results[0].status", 429);
+    });
   });
 
   it("streams a response with many large values", async () => {
