@@ -83,12 +83,12 @@ export class SimulatedNode {
     map.disk.availableBytes = async () => (this.isDiskFull ? 0 : Infinity);
 
     const purge = map.purge.bind(map);
-    map.purge = (headers, options) => {
+    map.purge = (headers) => {
       if (this.#process?.map === map && !this.#process.isRejoining) {
         // A handoff passes the headers that it has scanned.
         (headers as EntryHeader[]).forEach(this.#options.onPurge);
       }
-      return purge(headers, options);
+      return purge(headers);
     };
 
     // The promises of a crashed process keep running, so they must be kept from having any effect.

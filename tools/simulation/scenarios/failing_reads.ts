@@ -153,9 +153,9 @@ export const FAILING_READ_SCENARIOS: readonly Scenario[] = [
 
       const purge = fallback.map.purge.bind(fallback.map);
       let isPurged = false;
-      fallback.map.purge = (versions, options) => {
+      fallback.map.purge = (versions) => {
         isPurged = true;
-        return purge(versions, options);
+        return purge(versions);
       };
       fallback.disk.extraLatencyMs = 2 * SECOND_MS;
       await fallback.map.merge([createEntry(textEntry(key, "late"), Date.now())]);

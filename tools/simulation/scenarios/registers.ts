@@ -169,11 +169,11 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
 
       const gate = new Gate();
       const purge = first.map.purge.bind(first.map);
-      first.map.purge = async (registers, options) => {
+      first.map.purge = async (registers) => {
         if (registers.some(({ version }) => version === oldBallot)) {
           await gate.pass();
         }
-        return purge(registers, options);
+        return purge(registers);
       };
       await expireRegisters(stage.cluster);
       await awaitThat("the sweep is about to remove the promise", () => gate.isReached);
