@@ -19,6 +19,16 @@ export interface RowRange {
   limit?: number;
 }
 
+export interface ScanRange extends RowRange {
+  /** With false, only the names are read. */
+  values?: boolean;
+  /**
+   * A hint for the size of the pages. A `short` range has at most about 2,000 small rows, all of
+   * which are wanted. A `long` scan is background work. Default: the caller may stop at any row.
+   */
+  extent?: "short" | "long";
+}
+
 /** Estimates of what a write adds, and of the rows that it overwrites or deletes. */
 export type WriteSizes = Record<"addedBytes" | "obsoleteBytes", number>;
 
@@ -62,11 +72,8 @@ export interface Database {
   getEach(rowNames: string[]): Promise<(Buffer | undefined)[]>;
   /** Reads rows from one snapshot. As with `getSync`, frequent use makes the engine compact. */
   getTogether(rowNames: string[]): Promise<(Buffer | undefined)[]>;
-  /**
-   * Yields the rows of a range in pages. A write during the scan may or may not be seen. `isShort`
-   * is a hint that the range has at most about 2,000 small rows, all of which are wanted.
-   */
-  scan(range: RowRange & { values?: false; isShort?: boolean }): AsyncGenerator<Row[]>;
+  /** Yields the rows of a range in pages. A write during the scan may or may not be seen. */
+  scan(range: ScanRange): AsyncGenerator<Row[]>;
   /** Yields the rows of a range in pages, from a snapshot taken by the first `next()` call. */
   scanSnapshot(range: RowRange, options: SnapshotOptions): AsyncGenerator<Row[]>;
   /** Writes an atomic batch. After a failure, `recoverIfNeeded()` must precede the next write. */

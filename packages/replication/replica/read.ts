@@ -9,8 +9,6 @@ import { type ReplicaContext, replicaStatus, trackCoverage } from "./replica.ts"
 const INITIAL_CONCURRENCY = 4;
 const MAX_CONCURRENCY = 64;
 
-const MAX_COPY_PAGE_BYTES = 1024 * 1024;
-
 interface Batch {
   entries: Entry[];
   /** The keys that did not fit. */
@@ -89,21 +87,13 @@ export async function handleCopy(
 ): Promise<RpcResponse<"Copy">> {
   const covered = trackCoverage(placement);
   const wanted = PartitionSet.fromBytes(partitions).intersection(covered());
-  const entries: Entry[] = [];
-  let scannedCount = 0;
-  let scannedBytes = 0;
 
   for await (const page of map.reader.scanValues(after)) {
-    for (const entry of page) {
-      if (wanted.has(partitionOf(entry.key))) {
-        entries.push(entry);
-      }
-      scannedCount++;
-      scannedBytes += entry.value?.length ?? 0;
-      if (scannedCount === MAX_MESSAGE_ENTRIES || scannedBytes >= MAX_COPY_PAGE_BYTES) {
-        return { entries, nextCursor: entry.key, status: replicaStatus(placement, covered()) };
-      }
+    // A page is empty if all its rows were corrupted.
+    if (page.length > 0) {
+      const entries = page.filter(({ key }) => wanted.has(partitionOf(key)));
+      return { entries, nextCursor: page.at(-1)?.key, status: replicaStatus(placement, covered()) };
     }
   }
-  return { entries, status: replicaStatus(placement, covered()) };
+  return { entries: [], status: replicaStatus(placement, covered()) };
 }

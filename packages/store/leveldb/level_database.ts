@@ -8,6 +8,7 @@ import type {
   Row,
   RowRange,
   RowWrite,
+  ScanRange,
   SnapshotOptions,
   WorkContext,
   WriteSizes,
@@ -142,7 +143,7 @@ export class LevelDatabase implements Database {
     return this.#pointReader.readTogether(rowNames).catch((error: unknown) => this.#fail(error));
   }
 
-  async *scan(range: RowRange & { values?: false; isShort?: boolean }): AsyncGenerator<Row[]> {
+  async *scan(range: ScanRange): AsyncGenerator<Row[]> {
     try {
       yield* scanPages(this.#level, range);
     } catch (error) {

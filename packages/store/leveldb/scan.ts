@@ -12,6 +12,7 @@
 import {
   type Row,
   type RowRange,
+  type ScanRange,
   type SnapshotOptions,
   sortsBefore,
   successorOf,
@@ -23,6 +24,10 @@ import { openIterator } from "./open_iterator.ts";
 const FIRST_PAGE_ROWS = 100;
 const PAGE_ROWS = 1_000;
 const MAX_PAGE_BYTES = 512 * 1024;
+
+/** On a busy node each trip waits for the event loop, so a long scan takes few and large ones. */
+const MAX_LONG_PAGE_BYTES = 2 * 1024 * 1024;
+const SAMPLE_ROWS = 32;
 
 /**
  * An iterator keeps the memory of its last trip to the thread pool until a full garbage collection.
@@ -48,29 +53,47 @@ interface Page {
   hasEnded: boolean;
 }
 
+interface PageLimits {
+  maxRows: number;
+  maxBytes?: number;
+  /** How many rows the page is expected to have. */
+  knownRows?: number | undefined;
+}
+
 /** Yields the rows of a range. Each page has its own snapshot, and none stays open in between. */
 export async function* scanPages(
   level: Level,
-  {
-    gte,
-    lt,
-    limit = Infinity,
-    values = true,
-    isShort = false,
-  }: RowRange & { values?: boolean; isShort?: boolean },
+  { gte, lt, limit = Infinity, values = true, extent }: ScanRange,
 ): AsyncGenerator<Row[]> {
+  const maxBytes = extent === "long" ? MAX_LONG_PAGE_BYTES : MAX_PAGE_BYTES;
   let remaining = limit;
   let pageEnd = lt;
   // A range that fits on the first page is read only once.
-  let maxRows = Math.min(isShort ? Infinity : FIRST_PAGE_ROWS, limit + 1);
+  let maxRows = Math.min(extent === undefined ? FIRST_PAGE_ROWS : Infinity, limit + 1);
   let knownRows: number | undefined;
+
+  const findPageEnd = async ({ rows, bytes }: Page, wantedRows: number) => {
+    // Aim at half of the byte limit, so that rows of varying sizes rarely exceed it.
+    const expectedToFit = Math.ceil((rows.length * maxBytes) / (2 * bytes + 1));
+    const count = Math.min(expectedToFit, wantedRows, PAGE_ROWS, remaining) + 1;
+    const limits = { maxRows: count, knownRows: extent === "long" ? count : undefined };
+    const names = await readRange(level, { gte, lt, values: false }, limits);
+    pageEnd = names.hasEnded ? lt : lastNameOf(names.rows, { gte, lt });
+    knownRows = names.hasEnded ? names.rows.length : names.rows.length - 1;
+  };
+
+  if (extent === "long") {
+    const sample = await readRange(level, { gte, lt, values }, { maxRows: SAMPLE_ROWS });
+    await findPageEnd(sample, PAGE_ROWS);
+  }
 
   while (remaining > 0) {
     const range = { gte, lt: pageEnd, values };
-    const { rows, bytes, hasEnded } = await readRange(level, range, maxRows, knownRows);
+    const page = await readRange(level, range, { maxRows, maxBytes, knownRows });
+    const { rows, hasEnded } = page;
     maxRows = 2 * PAGE_ROWS;
     if (!hasEnded) {
-      pageEnd = lastNameOf(rows, { gte, lt: pageEnd });
+      pageEnd = lastNameOf(rows, range);
       knownRows = rows.length - 1;
       continue;
     }
@@ -83,13 +106,8 @@ export async function* scanPages(
       return;
     }
 
-    // Aim at half of the byte limit, so that rows of varying sizes rarely exceed it.
-    const expectedToFit = Math.ceil((rows.length * MAX_PAGE_BYTES) / (2 * bytes + 1));
-    const pageRows = Math.min(expectedToFit, 4 * rows.length, PAGE_ROWS, remaining);
     gte = pageEnd;
-    const names = await readRange(level, { gte, lt, values: false }, pageRows + 1);
-    pageEnd = names.hasEnded ? lt : lastNameOf(names.rows, { gte, lt });
-    knownRows = names.hasEnded ? names.rows.length : names.rows.length - 1;
+    await findPageEnd(page, 4 * rows.length);
   }
 }
 
@@ -113,7 +131,7 @@ export async function* scanSnapshot(
   });
   try {
     for (let pageRows = FIRST_PAGE_ROWS; ; pageRows = PAGE_ROWS) {
-      const { rows, hasEnded } = await readPage(iterator, pageRows);
+      const { rows, hasEnded } = await readPage(iterator, { maxRows: pageRows });
       if (!hasEnded && iterator.seek !== undefined) {
         gte = successorOf(lastNameOf(rows, { gte, lt }));
         iterator.seek(lt);
@@ -153,16 +171,12 @@ async function* scanAhead(level: Level, { gte, lt }: RowRange): AsyncGenerator<R
   }
 }
 
-async function readRange(
-  level: Level,
-  range: object,
-  maxRows: number,
-  knownRows?: number,
-): Promise<Page> {
-  const highWaterMarkBytes = knownRows === undefined ? TRIP_BYTES : MAX_PAGE_BYTES;
+async function readRange(level: Level, range: object, limits: PageLimits): Promise<Page> {
+  const { knownRows, maxBytes = MAX_PAGE_BYTES } = limits;
+  const highWaterMarkBytes = knownRows === undefined ? TRIP_BYTES : maxBytes;
   const iterator = openIterator(level, { ...range, ...ROW_ENCODING, highWaterMarkBytes });
   try {
-    return await readPage(iterator, maxRows, knownRows);
+    return await readPage(iterator, limits);
   } finally {
     await iterator.close();
   }
@@ -171,14 +185,13 @@ async function readRange(
 /** Reads at least two rows, so that a page which ends before the last of them is not empty. */
 async function readPage(
   iterator: RowIterator,
-  maxRows: number,
-  maxTripRows = TRIP_ROWS,
+  { maxRows, maxBytes = MAX_PAGE_BYTES, knownRows }: PageLimits,
 ): Promise<Page> {
   const rows: Row[] = [];
   let bytes = 0;
 
-  while (rows.length < 2 || (rows.length < maxRows && bytes < MAX_PAGE_BYTES)) {
-    const tripRows = Math.max(1, Math.min(maxRows - rows.length, maxTripRows));
+  while (rows.length < 2 || (rows.length < maxRows && bytes < maxBytes)) {
+    const tripRows = Math.max(1, Math.min(maxRows - rows.length, knownRows ?? TRIP_ROWS));
     const trip = (await iterator.nextv(tripRows)) as Row[];
     if (trip.length === 0) {
       return { rows, bytes, hasEnded: true };

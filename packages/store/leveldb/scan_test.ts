@@ -27,6 +27,7 @@ describe("A scan", () => {
   const scans: Record<string, (map: VersionedMap) => AsyncGenerator<unknown>> = {
     "a snapshot": (map) => map.entries({ limit: 1 }),
     values: (map) => map.entries({ limit: 1, snapshot: false }),
+    "a bulk copy": (map) => map.reader.scanValues(),
     headers: (map) => map.reader.scanHeaders(0, BUCKET_COUNT),
   };
 
@@ -40,15 +41,21 @@ describe("A scan", () => {
     });
   }
 
-  for (const snapshot of [true, false]) {
-    it(`yields values of very different sizes once each, with snapshot: ${snapshot}`, async () => {
-      await using map = await VersionedMap.open();
-      const keys = numberedKeys(3000).sort();
-      await Promise.all(
-        keys.map((key, index) => map.set(key, new Uint8Array(index % 700 < 3 ? 2e6 : 100))),
-      );
+  it("yields values of very different sizes once each", async () => {
+    await using map = await VersionedMap.open();
+    const keys = numberedKeys(3000).sort();
+    await Promise.all(
+      keys.map((key, index) => map.set(key, new Uint8Array(index % 700 < 3 ? 2e6 : 100))),
+    );
 
-      expect(await collectKeys(map.entries({ snapshot }))).to.deep.equal(keys);
-    });
-  }
+    const copied: string[] = [];
+    for await (const page of map.reader.scanValues()) {
+      expect(page.reduce((sum, { value }) => sum + (value?.length ?? 0), 0)).to.be.below(3e6);
+      copied.push(...page.map(({ key }) => key));
+    }
+
+    expect(copied).to.deep.equal(keys);
+    expect(await collectKeys(map.entries({ snapshot: true }))).to.deep.equal(keys);
+    expect(await collectKeys(map.entries({ snapshot: false }))).to.deep.equal(keys);
+  });
 });

@@ -99,7 +99,7 @@ export class IndexLookup {
     const limit = MAX_SCANNED_ROWS_PER_KEY * keys.length;
 
     const wanted = new Set(keys.map(indexRow));
-    for await (const rows of this.#database.scan({ ...range, limit, isShort: true })) {
+    for await (const rows of this.#database.scan({ ...range, limit, extent: "short" })) {
       for (const [name, content] of rows.filter(([candidate]) => wanted.has(candidate))) {
         contents.set(keyOfRow(name), content);
       }

@@ -173,8 +173,8 @@ export class RecordReader {
     toBucket: number,
     after?: string,
   ): AsyncGenerator<EntryHeader[]> {
-    const range = { ...indexRange(fromBucket, toBucket, after), isShort: true };
-    return this.#decodePages(this.#database.scan(range), "header");
+    const range = indexRange(fromBucket, toBucket, after);
+    return this.#decodePages(this.#database.scan({ ...range, extent: "short" }), "header");
   }
 
   /**
@@ -207,9 +207,15 @@ export class RecordReader {
     return keys;
   }
 
-  /** Yields the entries that have a value, in pages: in key order, and the internal keys last. */
+  /**
+   * Yields the entries that have a value: in key order, and the internal keys last. A page has
+   * about 1,000 entries or 1 MiB.
+   */
   scanValues(after?: string): AsyncGenerator<Entry[]> {
-    return this.scanEntries(valuesAfter(after), { snapshot: false });
+    return this.#decodePages(
+      this.#database.scan({ ...valuesAfter(after), extent: "long" }),
+      "entry",
+    );
   }
 
   /** Yields the entries of the internal keys, in pages. */

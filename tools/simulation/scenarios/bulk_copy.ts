@@ -19,7 +19,7 @@ import {
 } from "./long_work.ts";
 import type { Scenario } from "./scenario.ts";
 
-/** Six pages, of which the last five are still worth a copy. */
+/** Three pages, of which the last two are still worth a copy. */
 const KEY_COUNT = 2_900;
 
 const THREE_NODES = { size: 3, replicationFactor: 3 };
