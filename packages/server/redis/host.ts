@@ -20,10 +20,14 @@ const COMMAND_NAME = /^[a-z][a-z._| -]{0,31}$/;
  */
 const PROBES = new Set([
   "client|maint_notifications",
+  "client|info",
   "client|list",
   "commandlog",
+  "lastsave",
   "latency",
   "memory",
+  "module",
+  "role",
   "slowlog",
 ]);
 

@@ -54,8 +54,7 @@ describe("The guide to moving from Redis and back", function () {
   }
 
   function run(commands: string) {
-    // An error of redis-py quotes the whole value.
-    const options = { cwd: directory, timeout: TEST_TIMEOUT_MS, maxBuffer: 2 ** 26 };
+    const options = { cwd: directory, timeout: TEST_TIMEOUT_MS };
     return promisify(execFile)("bash", ["-ec", commands], options);
   }
 
@@ -110,7 +109,7 @@ describe("The guide to moving from Redis and back", function () {
     requirePython(this, "redis");
     await redis.send("SETRANGE", "large", "2000000", "x");
 
-    await assert.rejects(runScript(this, "Moving in with"), /redis\.exceptions/);
+    await assert.rejects(runScript(this, "Moving in with"), /Cannot copy db0 b'large'/);
   });
 
   it("follows live writes with RedisShake", async function () {
@@ -126,7 +125,9 @@ describe("The guide to moving from Redis and back", function () {
     await eventually(() => expect(log, log).to.include("diff=[0]"));
     await redis.pipeline([
       ...UNSUPPORTED_WRITES,
-      ["DEL", "empty"],
+      ["PFADD", "visitors", "a"],
+      ["SETBIT", "flags", "7", "1"],
+      ["DEL", "empty", "visitors", "flags"],
       ["SET", "live", ALL_BYTES, "EX", "3600"],
       ["PERSIST", "cached"],
       ...Array.from({ length: 500 }, () => ["HINCRBY", "session", "visits", "1"]),
