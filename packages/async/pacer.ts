@@ -26,7 +26,7 @@ const SHARE_STEP = 0.05;
  * charged too, long work would almost stop on a busy machine. The price is that a slice which
  * really works for longer, as on a cold disk, gets more than its share.
  */
-const MAX_CHARGED_MS = 3 * SLICE_MS;
+const MAX_CHARGED_MS = 1.5 * SLICE_MS;
 
 /** Well below an RPC's timeout. It also keeps a slice that hangs from stopping all the others. */
 const MAX_WAIT_MS = 2_000;

@@ -39,6 +39,11 @@ export class TaskList {
       .map(([kind, { progress }]) => ({ kind, ...progress }));
   }
 
+  /** Whether work of another kind is approaching a known end. */
+  isAnyAdvancing({ except }: { except: string }): boolean {
+    return this.progress.some(({ kind, etaMs }) => kind !== except && etaMs !== undefined);
+  }
+
   /** Adds a task, which the caller must end. */
   start(kind: string, total: number): Task {
     const group = this.#groups.get(kind) ?? new TaskGroup();

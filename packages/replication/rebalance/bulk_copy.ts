@@ -122,13 +122,16 @@ export class BulkCopy {
 
     const rank = ({ source, partitions }: Pass) =>
       source.id === this.#failedSourceId ? 0 : partitions.length;
-    return passes.sort((a, b) => rank(b) - rank(a))[0];
+    // A member that is leaving has time, because it is the only one without a copy of its own.
+    const isLeaving = ({ source }: Pass) => Number(source.isLeaving === true);
+    return passes.sort((a, b) => rank(b) - rank(a) || isLeaving(b) - isLeaving(a))[0];
   }
 
   async #run(pass: Pass, task: Task, signal: AbortSignal): Promise<void> {
-    const keyCount = pass.keysPerPartition * pass.partitions.length;
+    const { partitions, keysPerPartition } = pass;
+    const load = { partitions, keyCount: keysPerPartition * partitions.length };
     try {
-      await this.#context.map.writer.withBulkLoad(keyCount, () => this.#copy(pass, task, signal));
+      await this.#context.map.writer.withBulkLoad(load, () => this.#copy(pass, task, signal));
     } catch (error) {
       this.#failedSourceId = pass.source.id;
       task.error = error as Error;

@@ -150,6 +150,25 @@ describe("Background compaction", () => {
     expect(kinds).to.deep.equal(["compaction", "compaction"]);
   });
 
+  it("waits for other long work while there are requests", async () => {
+    const database = (await openDatabase(undefined, { sync: false })) as LevelDatabase;
+    const [pacer, tasks] = [new Pacer(), new TaskList()];
+    pacer.pauseAfterHousekeeping = () => 1;
+    const copy = tasks.start("copy", 100);
+    copy.advance(1);
+    await setTimeout(150);
+    copy.advance(1);
+    database.isFull = () => {
+      copy.advance(20);
+      return Promise.resolve(false);
+    };
+
+    await database.compact({ pacer, tasks }, { rewriteAll: true });
+    await database.close();
+
+    expect(copy.done).to.be.at.least(copy.total);
+  });
+
   it("reports a failure", async () => {
     const directory = createDirectory();
     await using map = await VersionedMap.open(directory);

@@ -1,7 +1,7 @@
 // Row-level access to LevelDB. Every failure passes through `#fail`, which records corruption for
 // `recovery/database_recovery.ts` and converts the error into a DndError.
 import { DndError } from "@dnd/api";
-import { type Pacer, sleepInBackground, type TaskList } from "@dnd/async";
+import { sleepInBackground, type TaskList } from "@dnd/async";
 import { ClassicLevel } from "classic-level";
 import type {
   Database,
@@ -269,7 +269,7 @@ export class LevelDatabase implements Database {
         rewriteAll,
         sizes: this.#sizes,
         tasks,
-        pauseAfter: (durationMs) => this.#pauseCompaction(pacer, durationMs),
+        pauseAfter: (durationMs) => this.#pauseCompaction({ pacer, tasks }, durationMs),
         mayContinue: () => this.#canCompact(level as ClassicLevel),
         waitForOpenScans: () => Promise.all(this.#openScans),
       });
@@ -374,9 +374,14 @@ export class LevelDatabase implements Database {
   }
 
   /** The pause can be long, so it ends early when the requests stop or the disk becomes full. */
-  async #pauseCompaction(pacer: Pacer, durationMs: number): Promise<void> {
+  async #pauseCompaction({ pacer, tasks }: WorkContext, durationMs: number): Promise<void> {
     const startedAt = performance.now();
-    const isOver = () => performance.now() - startedAt >= pacer.pauseAfterHousekeeping(durationMs);
+    const isOver = () => {
+      const pauseMs = pacer.pauseAfterHousekeeping(durationMs);
+      const isDue = performance.now() - startedAt >= pauseMs;
+      // A chunk slows requests down for seconds, and the pacer would throttle a transfer for that.
+      return pauseMs === 0 || (isDue && !tasks.isAnyAdvancing({ except: "compaction" }));
+    };
     while (!isOver() && !this.#isClosed && !(await this.isFull())) {
       await sleepInBackground(PAUSE_POLL_INTERVAL_MS);
     }

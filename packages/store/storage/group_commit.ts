@@ -17,7 +17,7 @@ import { counterRowWrite, type Database, type RowWrite } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
 import { closedError } from "../store_error.ts";
 import type { DigestTracker } from "./digest_tracker.ts";
-import { IndexLookup } from "./index_lookup.ts";
+import { type BulkLoad, IndexLookup } from "./index_lookup.ts";
 import type { KeyCounter } from "./key_counter.ts";
 import type { CommitEvent } from "./map_events.ts";
 import type { RecordCache } from "./record_cache.ts";
@@ -144,22 +144,20 @@ export class GroupCommit {
   }
 
   /**
-   * Makes it cheaper to write many new keys while `load` runs, from the moment when the existing
+   * Makes it cheaper to write many new keys while `write` runs, from the moment when the existing
    * keys have been `scanned`. That takes two bytes of memory for each key, and changes no result.
    */
   async withBulkLoad(
-    newKeyCount: number,
-    load: (scanned: Promise<void>) => Promise<void>,
+    load: BulkLoad,
+    write: (scanned: Promise<void>) => Promise<void>,
   ): Promise<void> {
-    const { keyCounter, pacer } = this.#options;
     const ended = new AbortController();
-    const loadFilter = () =>
-      this.#index.loadFilter(keyCounter.count + newKeyCount, pacer, ended.signal);
-    // The database reports a failed scan, and an incomplete filter rules nothing out.
+    const loadFilter = () => this.#index.loadFilter(load, this.#options.pacer, ended.signal);
+    // The database reports a failed scan, and the filter is not used for the remaining partitions.
     const scanned = this.betweenCommits(loadFilter).catch(() => undefined);
 
     try {
-      await load(scanned);
+      await write(scanned);
     } finally {
       ended.abort();
       await scanned;

@@ -5,7 +5,7 @@
 // - A purge deletes many keys of one bucket. Their rows are adjacent, so one scan finds them.
 import { crc32 } from "node:zlib";
 import type { Pacer } from "@dnd/async";
-import { BUCKET_COUNT, bucketOf } from "@dnd/protocol";
+import { bucketOf, BUCKETS_PER_PARTITION, partitionOf } from "@dnd/protocol";
 import { type Database, sortsBefore, successorOf } from "../database.ts";
 import { indexRange, indexRow, keyOfRow } from "./row_layout.ts";
 
@@ -13,15 +13,24 @@ import { indexRange, indexRow, keyOfRow } from "./row_layout.ts";
 const FILTER_BYTES_PER_KEY = 2;
 const MAX_FILTER_BYTES = 32 * 1024 * 1024;
 
+const LOADED_KEYS_PER_SLICE = 2_000;
+
 const MIN_KEYS_PER_SCAN = 8;
 
 /** If the wanted rows are further apart than this, point reads are cheaper. */
 const MAX_SCANNED_ROWS_PER_KEY = 4;
 
+/** Many new keys that are about to be written. */
+export interface BulkLoad {
+  partitions: readonly number[];
+  /** About how many keys those partitions will have. */
+  keyCount: number;
+}
+
 /** A Bloom filter of the keys in the index, including those of tombstones. */
 class KeyFilter {
-  /** Whether it also has the keys from before its creation. */
-  isComplete = false;
+  /** The partitions of which it also has the keys from before its creation. */
+  readonly partitions = new Set<number>();
   readonly #bytes: Uint8Array;
 
   constructor(expectedKeys: number) {
@@ -36,7 +45,7 @@ class KeyFilter {
 
   rulesOut(key: string): boolean {
     const { index, mask } = this.#locate(key);
-    return this.isComplete && ((this.#bytes[index] ?? mask) & mask) === 0;
+    return ((this.#bytes[index] ?? mask) & mask) === 0 && this.partitions.has(partitionOf(key));
   }
 
   #locate(key: string): { index: number; mask: number } {
@@ -76,20 +85,43 @@ export class IndexLookup {
   }
 
   /** Replaces the filter. Call it between commits, or it could miss the keys of the running one. */
-  async loadFilter(expectedKeys: number, pacer: Pacer, signal: AbortSignal): Promise<void> {
-    const filter = new KeyFilter(expectedKeys);
+  async loadFilter(load: BulkLoad, pacer: Pacer, signal: AbortSignal): Promise<void> {
+    const filter = new KeyFilter(load.keyCount);
     this.#filter = filter;
 
-    const pages = this.#database.scan({ ...indexRange(0, BUCKET_COUNT), values: false });
-    const nextPage = () => pacer.run(() => pages.next(), { signal });
-    for (let page = await nextPage(); !page.done; page = await nextPage()) {
-      page.value.forEach(([name]) => filter.add(keyOfRow(name)));
-    }
-    filter.isComplete = true;
+    const slices = this.#addExistingKeys(filter, load.partitions, signal);
+    let slice: IteratorResult<void>;
+    do {
+      slice = await pacer.run(() => slices.next(), { signal });
+    } while (slice.done !== true);
   }
 
   dropFilter(): void {
     this.#filter = undefined;
+  }
+
+  /** Yields after each slice. Usually the partitions are almost empty, and take only one. */
+  async *#addExistingKeys(
+    filter: KeyFilter,
+    partitions: readonly number[],
+    signal: AbortSignal,
+  ): AsyncGenerator<void> {
+    let keyCount = 0;
+    for (const partition of partitions) {
+      signal.throwIfAborted();
+      const from = partition * BUCKETS_PER_PARTITION;
+      const range = indexRange(from, from + BUCKETS_PER_PARTITION);
+
+      for await (const rows of this.#database.scan({ ...range, values: false })) {
+        for (const [name] of rows) {
+          filter.add(keyOfRow(name));
+          if (++keyCount % LOADED_KEYS_PER_SLICE === 0) {
+            yield;
+          }
+        }
+      }
+      filter.partitions.add(partition);
+    }
   }
 
   async #scanInto(contents: Map<string, Buffer | undefined>, keys: string[]): Promise<void> {

@@ -1,7 +1,9 @@
-import { bucketOf } from "@dnd/protocol";
+import { bucketOf, PARTITION_COUNT } from "@dnd/protocol";
 import { expect } from "chai";
 import { InstrumentedLevel, numberedKeys } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
+
+const ALL_PARTITIONS = [...Array(PARTITION_COUNT).keys()];
 
 describe("IndexLookup", () => {
   let level: InstrumentedLevel;
@@ -28,8 +30,8 @@ describe("IndexLookup", () => {
   const mergeOld = (keys: string[]) =>
     map.merge(keys.map((key) => ({ key, version: oldVersion, value: Buffer.from("old") })));
 
-  const withFilter = (load: () => Promise<void>) =>
-    map.writer.withBulkLoad(1_000, (scanned) => scanned.then(load));
+  const withFilter = (write: () => Promise<void>, partitions = ALL_PARTITIONS) =>
+    map.writer.withBulkLoad({ partitions, keyCount: 1_000 }, (scanned) => scanned.then(write));
 
   /** The keys of one large commit do not enter the cache. */
   const deleteAll = (keys: string[]) => Promise.all(keys.map((key) => map.delete(key)));
@@ -67,7 +69,7 @@ describe("IndexLookup", () => {
   });
 
   it("keeps the tombstones of a commit that is running when a bulk load starts", async () => {
-    const keys = numberedKeys(10);
+    const keys = keysInOneBucket(5);
     let loaded: Promise<void> | undefined;
     level.interceptNextWrite((write) => {
       loaded = withFilter(async () => {
@@ -88,6 +90,15 @@ describe("IndexLookup", () => {
     await withFilter(async () => {
       expect(await mergeOld(keys)).to.deep.equal([]);
     });
+  });
+
+  it("keeps the tombstones of the partitions outside a bulk load", async () => {
+    const keys = numberedKeys(50);
+    await deleteAll(keys);
+
+    await withFilter(async () => {
+      expect(await mergeOld(keys)).to.deep.equal([]);
+    }, [0]);
   });
 
   it("purges the keys of a bucket without point reads", async () => {

@@ -19,8 +19,8 @@ import {
 } from "./long_work.ts";
 import type { Scenario } from "./scenario.ts";
 
-/** Three pages, of which the last two are still worth a copy. */
-const KEY_COUNT = 2_900;
+/** Four pages, of which the last two are still worth a copy. */
+const KEY_COUNT = 3_400;
 
 const THREE_NODES = { size: 3, replicationFactor: 3 };
 
@@ -180,6 +180,8 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
       await awaitThat("the new node is ready", () => receiver.replicator.hasCaughtUp);
       deletedKeys.forEach((key) => assertStored([receiver], { key, value: undefined }));
       await assertSettles(cluster, KEY_COUNT, deletedKeys);
+      const storedCount = cluster.nodes.reduce((sum, { map }) => sum + map.size, 0);
+      invariant(storedCount === 3 * (KEY_COUNT - deletedKeys.length), "A key is counted twice");
     },
   },
   {
@@ -193,10 +195,11 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
       receiver.map.merge = async (entries, options) => {
         // The batches of client writes are much smaller than the slices of a copy.
         if (entries.length === SLICE_ENTRIES && isRunning(receiver, "copy")) {
-          // Fewer tombstones would stay in the cache, and the index would not be consulted.
           const keys = [...entries].slice(0, 10).map(({ key }) => key);
           deletedKeys.push(...keys);
-          await deleteKeys(source, keys);
+          await deleteKeys(source, keys.slice(0, 3));
+          // The tombstones of a larger commit are not cached, so only the index has them.
+          await Promise.all(keys.slice(3).map((key) => receiver.map.delete(key)));
         }
         return merge(entries, options);
       };
