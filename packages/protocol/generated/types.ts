@@ -849,7 +849,7 @@ export declare namespace dnd {
         interface IRpcError extends dnd.v1.RpcError.$Properties {
         }
 
-        /** The body of every response whose HTTP status is not 200. */
+        /** The body of every error response, on either transport. */
         class RpcError {
 
             /**

@@ -8,7 +8,7 @@ const MIB = 1024 * KIB;
 /** The approximate size limit of one RPC message. A single entry may exceed it. */
 export const MAX_MESSAGE_BYTES: number = 4 * MIB;
 
-/** The most entries in one RPC message. More would block both event loops for too long. */
+/** The most keys or entries in one request. More would block both event loops for too long. */
 export const MAX_MESSAGE_ENTRIES = 500;
 
 /** The size limit of each encoded request, which a transport enforces. */

@@ -205,6 +205,11 @@ async function readPage(
       bytes += row[0].length + (row[1]?.length ?? 0);
     }
   }
+
+  if (knownRows !== undefined && bytes >= maxBytes) {
+    // The rows were larger than expected, so no empty trip has followed the large one.
+    retainedRows.register(rows, undefined);
+  }
   return { rows, bytes, hasEnded: false };
 }
 

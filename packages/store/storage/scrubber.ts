@@ -229,6 +229,7 @@ export class Scrubber {
 
     const buckets = comparison.unbalancedBuckets;
     if (buckets.size > 0) {
+      this.isUrgent = true;
       yield* this.#checkBuckets(buckets);
     }
   }
