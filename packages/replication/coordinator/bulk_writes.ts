@@ -5,10 +5,10 @@
 import { resultWithin, sleep, SLICE_MS } from "@dnd/async";
 import type { NodeContext } from "../peers/context.ts";
 
-/** A batch that has waited for a hung replica took long without being much work. */
-const MAX_PAUSE_MS = 2_000;
-
-/** After this time, a batch is probably waiting for peers, and lets the other tasks go on. */
+/**
+ * After this time, a batch is probably waiting for peers. It lets the other tasks go on, and is not
+ * charged for the rest.
+ */
 const MAX_TURN_MS = 5 * SLICE_MS;
 
 /** Runs a batch as one slice of this node's pacer, and then pauses for the peers. */
@@ -27,8 +27,8 @@ export async function paceWrites<T>(
 
   const share = Math.min(...placement.livePeers.map((peer) => rpc.to(peer).backgroundShare));
   if (share < 1) {
-    const durationMs = performance.now() - startedAt;
-    await sleep(Math.min(durationMs * (1 / share - 1), MAX_PAUSE_MS), signal);
+    const chargedMs = Math.min(performance.now() - startedAt, MAX_TURN_MS);
+    await sleep(chargedMs * (1 / share - 1), signal);
   }
   return result;
 }

@@ -12,9 +12,9 @@ describe("paceWrites", () => {
 
       const startedAt = performance.now();
       await paceWrites(node, () =>
-        Promise.all([put(node, textEntry("k", "1"), patiently()), sleep(100)]),
+        Promise.all([put(node, textEntry("k", "1"), patiently()), sleep(40)]),
       );
-      expect(performance.now() - startedAt).to.be.closeTo(100 / share, 20);
+      expect(performance.now() - startedAt).to.be.closeTo(40 / share, 20);
     });
   }
 
