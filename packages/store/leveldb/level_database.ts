@@ -276,7 +276,8 @@ export class LevelDatabase implements Database {
         rewriteAll,
         sizes: this.#sizes,
         tasks,
-        pauseAfter: (durationMs) => this.#pauseCompaction({ pacer, tasks }, durationMs, yieldsUntil),
+        pauseAfter: (durationMs) =>
+          this.#pauseCompaction({ pacer, tasks }, durationMs, yieldsUntil),
         mayContinue: () => this.#canCompact(level as ClassicLevel),
         waitForOpenScans: () => Promise.all(this.#openScans),
       });
@@ -381,7 +382,11 @@ export class LevelDatabase implements Database {
   }
 
   /** The pause can be long, so it ends early when the requests stop or the disk becomes full. */
-  async #pauseCompaction({ pacer, tasks }: WorkContext, durationMs: number, yieldsUntil: number): Promise<void> {
+  async #pauseCompaction(
+    { pacer, tasks }: WorkContext,
+    durationMs: number,
+    yieldsUntil: number,
+  ): Promise<void> {
     const startedAt = performance.now();
     const isYielding = () =>
       performance.now() < yieldsUntil && tasks.isAnyAdvancing({ except: "compaction" });
