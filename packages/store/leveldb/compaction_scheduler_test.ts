@@ -124,6 +124,7 @@ describe("Background compaction", () => {
       rewriteAll: true,
       sizes: sizesFor(0),
       tasks: new TaskList(),
+      availableBytes: () => Promise.resolve(0),
       pauseAfter: () => Promise.resolve(),
       mayContinue: () => Promise.resolve(true),
       waitForOpenScans: () => Promise.resolve(),

@@ -2,7 +2,7 @@
 // only in response to a large volume of writes, and a delete is a very small write.
 //
 // A call of `compactRange` cannot be interrupted, delays `close()`, and temporarily needs as much
-// space as the live data that it rewrites. The key space is therefore compacted in small chunks.
+// space as the live data that it rewrites. The key space is therefore compacted in chunks.
 // Their boundaries come from LevelDB's list of tables, because a scan cannot see deleted rows.
 import type { TaskList } from "@dnd/async";
 import type { ClassicLevel } from "classic-level";
@@ -13,7 +13,14 @@ import type { Sizes } from "./sizes.ts";
  * On a full disk, compacting one chunk must fit into the space that the reserve file frees. A chunk
  * is only a part of that size, because LevelDB may also rewrite tables that overlap it.
  */
-const TABLES_PER_CHUNK = 4;
+const MIN_TABLES_PER_CHUNK = 4;
+
+/**
+ * A chunk also rewrites the write buffer, and whatever overlaps it on each level. Under load that
+ * is many times the smallest chunk, so a chunk is larger if it takes only a part of the free space.
+ */
+const MAX_TABLES_PER_CHUNK = 32;
+const MAX_PART_OF_FREE_SPACE = 0.1;
 
 /** A line of the `leveldb.sstables` property: ` 17:2048['first' @ 5 : 1 .. 'last' @ 9 : 1]`. */
 const TABLE_PATTERN = /^ \d+:(?<bytes>\d+)\['(?<firstName>.*?)' @ \d+ : \d+ \.\. '/gm;
@@ -32,6 +39,7 @@ export interface CompactionOptions {
   rewriteAll: boolean;
   sizes: Sizes;
   tasks: TaskList;
+  availableBytes: () => Promise<number>;
   /** Waits after each chunk, which takes too long to be a slice of the pacer. */
   pauseAfter: (durationMs: number) => Promise<void>;
   /** Called before each chunk. The compaction stops if it resolves to false. */
@@ -58,7 +66,7 @@ interface Chunk {
  * @returns false if `mayContinue` stopped the compaction
  */
 export async function compact(level: ClassicLevel, options: CompactionOptions): Promise<boolean> {
-  const { rewriteAll, sizes, tasks, pauseAfter, mayContinue, waitForOpenScans } = options;
+  const { rewriteAll, tasks, pauseAfter, mayContinue, waitForOpenScans } = options;
 
   // An open scan keeps the replaced tables on disk, so compacting now would only take more space.
   await waitForOpenScans();
@@ -70,7 +78,7 @@ export async function compact(level: ClassicLevel, options: CompactionOptions): 
   const allTables = listTables(level);
   const task = tasks.start("compaction", allTables.length);
   try {
-    for (const { start, end, tables } of splitIntoChunks(allTables, sizes)) {
+    for await (const { start, end, tables } of splitIntoChunks(allTables, options)) {
       const startedAt = performance.now();
       if (rewriteAll) {
         await markForRewrite(level, tables);
@@ -136,20 +144,29 @@ function unescapeName(escaped: string): Buffer {
   return Buffer.from(escaped.replace(/\\x([0-9a-f]{2})/g, toCharacter), "latin1");
 }
 
-function* splitIntoChunks(sortedTables: Table[], { tableBytes }: Sizes): Generator<Chunk> {
+async function chunkLimit({ sizes, availableBytes }: CompactionOptions): Promise<number> {
+  const affordable = (MAX_PART_OF_FREE_SPACE * (await availableBytes())) / sizes.tableBytes;
+  const tableCount = Math.min(Math.max(affordable, MIN_TABLES_PER_CHUNK), MAX_TABLES_PER_CHUNK);
+  return tableCount * sizes.tableBytes;
+}
+
+async function* splitIntoChunks(
+  sortedTables: Table[],
+  options: CompactionOptions,
+): AsyncGenerator<Chunk> {
   let start: Buffer = Buffer.from(BEFORE_ALL_ROWS);
   let tables: Table[] = [];
-  let chunkBytes = 0;
+  let remainingBytes = await chunkLimit(options);
 
   for (const table of sortedTables) {
-    if (chunkBytes >= TABLES_PER_CHUNK * tableBytes) {
+    if (remainingBytes <= 0) {
       yield { start, end: table.firstName, tables };
       start = table.firstName;
       tables = [];
-      chunkBytes = 0;
+      remainingBytes = await chunkLimit(options);
     }
     tables.push(table);
-    chunkBytes += table.bytes;
+    remainingBytes -= table.bytes;
   }
   yield { start, end: Buffer.from(AFTER_ALL_ROWS), tables };
 }

@@ -276,6 +276,7 @@ export class LevelDatabase implements Database {
         rewriteAll,
         sizes: this.#sizes,
         tasks,
+        availableBytes: () => this.availableBytes(),
         pauseAfter: (durationMs) =>
           this.#pauseCompaction({ pacer, tasks }, durationMs, yieldsUntil),
         mayContinue: () => this.#canCompact(level as ClassicLevel),
