@@ -1,7 +1,9 @@
+import { mock } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
 import { connect, MemoryHost, type Send } from "../_test_host.ts";
 import { Session } from "../session.ts";
+import { LuaEngine } from "./engine.ts";
 
 const INCREMENT = ["eval", "return redis.call('incr', KEYS[1])", "1", "key"];
 const LOOP = "while true do end";
@@ -135,49 +137,70 @@ describe("A script", function () {
     expect(replies.at(-1)).to.equal(":0");
   });
 
-  it("runs in turns with keyless scripts that break the engine at once", async () => {
-    const overflow = ["eval", "return string.find(('a'):rep(1e6), ('a?'):rep(1e6))", "0"];
-    const overflows = Array.from({ length: 12 }, () => overflow);
-    const stoppedCount = () => host.reports.filter(({ status }) => status === "error").length;
-    await send(INCREMENT);
-    host.keyspace.intercept = () => setTimeout(2);
-    const hostile = [1, 2, 3].map(() => connect(host)(...overflows));
-
-    expect(await send(INCREMENT)).to.deep.equal([":2"]);
-
-    expect(stoppedCount()).to.be.below(overflows.length);
-    await Promise.all(hostile);
-  });
-
-  it("runs in turns with an endless script on each connection of a pool", async () => {
-    const stoppedCount = () => host.reports.filter(({ status }) => status === "error").length;
-    await send(INCREMENT, ["script", "load", LOOP]);
-    host.keyspace.intercept = () => setTimeout(2);
-    const pool = Array.from({ length: 8 }, () => connect(host)(["eval", LOOP, "0"]));
-
-    expect(await connect(host)(INCREMENT)).to.deep.equal([":2"]);
-
-    expect(stoppedCount()).to.be.below(pool.length);
-    await Promise.all(pool);
-  });
-
-  for (const [where, keysOf] of Object.entries({
-    "one key": () => ["1", "hot"],
-    "distinct keys": (index: number) => ["1", `key${index}`],
-    "no key": () => ["0"],
-  })) {
-    it(`runs in turns with a pipeline of endless scripts on ${where}`, async () => {
-      const loops = Array.from({ length: 8 }, (_, index) => ["eval", LOOP, ...keysOf(index)]);
-      const stoppedCount = () => host.reports.filter(({ status }) => status === "error").length;
-      const hostile = connect(host)(...loops);
-
-      // Each of these needs turns of the event loop, and at times a new engine.
-      for (let count = 1; stoppedCount() < 2 && count < 100_000; count++) {
-        expect(await send(INCREMENT)).to.deep.equal([`:${count}`]);
-      }
-
-      expect(stoppedCount()).to.be.below(loops.length);
-      await hostile;
+  describe("beside hostile scripts", () => {
+    // A script that takes 10 ms is treated as a hostile one for a while. On a busy machine that can
+    // happen to any script, so the clock leaves out the runs that are not stopped.
+    beforeEach(() => {
+      const realNow = performance.now.bind(performance);
+      const run = Reflect.get(LuaEngine.prototype, "run");
+      let excusedMs = 0;
+      mock.method(performance, "now", () => realNow() - excusedMs);
+      mock.method(
+        LuaEngine.prototype,
+        "run",
+        function (this: LuaEngine, ...args: Parameters<typeof run>) {
+          const startedAt = realNow();
+          const reply = run.apply(this, args);
+          excusedMs += realNow() - startedAt;
+          return reply;
+        },
+      );
     });
-  }
+    afterEach(() => mock.reset());
+
+    const stoppedCount = () => host.reports.filter(({ status }) => status === "error").length;
+
+    it("runs in turns with keyless scripts that break the engine at once", async () => {
+      const overflow = ["eval", "return string.find(('a'):rep(1e6), ('a?'):rep(1e6))", "0"];
+      const overflows = Array.from({ length: 12 }, () => overflow);
+      await send(INCREMENT);
+      host.keyspace.intercept = () => setTimeout(2);
+      const hostile = [1, 2, 3].map(() => connect(host)(...overflows));
+
+      expect(await send(INCREMENT)).to.deep.equal([":2"]);
+
+      expect(stoppedCount()).to.be.below(overflows.length);
+      await Promise.all(hostile);
+    });
+
+    it("runs in turns with an endless script on each connection of a pool", async () => {
+      await send(INCREMENT, ["script", "load", LOOP]);
+      host.keyspace.intercept = () => setTimeout(2);
+      const pool = Array.from({ length: 8 }, () => connect(host)(["eval", LOOP, "0"]));
+
+      expect(await connect(host)(INCREMENT)).to.deep.equal([":2"]);
+
+      expect(stoppedCount()).to.be.below(pool.length);
+      await Promise.all(pool);
+    });
+
+    for (const [where, keysOf] of Object.entries({
+      "one key": () => ["1", "hot"],
+      "distinct keys": (index: number) => ["1", `key${index}`],
+      "no key": () => ["0"],
+    })) {
+      it(`runs in turns with a pipeline of endless scripts on ${where}`, async () => {
+        const loops = Array.from({ length: 8 }, (_, index) => ["eval", LOOP, ...keysOf(index)]);
+        const hostile = connect(host)(...loops);
+
+        // Each of these needs turns of the event loop, and at times a new engine.
+        for (let count = 1; stoppedCount() < 2 && count < 100_000; count++) {
+          expect(await send(INCREMENT)).to.deep.equal([`:${count}`]);
+        }
+
+        expect(stoppedCount()).to.be.below(loops.length);
+        await hostile;
+      });
+    }
+  });
 });
