@@ -44,9 +44,12 @@ export class TaskList {
     return this.progress.some(({ kind, etaMs }) => kind !== except && etaMs !== undefined);
   }
 
-  /** Adds a task, which the caller must end. */
-  start(kind: string, total: number): Task {
-    const group = this.#groups.get(kind) ?? new TaskGroup();
+  /**
+   * Adds a task, which the caller must end. It has no estimate while it has not advanced within
+   * `rateWindowMs`. Default: one minute.
+   */
+  start(kind: string, total: number, options: { rateWindowMs?: number } = {}): Task {
+    const group = this.#groups.get(kind) ?? new TaskGroup(options.rateWindowMs ?? RATE_WINDOW_MS);
     this.#groups.set(kind, group);
 
     const startedAt = performance.now();
@@ -80,10 +83,15 @@ export class TaskList {
 class TaskGroup {
   readonly tasks = new Set<Task>();
   readonly startedAt = performance.now();
+  readonly #windowMs: number;
   #latest = { at: -Infinity, done: 0 };
   /** The advance from which the rate is measured. */
   #baseline = this.#latest;
   #nextBaseline = this.#latest;
+
+  constructor(windowMs: number) {
+    this.#windowMs = windowMs;
+  }
 
   get progress(): Omit<TaskProgress, "kind"> {
     let remaining = 0;
@@ -95,7 +103,7 @@ class TaskGroup {
     const { at, done } = this.#latest;
     const counts = { done: Math.round(done), total: Math.round(done + remaining) };
     const recentlyDone = done - this.#baseline.done;
-    if (remaining === 0 || recentlyDone === 0 || now - at > RATE_WINDOW_MS) {
+    if (remaining === 0 || recentlyDone === 0 || now - at > this.#windowMs) {
       return counts;
     }
     return { ...counts, etaMs: Math.ceil((remaining * (now - this.#baseline.at)) / recentlyDone) };
@@ -103,11 +111,11 @@ class TaskGroup {
 
   advance(count: number): void {
     const latest = { at: performance.now(), done: this.#latest.done + count };
-    if (latest.at - this.#latest.at > RATE_WINDOW_MS) {
+    if (latest.at - this.#latest.at > this.#windowMs) {
       // A wait, such as that of a handoff for a copy, says nothing about the rate after it.
       this.#baseline = latest;
       this.#nextBaseline = latest;
-    } else if (latest.at - this.#nextBaseline.at >= RATE_WINDOW_MS) {
+    } else if (latest.at - this.#nextBaseline.at >= this.#windowMs) {
       this.#baseline = this.#nextBaseline;
       this.#nextBaseline = latest;
     }

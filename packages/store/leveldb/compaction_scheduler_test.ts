@@ -48,12 +48,21 @@ async function waitUntilBelow(map: VersionedMap, limit: number): Promise<void> {
 }
 
 describe("Background compaction", () => {
+  let now: () => number;
+
   // A compaction waits until the writes have subsided, so the clock runs faster.
   beforeEach(() => {
     const realNow = performance.now.bind(performance);
-    mock.method(performance, "now", () => 20 * realNow());
+    now = () => 20 * realNow();
+    mock.method(performance, "now", () => now());
   });
   afterEach(() => mock.restoreAll());
+
+  function manualClock() {
+    let time = 0;
+    now = () => time;
+    return { skip: (ms: number) => (time += ms) };
+  }
 
   it("reclaims the space of deleted values, and keeps the other keys", async () => {
     await using map = await VersionedMap.open(createDirectory());
@@ -134,6 +143,41 @@ describe("Background compaction", () => {
     expect(await directorySize(level.location)).to.be.below(10 * VALUE_BYTES);
   });
 
+  /** Compacts about 40 tables with pauses of two minutes. Returns the progress after each pause. */
+  async function compactSlowly(availableBytes: number) {
+    await using level = new ClassicLevel(createDirectory());
+    for (const key of numberedKeys(40).sort()) {
+      await level.put(key, randomBytes(VALUE_BYTES), { valueEncoding: "buffer" });
+      await level.compactRange("~", "~");
+    }
+    const clock = manualClock();
+    const tasks = new TaskList();
+    const progress = tasks.progress;
+
+    await compact(level, {
+      rewriteAll: true,
+      sizes: { ...sizesFor(0), tableBytes: VALUE_BYTES },
+      tasks,
+      availableBytes: () => Promise.resolve(availableBytes),
+      pauseAfter: async () => {
+        clock.skip(120_000);
+        progress.push(...tasks.progress);
+      },
+      mayContinue: () => Promise.resolve(true),
+      waitForOpenScans: () => Promise.resolve(),
+    });
+    return progress;
+  }
+
+  it("takes larger chunks if the disk has room", async () => {
+    expect(await compactSlowly(0)).to.have.length.within(10, 11);
+    expect(await compactSlowly(Infinity)).to.have.length(3);
+  });
+
+  it("estimates its remaining time although its chunks are minutes apart", async () => {
+    expect((await compactSlowly(Infinity))[1]).to.have.property("etaMs");
+  });
+
   it("pauses for as long as the pacer asks, until the disk is full", async () => {
     const database = (await openDatabase(undefined, { sync: false })) as LevelDatabase;
     const [pacer, tasks] = [new Pacer(), new TaskList()];
@@ -155,11 +199,13 @@ describe("Background compaction", () => {
     const database = (await openDatabase(undefined, { sync: false })) as LevelDatabase;
     const [pacer, tasks] = [new Pacer(), new TaskList()];
     pacer.pauseAfterHousekeeping = () => 1;
+    const clock = manualClock();
     const copy = tasks.start("copy", 100);
     copy.advance(1);
-    await setTimeout(150);
+    clock.skip(3_000);
     copy.advance(1);
     database.isFull = () => {
+      clock.skip(1_000);
       copy.advance(20);
       return Promise.resolve(false);
     };
@@ -168,6 +214,24 @@ describe("Background compaction", () => {
     await database.close();
 
     expect(copy.done).to.be.at.least(copy.total);
+  });
+
+  it("goes on after five minutes if other long work never ends", async () => {
+    const database = (await openDatabase(undefined, { sync: false })) as LevelDatabase;
+    const [pacer, tasks] = [new Pacer(), new TaskList()];
+    pacer.pauseAfterHousekeeping = () => 1;
+    tasks.isAnyAdvancing = () => true;
+    const clock = manualClock();
+    let minutes = 0;
+    database.isFull = () => {
+      clock.skip(60_000);
+      return Promise.resolve(++minutes === 10);
+    };
+
+    await database.compact({ pacer, tasks }, { rewriteAll: true });
+    await database.close();
+
+    expect(minutes).to.equal(5);
   });
 
   it("reports a failure", async () => {

@@ -18,9 +18,13 @@ const MIN_TABLES_PER_CHUNK = 4;
 /**
  * A chunk also rewrites the write buffer, and whatever overlaps it on each level. Under load that
  * is many times the smallest chunk, so a chunk is larger if it takes only a part of the free space.
+ * It must still end within seconds, because a shutdown waits for it.
  */
-const MAX_TABLES_PER_CHUNK = 32;
+const MAX_TABLES_PER_CHUNK = 16;
 const MAX_PART_OF_FREE_SPACE = 0.1;
+
+/** Under load, minutes pass between two chunks. */
+const RATE_WINDOW_MS = 10 * 60_000;
 
 /** A line of the `leveldb.sstables` property: ` 17:2048['first' @ 5 : 1 .. 'last' @ 9 : 1]`. */
 const TABLE_PATTERN = /^ \d+:(?<bytes>\d+)\['(?<firstName>.*?)' @ \d+ : \d+ \.\. '/gm;
@@ -76,7 +80,7 @@ export async function compact(level: ClassicLevel, options: CompactionOptions): 
   await flushWriteBuffer(level);
 
   const allTables = listTables(level);
-  const task = tasks.start("compaction", allTables.length);
+  const task = tasks.start("compaction", allTables.length, { rateWindowMs: RATE_WINDOW_MS });
   try {
     for await (const { start, end, tables } of splitIntoChunks(allTables, options)) {
       const startedAt = performance.now();

@@ -47,10 +47,10 @@ const RECENT_COMMIT_MS = 5;
 const PAUSE_POLL_INTERVAL_MS = 100;
 
 /**
- * For this long, a compaction waits for other long work. One of its chunks slows requests down for
- * seconds, and the pacer would throttle a transfer because of that.
+ * For this long, each chunk of a compaction waits for other long work. A chunk slows requests down
+ * for seconds, and the pacer would throttle a transfer because of that.
  */
-const MAX_COMPACTION_DELAY_MS = 30 * 60_000;
+const MAX_CHUNK_DELAY_MS = 5 * 60_000;
 
 /** Where the data lives. Free space is managed only for a `directory`. */
 export type DatabaseLocation =
@@ -270,15 +270,13 @@ export class LevelDatabase implements Database {
       return false;
     }
 
-    const yieldsUntil = performance.now() + MAX_COMPACTION_DELAY_MS;
     try {
       const isComplete = await compact(level as ClassicLevel, {
         rewriteAll,
         sizes: this.#sizes,
         tasks,
         availableBytes: () => this.availableBytes(),
-        pauseAfter: (durationMs) =>
-          this.#pauseCompaction({ pacer, tasks }, durationMs, yieldsUntil),
+        pauseAfter: (durationMs) => this.#pauseCompaction({ pacer, tasks }, durationMs),
         mayContinue: () => this.#canCompact(level as ClassicLevel),
         waitForOpenScans: () => Promise.all(this.#openScans),
       });
@@ -383,14 +381,11 @@ export class LevelDatabase implements Database {
   }
 
   /** The pause can be long, so it ends early when the requests stop or the disk becomes full. */
-  async #pauseCompaction(
-    { pacer, tasks }: WorkContext,
-    durationMs: number,
-    yieldsUntil: number,
-  ): Promise<void> {
+  async #pauseCompaction({ pacer, tasks }: WorkContext, durationMs: number): Promise<void> {
     const startedAt = performance.now();
     const isYielding = () =>
-      performance.now() < yieldsUntil && tasks.isAnyAdvancing({ except: "compaction" });
+      performance.now() - startedAt < MAX_CHUNK_DELAY_MS &&
+      tasks.isAnyAdvancing({ except: "compaction" });
     const isOver = () => {
       const pauseMs = pacer.pauseAfterHousekeeping(durationMs);
       return pauseMs === 0 || (performance.now() - startedAt >= pauseMs && !isYielding());
