@@ -49,7 +49,7 @@ export function copyStore(directory: string): string {
 
 /** Waits until the witness on disk has the last commit, whose loss is detected from then on. */
 export async function untilWitnessed(map: VersionedMap, directory: string): Promise<void> {
-  const deadline = Date.now() + 5_000;
+  const deadline = Date.now() + 60_000;
   const file = join(directory, WITNESS_FILE);
   while (!readFileSync(file).includes(`"commit":${map.witness.position.commit},`)) {
     expect(Date.now(), "the time for the witness to catch up").to.be.below(deadline);

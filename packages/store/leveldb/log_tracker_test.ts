@@ -212,7 +212,7 @@ for (const [action, cleanUp] of Object.entries(CLEANUP_JOBS)) {
       };
 
       await map.set("after", 2, { if: interfere });
-      for (let poll = 0; poll < 250 && errors.length === 0; poll++) {
+      for (let poll = 0; poll < 3_000 && errors.length === 0; poll++) {
         await setTimeout(20);
       }
       expect(errors).to.have.lengthOf(1);

@@ -5,12 +5,23 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { mock } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { editFile, openRawLevel } from "../_test_damage.ts";
 import { createDirectory, numberedKeys } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
 import { PointReader } from "./point_reader.ts";
+import { MIB } from "./sizes.ts";
+
+/** Level 1 may hold 10 MiB, and each further level ten times as much. */
+function hasOverfullLevel(tableList: string): boolean {
+  const levels = tableList.split(/--- level \d+ ---/).slice(2);
+  return levels.some((tables, index) => {
+    const sizes = [...tables.matchAll(/^ \d+:(\d+)\[/gm)].map(([, bytes]) => Number(bytes));
+    return sizes.reduce((sum, bytes) => sum + bytes, 0) >= 10 ** (index + 1) * MIB;
+  });
+}
 
 describe("A large store", () => {
   afterEach(() => mock.reset());
@@ -23,6 +34,14 @@ describe("A large store", () => {
     await filling.close();
     const level = openRawLevel(directory);
     await level.compactRange("", "~");
+    // LevelDB would move these tables down before it compacts anything because of reads.
+    for (
+      let poll = 0;
+      poll < 6_000 && hasOverfullLevel(level.getProperty("leveldb.sstables"));
+      poll++
+    ) {
+      await setTimeout(10);
+    }
     await level.close();
     const reopened = await VersionedMap.open(directory);
     // The next open turns these into a table that every read has to pass through.

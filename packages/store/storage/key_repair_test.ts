@@ -93,6 +93,8 @@ describeWithBothReadPaths("Key repair", () => {
 
       const map = await VersionedMap.open(level);
       await map.digestsReady;
+      // The first background scrub would otherwise race with the test for the row.
+      await map.collectGarbage();
       await level.put(indexRow("victim"), GARBAGE);
       return { map, older, newer, [Symbol.asyncDispose]: () => map.close() };
     }
