@@ -372,7 +372,7 @@ export class Replicator {
 
   /**
    * Runs a batch of about 150 writes with `isBackground`, no faster than this node and its peers
-   * can afford. It waits up to 2 s before the batch, and as long afterwards.
+   * can afford. It waits up to 2 s before the batch, and up to 450 ms afterwards.
    *
    * @throws the error of the batch, or the reason of the signal if it aborts before the batch
    */

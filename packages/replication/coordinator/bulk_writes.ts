@@ -7,7 +7,7 @@ import type { NodeContext } from "../peers/context.ts";
 
 /**
  * After this time, a batch is probably waiting for peers. It lets the other tasks go on, and is not
- * charged for the rest.
+ * charged for the rest. As in the pacer, a batch that really works for longer exceeds its share.
  */
 const MAX_TURN_MS = 5 * SLICE_MS;
 

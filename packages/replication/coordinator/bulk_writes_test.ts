@@ -18,6 +18,18 @@ describe("paceWrites", () => {
     });
   }
 
+  it("does not pause in proportion to a long wait for its peers", async () => {
+    await using cluster = await StaticCluster.create(3);
+    Object.defineProperty(cluster.node(2).map.pacer, "share", { value: 0.1 });
+    const node = { ...cluster.node(0), isBackground: true as const };
+
+    const startedAt = performance.now();
+    await paceWrites(node, () =>
+      Promise.all([put(node, textEntry("k", "1"), patiently()), sleep(1_000)]),
+    );
+    expect(performance.now() - startedAt).to.be.closeTo(1_450, 20);
+  });
+
   it("lets other tasks go on while a batch waits for its peers", async () => {
     await using cluster = await StaticCluster.create(1);
     const { pacer } = cluster.node(0).map;

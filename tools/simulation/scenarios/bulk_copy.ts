@@ -38,6 +38,7 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
     ...THREE_NODES,
     async run(cluster) {
       const { receiver, source, pages } = await beginCopy(cluster);
+      invariant(receiver.map.size < KEY_COUNT / 2, "The sessions have overtaken the copy");
       const { byName } = await countRpcs(cluster, () => sleep(4 * SECOND_MS));
       invariant(
         !byName.has("ListVersions") && !byName.has("FetchPartitions"),
