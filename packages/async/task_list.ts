@@ -40,8 +40,8 @@ export class TaskList {
   }
 
   /** Whether work of another kind is approaching a known end. */
-  isAnyAdvancing({ except }: { except: string }): boolean {
-    return this.progress.some(({ kind, etaMs }) => kind !== except && etaMs !== undefined);
+  isAnyAdvancing({ except }: { except: readonly string[] }): boolean {
+    return this.progress.some(({ kind, etaMs }) => !except.includes(kind) && etaMs !== undefined);
   }
 
   /**

@@ -195,26 +195,28 @@ describe("Background compaction", () => {
     expect(kinds).to.deep.equal(["compaction", "compaction"]);
   });
 
-  it("waits for other long work while there are requests", async () => {
-    const database = (await openDatabase(undefined, { sync: false })) as LevelDatabase;
-    const [pacer, tasks] = [new Pacer(), new TaskList()];
-    pacer.pauseAfterHousekeeping = () => 1;
-    const clock = manualClock();
-    const copy = tasks.start("copy", 100);
-    copy.advance(1);
-    clock.skip(3_000);
-    copy.advance(1);
-    database.isFull = () => {
-      clock.skip(1_000);
-      copy.advance(20);
-      return Promise.resolve(false);
-    };
+  for (const [kind, waits] of Object.entries({ copy: true, scrub: false })) {
+    it(`${waits ? "waits" : "does not wait"} for a ${kind} while there are requests`, async () => {
+      const database = (await openDatabase(undefined, { sync: false })) as LevelDatabase;
+      const [pacer, tasks] = [new Pacer(), new TaskList()];
+      pacer.pauseAfterHousekeeping = () => 1;
+      const clock = manualClock();
+      const task = tasks.start(kind, 100);
+      task.advance(1);
+      clock.skip(3_000);
+      task.advance(1);
+      database.isFull = () => {
+        clock.skip(1_000);
+        task.advance(20);
+        return Promise.resolve(false);
+      };
 
-    await database.compact({ pacer, tasks }, { rewriteAll: true });
-    await database.close();
+      await database.compact({ pacer, tasks }, { rewriteAll: true });
+      await database.close();
 
-    expect(copy.done).to.be.at.least(copy.total);
-  });
+      expect(task.done >= task.total).to.equal(waits);
+    });
+  }
 
   it("goes on after five minutes if other long work never ends", async () => {
     const database = (await openDatabase(undefined, { sync: false })) as LevelDatabase;
@@ -222,6 +224,7 @@ describe("Background compaction", () => {
     pacer.pauseAfterHousekeeping = () => 1;
     tasks.isAnyAdvancing = () => true;
     const clock = manualClock();
+    clock.skip(3_600_000);
     let minutes = 0;
     database.isFull = () => {
       clock.skip(60_000);

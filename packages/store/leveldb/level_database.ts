@@ -52,6 +52,9 @@ const PAUSE_POLL_INTERVAL_MS = 100;
  */
 const MAX_CHUNK_DELAY_MS = 5 * 60_000;
 
+/** Nobody waits for these tasks, and under load they can take hours. */
+const HOUSEKEEPING_KINDS = ["compaction", "scrub", "table-check"];
+
 /** Where the data lives. Free space is managed only for a `directory`. */
 export type DatabaseLocation =
   | { type: "directory"; directory: StoreDirectory }
@@ -385,7 +388,7 @@ export class LevelDatabase implements Database {
     const startedAt = performance.now();
     const isYielding = () =>
       performance.now() - startedAt < MAX_CHUNK_DELAY_MS &&
-      tasks.isAnyAdvancing({ except: "compaction" });
+      tasks.isAnyAdvancing({ except: HOUSEKEEPING_KINDS });
     const isOver = () => {
       const pauseMs = pacer.pauseAfterHousekeeping(durationMs);
       return pauseMs === 0 || (performance.now() - startedAt >= pauseMs && !isYielding());
