@@ -18,6 +18,9 @@ export class LeaveProgress {
   /** By member id. A copy that has ended stays, or the sum would go backwards. */
   readonly #copies = new Map<string, TaskProgress>();
 
+  /** The keys of the copies that a later copy of the same member has replaced. */
+  #earlierKeys = 0;
+
   constructor(nodeId: string) {
     this.#nodeId = nodeId;
   }
@@ -30,6 +33,9 @@ export class LeaveProgress {
       const copy = tasks.find(({ kind }) => kind === "copy");
       const previous = this.#copies.get(id);
       if (copy !== undefined) {
+        if (previous !== undefined && copy.done < previous.done) {
+          this.#earlierKeys += previous.done;
+        }
         this.#copies.set(id, copy);
         isCopying = true;
       } else if (previous !== undefined && inSync !== null) {
@@ -42,8 +48,8 @@ export class LeaveProgress {
       const etasMs = copies.flatMap(({ etaMs }) => etaMs ?? []);
       return {
         kind: "copy",
-        done: copies.reduce((sum, { done }) => sum + done, 0),
-        total: copies.reduce((sum, { total }) => sum + total, 0),
+        done: copies.reduce((sum, { done }) => sum + done, this.#earlierKeys),
+        total: copies.reduce((sum, { total }) => sum + total, this.#earlierKeys),
         etaMs: etasMs.length > 0 ? Math.max(...etasMs) : undefined,
       };
     }

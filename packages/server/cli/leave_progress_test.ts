@@ -33,4 +33,11 @@ describe("LeaveProgress", () => {
     expect(counts.map((step) => step?.done)).to.deep.equal([100, 100, 100]);
     expect(counts.map((step) => step?.total)).to.deep.equal([200, 200, 190]);
   });
+
+  it("counts a copy that has started again as added work", () => {
+    const progress = new LeaveProgress("a");
+    progress.update([member("b", copy(90))]);
+
+    expect(progress.update([member("b", copy(5))])).to.include({ done: 95, total: 190 });
+  });
 });
