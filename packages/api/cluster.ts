@@ -198,7 +198,7 @@ export interface TaskProgress {
   done: number;
   /** May be an estimate, and grows if work is added. Equal to `done` if the rest is unknown. */
   total: number;
-  /** The time that remains at the recent rate. Absent if unknown, or while the task waits. */
+  /** The time that remains at the recent rate. Absent if unknown, or after a long wait. */
   etaMs?: number;
 }
 

@@ -3216,7 +3216,7 @@ export declare namespace dnd {
             /** May be an estimate. It is at least `done`. */
             total: number;
 
-            /** The time that remains at the recent rate. Absent if unknown, or while the task waits. */
+            /** The time that remains at the recent rate. Absent if unknown, or after a long wait. */
             etaMs: (number|null);
         }
 
@@ -3234,7 +3234,7 @@ export declare namespace dnd {
                 /** May be an estimate. It is at least `done`. */
                 total?: number;
 
-                /** The time that remains at the recent rate. Absent if unknown, or while the task waits. */
+                /** The time that remains at the recent rate. Absent if unknown, or after a long wait. */
                 etaMs?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */

@@ -18,7 +18,7 @@ const TASK_GAUGES = [
   },
   {
     name: "dnd_task_remaining_seconds",
-    help: "Estimated time until a task ends; absent if unknown, or while the task waits",
+    help: "Estimated time until a task ends; absent if unknown, or after a long wait",
     read: ({ etaMs }: TaskProgress) => (etaMs === undefined ? undefined : etaMs / 1000),
   },
 ];

@@ -21,7 +21,7 @@ const taskProgressSchema = z.strictObject({
   kind: z.string().describe("Such as `copy` or `handoff`. It determines the unit"),
   done: z.int().describe("Never decreases while the task runs"),
   total: z.int().describe("May be an estimate. Equal to `done` if the rest is unknown"),
-  etaMs: z.int().optional().describe("Remaining time; absent if unknown, or while the task waits"),
+  etaMs: z.int().optional().describe("Remaining time; absent if unknown, or after a long wait"),
 });
 
 const ringMemberSchema = z.strictObject({
