@@ -183,8 +183,13 @@ export class Nemesis {
 
   #canAddNodes(): boolean {
     const { nodes } = this.#cluster;
-    // If no member is up, the new nodes would found a cluster of their own.
-    return nodes.length < JOIN_THRESHOLD && nodes.some(({ isUp }) => isUp);
+    // New nodes that reach only each other found a cluster of their own, as guarantees.md says. A
+    // founder that went down before it learned the replication factor is still a new node.
+    const running = nodes.filter(({ isUp }) => isUp);
+    const canFindCluster =
+      running.length === nodes.length ||
+      running.some(({ replicator }) => replicator.replicationFactor !== undefined);
+    return nodes.length < JOIN_THRESHOLD && canFindCluster;
   }
 
   /** Adds a node on a healthy network, so that it can learn the cluster's replication factor. */
