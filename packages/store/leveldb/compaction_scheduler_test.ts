@@ -224,6 +224,7 @@ describe("Background compaction", () => {
     pacer.pauseAfterHousekeeping = () => 1;
     tasks.isAnyAdvancing = () => true;
     const clock = manualClock();
+    // The wait must count from its own start, not from that of the process.
     clock.skip(3_600_000);
     let minutes = 0;
     database.isFull = () => {
