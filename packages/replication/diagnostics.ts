@@ -74,7 +74,7 @@ export class EwmaRate {
 export async function localIssues({ map, placement, rpc }: NodeContext): Promise<Issue[]> {
   const issues: Issue[] = [];
 
-  if (!placement.isInitialized && placement.peers.length > 0) {
+  if (!placement.hasJoined && placement.peers.length > 0) {
     const peerNames = placement.peers.map(displayName).join(", ");
     const message = `Waiting to learn the replication factor from ${peerNames}`;
     issues.push({ code: "awaiting-replication-factor", message });

@@ -105,9 +105,6 @@ const handlers: Handlers = {
 export function createRpcHandler(context: HandlerContext): RpcHandler {
   return async function handleRpc(name, body, senderId, inBackground = (rest) => rest()) {
     context.quarantine.checkRpc(name, senderId);
-    // A provisional node must not tell a peer that it is in sync, and a peer's first RPC can arrive
-    // before gossip reports that peer.
-    context.placement.endProvisional();
     const request = decodeRequest(name, body);
 
     // TypeScript cannot tell that the request and the handler belong to the same RPC.

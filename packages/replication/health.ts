@@ -1,5 +1,5 @@
 import type { Health } from "@dnd/api";
-import { hasJoined, majorityOf } from "./coordinator/quorum.ts";
+import { majorityOf } from "./coordinator/quorum.ts";
 import type { MemberReplicas } from "./peers/peer_status.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import type { Placement } from "./placement/placement.ts";
@@ -49,9 +49,7 @@ export function assessHealth(
   }
 
   const spares = ALL_PARTITIONS.map((partition) => spareReplicas(placement, partition, reachable));
-  // A node that has not joined its cluster refuses all quorum requests.
-  const sparesWithQuorum = hasJoined(placement) ? spares.filter((count) => count >= 0) : [];
-  const partitionsWithoutQuorum = spares.length - sparesWithQuorum.length;
+  const partitionsWithoutQuorum = spares.filter((count) => count < 0).length;
 
   // Every member coordinates requests, and can use only the replicas that it reaches itself.
   const sparesOfOthers = members

@@ -1,6 +1,6 @@
 // The background loop of a node. Each round runs discovery, anti-entropy and rebalancing in turn:
 //
-//     learn the replication factor -> start bootstraps -> sync with peers -> finish transfers
+//     recover a lost routing table -> start bootstraps -> sync with peers -> finish transfers
 //
 // Rebalancing tells anti-entropy which partitions to sync with which peers, and decides from the
 // results which transfers are complete. A round also starts the work that runs beside the loop:
@@ -86,7 +86,7 @@ export class MaintenanceLoop {
   /** How many partitions this node still has to bootstrap, catch up on, hand off or purge. */
   get pendingPartitions(): number {
     const { placement } = this.#context;
-    if (placement.replicationFactor === undefined) {
+    if (!placement.hasJoined) {
       return ALL_PARTITIONS.length;
     }
 
@@ -100,7 +100,7 @@ export class MaintenanceLoop {
   /** How many of its assigned partitions this node cannot serve yet. */
   get partitionsBehind(): number {
     const { placement } = this.#context;
-    if (placement.replicationFactor === undefined) {
+    if (!placement.hasJoined) {
       return ALL_PARTITIONS.length;
     }
 
@@ -136,6 +136,11 @@ export class MaintenanceLoop {
   /** See {@linkcode ReplacementMonitor.dueInMs}. */
   replacementDueInMs(memberId: string): number | undefined {
     return this.#replacement.dueInMs(memberId);
+  }
+
+  /** Records that this node has joined another cluster, with which it has yet to catch up. */
+  clusterChanged(): void {
+    this.#hasCaughtUp = false;
   }
 
   /** Gives the peers a full discovery period to respond, starting now. */
@@ -178,10 +183,7 @@ export class MaintenanceLoop {
         this.#context.events.emit("syncFailure", { error: this.#lastRoundError });
       }
 
-      // A provisional node has not reached its cluster yet, so it will have to catch up again.
-      if (!this.#context.placement.isProvisional) {
-        this.#hasCaughtUp = this.hasCaughtUp;
-      }
+      this.#hasCaughtUp = this.hasCaughtUp;
       await this.#sleep(delayMs);
     }
   }
@@ -198,8 +200,11 @@ export class MaintenanceLoop {
     if (placement.peers.length === 0 && !this.#discovery.isComplete) {
       return ROUND_INTERVAL_MS;
     }
-    if (!placement.isInitialized) {
-      await this.#discovery.findReplicationFactor(signal);
+    if (!placement.hasJoined) {
+      await this.#discovery.recoverRoutingTable(signal);
+    }
+    if (!placement.hasJoined) {
+      return ROUND_INTERVAL_MS;
     }
     await placement.computeAssignment();
     this.#progress.startRound();

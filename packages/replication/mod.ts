@@ -9,7 +9,7 @@
  *
  * const nodes = new Map<string, Replicator>();
  *
- * async function addNode(id: string) {
+ * async function addNode(id: string, seed?: Replicator) {
  *   const map = await VersionedMap.open();
  *   const replicator = new Replicator({
  *     map,
@@ -19,10 +19,10 @@
  *       [...nodes.keys()]
  *         .filter((peerId) => peerId !== id)
  *         .map((peerId) => ({ id: peerId, address: peerId, isAlive: true })),
- *     hasSeeds: () => id !== "a",
  *     saveSnapshot: async () => {},
  *     transport: (peer, { name, body }) => nodes.get(peer.id)!.handleRpc(name, body),
  *   });
+ *   await (seed === undefined ? replicator.found() : replicator.join(seed.routingTable));
  *   nodes.set(id, replicator);
  *   nodes.forEach((node) => node.membersChanged());
  *   return { map, replicator };
@@ -31,7 +31,7 @@
  * const a = await addNode("a");
  * await a.replicator.execute({ op: "put", key: "greeting", value: Buffer.from("hello") });
  *
- * const b = await addNode("b");
+ * const b = await addNode("b", a.replicator);
  * const entry = await b.replicator.execute({ op: "get", key: "greeting" }, { r: "quorum" });
  * console.log(Buffer.from(entry!.value!).toString()); // hello
  *

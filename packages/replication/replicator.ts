@@ -8,7 +8,13 @@ import {
   type OperationWith,
 } from "@dnd/api";
 import { MAX_QUEUED_ITEMS, SharedDeadlines } from "@dnd/async";
-import { type Entry, type Messages, partitionOf, type RpcResponse } from "@dnd/protocol";
+import {
+  type Entry,
+  type Messages,
+  partitionOf,
+  type RoutingTableMessage,
+  type RpcResponse,
+} from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { update } from "./atomic/update.ts";
 import { UpdateQueue } from "./atomic/update_queue.ts";
@@ -24,11 +30,10 @@ import {
   soleResult,
   type WriteOperation,
 } from "./coordinator/operation.ts";
-import { awaitJoined } from "./coordinator/quorum.ts";
 import { listQuorum } from "./coordinator/quorum_list.ts";
 import { type CoordinatorReadOptions, read } from "./coordinator/read.ts";
 import { scan, type ScanResult } from "./coordinator/scan.ts";
-import { StartupGate } from "./coordinator/startup_gate.ts";
+import { notJoinedError, StartupGate } from "./coordinator/startup_gate.ts";
 import { write } from "./coordinator/write.ts";
 import {
   type ClusterStatus,
@@ -123,7 +128,8 @@ export function createComponents(
 /**
  * One node of a replicated store. It coordinates client requests, serves the RPCs of its peers, and
  * runs anti-entropy and rebalancing in the background. Membership, storage and the network are
- * supplied by the caller; the module documentation has an example.
+ * supplied by the caller; the module documentation has an example. A new node refuses all requests
+ * with `not-ready` until the caller lets it {@linkcode found} a cluster or {@linkcode join} one.
  *
  * Besides the errors listed with each method, a request fails with `too-many-requests`, and has no
  * effect, if 100,000 others are in progress or a queue that it needs is full.
@@ -142,6 +148,7 @@ export class Replicator {
   readonly #seal: SnapshotSeal;
   readonly #otherIssues: () => Issue[];
   readonly #credentials: ReplicatorOptions["credentials"];
+  readonly #initialReplicationFactor: ReplicationFactor;
   /** Whether this node had no partitions when it started. */
   readonly #isNewcomer: boolean;
   readonly #maintenance: MaintenanceLoop;
@@ -163,6 +170,7 @@ export class Replicator {
     this.#seal = new SnapshotSeal(map, options);
     this.#otherIssues = options.otherIssues ?? (() => []);
     this.#credentials = options.credentials;
+    this.#initialReplicationFactor = options.replicationFactor;
     const placement = new Placement(this.#seal.placementOptions);
     const context = createComponents(placement, this.events, options);
     this.#context = context;
@@ -209,7 +217,7 @@ export class Replicator {
     return this.#seal.storeId;
   }
 
-  /** Whether this node had peers under a previous id, and refuses quorums until it meets one. */
+  /** Whether this node has data from a cluster that it no longer knows, and should join again. */
   get expectsPeers(): boolean {
     return this.#seal.expectsPeers;
   }
@@ -232,14 +240,14 @@ export class Replicator {
     return this.#maintenance.hasCaughtUp;
   }
 
-  /** Whether this node has founded a cluster, or met one and learned its replication factor. */
+  /** Whether this node has founded a cluster, or has the routing table of one. */
   get hasJoined(): boolean {
-    return this.#context.placement.isInitialized && !this.awaitsFirstPeer;
+    return this.#context.placement.hasJoined;
   }
 
-  /** Whether this node has seeds other than itself, but has never met a peer. */
-  get awaitsFirstPeer(): boolean {
-    return this.#context.placement.awaitsFirstPeer;
+  /** What a new node needs in order to {@linkcode join} this node's cluster. */
+  get routingTable(): RoutingTableMessage {
+    return this.#context.placement.routingTable.toMessage();
   }
 
   /** How many of its assigned partitions this node cannot serve yet. */
@@ -355,11 +363,7 @@ export class Replicator {
    * @throws {DndError} `quorum-unavailable`, or `not-ready` at `one`, after 10 s without progress
    */
   count(request: CountRequest): Promise<KeyCount> {
-    const awaitStart = async (signal: AbortSignal) => {
-      if (request.r === "quorum") {
-        await awaitJoined(this.#context.placement, signal);
-      }
-    };
+    const awaitStart = () => Promise.resolve();
     return this.#coordinate(awaitStart, { signal: undefined }).then(() =>
       count(this.#backgroundContext, request),
     );
@@ -380,13 +384,45 @@ export class Replicator {
     return paceWrites(this.#context, batch, signal);
   }
 
-  /** Call this once gossip is running, so that a slow start is not mistaken for silent seeds. */
+  /**
+   * Makes this node the first member of a new cluster, unless it has joined one, and saves its
+   * placement. The caller must know that the cluster does not exist: silence does not show that.
+   *
+   * @throws {DndError} `storage-failed`
+   */
+  async found(): Promise<void> {
+    const { map, placement } = this.#context;
+    if (!placement.hasJoined) {
+      placement.setReplicationFactor(this.#initialReplicationFactor, map.clock.now());
+      // A joiner must find this node in the table, or it would take itself for the sole member.
+      placement.transition("startBootstrap", ALL_PARTITIONS);
+      this.discoveryStarted();
+      this.membersChanged();
+    }
+    await placement.save();
+  }
+
+  /**
+   * Replaces this node's placement with the {@linkcode routingTable} of a member, and saves it.
+   * Call this before the node announces itself. Its entries stay, and are merged into the cluster.
+   *
+   * @throws {DndError} `invalid-request` if the table exceeds a limit; `storage-failed`
+   */
+  async join(table: RoutingTableMessage): Promise<void> {
+    this.#context.placement.join(table);
+    this.#maintenance.clusterChanged();
+    this.discoveryStarted();
+    this.membersChanged();
+    await this.#context.placement.save();
+  }
+
+  /** Call this once gossip is running, so that a slow start is not mistaken for silent peers. */
   discoveryStarted(): void {
-    this.#startupGate.discoveryStarted();
+    this.#startupGate.restart();
     this.#maintenance.restartDiscovery();
   }
 
-  /** Call this whenever the result of `options.peers()` or `options.hasSeeds()` changes. */
+  /** Call this whenever the result of `options.peers()` or `options.isLoadingMembers()` changes. */
   membersChanged(): void {
     this.#context.placement.membersChanged();
     this.#context.rpc.membersChanged();
@@ -416,13 +452,12 @@ export class Replicator {
   /**
    * Changes the replication factor of the whole cluster. Rebalancing follows in the background.
    *
-   * @throws {DndError} `not-ready` if this node has not reached its seeds yet
+   * @throws {DndError} `not-ready` if this node has not joined a cluster
    */
   async setReplicationFactor(replicationFactor: ReplicationFactor): Promise<void> {
     const { map, placement } = this.#context;
-    if (placement.awaitsFirstPeer && !placement.isInitialized) {
-      const message = "Cannot set the replication factor: this node has not reached its seeds yet";
-      throw new DndError("not-ready", message);
+    if (!placement.hasJoined) {
+      throw notJoinedError();
     }
 
     placement.setReplicationFactor(replicationFactor, map.clock.now());

@@ -35,7 +35,7 @@
 import { DndError, hasCode } from "@dnd/api";
 import { partitionOf, type PaxosMessage } from "@dnd/protocol";
 import { diskFullError, versionTime } from "@dnd/store/replica";
-import { awaitJoined, requiredResponses } from "../coordinator/quorum.ts";
+import { requiredResponses } from "../coordinator/quorum.ts";
 import { readRepair } from "../coordinator/read_repair.ts";
 import { commitToQuorum } from "../coordinator/replicate.ts";
 import { countAcks } from "../coordinator/write.ts";
@@ -68,7 +68,6 @@ export async function propose(
 ): Promise<Decided> {
   const { map, placement } = context;
   const selfId = placement.self.id;
-  await awaitJoined(placement, signal);
   const required = requiredResponses(placement, "quorum", partitionOf(key));
   const poll = (message: PaxosMessage) =>
     pollQuorum(context, message, { required, signal, awaitsAllReplicas, onNoMajority });

@@ -14,7 +14,7 @@ import { offAbort, onAbort } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import { awaitSecondClock } from "../coordinator/absent_key.ts";
 import type { ExecuteOptions, WriteAck, WriteOperation } from "../coordinator/operation.ts";
-import { awaitJoined, needsQuorum, requiredResponses } from "../coordinator/quorum.ts";
+import { needsQuorum, requiredResponses } from "../coordinator/quorum.ts";
 import { queryQuorum } from "../coordinator/read.ts";
 import { replicateToQuorum } from "../coordinator/replicate.ts";
 import { countAcks } from "../coordinator/write.ts";
@@ -96,7 +96,6 @@ async function awaitReplicas(
   { w, signal }: UpdateOptions,
 ): Promise<number> {
   const { map, placement } = context;
-  await awaitJoined(placement, signal);
   const required = requiredResponses(placement, w ?? "quorum", partitionOf(key));
   const majority = requiredResponses(placement, "quorum", partitionOf(key));
 

@@ -20,7 +20,7 @@ import {
   withTimeout,
 } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
-import { hasJoined, hasResponsiveMajority } from "../coordinator/quorum.ts";
+import { hasResponsiveMajority } from "../coordinator/quorum.ts";
 import type { NodeContext } from "../peers/context.ts";
 import type { UpdateRequest } from "./change.ts";
 import type { PendingUpdate, CommandResult, Decided } from "./evaluate.ts";
@@ -111,11 +111,7 @@ export class UpdateQueue {
   #canPropose(key: string): boolean {
     const { map, placement } = this.#context;
     const awaitsSecondClock = map.clock.isAlone && placement.livePeers.length > 0;
-    return (
-      hasJoined(placement) &&
-      !awaitsSecondClock &&
-      hasResponsiveMajority(this.#context, partitionOf(key))
-    );
+    return !awaitsSecondClock && hasResponsiveMajority(this.#context, partitionOf(key));
   }
 
   async #runRound(

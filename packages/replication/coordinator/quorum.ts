@@ -8,7 +8,7 @@
 // A coordinator waits only while a quorum may still form: for a response, for a transfer, or to
 // learn the state of a member. Once too many replicas are known to have failed, it gives up.
 import { type ConsistencyLevel, DndError, hasCode } from "@dnd/api";
-import { offAbort, onAbort, sleep } from "@dnd/async";
+import { offAbort, onAbort } from "@dnd/async";
 import { assertInvariant } from "@dnd/store/replica";
 import { displayName } from "../peer.ts";
 import { SILENCE_THRESHOLD_MS } from "../peers/circuit_breaker.ts";
@@ -69,7 +69,6 @@ interface QuorumRequest<T = ReplicaResponse> extends QuorumHooks {
 export const MIN_STALE_REPLICAS = 2;
 
 const RETRY_DELAY_MS = 200;
-const JOIN_POLL_INTERVAL_MS = 20;
 
 const NOT_CONTACTED = new Error("down");
 
@@ -432,21 +431,4 @@ function describeShortfall(
   const candidates = new Set([...registered, ...placement.preferenceList(partition)]);
   const missing = [...candidates].filter((id) => outcomes.responses.get(id)?.isInSync !== true);
   return missing.map(describe).join("; ");
-}
-
-/** Whether this node may coordinate quorum requests. */
-export function hasJoined(placement: Placement): boolean {
-  return placement.isInitialized && !placement.awaitsFirstPeer;
-}
-
-/** @throws {DndError} `quorum-unavailable` if this node does not join its cluster in time */
-export async function awaitJoined(placement: Placement, signal: AbortSignal): Promise<void> {
-  while (!hasJoined(placement) && !placement.isProvisional && !signal.aborted) {
-    await sleep(JOIN_POLL_INTERVAL_MS);
-  }
-
-  if (!hasJoined(placement)) {
-    const message = "Cannot reach a quorum: this node has not joined its cluster. Check its seeds";
-    throw new DndError("quorum-unavailable", message);
-  }
 }

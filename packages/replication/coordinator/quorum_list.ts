@@ -25,7 +25,7 @@ import {
 import { toClientEntry } from "../replica/replica.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { LIST_HEDGE_DELAY_MS, listRemote, lowerCursor } from "./list.ts";
-import { awaitJoined, awaitQuorum, isCoveredByQuorum, requiredResponses } from "./quorum.ts";
+import { awaitQuorum, isCoveredByQuorum, requiredResponses } from "./quorum.ts";
 import { queryQuorum } from "./read.ts";
 
 /** A value may have grown since it was listed, so the size of a page is checked between groups. */
@@ -61,7 +61,6 @@ export async function listQuorum(
   request: ListRequest,
   signal: AbortSignal,
 ): Promise<ListResult> {
-  await awaitJoined(context.placement, signal);
   const listings = await listVersions(context, request, signal);
   const { candidates, nextCursor } = compareListings(listings, request);
   const known = request.includeValues

@@ -10,10 +10,8 @@ import { gatherResponses } from "../peers/gather_responses.ts";
 import { mayHaveData } from "../replica/digests.ts";
 import { type ReadResponse, toClientEntry, trackCoverage } from "../replica/replica.ts";
 import {
-  awaitJoined,
   awaitQuorum,
   countInSync,
-  hasJoined,
   MIN_STALE_REPLICAS,
   needsQuorum,
   requiredResponses,
@@ -57,9 +55,6 @@ async function readQuorum(
   r: ConsistencyLevel,
   signal: AbortSignal,
 ): Promise<Entry | undefined> {
-  if (!hasJoined(context.placement)) {
-    await awaitJoined(context.placement, signal);
-  }
   const required = requiredResponses(context.placement, r, partitionOf(key));
   let refusedVersion: string | undefined;
 

@@ -24,7 +24,6 @@ import {
 } from "../replica/scan_page.ts";
 import { LIST_HEDGE_DELAY_MS } from "./list.ts";
 import {
-  awaitJoined,
   awaitQuorum,
   isCoveredByQuorum,
   MIN_STALE_REPLICAS,
@@ -83,9 +82,6 @@ export async function scan(
     requireCaughtUp: !needsQuorum(r),
   };
   checkLevel(r);
-  if (needsQuorum(r)) {
-    await awaitJoined(context.placement, signal);
-  }
   const required = requiredResponses(context.placement, r, partitionAt(start));
   let query: Query = { request, r, required, signal };
 

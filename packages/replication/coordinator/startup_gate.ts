@@ -4,6 +4,9 @@ import type { Placement } from "../placement/placement.ts";
 
 const POLL_INTERVAL_MS = 50;
 
+/** How long requests wait for a new node to reach its seeds. Later ones are refused at once. */
+const JOIN_WAIT_MS = 3_000;
+
 /** How long a starting node looks for a replica before it accepts sloppy writes. */
 const DISCOVERY_MS = 2_000;
 
@@ -30,7 +33,8 @@ interface Progress {
 }
 
 /**
- * Holds back client requests that a starting node cannot serve yet, and refuses all after shutdown.
+ * Holds back client requests that a starting node cannot serve yet. It lets none pass before the
+ * node has joined a cluster, or after shutdown.
  *
  * A request waits only until it can be served, not until the node has caught up: a joining node
  * coordinates requests as soon as it knows the replicas, however long its own bootstrap takes.
@@ -39,7 +43,7 @@ export class StartupGate {
   readonly #placement: Placement;
   readonly #progress: Progress;
   #startedAt = performance.now();
-  readonly #pollTimer = setInterval(() => this.#poll(), POLL_INTERVAL_MS);
+  #pollTimer = setInterval(() => this.#poll(), POLL_INTERVAL_MS);
   /** Waiting requests, which resume in their order of arrival. */
   readonly #waiting = new Set<() => void>();
   #endsAt = this.#startedAt + MAX_STARTUP_MS;
@@ -54,7 +58,8 @@ export class StartupGate {
    * Runs a request. During startup, it is retried until the signal aborts, as long as it fails
    * for lack of replicas and has had no effect.
    *
-   * @throws {DndError} `not-ready` at the deadline, `closed` after {@linkcode close}
+   * @throws {DndError} `not-ready` at the deadline or without a cluster,
+   *   `closed` after {@linkcode close}
    */
   run<T>(request: () => Promise<T>, options: RequestOptions): Promise<T> {
     return this.#state === "running" ? request() : this.#runOnceStarted(request, options);
@@ -67,9 +72,16 @@ export class StartupGate {
     let cause: unknown;
 
     while (this.#state === "starting") {
+      const { hasJoined, livePeers } = this.#placement;
+      const mayJoinSoon =
+        livePeers.length > 0 || performance.now() < this.#startedAt + JOIN_WAIT_MS;
+      if (!hasJoined && !mayJoinSoon) {
+        throw notJoinedError();
+      }
+
       try {
         const canRoute = writesTo === undefined || this.#canRouteWrite(writesTo);
-        if (canRoute && this.#progress.isClockSettled()) {
+        if (hasJoined && canRoute && this.#progress.isClockSettled()) {
           return await request();
         }
       } catch (error) {
@@ -81,6 +93,9 @@ export class StartupGate {
 
       await this.#nextPoll(signal);
       if (signal.aborted) {
+        if (!this.#placement.hasJoined) {
+          throw notJoinedError();
+        }
         if (cause instanceof DndError && cause.code === "quorum-unavailable") {
           throw cause;
         }
@@ -95,9 +110,14 @@ export class StartupGate {
     return request();
   }
 
-  /** Restarts the discovery period. */
-  discoveryStarted(): void {
+  /** Begins the startup again, because this node only now starts to look for its peers. */
+  restart(): void {
     this.#startedAt = performance.now();
+    this.#endsAt = this.#startedAt + MAX_STARTUP_MS;
+    if (this.#state === "running") {
+      this.#state = "starting";
+      this.#pollTimer = setInterval(() => this.#poll(), POLL_INTERVAL_MS);
+    }
   }
 
   close(): void {
@@ -159,7 +179,7 @@ export class StartupGate {
 
   #poll(): void {
     const now = performance.now();
-    if (now >= this.#endsAt) {
+    if (now >= this.#endsAt && this.#placement.hasJoined) {
       this.#state = "running";
       clearInterval(this.#pollTimer);
     } else if (now + SETTLING_MS < this.#endsAt && this.#progress.hasCaughtUp()) {
@@ -173,4 +193,12 @@ export class StartupGate {
       resume();
     }
   }
+}
+
+/** The refusal of a request by a node that has no cluster. */
+export function notJoinedError(): DndError {
+  const message =
+    "This node has not joined a cluster. Check that a member is running at one of its seeds. " +
+    "If the cluster is new, run `dnd init`";
+  return new DndError("not-ready", message);
 }

@@ -9,14 +9,7 @@ import { createEntry, isLive } from "@dnd/store/replica";
 import type { NodeContext } from "../peers/context.ts";
 import { awaitSecondClock, firstVersion } from "./absent_key.ts";
 import type { ExecuteOptions, WriteAck, WriteOperation } from "./operation.ts";
-import {
-  awaitJoined,
-  hasJoined,
-  countInSync,
-  needsQuorum,
-  type QuorumResult,
-  requiredResponses,
-} from "./quorum.ts";
+import { countInSync, needsQuorum, type QuorumResult, requiredResponses } from "./quorum.ts";
 import { queryOne, queryQuorum } from "./read.ts";
 import { commitToQuorum } from "./replicate.ts";
 import { sloppyWrite } from "./sloppy_write.ts";
@@ -33,9 +26,6 @@ export async function write(
   const { map, placement } = context;
   const requestedAt = map.clock.now();
   const partition = partitionOf(key);
-  if (needsQuorum(w) && !hasJoined(placement)) {
-    await awaitJoined(placement, signal);
-  }
   const required = requiredResponses(placement, w, partition);
 
   const stored = needsQuorum(w)

@@ -114,13 +114,13 @@ export class ClockSync {
   }
 
   #updateVoters(): void {
-    const { peers, hasSeeds } = this.#components.placement;
-    const expectsPeers = peers.length === 0 && hasSeeds;
+    const { peers, isSoleMember } = this.#components.placement;
+    const expectsPeers = peers.length === 0 && !isSoleMember;
     this.#clock.setPeers(expectsPeers ? undefined : peers.map(({ id }) => id));
   }
 
   #runRound(): void {
-    // `hasSeeds` turns false when the only seed proves to be this node, and no member changes then.
+    // This node can become the sole member through its routing table, and no member changes then.
     this.#updateVoters();
 
     if (!this.#clock.isConfirmed) {

@@ -45,8 +45,7 @@ const TRANSITIONS: Record<Transition, { from: PartitionState[]; to: PartitionSta
   catchUp: { from: ["stale"], to: "caught-up" },
   // This node has lost some of its entries.
   markOutOfSync: { from: ["stale", "caught-up"], to: "bootstrapping" },
-  // This node has handed it off or withdrawn from it, was removed, or has stopped being
-  // provisional.
+  // This node has handed it off or withdrawn from it, or was removed.
   release: { from: ["bootstrapping", "stale", "caught-up"], to: "absent" },
 };
 

@@ -22,8 +22,8 @@ export interface PlacementOptions {
   self: PlacementMember;
   /** Returns the other members, including those that are down, but not those that were removed. */
   peers(): readonly Peer[];
-  /** Returns whether this node has seeds other than itself, and so expects to meet peers. */
-  hasSeeds(): boolean;
+  /** Returns whether `peers()` is empty only because the caller is starting. Default: false. */
+  isLoadingMembers?(): boolean;
   /** The bytes last passed to `saveSnapshot`. Absent for a new node. */
   snapshot?: Uint8Array | undefined;
   /** Stores a snapshot durably. Calls must take effect in order. */
@@ -40,12 +40,11 @@ interface Assignment {
 export class Placement {
   readonly self: PlacementMember;
   readonly #options: PlacementOptions;
-  readonly #routingTable: RoutingTable;
+  #routingTable: RoutingTable;
   readonly #states = new PartitionStates();
   readonly #lastMissedAt = new Map<number, number>();
   /** The preference list that was last returned for each partition, under any assignment. */
   readonly #latestLists: (readonly string[])[] = [];
-  #provisionalReplicationFactor: ReplicationFactor | undefined;
   #isLeaving = false;
   #hasUnsavedChanges = false;
   #assignment: Assignment | undefined;
@@ -81,33 +80,24 @@ export class Placement {
     return this.peers.filter(({ isAlive }) => isAlive);
   }
 
-  get hasSeeds(): boolean {
-    return this.#options.hasSeeds();
-  }
-
-  /** The cluster's replication factor, or else the provisional one. */
+  /** The cluster's replication factor. Undefined until this node has joined. */
   get replicationFactor(): ReplicationFactor | undefined {
-    return this.#routingTable.replicationFactor ?? this.#provisionalReplicationFactor;
+    return this.#routingTable.replicationFactor;
   }
 
-  /** Whether this node knows the cluster's replication factor, and not just a provisional one. */
-  get isInitialized(): boolean {
-    return this.#routingTable.replicationFactor !== undefined;
+  /** Whether this node has founded a cluster, or has the routing table of one. */
+  get hasJoined(): boolean {
+    return this.replicationFactor !== undefined;
   }
 
-  /** Whether this node has seeds other than itself, but has never met a peer. */
-  get awaitsFirstPeer(): boolean {
-    const hasMetPeer = this.peers.length > 0 || this.#routingTable.hasEverHadPeers;
-    return this.hasSeeds && !hasMetPeer;
-  }
-
-  /**
-   * Whether this node acts as the only replica of every partition because its seeds have not
-   * responded. That keeps plain requests available, but says nothing about the cluster's data, so
-   * the node must not appear to be in sync to a peer, or after a restart.
-   */
-  get isProvisional(): boolean {
-    return !this.isInitialized && this.#provisionalReplicationFactor !== undefined;
+  /** Whether this node is known to be the only member of its cluster. */
+  get isSoleMember(): boolean {
+    return (
+      this.hasJoined &&
+      this.peers.length === 0 &&
+      this.#options.isLoadingMembers?.() !== true &&
+      this.#routingTable.memberIds.every((id) => id === this.self.id)
+    );
   }
 
   /** Whether the last attempt to save a snapshot failed. */
@@ -278,27 +268,22 @@ export class Placement {
   }
 
   /**
-   * Makes this node provisional. The factor stays out of the routing table, so no peer adopts it.
+   * Starts over with the routing table of a cluster that this node is joining. Whatever it was in
+   * sync for on its own says nothing about that cluster's data. The caller saves the result.
    */
-  beginProvisional(replicationFactor: ReplicationFactor): void {
-    this.#provisionalReplicationFactor = replicationFactor;
-    this.membersChanged();
-  }
+  join(table: RoutingTableMessage): void {
+    const routingTable = new RoutingTable(this.self.id);
+    routingTable.checkLimits(table);
+    routingTable.merge(table);
 
-  /** Makes a provisional node bootstrap like a new one. Its entries stay, and are handed off. */
-  endProvisional(): void {
-    if (this.isProvisional) {
-      this.#provisionalReplicationFactor = undefined;
-      this.transition("release", ALL_PARTITIONS);
-      this.#updateAssignment();
-    }
+    this.#routingTable = routingTable;
+    const registered = routingTable.partitionsOf(this.self.id);
+    this.#states.restore({ registered, inSync: PartitionSet.of([]) });
+    this.#updateAssignment();
   }
 
   /** Must be called whenever the result of `options.peers()` changes. */
   membersChanged(): void {
-    if (this.peers.length > 0) {
-      this.endProvisional();
-    }
     this.#updateAssignment();
   }
 
@@ -331,9 +316,9 @@ export class Placement {
       inSync: PartitionSet.fromBytes(inSyncPartitions),
     });
 
-    // A table without a replication factor was saved by a provisional node, whose replicas say
-    // nothing about the cluster's data. The node starts over as a new one.
-    if (!this.isInitialized) {
+    // Earlier versions let a node serve on its own before it had joined. The replicas that such a
+    // node has saved say nothing about the cluster's data.
+    if (!this.hasJoined) {
       this.transition("release", ALL_PARTITIONS);
     }
   }

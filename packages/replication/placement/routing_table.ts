@@ -59,13 +59,6 @@ export class RoutingTable {
     return [...this.#registrations.keys()];
   }
 
-  /** Whether any other member has ever had a registration. */
-  get hasEverHadPeers(): boolean {
-    return [...this.#registrations.keys(), ...this.#tombstones.keys()].some(
-      (id) => id !== this.#selfId,
-    );
-  }
-
   /** Undefined until the cluster has chosen one and this node has learned it. */
   get replicationFactor(): ReplicationFactor | undefined {
     return this.#replicationFactor;

@@ -26,6 +26,11 @@ export interface SealOptions extends PlacementOptions {
    * the store even if the snapshot is lost too.
    */
   storeId?: string | undefined;
+  /**
+   * Whether the caller does not know which cluster the snapshot is from, as after a crash during
+   * `Replicator.join`. A node whose snapshot has peers must then join again. Default: false.
+   */
+  lacksClusterId?: boolean;
 }
 
 /** Verifies the snapshot that a node starts from, and seals those that it saves. */
@@ -60,11 +65,11 @@ export class SnapshotSeal {
       this.problem = this.#findProblem(sealed);
       this.#expectsPeers = sealed.expectsPeers;
 
-      if (sealed.nodeId !== options.self.id) {
-        // The node has a new id, so discard the routing table: quorums would wait forever for the
-        // replicas of the old id. If the table shows that the node had peers, it waits for one of
-        // them, instead of founding a cluster of its own with that cluster's data.
-        this.#expectsPeers ||= hasOtherReplicas(snapshot, sealed.nodeId);
+      const hadPeers = hasOtherReplicas(snapshot, sealed.nodeId);
+      if (sealed.nodeId !== options.self.id || (hadPeers && options.lacksClusterId === true)) {
+        // Discard the routing table. Quorums would wait forever for the replicas of this node's
+        // old id, or of a cluster that it does not join after all.
+        this.#expectsPeers ||= hadPeers;
         snapshot.table = undefined;
       }
     } else if (options.snapshot !== undefined) {
@@ -85,11 +90,10 @@ export class SnapshotSeal {
       ...options,
       snapshot: encode("PlacementSnapshot", snapshot),
       saveSnapshot: (unsealed) => this.#save(unsealed),
-      hasSeeds: () => options.hasSeeds() || this.expectsPeers,
     };
   }
 
-  /** Whether this node had peers under its previous id, and has not met any since. */
+  /** Whether a discarded routing table had peers, and this node has not met any since. */
   get expectsPeers(): boolean {
     this.#expectsPeers &&= this.#options.peers().length === 0;
     return this.#expectsPeers;

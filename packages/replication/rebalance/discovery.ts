@@ -1,6 +1,6 @@
-// How a starting node finds out whether it is joining a cluster or founding one (Dynamo, section
-// 4.8.2). A node cannot tell an absent cluster from an unreachable one, so it gives its peers a
-// discovery period to respond before it concludes anything from their silence.
+// A node that has started or resumed gives its peers a discovery period to respond, before it
+// serves an isolated replica or merges the survivors of a partition. Their silence never makes it
+// found a cluster: only `Replicator.found` does that.
 import type { NodeContext } from "../peers/context.ts";
 import type { ReplicationFactor } from "../placement/consistent_hashing.ts";
 
@@ -8,7 +8,7 @@ import type { ReplicationFactor } from "../placement/consistent_hashing.ts";
 const DISCOVERY_PERIOD_MS = 7_000;
 
 interface DiscoveryOptions {
-  /** The replication factor to use if this node founds the cluster. */
+  /** The replication factor to use if no member knows the cluster's any more. */
   replicationFactor: ReplicationFactor;
 }
 
@@ -16,7 +16,6 @@ export class Discovery {
   readonly #context: NodeContext;
   readonly #options: DiscoveryOptions;
   #startedAt = performance.now();
-  #wasProvisional = false;
 
   constructor(context: NodeContext, options: DiscoveryOptions) {
     this.#context = context;
@@ -25,9 +24,8 @@ export class Discovery {
 
   /** Whether all peers, known or not, have had time to respond. */
   get isComplete(): boolean {
-    const { placement } = this.#context;
-    const isStandalone = placement.peers.length === 0 && !placement.hasSeeds;
-    return isStandalone || performance.now() - this.#startedAt >= DISCOVERY_PERIOD_MS;
+    const { isSoleMember } = this.#context.placement;
+    return isSoleMember || performance.now() - this.#startedAt >= DISCOVERY_PERIOD_MS;
   }
 
   restart(): void {
@@ -35,26 +33,13 @@ export class Discovery {
   }
 
   /**
-   * Tries to learn the replication factor from the peers. If none of them knows it, this node sets
-   * it. If this node's seeds have not responded, it operates provisionally on its own.
+   * Fetches the routing table for a member that has lost its own. If its peers have lost theirs
+   * too, this node starts a new one.
    */
-  async findReplicationFactor(signal: AbortSignal): Promise<void> {
+  async recoverRoutingTable(signal: AbortSignal): Promise<void> {
     const { map, placement } = this.#context;
-    if (this.#wasProvisional && !placement.isProvisional) {
-      // The first peer has appeared. The rest of its cluster needs time to become known.
-      this.#wasProvisional = false;
-      this.restart();
-    }
-
     const responders = await this.#syncRoutingTables(signal);
-    if (placement.isInitialized || !this.isComplete) {
-      return;
-    }
-
-    const isAlone = placement.peers.length === 0;
-    if (isAlone && placement.hasSeeds) {
-      placement.beginProvisional(this.#options.replicationFactor);
-      this.#wasProvisional = true;
+    if (placement.hasJoined || !this.isComplete) {
       return;
     }
 
@@ -62,7 +47,7 @@ export class Discovery {
     // factor, and a factor that is set here would override it, because its version is newer.
     const allResponded =
       responders.size > 0 && placement.livePeers.every(({ id }) => responders.has(id));
-    if (isAlone || allResponded) {
+    if (allResponded) {
       placement.setReplicationFactor(this.#options.replicationFactor, map.clock.now());
     }
   }
@@ -73,7 +58,7 @@ export class Discovery {
     const responders = new Set<string>();
 
     for (const peer of placement.livePeers) {
-      if (placement.isInitialized) {
+      if (placement.hasJoined) {
         break;
       }
       try {

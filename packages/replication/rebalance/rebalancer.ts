@@ -75,10 +75,6 @@ export class Rebalancer {
   /** Starts accepting writes for all partitions that are assigned to this node. */
   async startBootstraps(): Promise<void> {
     const { placement } = this.#context;
-    if (placement.replicationFactor === undefined) {
-      return;
-    }
-
     const partitions = ALL_PARTITIONS.filter((partition) => placement.shouldReplicate(partition));
     // A partition may have become this node's responsibility again during its handoff.
     await this.#purger.cancel(partitions);
