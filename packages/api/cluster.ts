@@ -2,7 +2,7 @@
 export interface ClusterInfo {
   /** The name of the cluster. */
   cluster: string;
-  /** The random id of the cluster, or null if the node has never met a peer. */
+  /** The random id of the cluster, or null while the node is waiting to join one. */
   clusterId: string | null;
   /** The id of the responding node. */
   node: string;
@@ -69,6 +69,7 @@ export function describeMemberState({ state, stalled, keyMismatch }: Member): st
  * - `catching-up`: the node has not caught up on its partitions since it started.
  * - `disk-full`: the node has no free disk space for writes.
  * - `disk-stalled`: a write to the node's disk has not completed.
+ * - `awaiting-cluster`: the node is waiting for a member to respond at a seed, or for `dnd init`.
  * - `key-mismatch`: the node's cluster key or encryption setting differs from that of its cluster.
  * - `quorum-unavailable`: most partitions lack a quorum. Only in `GET /health/ready?quorum=true`.
  * - `peer-key-mismatch`: a member or a seed is running, but with another key or encryption setting.
@@ -88,6 +89,7 @@ export type IssueCode =
   | "catching-up"
   | "disk-full"
   | "disk-stalled"
+  | "awaiting-cluster"
   | "key-mismatch"
   | "quorum-unavailable"
   | "peer-key-mismatch"

@@ -28,6 +28,6 @@ export {
   type Seed,
 } from "./node/member.ts";
 export type { GossipOptions } from "./node/options.ts";
-export type { ForeignNode } from "./swim/environment.ts";
+export type { ClusterOffer, ForeignNode } from "./swim/environment.ts";
 export type { MembershipSnapshot } from "./swim/snapshot.ts";
 export type { Profile } from "./swim/timing.ts";

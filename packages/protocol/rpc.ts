@@ -21,6 +21,8 @@ export const RPC_NAMES = [
   "GetStatus",
   "GetTime",
   "Heartbeat",
+  "Join",
+  "PrepareInit",
 ] as const;
 
 /** The name of an RPC of `PeerService`. */

@@ -72,14 +72,13 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
       recipient: "b",
       join: true,
       clusterId: "i",
-      formerClusterId: "f",
       invitation: { wasMember: true, runningForMs: 2 },
-      proposedClusterId: "p",
+      waitingAddress: "p",
     },
     hex:
       "0a03646e6412016118808081b184e9910325efbeadde280130013a020801420c08021080d0eab6b7331a" +
       "01624a0a08031203683a3118f403520208045a060a040102030462210a01631001180220032802320368" +
-      "3a323a016e42027b7d480150015a01615a01626a01627001820101698a010166920104080110029a010170",
+      "3a323a016e42027b7d480150015a01615a01626a016270018201016992010408011002a2010170",
   },
   {
     name: "RpcError",

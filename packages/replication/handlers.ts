@@ -24,11 +24,18 @@ import { handleReplicate, mergeReplicated } from "./replica/write.ts";
 import { decodeRequest } from "./request_limits.ts";
 import { isBackground, isOverload, type RpcHandler } from "./rpc/transport.ts";
 
+/** Serves the RPCs about the cluster id, which the caller of a `Replicator` keeps. */
+export interface FoundingHandlers {
+  handleJoin(): MessageInput<"JoinResponse">;
+  handlePrepareInit(candidateAddress: string): MessageInput<"PrepareInitResponse">;
+}
+
 interface HandlerContext extends ReplicaContext {
   readonly quarantine: Quarantine;
   readonly changeFeed: ChangeFeed;
   readonly hintDelivery: HintDelivery;
   readonly heartbeats: Heartbeats;
+  readonly founding?: (() => FoundingHandlers | undefined) | undefined;
   localStatus(): Promise<RpcResponse<"GetStatus">>;
 }
 
@@ -51,6 +58,8 @@ const handlers: Handlers = {
   GetDigests: handleGetDigests,
   PollChanges: ({ changeFeed }, request) => changeFeed.handlePoll(request),
   GetStatus: (context) => context.localStatus(),
+  Join: async (context) => foundingOf(context).handleJoin(),
+  PrepareInit: async (context, { address }) => foundingOf(context).handlePrepareInit(address),
 
   async SyncRoutingTable({ placement }, { table }) {
     await placement.mergeRoutingTable(table);
@@ -95,6 +104,14 @@ const handlers: Handlers = {
     return { ...heartbeats.respond(request), status: replicaStatus(placement) };
   },
 };
+
+function foundingOf({ founding }: HandlerContext): FoundingHandlers {
+  const handlers = founding?.();
+  if (handlers === undefined) {
+    throw new DndError("unavailable", "This node is starting: try again");
+  }
+  return handlers;
+}
 
 /**
  * Returns the function that decodes a request, runs its handler and encodes the response.

@@ -79,6 +79,7 @@ export {
 } from "./coordinator/operation.ts";
 export type { ClusterStatus, MemberStatus, ReplicaReport } from "./diagnostics.ts";
 export { REJECTION_REASONS, type RejectionReason, type ReplicationEvents } from "./events.ts";
+export type { FoundingHandlers } from "./handlers.ts";
 export type { ClusterHealth } from "./health.ts";
 export type { Peer, PlacementMember } from "./peer.ts";
 export { unreachableMembers } from "./peers/peer_status.ts";

@@ -45,7 +45,7 @@ import {
 } from "./diagnostics.ts";
 import { DiskSampler } from "./disk_sampler.ts";
 import type { ReplicationEmitter } from "./events.ts";
-import { createRpcHandler } from "./handlers.ts";
+import { createRpcHandler, type FoundingHandlers } from "./handlers.ts";
 import { assessHealth, type ClusterHealth } from "./health.ts";
 import { ClockSync } from "./heartbeat/clock_sync.ts";
 import { Heartbeats } from "./heartbeat/heartbeats.ts";
@@ -85,6 +85,8 @@ export interface ReplicatorOptions extends SealOptions, MaintenanceOptions, Quar
   otherIssues?: () => Issue[];
   /** Returns the state of the caller's credentials, which this node reports in its status. */
   credentials?: () => Messages["CredentialStatus"];
+  /** Returns the caller's handlers of `Join` and `PrepareInit`. Default: both are refused. */
+  founding?: () => FoundingHandlers | undefined;
 }
 
 interface RequestOptions {
@@ -177,7 +179,11 @@ export class Replicator {
     this.#backgroundContext = { ...context, isBackground: true };
     this.changeFeed = context.changeFeed;
     this.quarantine = context.quarantine;
-    this.handleRpc = createRpcHandler({ ...context, localStatus: () => this.#localStatus() });
+    this.handleRpc = createRpcHandler({
+      ...context,
+      founding: options.founding,
+      localStatus: () => this.#localStatus(),
+    });
     this.#isNewcomer = placement.states.registered.size === 0 && this.#seal.problem !== "corrupted";
     this.#clockSync = new ClockSync(map.clock, context);
     this.#maintenance = new MaintenanceLoop(context, options);

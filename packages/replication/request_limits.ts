@@ -63,6 +63,8 @@ const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
   GetStatus: {},
   GetTime: {},
   Heartbeat: {},
+  Join: {},
+  PrepareInit: {},
 };
 
 /**

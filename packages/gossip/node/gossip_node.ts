@@ -2,7 +2,8 @@ import { randomBytes } from "node:crypto";
 import { EventEmitter } from "node:events";
 import { MemberState } from "@dnd/protocol";
 import { parseHostPort } from "../net/host_port.ts";
-import type { ForeignNode } from "../swim/environment.ts";
+import { initialClusterId } from "../swim/discovery/cluster_identity.ts";
+import type { ClusterOffer, ForeignNode } from "../swim/environment.ts";
 import type { ShutdownState } from "../swim/membership/graceful_leave.ts";
 import type { MembershipSnapshot } from "../swim/snapshot.ts";
 import { ApplicationHooks } from "./application_hooks.ts";
@@ -12,7 +13,13 @@ import { EngineThread } from "./engine/engine_thread.ts";
 import { type GossipLogger, safeLogger } from "./logger.ts";
 import type { DepartedMember, GossipMember, Metadata, Seed } from "./member.ts";
 import { MemberCache } from "./member_cache.ts";
-import { checkKeys, type GossipOptions, resolveOptions, serializeMetadata } from "./options.ts";
+import {
+  checkClusterId,
+  checkKeys,
+  type GossipOptions,
+  resolveOptions,
+  serializeMetadata,
+} from "./options.ts";
 
 /** The events of a {@linkcode GossipNode}. */
 export interface GossipEvents {
@@ -27,6 +34,15 @@ export interface GossipEvents {
 
   /** A node has been added to {@linkcode GossipNode.foreignNodes}. */
   foreign: [node: ForeignNode];
+
+  /**
+   * This node has never had a peer, and has found a cluster in which it appears to belong. The
+   * event repeats until the application accepts with {@linkcode GossipNode.setClusterId}.
+   */
+  offer: [offer: ClusterOffer];
+
+  /** This node has no cluster id, and has heard from a `host:port` that has none either. */
+  waiting: [address: string];
 }
 
 /**
@@ -72,7 +88,7 @@ export class GossipNode extends EventEmitter<GossipEvents> {
     this.id = options.id ?? randomBytes(16).toString("hex");
     this.#options = options;
     this.#logger = safeLogger(options.logger);
-    this.#cache = new MemberCache(this.id, options.snapshot?.clusterId ?? options.clusterId);
+    this.#cache = new MemberCache(this.id, initialClusterId(options));
     this.#hooks = new ApplicationHooks(options, { engine: this.#engine, logger: this.#logger });
     this.#uptimeOriginMs = monotonicMs() - (options.snapshot?.uptimeMs ?? 0);
   }
@@ -82,10 +98,7 @@ export class GossipNode extends EventEmitter<GossipEvents> {
     return this.#address;
   }
 
-  /**
-   * The random id of this node's cluster. Nodes with different ids refuse each other. It is
-   * undefined until the node has met a peer, and may still change while the cluster is forming.
-   */
+  /** The id of this node's cluster. Undefined while the node is waiting for one. */
   get clusterId(): string | undefined {
     return this.#cache.clusterId;
   }
@@ -147,8 +160,20 @@ export class GossipNode extends EventEmitter<GossipEvents> {
   }
 
   /**
-   * Records that the application has stored data. A new node without data assumes that it may be a
-   * seed that has lost its disk, and joins any cluster that used to have a seed at its address.
+   * Enters a cluster: a new one, or that of an `offer` event. Save the id first, because the node
+   * announces itself at once, to its seeds and to the member at the `host:port` in `through`.
+   *
+   * @throws {TypeError} unless the id has 16 lowercase hexadecimal digits
+   * @throws {Error} if this node has had a peer, whose cluster it would merge with the other
+   */
+  async setClusterId(clusterId: string, { through }: { through?: string } = {}): Promise<void> {
+    checkClusterId(clusterId);
+    await this.#engine.call("setClusterId", clusterId, through);
+  }
+
+  /**
+   * Records that the application has stored data. A new node without seeds or data may be a seed
+   * that has lost its disk, so it gets an `offer` from any cluster that has a seed at its address.
    * After this call, it does so for only 15 more seconds, so that its data is not merged into an
    * unrelated cluster.
    */
@@ -284,8 +309,14 @@ export class GossipNode extends EventEmitter<GossipEvents> {
         this.#emitSafely("snapshot");
         return;
       case "cluster-changed":
-        this.#cache.setIdentity(event);
+        this.#cache.clusterId = event.clusterId;
         this.#emitSafely("snapshot");
+        return;
+      case "cluster-offered":
+        this.#emitSafely("offer", event.offer);
+        return;
+      case "node-waiting":
+        this.#emitSafely("waiting", event.address);
         return;
       case "foreign-nodes":
         this.#setForeignNodes(event.nodes);

@@ -56,13 +56,14 @@ export interface Seed {
   readonly address: string;
 
   /**
-   * - `answered`: another node of this cluster responded.
+   * - `answered`: a member responded.
+   * - `waiting`: a node responded that has no cluster id yet.
    * - `foreign`: a node of another cluster responded, and this node cannot join that cluster.
    * - `self`: the address is this node's own.
    * - `silent`: there has been no response yet, or the latest attempt timed out.
    * - `unresolved`: the DNS lookup failed.
    */
-  readonly state: "answered" | "foreign" | "silent" | "unresolved" | "self";
+  readonly state: "answered" | "waiting" | "foreign" | "silent" | "unresolved" | "self";
 
   /** The DNS error, if the state is `unresolved`. */
   readonly reason?: string;

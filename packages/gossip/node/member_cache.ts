@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from "node:util";
-import type { SavedIdentity } from "../swim/discovery/cluster_identity.ts";
 import type { MemberRecord } from "../swim/membership/member_record.ts";
 import type { MembershipSnapshot, SnapshotMember } from "../swim/snapshot.ts";
 import { type DepartedMember, type GossipMember, isCurrentMember, toMember } from "./member.ts";
@@ -11,24 +10,20 @@ type SnapshotAddresses = Pick<MembershipSnapshot, "seeds" | "memberSeeds" | "own
  * the worker thread; this copy lets the main thread read members and take snapshots synchronously.
  */
 export class MemberCache {
+  /** Undefined while the node is waiting for one. */
+  clusterId: string | undefined;
+
   readonly #selfId: string;
   readonly #records = new Map<string, MemberRecord>();
 
   /** The members that have left or were forgotten, except ephemeral ones, which never return. */
   readonly #tombstones = new Map<string, MemberRecord>();
-  #identity: SavedIdentity = {};
-  #isInCluster: boolean;
   #addresses: SnapshotAddresses = { seeds: [], ownAddresses: [] };
 
   /** @param clusterId the cluster that the node is in when it starts, if any */
   constructor(selfId: string, clusterId: string | undefined) {
     this.#selfId = selfId;
-    this.#isInCluster = clusterId !== undefined;
-  }
-
-  /** Undefined until the node has met a peer, because it may join any cluster until then. */
-  get clusterId(): string | undefined {
-    return this.#isInCluster ? this.#identity.clusterId : undefined;
+    this.clusterId = clusterId;
   }
 
   /** Whether there is a tombstone for this persistent member. */
@@ -52,7 +47,6 @@ export class MemberCache {
   applyChange(record: MemberRecord): GossipMember | DepartedMember | undefined {
     const member = toMember(record, this.#selfId);
     const previous = this.#records.get(member.id) ?? this.#tombstones.get(member.id);
-    this.#isInCluster ||= !member.self;
 
     this.#tombstones.delete(member.id);
     if (isCurrentMember(member) || member.self) {
@@ -80,10 +74,6 @@ export class MemberCache {
     this.#tombstones.delete(id);
   }
 
-  setIdentity({ clusterId, formerClusterIds }: SavedIdentity): void {
-    this.#identity = { clusterId, formerClusterIds };
-  }
-
   setAddresses({ seeds, memberSeeds, ownAddresses }: SnapshotAddresses): void {
     this.#addresses = { seeds, memberSeeds, ownAddresses };
   }
@@ -96,7 +86,7 @@ export class MemberCache {
       uptimeMs,
       generation: self?.generation ?? 0,
       incarnation: self?.incarnation ?? 0,
-      ...(this.#isInCluster ? this.#identity : {}),
+      ...(this.clusterId === undefined ? {} : { clusterId: this.clusterId }),
       members: [...others, ...this.#tombstones.values()].map(toSnapshotMember),
       ...this.#addresses,
     };

@@ -30,10 +30,11 @@ export interface GossipOptions {
   readonly cluster?: string;
 
   /**
-   * The id of the only cluster that this node may join, 16 lowercase hexadecimal digits. It is
-   * ignored if `snapshot` has one. Default: the first cluster that the node meets.
+   * The cluster id, 16 lowercase hexadecimal digits. Nodes with different ids refuse each other.
+   * With `null`, the node waits for {@linkcode GossipNode.setClusterId}. It is ignored if `snapshot`
+   * has an id. Default: sixteen zeros.
    */
-  readonly clusterId?: string;
+  readonly clusterId?: string | null;
 
   /**
    * A human-readable label of at most 64 bytes. A new node replaces a dead or stopped member that
@@ -101,7 +102,7 @@ export interface GossipSettings {
   readonly advertise: string | undefined;
   readonly seeds: readonly string[];
   readonly cluster: string;
-  readonly clusterId: string | undefined;
+  readonly clusterId: string | null | undefined;
   readonly name: string | undefined;
   readonly keys: readonly Uint8Array[];
   readonly profile: Profile;
@@ -158,6 +159,16 @@ export function resolveOptions(options: GossipOptions): GossipSettings {
   return settings;
 }
 
+/** @throws {TypeError} unless the id has the right form */
+export function checkClusterId(clusterId: string): void {
+  if (!CLUSTER_ID_PATTERN.test(clusterId)) {
+    throw invalidOption("clusterId", {
+      value: clusterId,
+      expected: "16 lowercase hexadecimal digits",
+    });
+  }
+}
+
 /** @throws {TypeError} unless every key has the right length */
 export function checkKeys(keys: readonly Uint8Array[]): void {
   for (const [index, key] of keys.entries()) {
@@ -211,11 +222,8 @@ function checkIdentity({ cluster, clusterId, name }: GossipSettings, id: string 
       expected: `1 to ${MAX_CLUSTER_NAME_BYTES} bytes`,
     });
   }
-  if (clusterId !== undefined && !CLUSTER_ID_PATTERN.test(clusterId)) {
-    throw invalidOption("clusterId", {
-      value: clusterId,
-      expected: "16 lowercase hexadecimal digits",
-    });
+  if (clusterId !== undefined && clusterId !== null) {
+    checkClusterId(clusterId);
   }
   if (name !== undefined && Buffer.byteLength(name) > MAX_NAME_BYTES) {
     throw invalidOption("name", { value: name, expected: `at most ${MAX_NAME_BYTES} bytes` });

@@ -3,7 +3,14 @@ import { MemberState, type Packet } from "@dnd/protocol";
 import type { DepartedMember, GossipMember, Metadata } from "../node/member.ts";
 import { MemberCache } from "../node/member_cache.ts";
 import { type GossipOptions, serializeMetadata } from "../node/options.ts";
-import type { Environment, ForeignNode, OutgoingPacket, SwimEvent } from "../swim/environment.ts";
+import { initialClusterId } from "../swim/discovery/cluster_identity.ts";
+import type {
+  ClusterOffer,
+  Environment,
+  ForeignNode,
+  OutgoingPacket,
+  SwimEvent,
+} from "../swim/environment.ts";
 import type { Random } from "../swim/random.ts";
 import type { MembershipSnapshot } from "../swim/snapshot.ts";
 import { Swim } from "../swim/swim.ts";
@@ -27,6 +34,9 @@ export type SimulatedNodeOptions = Pick<
 export interface SimulatedNodeEvents {
   /** The same as the `change` event of a `GossipNode`. */
   change: [member: GossipMember | DepartedMember];
+
+  /** The same as the `offer` event of a `GossipNode`. */
+  offer: [offer: ClusterOffer];
 
   /** The node has learned that the cluster has removed it, and is about to rejoin. */
   forgotten: [];
@@ -103,7 +113,10 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
     }
 
     const options = this.#options;
-    this.#cache = new MemberCache(this.id, this.#savedSnapshot?.clusterId ?? options.clusterId);
+    this.#cache = new MemberCache(
+      this.id,
+      initialClusterId({ ...options, snapshot: this.#savedSnapshot }),
+    );
     this.foreignNodes = [];
     this.#uptimeOriginMs = this.#host.clock.nowMs - (this.#savedSnapshot?.uptimeMs ?? 0);
     this.#swim = new Swim(
@@ -136,6 +149,11 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
   /** Adds seeds and contacts them. */
   join(seeds: readonly string[]): void {
     this.#swim?.join(seeds);
+  }
+
+  /** See `GossipNode.setClusterId`. */
+  setClusterId(clusterId: string, { through }: { through?: string } = {}): void {
+    this.#swim?.setClusterId(clusterId, through);
   }
 
   /** See `GossipNode.markEstablished`. */
@@ -253,7 +271,10 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
         this.#cache.applyEviction(event.memberId);
         return;
       case "cluster-changed":
-        this.#cache.setIdentity(event);
+        this.#cache.clusterId = event.clusterId;
+        return;
+      case "cluster-offered":
+        this.emit("offer", event.offer);
         return;
       case "foreign-nodes":
         this.foreignNodes = event.nodes;
@@ -276,6 +297,7 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
         return;
       case "member-suspected":
       case "seed-status":
+      case "node-waiting":
       case "packet-misdirected":
         // A simulated node has no fallback probe, seed report or log.
         return;

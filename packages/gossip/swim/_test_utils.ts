@@ -51,6 +51,17 @@ export function startCluster(
   return { simulation, nodes: [...simulation.nodes] as Nodes };
 }
 
+/** Adds a node as the server does: it has a cluster only if it has no seeds, and accepts offers. */
+export function addServerNode(
+  simulation: Simulation,
+  { seeds = [], start = true }: { seeds?: readonly string[]; start?: boolean } = {},
+): SimulatedNode {
+  const clusterId = seeds.length > 0 ? null : String(simulation.nodes.length).padStart(16, "f");
+  const node = simulation.add({ seeds, start, clusterId });
+  node.on("offer", (offer) => node.setClusterId(offer.clusterId, { through: offer.address }));
+  return node;
+}
+
 /** Returns the sorted names of the members that the observer sees in this state. */
 export function namesInState(observer: SimulatedNode, state: string): string[] {
   const members = observer.members().filter((member) => member.state === state);

@@ -1,5 +1,5 @@
 import type { MemberUpdate } from "@dnd/protocol";
-import { ClusterIdentity, type SavedIdentity } from "./discovery/cluster_identity.ts";
+import type { ClusterIdentity } from "./discovery/cluster_identity.ts";
 import { Disseminator } from "./dissemination/disseminator.ts";
 import type { Environment } from "./environment.ts";
 import { LocalHealth } from "./failure_detector/local_health.ts";
@@ -28,7 +28,7 @@ export interface SwimContext {
 
 interface ContextOptions {
   readonly cluster: string;
-  readonly savedIdentity: SavedIdentity | undefined;
+  readonly identity: ClusterIdentity;
   readonly environment: Environment;
   readonly timing: Timing;
 }
@@ -36,11 +36,10 @@ interface ContextOptions {
 /** Creates the context of a node whose initial state is `self`. */
 export function createContext(
   self: MemberUpdate,
-  { cluster, savedIdentity, environment, timing }: ContextOptions,
+  { cluster, identity, environment, timing }: ContextOptions,
 ): SwimContext {
   const localHealth = new LocalHealth();
   const table = new MemberTable(self, environment);
-  const identity = new ClusterIdentity(savedIdentity, { environment, table });
   const disseminator = new Disseminator(cluster, { environment, timing, table, identity });
   const membership = new Membership({ environment, timing, table, localHealth, disseminator });
   const pinger = new Pinger({ environment, timing, table, disseminator });

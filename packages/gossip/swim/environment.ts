@@ -46,8 +46,18 @@ type TimerTask =
   | { readonly name: "reconnect" }
   | { readonly name: "retry-leave" };
 
-/** Whether a seed is a member, has not responded, is this node, or is in another cluster. */
-export type SeedState = "answered" | "silent" | "self" | "foreign";
+/** The outcome of contacting a seed. `Seed.state` documents the values. */
+export type SeedState = "answered" | "silent" | "self" | "waiting" | "foreign";
+
+/** A member of a cluster in which this node appears to belong. */
+export interface ClusterOffer {
+  /** The member's id. */
+  readonly id: string;
+
+  /** The member's `host:port`. */
+  readonly address: string;
+  readonly clusterId: string;
+}
 
 /** A node of another cluster that is a seed of this node, or has this node as a seed. */
 export interface ForeignNode {
@@ -81,12 +91,12 @@ export type SwimEvent =
   | { readonly type: "member-forgettable"; readonly memberId: string }
   /** A ping to a seed was answered, was refused or timed out. */
   | { readonly type: "seed-status"; readonly address: string; readonly state: SeedState }
-  /** This node has started, or has changed its cluster id. */
-  | {
-      readonly type: "cluster-changed";
-      readonly clusterId: string;
-      readonly formerClusterIds: readonly string[];
-    }
+  /** The application has set the cluster id. */
+  | { readonly type: "cluster-changed"; readonly clusterId: string }
+  /** This node could join a cluster. Repeated until it has. */
+  | { readonly type: "cluster-offered"; readonly offer: ClusterOffer }
+  /** This node is waiting for a cluster id, and so is a node that has contacted it. */
+  | { readonly type: "node-waiting"; readonly address: string }
   /** The list of the nodes with which a join keeps failing has changed. */
   | { readonly type: "foreign-nodes"; readonly nodes: readonly ForeignNode[] }
   /** The addresses that belong in a `MembershipSnapshot` have changed. */

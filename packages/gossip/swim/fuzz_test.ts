@@ -20,7 +20,7 @@ const SELF_ADDRESS = "10.0.0.1:5000";
 
 // The ids include the node's own.
 const IDS = Array.from({ length: 50 }, (_, index) => index.toString(16).padStart(32, "0"));
-const CLUSTER_IDS = ["", "", "a".repeat(16), "b".repeat(16), "x".repeat(300)];
+const CLUSTER_IDS = ["", "", "0".repeat(16), "b".repeat(16), "x".repeat(300)];
 const NUMBERS = [0, 1, 2, 1e15, 2e15, 2 ** 53, -1, NaN, Infinity];
 const ADDRESSES = [SELF_ADDRESS, "", "x".repeat(300), "nowhere"];
 const UNDEFINED_STATE = 99 as MemberState;
@@ -60,8 +60,7 @@ function randomPacket(): Packet {
   return {
     cluster: "dnd",
     clusterId: pick(CLUSTER_IDS),
-    formerClusterId: pick(CLUSTER_IDS),
-    proposedClusterId: random.chance(0.1) ? pick(CLUSTER_IDS) : "",
+    waitingAddress: random.chance(0.1) ? "127.0.0.1:1" : "",
     invitation: random.chance(0.2) ? { wasMember: random.chance(0.5), runningForMs: 1 } : undefined,
     sender: pick(IDS),
     recipient: pick(IDS),

@@ -33,18 +33,12 @@ export class PacketHandler {
 
   /** @param from the `host:port` that the packet came from */
   handle(packet: Packet, from: string): void {
-    const { identity, table, membership, disseminator, pinger } = this.#context;
-    const hasValidIds = [packet.clusterId, packet.proposedClusterId].every(
-      (id) => id === "" || CLUSTER_ID_PATTERN.test(id),
-    );
-    if (packet.cluster !== this.#cluster || !hasValidIds || disseminator.isMuted) {
+    const { table, membership, disseminator, pinger } = this.#context;
+    const hasValidId = packet.clusterId === "" || CLUSTER_ID_PATTERN.test(packet.clusterId);
+    if (packet.cluster !== this.#cluster || !hasValidId || disseminator.isMuted) {
       return;
     }
 
-    if (this.#revealsLostClusterId(packet)) {
-      identity.adopt(packet.clusterId);
-    }
-    this.#seeds.handleMoveRequest(packet);
     if (!this.#isAdmitted(packet)) {
       this.#refuse(packet, from);
       return;
@@ -56,10 +50,6 @@ export class PacketHandler {
     }
 
     const sender = table.get(packet.sender);
-    if (sender !== undefined) {
-      identity.observeMemberAt(from);
-    }
-
     this.#reply(packet, { sender, from });
     if (packet.ack !== undefined) {
       pinger.handleAck(packet.ack, packet.sender);
@@ -75,21 +65,14 @@ export class PacketHandler {
   }
 
   /**
-   * Whether the packet shows that this node has lost its snapshot, and with it its cluster id: this
-   * node knows no peer, yet the sender addresses it by its member id.
-   */
-  #revealsLostClusterId({ clusterId, recipient }: Packet): boolean {
-    const { identity, table } = this.#context;
-    const hasOtherId = clusterId !== "" && clusterId !== identity.id;
-    return hasOtherId && identity.isUnattached && recipient === table.self.update.id;
-  }
-
-  /**
    * Whether the packet comes from this node's cluster. Accepting a single update from another
    * cluster, or sending one in reply, would merge the two.
    */
-  #isAdmitted({ clusterId, sender, recipient, join }: Packet): boolean {
+  #isAdmitted({ clusterId, sender, recipient, join, waitingAddress }: Packet): boolean {
     const { identity, table } = this.#context;
+    if (identity.id === undefined || waitingAddress !== "") {
+      return false;
+    }
     if (clusterId !== "") {
       return clusterId === identity.id;
     }
@@ -104,21 +87,22 @@ export class PacketHandler {
    */
   #refuse(packet: Packet, from: string): void {
     const { environment, identity, table, disseminator, pinger } = this.#context;
-    const { sender, recipient, clusterId, ping, ack } = packet;
-
-    if (clusterId !== "") {
-      identity.followRedirect(packet);
-      if (ack !== undefined && MEMBER_ID_PATTERN.test(sender)) {
-        pinger.handleRefusal(ack.sequence, { packet, from });
-      }
+    const { sender, recipient, clusterId, waitingAddress, ping, ack } = packet;
+    if (ping !== undefined) {
+      disseminator.sendBare(from, { ack: this.#ackFor(ping) });
+    }
+    if (!MEMBER_ID_PATTERN.test(sender)) {
+      return;
     }
 
-    const formerClusterId = identity.isFormer(clusterId) ? clusterId : undefined;
-    if (ping !== undefined || formerClusterId !== undefined) {
-      disseminator.sendBare(from, { ack: ping && this.#ackFor(ping), formerClusterId });
+    if (ack !== undefined && (clusterId !== "" || waitingAddress !== "")) {
+      pinger.handleRefusal(ack.sequence, { packet, from });
     }
+    this.#seeds.handleInvitation(packet, from);
 
-    if (packet.join && formerClusterId === undefined && MEMBER_ID_PATTERN.test(sender)) {
+    if (identity.id === undefined && waitingAddress !== "") {
+      environment.notify({ type: "node-waiting", address: waitingAddress });
+    } else if (identity.id !== undefined && packet.join) {
       const wasMember = packet.invitation?.wasMember ?? false;
       const node = { id: sender, address: from, clusterId, isSeed: false, wasMember };
       this.#foreignNodes.recordRefusal(node);

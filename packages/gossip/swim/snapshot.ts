@@ -14,11 +14,8 @@ export interface MembershipSnapshot {
   /** The node's latest incarnation, which its next process exceeds whatever its clock says. */
   readonly incarnation: number;
 
-  /** The id of the node's cluster. Absent if the node has never met a peer, and may join any. */
+  /** The id of the node's cluster. Absent if the node is waiting for one. */
   readonly clusterId?: string;
-
-  /** The ids that the node's group had while the cluster was forming. */
-  readonly formerClusterIds?: readonly string[];
 
   /** The other members, including those that have left or were forgotten. */
   readonly members: readonly SnapshotMember[];

@@ -23,6 +23,7 @@
  */
 import { MemberState, type MemberUpdate, type Packet } from "@dnd/protocol";
 import { createContext, type SwimContext } from "./context.ts";
+import { initialClusterId } from "./discovery/cluster_identity.ts";
 import { ForeignNodes } from "./discovery/foreign_nodes.ts";
 import { Reconnector } from "./discovery/reconnector.ts";
 import { Seeds } from "./discovery/seeds.ts";
@@ -45,7 +46,7 @@ export interface SwimOptions {
   readonly id: string;
   readonly name: string;
   readonly ephemeral: boolean;
-  readonly clusterId?: string;
+  readonly clusterId?: string | null;
   readonly snapshot?: MembershipSnapshot;
 
   /** The advertised `host:port`. */
@@ -74,10 +75,10 @@ export class Swim {
   readonly #packetHandler: PacketHandler;
 
   constructor(options: SwimOptions, environment: Environment) {
-    const { cluster, clusterId, profile, snapshot } = options;
+    const { cluster, profile, snapshot } = options;
     const context = createContext(initialUpdate(options, environment), {
       cluster,
-      savedIdentity: { ...snapshot, clusterId: snapshot?.clusterId ?? clusterId },
+      identity: { id: initialClusterId(options) },
       environment: withDueTimes(environment),
       timing: TIMINGS[profile],
     });
@@ -105,8 +106,7 @@ export class Swim {
 
   /** Restores the snapshot, starts the periodic tasks, and contacts the cluster. */
   start(seeds: readonly string[]): void {
-    const { environment, identity, table, membership } = this.#context;
-    identity.notify();
+    const { environment, table, membership } = this.#context;
     environment.notify({ type: "member-changed", member: table.self });
 
     for (const member of this.#snapshot?.members ?? []) {
@@ -122,6 +122,21 @@ export class Swim {
   /** Adds seeds and contacts them. */
   join(seeds: readonly string[]): void {
     this.#seeds.join(seeds);
+  }
+
+  /** Enters a cluster, and announces this node to the seeds. See `GossipNode.setClusterId`. */
+  setClusterId(clusterId: string, memberAddress?: string): void {
+    const { environment, identity, table, pinger } = this.#context;
+    if (!table.isEmpty) {
+      throw new Error(`Cannot move to cluster ${clusterId}: this node has already had peers`);
+    }
+
+    identity.id = clusterId;
+    environment.notify({ type: "cluster-changed", clusterId });
+    this.#seeds.clusterChanged();
+    if (memberAddress !== undefined) {
+      pinger.handshake(memberAddress);
+    }
   }
 
   /** Removes those of the seeds that are in another cluster, and returns their addresses. */

@@ -672,9 +672,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             Packet.prototype.recipient = "";
             Packet.prototype.join = false;
             Packet.prototype.clusterId = "";
-            Packet.prototype.formerClusterId = "";
             Packet.prototype.invitation = null;
-            Packet.prototype.proposedClusterId = "";
+            Packet.prototype.waitingAddress = "";
 
             let $oneOfFields;
 
@@ -752,12 +751,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(112).bool(message.join);
                 if (message.clusterId != null && $Object.hasOwnProperty.call(message, "clusterId") && message.clusterId !== "")
                     writer.uint32(130).string(message.clusterId);
-                if (message.formerClusterId != null && $Object.hasOwnProperty.call(message, "formerClusterId") && message.formerClusterId !== "")
-                    writer.uint32(138).string(message.formerClusterId);
                 if (message.invitation != null && $Object.hasOwnProperty.call(message, "invitation"))
                     $root.dnd.v1.Invitation.encode(message.invitation, writer.uint32(146).fork(), _depth + 1).ldelim();
-                if (message.proposedClusterId != null && $Object.hasOwnProperty.call(message, "proposedClusterId") && message.proposedClusterId !== "")
-                    writer.uint32(154).string(message.proposedClusterId);
+                if (message.waitingAddress != null && $Object.hasOwnProperty.call(message, "waitingAddress") && message.waitingAddress !== "")
+                    writer.uint32(162).string(message.waitingAddress);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -915,15 +912,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.clusterId;
                             continue;
                         }
-                    case 17: {
-                            if (wireType !== 2)
-                                break;
-                            if ((value = reader.stringVerify()).length)
-                                message.formerClusterId = value;
-                            else
-                                delete message.formerClusterId;
-                            continue;
-                        }
                     case 18: {
                             if (wireType !== 2)
                                 break;
@@ -931,13 +919,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._invitation = "invitation";
                             continue;
                         }
-                    case 19: {
+                    case 20: {
                             if (wireType !== 2)
                                 break;
                             if ((value = reader.stringVerify()).length)
-                                message.proposedClusterId = value;
+                                message.waitingAddress = value;
                             else
-                                delete message.proposedClusterId;
+                                delete message.waitingAddress;
                             continue;
                         }
                     }
@@ -1036,17 +1024,14 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (object.clusterId != null)
                     if (typeof object.clusterId !== "string" || object.clusterId.length)
                         message.clusterId = $String(object.clusterId);
-                if (object.formerClusterId != null)
-                    if (typeof object.formerClusterId !== "string" || object.formerClusterId.length)
-                        message.formerClusterId = $String(object.formerClusterId);
                 if (object.invitation != null) {
                     if (!$util.isObject(object.invitation))
                         throw $TypeError(".dnd.v1.Packet.invitation: object expected");
                     message.invitation = $root.dnd.v1.Invitation.fromObject(object.invitation, _depth + 1);
                 }
-                if (object.proposedClusterId != null)
-                    if (typeof object.proposedClusterId !== "string" || object.proposedClusterId.length)
-                        message.proposedClusterId = $String(object.proposedClusterId);
+                if (object.waitingAddress != null)
+                    if (typeof object.waitingAddress !== "string" || object.waitingAddress.length)
+                        message.waitingAddress = $String(object.waitingAddress);
                 return message;
             };
 
@@ -1074,8 +1059,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.recipient = "";
                     object.join = false;
                     object.clusterId = "";
-                    object.formerClusterId = "";
-                    object.proposedClusterId = "";
+                    object.waitingAddress = "";
                 }
                 if (message.cluster != null && $Object.hasOwnProperty.call(message, "cluster"))
                     object.cluster = message.cluster;
@@ -1115,12 +1099,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.join = message.join;
                 if (message.clusterId != null && $Object.hasOwnProperty.call(message, "clusterId"))
                     object.clusterId = message.clusterId;
-                if (message.formerClusterId != null && $Object.hasOwnProperty.call(message, "formerClusterId"))
-                    object.formerClusterId = message.formerClusterId;
                 if (message.invitation != null && $Object.hasOwnProperty.call(message, "invitation"))
                     object.invitation = $root.dnd.v1.Invitation.toObject(message.invitation, options, _depth + 1);
-                if (message.proposedClusterId != null && $Object.hasOwnProperty.call(message, "proposedClusterId"))
-                    object.proposedClusterId = message.proposedClusterId;
+                if (message.waitingAddress != null && $Object.hasOwnProperty.call(message, "waitingAddress"))
+                    object.waitingAddress = message.waitingAddress;
                 return object;
             };
 
@@ -11122,6 +11104,514 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             return Issue;
+        })();
+
+        v1.JoinRequest = (function() {
+
+            const JoinRequest = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            JoinRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            JoinRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.JoinRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    reader.skipType(tag & 7, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            JoinRequest.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.JoinRequest)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.JoinRequest: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                return new $root.dnd.v1.JoinRequest();
+            };
+
+            JoinRequest.toObject = function () {
+                return {};
+            };
+
+            JoinRequest.prototype.toJSON = function() {
+                return JoinRequest.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return JoinRequest;
+        })();
+
+        v1.JoinResponse = (function() {
+
+            const JoinResponse = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            JoinResponse.prototype.clusterId = "";
+            JoinResponse.prototype.table = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(JoinResponse.prototype, "_table", {
+                get: $util.oneOfGetter($oneOfFields = ["table"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            JoinResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.clusterId != null && $Object.hasOwnProperty.call(message, "clusterId") && message.clusterId !== "")
+                    writer.uint32(10).string(message.clusterId);
+                if (message.table != null && $Object.hasOwnProperty.call(message, "table"))
+                    $root.dnd.v1.RoutingTable.encode(message.table, writer.uint32(18).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            JoinResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.JoinResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.clusterId = value;
+                            else
+                                delete message.clusterId;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            message.table = $root.dnd.v1.RoutingTable.decode(reader, reader.size(), $undefined, _depth + 1, message.table);
+                            message._table = "table";
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            JoinResponse.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.JoinResponse)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.JoinResponse: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.JoinResponse();
+                if (object.clusterId != null)
+                    if (typeof object.clusterId !== "string" || object.clusterId.length)
+                        message.clusterId = $String(object.clusterId);
+                if (object.table != null) {
+                    if (!$util.isObject(object.table))
+                        throw $TypeError(".dnd.v1.JoinResponse.table: object expected");
+                    message.table = $root.dnd.v1.RoutingTable.fromObject(object.table, _depth + 1);
+                }
+                return message;
+            };
+
+            JoinResponse.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults)
+                    object.clusterId = "";
+                if (message.clusterId != null && $Object.hasOwnProperty.call(message, "clusterId"))
+                    object.clusterId = message.clusterId;
+                if (message.table != null && $Object.hasOwnProperty.call(message, "table"))
+                    object.table = $root.dnd.v1.RoutingTable.toObject(message.table, options, _depth + 1);
+                return object;
+            };
+
+            JoinResponse.prototype.toJSON = function() {
+                return JoinResponse.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return JoinResponse;
+        })();
+
+        v1.PrepareInitRequest = (function() {
+
+            const PrepareInitRequest = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            PrepareInitRequest.prototype.address = "";
+
+            PrepareInitRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.address != null && $Object.hasOwnProperty.call(message, "address") && message.address !== "")
+                    writer.uint32(10).string(message.address);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            PrepareInitRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.PrepareInitRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.address = value;
+                            else
+                                delete message.address;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            PrepareInitRequest.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.PrepareInitRequest)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.PrepareInitRequest: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.PrepareInitRequest();
+                if (object.address != null)
+                    if (typeof object.address !== "string" || object.address.length)
+                        message.address = $String(object.address);
+                return message;
+            };
+
+            PrepareInitRequest.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults)
+                    object.address = "";
+                if (message.address != null && $Object.hasOwnProperty.call(message, "address"))
+                    object.address = message.address;
+                return object;
+            };
+
+            PrepareInitRequest.prototype.toJSON = function() {
+                return PrepareInitRequest.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return PrepareInitRequest;
+        })();
+
+        v1.PrepareInitResponse = (function() {
+
+            const PrepareInitResponse = function (properties) {
+                this.waitingAddresses = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            PrepareInitResponse.prototype.clusterId = "";
+            PrepareInitResponse.prototype.isBusy = false;
+            PrepareInitResponse.prototype.waitingAddresses = $util.emptyArray;
+
+            PrepareInitResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.clusterId != null && $Object.hasOwnProperty.call(message, "clusterId") && message.clusterId !== "")
+                    writer.uint32(10).string(message.clusterId);
+                if (message.isBusy != null && $Object.hasOwnProperty.call(message, "isBusy") && message.isBusy !== false)
+                    writer.uint32(16).bool(message.isBusy);
+                if (message.waitingAddresses != null && message.waitingAddresses.length)
+                    for (let i = 0; i < message.waitingAddresses.length; ++i)
+                        writer.uint32(26).string(message.waitingAddresses[i]);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            PrepareInitResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.PrepareInitResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.clusterId = value;
+                            else
+                                delete message.clusterId;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isBusy = value;
+                            else
+                                delete message.isBusy;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.waitingAddresses && message.waitingAddresses.length))
+                                message.waitingAddresses = [];
+                            message.waitingAddresses.push(reader.stringVerify());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            PrepareInitResponse.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.PrepareInitResponse)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.PrepareInitResponse: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.PrepareInitResponse();
+                if (object.clusterId != null)
+                    if (typeof object.clusterId !== "string" || object.clusterId.length)
+                        message.clusterId = $String(object.clusterId);
+                if (object.isBusy != null)
+                    if (object.isBusy)
+                        message.isBusy = $Boolean(object.isBusy);
+                if (object.waitingAddresses) {
+                    if (!$Array.isArray(object.waitingAddresses))
+                        throw $TypeError(".dnd.v1.PrepareInitResponse.waitingAddresses: array expected");
+                    message.waitingAddresses = $Array(object.waitingAddresses.length);
+                    for (let i = 0; i < object.waitingAddresses.length; ++i)
+                        message.waitingAddresses[i] = $String(object.waitingAddresses[i]);
+                }
+                return message;
+            };
+
+            PrepareInitResponse.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.waitingAddresses = [];
+                if (options.defaults) {
+                    object.clusterId = "";
+                    object.isBusy = false;
+                }
+                if (message.clusterId != null && $Object.hasOwnProperty.call(message, "clusterId"))
+                    object.clusterId = message.clusterId;
+                if (message.isBusy != null && $Object.hasOwnProperty.call(message, "isBusy"))
+                    object.isBusy = message.isBusy;
+                if (message.waitingAddresses && message.waitingAddresses.length) {
+                    object.waitingAddresses = $Array(message.waitingAddresses.length);
+                    for (let j = 0; j < message.waitingAddresses.length; ++j)
+                        object.waitingAddresses[j] = message.waitingAddresses[j];
+                }
+                return object;
+            };
+
+            PrepareInitResponse.prototype.toJSON = function() {
+                return PrepareInitResponse.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return PrepareInitResponse;
         })();
 
         v1.PlacementSnapshot = (function() {

@@ -312,14 +312,14 @@ export declare namespace dnd {
              */
             clusterId: string;
 
-            /** A redirect: the nodes that have this cluster id must change it to `cluster_id`. */
-            formerClusterId: string;
-
             /** Accompanies `join`, and asks the seed to join the sender's cluster instead. */
             invitation: (dnd.v1.Invitation|null);
 
-            /** Asks the founder of the sender's group to move the group to the cluster with this id. */
-            proposedClusterId: string;
+            /**
+             * Set only by a node that is waiting for a cluster id: its advertised host:port. Such a packet is
+             * never accepted.
+             */
+            waitingAddress: string;
         }
 
         namespace Packet {
@@ -384,14 +384,14 @@ export declare namespace dnd {
                  */
                 clusterId?: string;
 
-                /** A redirect: the nodes that have this cluster id must change it to `cluster_id`. */
-                formerClusterId?: string;
-
                 /** Accompanies `join`, and asks the seed to join the sender's cluster instead. */
                 invitation?: (dnd.v1.Invitation.$Properties|null);
 
-                /** Asks the founder of the sender's group to move the group to the cluster with this id. */
-                proposedClusterId?: string;
+                /**
+                 * Set only by a node that is waiting for a cluster id: its advertised host:port. Such a packet is
+                 * never accepted.
+                 */
+                waitingAddress?: string;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -3603,6 +3603,174 @@ export declare namespace dnd {
         }
 
         /**
+         * Properties of a JoinRequest.
+         * @deprecated Use dnd.v1.JoinRequest.$Properties instead.
+         */
+        interface IJoinRequest extends dnd.v1.JoinRequest.$Properties {
+        }
+
+        /** The request of PeerService.Join. */
+        class JoinRequest {
+
+            /**
+             * Constructs a new JoinRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.JoinRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+        }
+
+        namespace JoinRequest {
+
+            /** Properties of a JoinRequest. */
+            interface $Properties {
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a JoinRequest. */
+            type $Shape = dnd.v1.JoinRequest.$Properties;
+        }
+
+        /**
+         * Properties of a JoinResponse.
+         * @deprecated Use dnd.v1.JoinResponse.$Properties instead.
+         */
+        interface IJoinResponse extends dnd.v1.JoinResponse.$Properties {
+        }
+
+        /** The response of PeerService.Join. */
+        class JoinResponse {
+
+            /**
+             * Constructs a new JoinResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.JoinResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The id of the receiver's cluster. */
+            clusterId: string;
+
+            /** The receiver's table, which includes the replication factor. */
+            table: (dnd.v1.RoutingTable|null);
+        }
+
+        namespace JoinResponse {
+
+            /** Properties of a JoinResponse. */
+            interface $Properties {
+
+                /** The id of the receiver's cluster. */
+                clusterId?: string;
+
+                /** The receiver's table, which includes the replication factor. */
+                table?: (dnd.v1.RoutingTable.$Properties|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a JoinResponse. */
+            type $Shape = dnd.v1.JoinResponse.$Properties;
+        }
+
+        /**
+         * Properties of a PrepareInitRequest.
+         * @deprecated Use dnd.v1.PrepareInitRequest.$Properties instead.
+         */
+        interface IPrepareInitRequest extends dnd.v1.PrepareInitRequest.$Properties {
+        }
+
+        /** The request of PeerService.PrepareInit. */
+        class PrepareInitRequest {
+
+            /**
+             * Constructs a new PrepareInitRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.PrepareInitRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The caller's advertised host:port. */
+            address: string;
+        }
+
+        namespace PrepareInitRequest {
+
+            /** Properties of a PrepareInitRequest. */
+            interface $Properties {
+
+                /** The caller's advertised host:port. */
+                address?: string;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PrepareInitRequest. */
+            type $Shape = dnd.v1.PrepareInitRequest.$Properties;
+        }
+
+        /**
+         * Properties of a PrepareInitResponse.
+         * @deprecated Use dnd.v1.PrepareInitResponse.$Properties instead.
+         */
+        interface IPrepareInitResponse extends dnd.v1.PrepareInitResponse.$Properties {
+        }
+
+        /** The response of PeerService.PrepareInit. */
+        class PrepareInitResponse {
+
+            /**
+             * Constructs a new PrepareInitResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.PrepareInitResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The id of the receiver's cluster, or empty if it is waiting for one. */
+            clusterId: string;
+
+            /** The receiver has an init of its own under way, or is joining a cluster. */
+            isBusy: boolean;
+
+            /** The host:port of each waiting node that has contacted the receiver in the last 10 s. */
+            waitingAddresses: string[];
+        }
+
+        namespace PrepareInitResponse {
+
+            /** Properties of a PrepareInitResponse. */
+            interface $Properties {
+
+                /** The id of the receiver's cluster, or empty if it is waiting for one. */
+                clusterId?: string;
+
+                /** The receiver has an init of its own under way, or is joining a cluster. */
+                isBusy?: boolean;
+
+                /** The host:port of each waiting node that has contacted the receiver in the last 10 s. */
+                waitingAddresses?: string[];
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PrepareInitResponse. */
+            type $Shape = dnd.v1.PrepareInitResponse.$Properties;
+        }
+
+        /**
          * Properties of a PlacementSnapshot.
          * @deprecated Use dnd.v1.PlacementSnapshot.$Properties instead.
          */
@@ -3687,7 +3855,7 @@ export declare namespace dnd {
             /** The number of that store's last commit. */
             storeCommit: number;
 
-            /** Whether the node had peers under a previous id, and has not met any since. */
+            /** Whether the node has discarded a routing table with peers, and has not met any since. */
             expectsPeers: boolean;
         }
 
@@ -3711,7 +3879,7 @@ export declare namespace dnd {
                 /** The number of that store's last commit. */
                 storeCommit?: number;
 
-                /** Whether the node had peers under a previous id, and has not met any since. */
+                /** Whether the node has discarded a routing table with peers, and has not met any since. */
                 expectsPeers?: boolean;
 
                 /** Unknown fields preserved while decoding when enabled */

@@ -305,8 +305,10 @@ export class PeerServer {
 
     const ownClusterId = this.#identity.clusterId?.();
     const callerClusterId = headerOf(request, RPC_HEADERS.clusterId) ?? ownClusterId;
-    if (ownClusterId !== undefined && callerClusterId !== ownClusterId) {
-      throw new DndError("wrong-cluster", `This node is in another cluster (id ${ownClusterId})`);
+    if (callerClusterId !== ownClusterId) {
+      const where =
+        ownClusterId === undefined ? "no cluster yet" : `another cluster (id ${ownClusterId})`;
+      throw new DndError("wrong-cluster", `This node is in ${where}`);
     }
     if (headerOf(request, RPC_HEADERS.to) !== id) {
       throw new DndError("wrong-node", `This is node ${id}: check the ${RPC_HEADERS.to} header`);

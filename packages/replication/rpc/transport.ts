@@ -30,6 +30,8 @@ export const MAX_REQUEST_BYTES: Record<RpcName, number> = {
   GetStatus: 64 * KIB,
   GetTime: 64 * KIB,
   Heartbeat: 64 * KIB,
+  Join: KIB,
+  PrepareInit: KIB,
 };
 
 const BACKGROUND_RPCS = new Set<RpcName>([

@@ -6,6 +6,7 @@ import type { Credentials } from "../access/credentials.ts";
 import type { Logger, NodeSettings } from "../options.ts";
 import type { EventLog } from "./event_log.ts";
 import type { FailureLog } from "./failure_log.ts";
+import type { Founding } from "./membership/founding.ts";
 import type { KeyCheck } from "./membership/key_check.ts";
 import type { MemberLog } from "./membership/member_log.ts";
 
@@ -32,6 +33,8 @@ export interface Core {
   corruptionCount(): number;
   /** Reports whether this node has caught up and its storage works, and lists its issues. */
   readiness(options?: { quorum?: boolean }): Promise<Readiness>;
+  /** See {@linkcode Founding.init}. */
+  readonly init: Founding["init"];
   /** Gossips the `host:port` of this node's HTTP API. Pass undefined if it has no HTTP port. */
   advertiseHttpAddress(address: string | undefined): Promise<void>;
   /** Switches the peer port to the keys that `credentials` has reloaded. */

@@ -11,6 +11,7 @@ const TASKS = [
   "compaction",
   "recovery",
   "log-readiness",
+  "found-cluster",
   "mark-established",
   "publish-disk-space",
   "record-events",

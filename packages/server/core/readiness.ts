@@ -1,6 +1,6 @@
 // A node is ready when it has caught up once since it started, its storage works, and it has the
 // key of its cluster. The failure of other members cannot make it unready, or one failure would
-// take every node out of its load balancer. A node serves requests before it is ready, too:
+// take every node out of its load balancer. A member serves requests before it is ready, too:
 // readiness is a signal for routing and rolling restarts.
 //
 // A balancer whose clients need quorums can ask for a stricter check, which a node fails if it is
@@ -19,6 +19,7 @@ const POLL_INTERVAL_MS = 20;
 const LOG_INTERVAL_MS = 10_000;
 
 const UNREADY_CODES: readonly IssueCode[] = [
+  "awaiting-cluster",
   "catching-up",
   "disk-full",
   "disk-stalled",
@@ -41,7 +42,8 @@ export async function checkReadiness(
   const isAlone = !membership.peers.some(({ isAlive }) => isAlive);
 
   const issues: Issue[] = await replicator.issues();
-  if (!replicator.hasCaughtUp) {
+  const isWaiting = issues.some(({ code }) => code === "awaiting-cluster");
+  if (!replicator.hasCaughtUp && !isWaiting) {
     issues.unshift(catchingUpIssue(replicator.partitionsBehind, map.size));
   }
   if (quorum) {
@@ -63,32 +65,19 @@ export async function checkReadiness(
 }
 
 /**
- * Resolves once the node is ready and, if it has seeds, has joined their cluster. An application
- * that went ahead without that would read from an empty store, and write where no one else reads.
+ * Resolves once the node is ready.
  *
  * @throws {DndError} `not-ready`, listing the remaining issues, if the signal aborts first;
  *   `closed` if the node closes first
  */
 export async function waitUntilReady(core: Core, signal: AbortSignal): Promise<void> {
-  const { replicator } = core;
-  const hadToJoin = !replicator.hasJoined;
-
   while (!core.isClosed()) {
     const { ready, issues = [] } = await core.readiness();
-    // A node whose seeds respond late has already become ready as a standalone node. After it has
-    // joined, `ready` stays true, so wait for the partitions that it has yet to catch up on.
-    const pendingPartitions = hadToJoin ? replicator.partitionsBehind : 0;
-    if (ready && replicator.hasJoined && pendingPartitions === 0) {
+    if (ready) {
       return;
     }
     if (signal.aborted) {
-      const remaining = ready ? [catchingUpIssue(pendingPartitions, core.map.size)] : issues;
-      const hasWrongKey = issues.some(({ code }) => code === "key-mismatch");
-      const reason =
-        replicator.awaitsFirstPeer && !hasWrongKey
-          ? describeFailedJoin(core)
-          : joinMessages(remaining);
-      throw new DndError("not-ready", `The node is not ready: ${reason}`);
+      throw new DndError("not-ready", `The node is not ready: ${joinMessages(issues)}`);
     }
     await setTimeout(POLL_INTERVAL_MS);
   }
@@ -109,21 +98,6 @@ export function logReadiness(core: Core, lifecycle: Lifecycle): void {
     wasReady = ready;
   };
   lifecycle.repeat(logStatus, { name: "log-readiness", intervalMs: LOG_INTERVAL_MS });
-}
-
-function describeFailedJoin({ gossip }: Core): string {
-  const seeds = gossip
-    .seeds()
-    .filter(({ state }) => state !== "self")
-    .map(({ address, reason }) => (reason === undefined ? address : `${address} (${reason})`));
-
-  if (seeds.length === 0) {
-    return "its data is from a cluster. Give it a seed, or delete placement.pb to run it standalone";
-  }
-  return (
-    `it has not joined a cluster through ${seeds.join(" or ")}. Check that a seed is running, ` +
-    `has the same cluster name and key file, and can reach this node at ${gossip.address}`
-  );
 }
 
 function catchingUpIssue(pendingPartitions: number, keyCount: number): Issue {

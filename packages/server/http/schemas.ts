@@ -143,6 +143,7 @@ export const issueSchema = z.toZod<Issue>()(
       .enum([
         "awaiting-replication-factor",
         "catching-up",
+        "awaiting-cluster",
         "data-loss",
         "disk-full",
         "disk-stalled",

@@ -48,7 +48,7 @@ type WarningCode = DatagramErrorCode | "wrong-cluster" | "misdirected" | "flood"
 /** Any host can trigger a warning by sending a packet, so each code is logged once per interval. */
 const WARNING_INTERVAL_MS = 60_000;
 
-/** How long `join` waits. A seed that refuses at first may accept once its cluster has formed. */
+/** How long `join` waits. A seed that refuses at first accepts once this node has its id. */
 const JOIN_TIMEOUT_MS = 3_000;
 const JOIN_POLL_INTERVAL_MS = 10;
 
@@ -117,6 +117,10 @@ export class Engine {
       this.#pendingSeeds.delete(address);
     }
     return this.#swim?.removeForeignSeeds(seeds) ?? [];
+  }
+
+  setClusterId(clusterId: string, memberAddress: string | undefined): void {
+    this.#swim?.setClusterId(clusterId, memberAddress);
   }
 
   markEstablished(): void {

@@ -2,12 +2,11 @@ import process from "node:process";
 import { expect } from "chai";
 import { createSimulation, type SimulatedNode, type Simulation } from "../../simulation/mod.ts";
 import { seededRandom } from "../../simulation/seeded_random.ts";
-import { haveConverged } from "../_test_utils.ts";
+import { addServerNode, haveConverged } from "../_test_utils.ts";
 import { Random } from "../random.ts";
 
 /** Set the variable to try more random seeds. */
 const RUNS = Number(process.env["DND_FORMATION_RUNS"] ?? 40);
-const HOUR_MS = 3_600_000;
 
 /** Returns the seeds of one of the nodes that have these addresses. All of them share the name. */
 type Topology = (index: number, cluster: { addresses: string[]; name: string }) => string[];
@@ -34,7 +33,10 @@ function addNodes(
   const addresses = Array.from({ length: size }, (_, index) => `node-${index}.${name}`);
 
   const nodes = addresses.map((address, index) => {
-    const node = simulation.add({ seeds: topology(index, { addresses, name }), start: false });
+    const node = addServerNode(simulation, {
+      seeds: topology(index, { addresses, name }),
+      start: false,
+    });
     simulation.move(node, address);
     return node;
   });
@@ -42,11 +44,19 @@ function addNodes(
   return nodes as [SimulatedNode, SimulatedNode];
 }
 
+/** Does what `dnd init` does, unless the node has founded a cluster because it has no seeds. */
+function found(node: SimulatedNode): void {
+  if (node.snapshot().clusterId === undefined) {
+    node.setClusterId(node.id.slice(0, 16));
+  }
+}
+
 function startCluster(simulation: Simulation, topology: Topology) {
   const nodes = addNodes(simulation, { size: 3, topology });
   for (const node of nodes) {
     node.start();
   }
+  found(nodes[0]);
   simulation.runUntil(() => haveConverged(nodes), 60_000);
   return nodes;
 }
@@ -85,6 +95,7 @@ describe("Nodes that start together @slow", () => {
           node.start();
           simulation.run(random.below(maxStartDelayMs));
         }
+        found(nodes[0]);
         simulation.run(random.below(20_000));
         simulation.heal();
         simulation.run(random.below(5_000));
@@ -104,119 +115,63 @@ describe("Nodes that start together @slow", () => {
       const nodes = addNodes(simulation, { size: 40, topology });
 
       nodes.forEach((node) => node.start());
+      found(nodes[0]);
 
       simulation.runUntil(() => haveConverged(nodes), 60_000);
     }
   });
+});
 
-  it("bring along a member that was down while its group joined another", () => {
+describe("Nodes with the default cluster id", () => {
+  it("meet if they are each other's seeds", () => {
     const simulation = createSimulation();
-    const nodes = addNodes(simulation, { size: 5, topology: TOPOLOGIES["a chain of seeds"] });
-    const absent = nodes.at(-1);
-    simulation.isolate(nodes.slice(0, 2));
-    nodes.forEach((node) => node.start());
-    simulation.run(10_000);
+    const nodes = [1, 2, 3].map(() => simulation.add({ seeds: ["all:5000"], start: false }));
+    simulation.setName("all:5000", nodes);
 
-    absent?.kill();
-    simulation.heal();
-    simulation.run(10_000);
-    nodes.forEach((node) => node.kill());
     nodes.forEach((node) => node.start());
 
     simulation.runUntil(() => haveConverged(nodes), 30_000);
   });
-
-  it("stay apart, and report it, once they have been separate clusters for an hour", () => {
-    const simulation = createSimulation();
-    const nodes = addNodes(simulation, { size: 4, topology: TOPOLOGIES["all nodes as seeds"] });
-    simulation.isolate(nodes.slice(0, 2));
-    nodes.forEach((node) => node.start());
-    simulation.run(HOUR_MS + 10_000);
-
-    simulation.heal();
-
-    simulation.runUntil(() => nodes.every(({ foreignNodes }) => foreignNodes.length > 0), 30_000);
-    expect(clusterIdsOf(nodes)).to.have.length(2);
-  });
 });
 
-describe("New nodes that find each other before their cluster", () => {
-  /** Hides the cluster until the new nodes have met, and expects all to converge soon after. */
-  function expectToJoin(
-    cluster: SimulatedNode[],
-    options: { simulation: Simulation; newNodes: SimulatedNode[]; seed: number; withinMs: number },
-  ): void {
-    const { simulation, newNodes, seed, withinMs } = options;
-    const random = new Random(seededRandom(seed));
-    simulation.isolate(cluster);
-    for (const node of random.sample(newNodes, newNodes.length)) {
-      node.start();
-      simulation.run(random.below(1_000));
-    }
-    simulation.runUntil(() => haveConverged(newNodes), 30_000);
-    newNodes.forEach((node) => node.markEstablished());
-    simulation.run(random.below(3_000));
-    simulation.heal();
-
-    const nodes = [...cluster, ...newNodes];
-    const join = () => simulation.runUntil(() => clusterIdsOf(nodes).length === 1, withinMs);
-    expect(join, `random seed ${seed}`).not.to.throw();
-    const knowsAll = (node: SimulatedNode) =>
-      nodes.every(({ id }) => node.members().some((member) => member.id === id));
-    simulation.runUntil(() => nodes.every(knowsAll), 30_000);
-  }
-
+describe("Nodes without a cluster id", () => {
   for (const description of [
-    "the first node as the seed of the others",
     "the same two seeds",
     "all nodes as seeds",
     "all other nodes as seeds",
-    "all nodes as seeds, except on the first",
     "one DNS name for all nodes",
   ] as const) {
-    const topology: Topology = TOPOLOGIES[description];
+    it(`form no group while their cluster is unreachable, with ${description}`, () => {
+      const simulation = createSimulation();
+      const [first, second, ...survivors] = startCluster(simulation, TOPOLOGIES[description]);
+      simulation.isolate(survivors);
+      const newNodes = [first, second].map((node) => {
+        node.kill();
+        const { seeds } = node.snapshot();
+        const replacement = addServerNode(simulation, { seeds, start: false });
+        simulation.move(replacement, node.address);
+        replacement.start();
+        return replacement;
+      });
 
-    it(`join it when they replace its first two nodes, with ${description}`, () => {
-      for (let seed = 1; seed <= RUNS; seed++) {
-        const simulation = createSimulation({ seed });
-        const [first, second, ...survivors] = startCluster(simulation, topology);
-        const replaced = [first, second];
-        simulation.run(10_000);
-        replaced.forEach((node) => (seed % 2 === 0 ? node.kill() : node.leave()));
-        simulation.run(1_000);
-        if (seed % 3 > 0) {
-          survivors.forEach((node) => node.kill());
-          survivors.forEach((node) => node.start());
-        }
+      simulation.run(600_000);
+      expect(clusterIdsOf(newNodes)).to.deep.equal([undefined]);
+      expect(newNodes.map((node) => node.members().length)).to.deep.equal([1, 1]);
 
-        const newNodes = replaced.map((node) => {
-          const replacement = simulation.add({ seeds: node.snapshot().seeds, start: false });
-          simulation.move(replacement, node.address);
-          return replacement;
-        });
-
-        const isRandom = topology === TOPOLOGIES["one DNS name for all nodes"];
-        const withinMs = isRandom ? 20_000 : 4_000;
-        expectToJoin(survivors, { simulation, newNodes, seed, withinMs });
-      }
+      simulation.heal();
+      simulation.runUntil(() => haveConverged([...survivors, ...newNodes]), 120_000);
     });
   }
 
-  for (const description of ["all other nodes as seeds", "a ring of seeds"] as const) {
-    it(`join it when only one lists it, with ${description}`, () => {
-      for (let seed = 1; seed <= RUNS; seed++) {
-        const simulation = createSimulation({ seed });
-        const cluster = startCluster(simulation, TOPOLOGIES["the same two seeds"]);
-        const topology: Topology = (index, names) => [
-          ...TOPOLOGIES[description](index, names),
-          ...(index === 0 ? [cluster[0].address] : []),
-        ];
-        const newNodes = addNodes(simulation, { size: 2 + (seed % 4), topology });
+  it("stay unknown to the cluster until the application has accepted an offer", () => {
+    const simulation = createSimulation();
+    const member = simulation.add();
+    simulation.add({ clusterId: null, seeds: [member.address] });
 
-        expectToJoin(cluster, { simulation, newNodes, seed, withinMs: 4_000 });
-      }
-    });
-  }
+    simulation.run(60_000);
+
+    expect(haveConverged([member])).to.equal(true);
+  });
 });
 
 describe("Two clusters with the same name", () => {
@@ -298,10 +253,10 @@ describe("Two clusters with the same name", () => {
       seed.kill();
       simulation.isolate(ours);
 
-      const first = simulation.add({ start: false });
+      const first = addServerNode(simulation, { start: false });
       simulation.move(first, seed.address);
       first.start();
-      const theirs = [first, simulation.add({ seeds: [first.address] })];
+      const theirs = [first, addServerNode(simulation, { seeds: [first.address] })];
       first.markEstablished();
       simulation.run(dataAgeMs);
       if (absence === "stopped") {
@@ -319,7 +274,7 @@ describe("Two clusters with the same name", () => {
   it("stay apart when one is a single node that has just stored data", () => {
     const simulation = createSimulation();
     const [node] = startCluster(simulation, TOPOLOGIES["the same two seeds"]);
-    const single = simulation.add();
+    const single = addServerNode(simulation);
     single.markEstablished();
 
     node.join([single.address]);
@@ -330,11 +285,9 @@ describe("Two clusters with the same name", () => {
 
   it("are not bridged by new nodes that have seeds in both", () => {
     forEachCase(({ simulation, node, others, theirs }) => {
-      // Until then, a new node counts as one of those that form the cluster.
-      simulation.run(6_000);
       const seeds = [node.address, theirs[0].address];
       const newcomers = [seeds, seeds.toReversed(), seeds].map((seeds) =>
-        simulation.add({ seeds }),
+        addServerNode(simulation, { seeds }),
       );
       simulation.run(15_000);
 

@@ -3,7 +3,7 @@ import type { SwimContext } from "../context.ts";
 import type { ForeignNode } from "../environment.ts";
 import { isUp } from "../membership/member_update.ts";
 
-/** Refusals are reported only if they last this long. Brief ones are normal in a new cluster. */
+/** Refusals are reported only if they last this long. Brief ones precede an accepted offer. */
 const REPORT_AFTER_MS = 1_500;
 const EXPIRE_AFTER_MS = 15_000;
 

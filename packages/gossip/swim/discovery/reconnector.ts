@@ -31,7 +31,7 @@ export class Reconnector {
     const { environment, table } = this.#context;
     environment.schedule(RECONNECT_INTERVAL_MS, { name: "reconnect" });
 
-    const isSearching = table.up.length === 0 || this.#seeds.areUnsettled;
+    const isSearching = table.up.length === 0 || this.#seeds.isAnyForeign;
     const awaitsSeed =
       this.#seeds.isAnyMissing &&
       environment.random.chance(MISSING_SEED_CONTACTS / table.clusterSize);

@@ -1,13 +1,12 @@
 /**
  * Seeds: the addresses through which a node joins a cluster (SWIM section 3.2).
  *
- * A seed with another cluster id refuses the handshake, but states its id. A new node then moves to
- * the other side's cluster (see `ClusterIdentity`) in two cases:
+ * A seed with another cluster id refuses the handshake, but states its id. A node that has never
+ * had a peer *offers* the other side's cluster to its application in two cases:
  *
- * - The node follows a seed that it had from the start. It does not if a member of its own cluster
- *   has had that address, because another cluster has then merely reused the address.
+ * - The node follows the seed, because it is waiting for an id or was told to join that seed.
  * - The node is itself the seed, and the sender *invites* it. That readmits a seed that has lost
- *   its state, even if other new nodes have found it first.
+ *   its state.
  */
 import { type Invitation, MemberState, type Packet } from "@dnd/protocol";
 import type { SwimContext } from "../context.ts";
@@ -25,14 +24,11 @@ const MAX_PREVIOUS_ADDRESSES = 3;
  */
 const MAX_INVITED_DATA_AGE_MS = 15_000;
 
-/** A member does not know which node the founder is, so it tries a few in each round. */
-const PROPOSAL_FANOUT = 8;
-
 interface Seed {
   readonly address: string;
 
-  /** Whether this node had the seed before it met its first peer. */
-  readonly isInitial: boolean;
+  /** Whether the seed was passed to `join` since this node got its cluster id. */
+  isRequested: boolean;
 
   /** Whether a member of this node's cluster has ever answered at the address. */
   wasMember: boolean;
@@ -59,13 +55,12 @@ export class Seeds {
     return [...this.#seeds.keys()];
   }
 
-  /** Whether a seed is in another cluster, or may yet lead this node to one. */
-  get areUnsettled(): boolean {
-    const seeds = [...this.#seeds.values()];
-    return this.#context.identity.isFounder || seeds.some(({ state }) => state === "foreign");
+  /** Whether a seed is in another cluster. */
+  get isAnyForeign(): boolean {
+    return [...this.#seeds.values()].some(({ state }) => state === "foreign");
   }
 
-  /** Whether any seed is not an alive member. It may start at any moment, in a group of its own. */
+  /** Whether any seed is not an alive member. It may start at any moment, and need an invitation. */
   get isAnyMissing(): boolean {
     return [...this.#seeds.values()].some(
       ({ address, state }) => state !== "self" && this.#aliveMemberAt(address) === undefined,
@@ -88,7 +83,9 @@ export class Seeds {
   /** Adds seeds and contacts them. */
   join(addresses: readonly string[]): void {
     for (const address of addresses) {
-      this.#contact(this.#add(address), address);
+      const seed = this.#add(address);
+      seed.isRequested = true;
+      this.#contact(seed);
     }
 
     this.#notifyAddressesChanged();
@@ -110,19 +107,25 @@ export class Seeds {
     this.#establishedAtMs ??= this.#context.environment.uptimeMs() - ageMs;
   }
 
-  /** Acts on an invitation from another cluster, or on a proposal from a member. */
-  handleMoveRequest({ sender, clusterId, invitation, proposedClusterId }: Packet): void {
-    const { identity } = this.#context;
-    if (clusterId === identity.id) {
-      if (proposedClusterId !== "" && identity.isFoundingMember(sender)) {
-        this.#moveGroupTo(proposedClusterId);
-      }
-    } else if (
-      clusterId !== "" &&
-      invitation !== undefined &&
-      this.#acceptsInvitation(invitation)
-    ) {
-      this.#moveGroupTo(clusterId);
+  /** Contacts the seeds under a new cluster id. */
+  clusterChanged(): void {
+    // The new cluster may list this node from now on, so following another seed would put it in two.
+    for (const seed of this.#seeds.values()) {
+      seed.isRequested = false;
+    }
+    this.contactAll();
+  }
+
+  /** Offers the cluster of a refused packet, if the packet shows that this node belongs there. */
+  handleInvitation(packet: Packet, from: string): void {
+    const { identity, table } = this.#context;
+    const { clusterId, invitation, recipient } = packet;
+
+    // A node that has lost its snapshot, but not its member id, is still addressed by that id.
+    const isKnownToSender = identity.id === undefined && recipient === table.self.update.id;
+    const isInvited = invitation !== undefined && this.#acceptsInvitation(invitation);
+    if (clusterId !== "" && (isKnownToSender || isInvited)) {
+      this.#offer(packet, from);
     }
   }
 
@@ -152,27 +155,25 @@ export class Seeds {
     if (member !== undefined) {
       this.#handleAnswer(seed, member.update.id);
     } else {
-      this.#contact(seed, address);
+      this.#contact(seed);
     }
   }
 
   #add(address: string): Seed {
-    const isInitial = this.#context.table.isEmpty;
-    const newSeed: Seed = { address, isInitial, wasMember: false, state: "silent" };
+    const newSeed: Seed = { address, isRequested: false, wasMember: false, state: "silent" };
     const seed = this.#seeds.get(address) ?? newSeed;
     this.#seeds.set(address, seed);
     return seed;
   }
 
-  #contact(seed: Seed, address: string): void {
-    const { environment, identity, pinger } = this.#context;
-    const { isInitial, wasMember } = seed;
-    const wouldFollowSeed = identity.isFounder && isInitial && !wasMember;
+  #contact(seed: Seed): void {
+    const { environment, pinger } = this.#context;
+    const { address, wasMember } = seed;
     const runningForMs = Math.round(environment.uptimeMs() - this.#startedAtMs);
 
     pinger.handshake(address, {
       join: true,
-      invitation: wouldFollowSeed ? undefined : { wasMember, runningForMs },
+      invitation: this.#follows(seed) ? undefined : { wasMember, runningForMs },
       onAck: (id) => this.#handleAnswer(seed, id),
       onRefusal: (packet, from) => this.#handleRefusal(seed, { packet, from }),
       onTimeout: () => this.#setState(seed, "silent"),
@@ -180,54 +181,59 @@ export class Seeds {
   }
 
   #handleAnswer(seed: Seed, memberId: string): void {
-    const { identity, table } = this.#context;
+    const { table } = this.#context;
     this.#setState(seed, memberId === table.self.update.id ? "self" : "answered");
 
     const member = table.get(memberId);
     if (member !== undefined && !seed.wasMember) {
       seed.wasMember = true;
       this.#notifyAddressesChanged();
-      if (seed.isInitial) {
-        identity.observeSeed(member);
-      }
     }
   }
 
   #handleRefusal(seed: Seed, { packet, from }: { packet: Packet; from: string }): void {
-    const { identity } = this.#context;
+    const { identity, table } = this.#context;
     const { sender: id, clusterId } = packet;
-
-    // The seed is not foreign if this node has just followed its redirect, or if the seed still
-    // uses a former id of this node and is about to be redirected.
-    const isRedirect = clusterId === identity.id || identity.isFormer(clusterId);
-    if (seed.isInitial && !identity.hasHadMemberAt(from)) {
-      this.#moveGroupTo(clusterId);
+    if (clusterId === "") {
+      this.#setState(seed, id === table.self.update.id ? "self" : "waiting");
+      return;
     }
 
-    if (clusterId === identity.id) {
-      // This node now has the seed's cluster id, so repeat the handshake. Use the address that
-      // responded, because a DNS name might resolve to another node next time.
-      this.#contact(seed, from);
-    } else if (!isRedirect) {
+    if (identity.id === undefined) {
+      this.#setState(seed, "answered");
+    } else {
       const { address, wasMember } = seed;
       this.#foreignNodes.recordRefusal({ id, address, clusterId, isSeed: true, wasMember });
       this.#setState(seed, "foreign");
     }
+    if (this.#follows(seed)) {
+      this.#offer(packet, from);
+    }
+  }
+
+  #follows({ isRequested }: Seed): boolean {
+    const { identity, table } = this.#context;
+    return identity.id === undefined || (isRequested && table.isEmpty);
   }
 
   /** Whether this node should join the cluster of a sender that has it as a seed. */
   #acceptsInvitation({ wasMember, runningForMs }: Invitation): boolean {
     const { environment, identity, table } = this.#context;
 
-    // A node that has not reached its own seeds yet probably belongs in their cluster. It may have
-    // received the address of the sender's seed by chance.
-    const otherSeeds = [...this.#seeds.values()].filter(({ state }) => state !== "self");
-    const isSearching = table.isEmpty && otherSeeds.length + this.#previousAddresses.length > 0;
-    if (isSearching) {
+    // A waiting node may have received the address of the sender's seed by chance, and belong in the
+    // cluster of a seed that is silent. It is no chance if the node lists that address itself.
+    if (identity.id === undefined) {
+      const states = [...this.#seeds.values()].map(({ state }) => state);
+      return states.includes("self") || states.every((state) => state === "waiting");
+    }
+
+    const isNewAndSeedless =
+      table.isEmpty && this.#seeds.size + this.#previousAddresses.length === 0;
+    if (!isNewAndSeedless) {
       return false;
     }
     if (!wasMember) {
-      return identity.isUnattached && this.#establishedAtMs === undefined;
+      return this.#establishedAtMs === undefined;
     }
 
     // The sender's cluster used to have a member at this address, which this node may be replacing.
@@ -240,24 +246,11 @@ export class Seeds {
     return mayBeReplacement && dataAgeMs < MAX_INVITED_DATA_AGE_MS;
   }
 
-  /** The founder moves its group to the cluster. Any other new node proposes the move instead. */
-  #moveGroupTo(clusterId: string): void {
-    const { environment, identity, table, disseminator } = this.#context;
-    if (clusterId === identity.id || identity.isFormer(clusterId)) {
-      return;
-    }
-
-    if (identity.isFounder) {
-      const formerClusterId = identity.id;
-      identity.adopt(clusterId);
-      for (const { update } of table.up) {
-        disseminator.sendBare(update.address, { formerClusterId });
-      }
-    } else if (identity.isNew) {
-      for (const { update } of environment.random.sample(table.up, PROPOSAL_FANOUT)) {
-        disseminator.sendBare(update.address, { proposedClusterId: clusterId });
-      }
-    }
+  #offer({ sender, clusterId, updates }: Packet, from: string): void {
+    // Behind NAT, the source of an invitation accepts no connections.
+    const address = updates.find(({ id }) => id === sender)?.address ?? from;
+    const offer = { id: sender, address, clusterId };
+    this.#context.environment.notify({ type: "cluster-offered", offer });
   }
 
   #setState(seed: Seed, state: SeedState): void {

@@ -1,12 +1,13 @@
 import { expect } from "chai";
 import { createSimulation, type SimulatedNode, type Simulation } from "../../simulation/mod.ts";
+import { addServerNode } from "../_test_utils.ts";
 
 type Cluster = [SimulatedNode, SimulatedNode, ...SimulatedNode[]];
 
 /** Adds a cluster whose first node is the seed of all the others. */
 function addCluster(simulation: Simulation, size = 4): Cluster {
-  const first = simulation.add();
-  const addMember = () => simulation.add({ seeds: [first.address] });
+  const first = addServerNode(simulation);
+  const addMember = () => addServerNode(simulation, { seeds: [first.address] });
   const cluster: Cluster = [first, addMember(), ...Array.from({ length: size - 2 }, addMember)];
   simulation.run(10_000);
   return cluster;
@@ -60,7 +61,7 @@ describe("Seeds", () => {
           ours[index][exit]();
           simulation.run(delayMs);
 
-          const newcomer = simulation.add({ seeds: [theirs[0].address] });
+          const newcomer = addServerNode(simulation, { seeds: [theirs[0].address] });
           simulation.move(newcomer, ours[index].address);
           restart([newcomer]);
           simulation.run(20_000);
@@ -90,7 +91,7 @@ describe("Seeds", () => {
   it("reconnects two members that swap addresses and have no live seed", () => {
     const simulation = createSimulation();
     const [seed, first] = addCluster(simulation, 2);
-    const second = simulation.add({ seeds: [seed.address] });
+    const second = addServerNode(simulation, { seeds: [seed.address] });
     simulation.run(10_000);
     seed.kill();
 
@@ -117,7 +118,7 @@ describe("Seeds", () => {
     const [seed, ...others] = addCluster(simulation);
     seed.kill();
 
-    const blank = simulation.add();
+    const blank = addServerNode(simulation);
     simulation.move(blank, seed.address);
 
     simulation.runUntil(

@@ -75,7 +75,12 @@ export class Disseminator {
       return;
     }
 
-    const { environment, table } = this.#deps;
+    const { environment, identity, table } = this.#deps;
+    if (identity.id === undefined) {
+      this.sendBare(address, { ping: message.ping });
+      return;
+    }
+
     const header = {
       ...this.#senderFields(),
       recipient: message.recipient ?? recipient?.update.id,
@@ -104,10 +109,7 @@ export class Disseminator {
   }
 
   /** Sends a message without updates, which must not leak to a node with another cluster id. */
-  sendBare(
-    address: string,
-    message: Pick<Message, "ack" | "formerClusterId" | "proposedClusterId">,
-  ): void {
+  sendBare(address: string, message: Pick<Message, "ack" | "ping">): void {
     this.#deps.environment.send(address, { ...this.#senderFields(), ...message });
   }
 
@@ -128,8 +130,9 @@ export class Disseminator {
 
   #senderFields(): OutgoingPacket {
     const { table, identity } = this.#deps;
-    const { id: sender, incarnation } = table.self.update;
-    return { cluster: this.#cluster, clusterId: identity.id, sender, incarnation };
+    const { id: sender, incarnation, address } = table.self.update;
+    const waitingAddress = identity.id === undefined ? address : undefined;
+    return { cluster: this.#cluster, clusterId: identity.id, waitingAddress, sender, incarnation };
   }
 
   #scheduleGossip(): void {

@@ -12,7 +12,7 @@ export interface AckHandler {
   onAck(ack: Ack, senderId: string): void;
   onNack?(): void;
 
-  /** Receives an ack from another cluster. If this is absent, such an ack is ignored. */
+  /** Receives an ack from outside the cluster. If this is absent, such an ack is ignored. */
   readonly onRefusal?: (packet: Packet, from: string) => void;
   onTimeout(sequence: number): void;
 }
@@ -120,7 +120,7 @@ export class Pinger {
     handler.onAck(ack, senderId);
   }
 
-  /** Handles a packet from another cluster that acknowledges this sequence number. */
+  /** Handles a packet from outside the cluster that acknowledges this sequence number. */
   handleRefusal(sequence: number, { packet, from }: { packet: Packet; from: string }): void {
     const onRefusal = this.#handlers.get(sequence)?.onRefusal;
     if (onRefusal !== undefined) {

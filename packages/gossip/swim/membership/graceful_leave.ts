@@ -23,9 +23,15 @@ export class GracefulLeave {
 
   /** Starts the announcement, which ends with a `shutdown-complete` event. */
   start(state: ShutdownState, seedAddresses: readonly string[]): void {
-    const { environment, table, membership, disseminator } = this.#context;
+    const { environment, identity, table, membership, disseminator } = this.#context;
     if (disseminator.isMuted) {
       environment.notify({ type: "shutdown-complete" });
+      return;
+    }
+
+    // No cluster knows of a waiting node.
+    if (identity.id === undefined) {
+      this.#finish();
       return;
     }
 

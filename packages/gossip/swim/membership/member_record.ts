@@ -5,9 +5,6 @@ export interface MemberRecord {
   /** The winning update about the member. */
   update: MemberUpdate;
 
-  /** This node's uptime when it learned of the member. Not preserved across a restart. */
-  readonly addedAtMs: number;
-
   /** The cached `checksumOf(update)`. */
   checksum: number;
 

@@ -43,7 +43,6 @@ export class MemberTable {
     this.self = {
       update: self,
       checksum: checksumOf(self),
-      addedAtMs: environment.uptimeMs(),
       stateChangedAtMs: environment.uptimeMs(),
     };
   }
@@ -112,7 +111,7 @@ export class MemberTable {
     }
 
     const wasUp = existing !== undefined && isUp(existing.update);
-    const member = existing ?? { update, checksum: 0, addedAtMs: nowMs, stateChangedAtMs: nowMs };
+    const member = existing ?? { update, checksum: 0, stateChangedAtMs: nowMs };
     this.#members.set(update.id, member);
     if (existing !== undefined && hasDeparted(existing.update)) {
       this.#removeTombstone(existing);

@@ -1,20 +1,12 @@
 // What an operator sees of the cluster id, which keeps clusters with the same name and key apart:
 // the report of a refused join, and the way to move a node to another cluster on purpose.
-import { lookup } from "node:dns/promises";
 import { invalidArgument, type Issue } from "@dnd/api";
-import { withTimeout } from "@dnd/async";
-import { type ForeignNode, parseHostPort } from "@dnd/gossip";
+import type { ForeignNode } from "@dnd/gossip";
 import type { NodeState } from "../node_state.ts";
 import type { StartupContext } from "../startup/startup_context.ts";
-import { ping, type PingOptions } from "./ping.ts";
+import { pingAll } from "./seed_poll.ts";
 
-const SEED_TIMEOUT_MS = 3_000;
-
-/**
- * Describes a node of another cluster that is a seed of this one, or has this one as a seed.
- *
- * @param ownClusterId undefined if this node has never met a peer
- */
+/** Describes a node of another cluster that is a seed of this one, or has this one as a seed. */
 export function foreignClusterIssue(node: ForeignNode, ownClusterId: string | undefined): Issue {
   return { code: "foreign-cluster", message: describeRefusal(node, ownClusterId) };
 }
@@ -58,66 +50,54 @@ export async function moveToCluster(
   context: Pick<StartupContext, "settings" | "directory" | "credentials" | "logger">,
 ): Promise<NodeState> {
   const { settings, directory, logger } = context;
-  const { keyring } = context.credentials;
-  const { moveTo, cluster } = settings;
+  const { moveTo } = settings;
   const { membership } = state;
   if (moveTo === undefined || membership?.clusterId === moveTo) {
     return state;
   }
 
   const seeds = settings.seeds.length > 0 ? settings.seeds : (membership?.seeds ?? []);
-  await assertSeedIsIn(moveTo, { seeds, cluster, keyring, timeoutMs: SEED_TIMEOUT_MS });
+  await assertSeedIsIn(moveTo, seeds, context);
   if (membership === undefined) {
     return state;
   }
 
-  // Remove the placement before node.json names the new cluster. In the other order, a crash in
-  // between would leave the node in the new cluster with the routing table of the old one.
+  // Remove the placement before node.json loses its cluster id. In the other order, a standalone
+  // node that crashes in between would draw a new id.
   await directory?.removePlacement();
   logger.warn(
     { from: membership.clusterId, to: moveTo },
     "moving this node and its data to another cluster: run `dnd forget` for it in the old one",
   );
 
-  const identity = { clusterId: moveTo, formerClusterIds: [], members: [], memberSeeds: [] };
+  const identity = { clusterId: undefined, members: [], memberSeeds: [] };
   return { ...state, membership: { ...membership, ...identity } };
 }
 
 /**
  * Checks that a seed is in the cluster with this id. Without the check, a mistyped id would take
- * this node out of its cluster and into a new one of its own.
+ * this node out of its cluster, to wait for one that does not exist.
  */
 async function assertSeedIsIn(
   clusterId: string,
-  { seeds, ...options }: PingOptions & { seeds: readonly string[] },
+  seeds: readonly string[],
+  caller: Pick<StartupContext, "settings" | "credentials">,
 ): Promise<void> {
-  const idsBySeed = await Promise.all(seeds.map((seed) => clusterIdsAt(seed, options)));
-  if (idsBySeed.flat().includes(clusterId)) {
+  const answers = await pingAll(caller, seeds);
+  if (answers.some((answer) => "clusterId" in answer && answer.clusterId === clusterId)) {
     return;
   }
 
-  const findings = idsBySeed.map((ids, index) => {
-    const finding = ids.length > 0 ? `is in cluster ${ids.join(" or ")}` : "did not respond";
-    return `the seed ${seeds[index]} ${finding}`;
+  const findings = answers.map((answer) => {
+    if ("failure" in answer) {
+      return `the seed ${answer.address} did not respond`;
+    }
+    const cluster = answer.clusterId === "" ? "no cluster" : `cluster ${answer.clusterId}`;
+    return `the seed ${answer.address} is in ${cluster}`;
   });
   throw invalidArgument(
     `Cannot move to cluster ${clusterId}: ${findings.join(", and ") || "this node has no seeds"}. ` +
       "Nothing was changed. Give a running node of the other cluster as a seed, and the id that " +
       "`dnd status` shows there, or start without --move-to",
   );
-}
-
-/** Returns the cluster ids of the nodes that respond at any of the seed's IP addresses. */
-async function clusterIdsAt(seed: string, options: PingOptions): Promise<string[]> {
-  const { host, port } = parseHostPort(seed);
-  // A seed whose name does not resolve is reported as one that does not respond.
-  const hosts = await withTimeout(lookup(host, { all: true }), options).catch(() => []);
-  const results = await Promise.allSettled(
-    hosts.map(({ address }) => ping({ host: address, port }, options)),
-  );
-
-  const ids = results.flatMap((result) =>
-    result.status === "fulfilled" ? [result.value.response.clusterId] : [],
-  );
-  return [...new Set(ids)];
 }

@@ -12,6 +12,7 @@ import type { Peer, Replicator } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
 import type { Logger } from "../../options.ts";
 import { foreignClusterIssue } from "./cluster_id.ts";
+import type { Founding } from "./founding.ts";
 import { readMetadata } from "./metadata.ts";
 
 /**
@@ -21,6 +22,7 @@ import { readMetadata } from "./metadata.ts";
 export class NodeMembership {
   readonly #logger: Logger;
   #gossip: GossipNode | undefined;
+  #founding: Founding | undefined;
   #peers: Peer[] = [];
 
   /** What the previous run knew. It applies until gossip is connected. */
@@ -35,15 +37,16 @@ export class NodeMembership {
     };
   }
 
-  /** Undefined until this node has met a peer. */
+  /** Undefined while this node is waiting for a cluster. */
   get clusterId(): string | undefined {
     return this.#gossip?.clusterId ?? this.#saved?.clusterId;
   }
 
-  /** The joins that keep failing because the other node is in another cluster. */
+  /** What this node is waiting for, and the joins that fail because of another cluster id. */
   get issues(): Issue[] {
     const nodes = this.#gossip?.foreignNodes() ?? [];
-    return nodes.map((node) => foreignClusterIssue(node, this.clusterId));
+    const refusals = nodes.map((node) => foreignClusterIssue(node, this.clusterId));
+    return [...(this.#founding?.issues ?? []), ...refusals];
   }
 
   /** The other members that are assigned partitions, whether they are alive or not. */
@@ -51,12 +54,13 @@ export class NodeMembership {
     return this.#peers;
   }
 
-  /**
-   * Whether this node has a seed other than itself. True until gossip is connected, so that the
-   * replicator does not conclude too early that the node is standalone.
-   */
-  hasSeeds(): boolean {
-    return this.#gossip?.seeds().some(({ state }) => state !== "self") ?? true;
+  get isConnected(): boolean {
+    return this.#gossip !== undefined;
+  }
+
+  /** Undefined until gossip is connected. */
+  get founding(): Founding | undefined {
+    return this.#founding;
   }
 
   /** Whether a member has left or was forgotten. */
@@ -74,7 +78,7 @@ export class NodeMembership {
   }
 
   /** Starts to follow gossip, and notifies the replicator of every change. */
-  connect(gossip: GossipNode, replicator: Replicator): void {
+  connect(gossip: GossipNode, replicator: Replicator, founding: Founding): void {
     const currentPeers = () => gossip.members().filter(isPeer).map(toPeer);
     const refresh = (peers: Peer[]) => {
       this.#peers = peers;
@@ -82,6 +86,7 @@ export class NodeMembership {
     };
 
     this.#gossip = gossip;
+    this.#founding = founding;
     this.#saved = undefined;
     replicator.discoveryStarted();
     refresh(currentPeers());

@@ -121,6 +121,7 @@ function createCore(
     keyCheck,
     corruptionCount: components.corruptionCount,
     readiness: (options) => checkReadiness(components, options),
+    init: (options) => components.founding.init(options),
     advertiseHttpAddress: (address) => metadata.publish({ http: address }),
     async applyKeys() {
       const { keyring } = credentials;

@@ -3,6 +3,7 @@ import type { GossipNode } from "@dnd/gossip";
 import type { VersionedMap } from "@dnd/store";
 import { EventLog } from "../event_log.ts";
 import { foreignClusterIssue } from "../membership/cluster_id.ts";
+import { Founding } from "../membership/founding.ts";
 import { MemberLog } from "../membership/member_log.ts";
 import { createLastReplicaGuard } from "../membership/membership.ts";
 import { MetadataPublisher } from "../membership/metadata.ts";
@@ -15,6 +16,7 @@ const PUBLISH_DISK_SPACE_INTERVAL_MS = 5_000;
 
 export interface GossipComponents {
   gossip: GossipNode;
+  founding: Founding;
   metadata: MetadataPublisher;
   events: EventLog;
   memberLog: MemberLog;
@@ -27,14 +29,14 @@ export async function startGossip(
   context: StartupContext,
   replication: ReplicationComponents,
 ): Promise<GossipComponents> {
-  const { settings, logger, lifecycle, credentials, state } = context;
+  const { settings, logger, failures, lifecycle, directory, credentials, state } = context;
   const { map, membership, replicator, peerClient, peerServer, keyCheck } = replication;
   const initialMetadata = { zone: settings.zone, weight: settings.weight };
 
   const gossip = await bindPeerPort(peerServer, {
     ...settings,
     id: state.id,
-    clusterId: settings.moveTo,
+    clusterId: null,
     keys: credentials.keyring?.keys ?? [],
     metadata: initialMetadata,
     snapshot: state.membership,
@@ -46,11 +48,28 @@ export async function startGossip(
   });
 
   let isDecommissioned = false;
+  // The id is saved before gossip learns it.
+  let clusterId = gossip.clusterId;
   // A burst of changes, such as the member list that a new node receives, shares one snapshot.
-  const saveState = batched<void, void>(async (requests) => {
-    await saveNodeState(context, { gossip, replicator, isDecommissioned });
+  const writeState = batched<void, void>(async (requests) => {
+    await directory?.writeNodeState({
+      id: state.id,
+      cluster: state.cluster,
+      storeId: replicator.storeId,
+      address: gossip.address,
+      lastInMajorityAt: replicator.quarantine.lastInMajorityAt,
+      membership: { ...gossip.snapshot(), clusterId },
+      isDecommissioned,
+    });
     return requests;
   });
+  // A failure is only logged, so that a full disk does not stop the node.
+  const saveState = () =>
+    writeState().catch((error: unknown) => failures.report("saving node.json", error));
+  const saveClusterId = (newId: string) => {
+    clusterId = newId;
+    return writeState();
+  };
   const markDecommissioned = () => {
     isDecommissioned = true;
     return saveState();
@@ -62,7 +81,6 @@ export async function startGossip(
   });
   gossip.on("snapshot", () => void saveState());
   gossip.on("change", () => void saveState());
-  await saveState();
 
   const recordPresence = async () => {
     replicator.quarantine.observePeers(membership.peers);
@@ -85,38 +103,16 @@ export async function startGossip(
   gossip.on("foreign", (node) => {
     logger.warn({ ...node }, foreignClusterIssue(node, gossip.clusterId).message);
   });
-  membership.connect(gossip, replicator);
+  const founding = new Founding(context, { gossip, replicator, saveClusterId });
+  membership.connect(gossip, replicator, founding);
+  await founding.start();
+  await saveState();
   keyCheck.start(gossip, replicator);
   lifecycle.onClose(() => keyCheck.close());
 
   const metadata = new MetadataPublisher(gossip, initialMetadata);
   reportStoreToGossip(context, { map, gossip, metadata });
-  return { gossip, metadata, events, memberLog, markDecommissioned };
-}
-
-interface NodeStateSources extends Pick<ReplicationComponents, "replicator"> {
-  gossip: GossipNode;
-  isDecommissioned: boolean;
-}
-
-/** Writes node.json. A failure is only logged, so that a full disk does not stop the node. */
-async function saveNodeState(
-  { directory, failures, state }: StartupContext,
-  { gossip, replicator, isDecommissioned }: NodeStateSources,
-): Promise<void> {
-  try {
-    await directory?.writeNodeState({
-      id: state.id,
-      cluster: state.cluster,
-      storeId: replicator.storeId,
-      address: gossip.address,
-      lastInMajorityAt: replicator.quarantine.lastInMajorityAt,
-      membership: gossip.snapshot(),
-      isDecommissioned,
-    });
-  } catch (error) {
-    failures.report("saving node.json", error);
-  }
+  return { gossip, founding, metadata, events, memberLog, markDecommissioned };
 }
 
 /** Keeps gossip informed about the state of the store. */

@@ -74,7 +74,9 @@ export async function startReplication(context: StartupContext): Promise<Replica
     self: { id, zone, weight },
     replicationFactor: settings.replicas,
     peers: () => membership.peers,
-    hasSeeds: () => membership.hasSeeds(),
+    isLoadingMembers: () => !membership.isConnected,
+    lacksClusterId: membership.clusterId === undefined,
+    founding: () => membership.founding,
     snapshot: placement,
     storeId: state.storeId,
     saveSnapshot: async (snapshot) => directory?.writePlacement(snapshot),
@@ -125,14 +127,6 @@ function logSnapshotProblem(
   { map, replicator }: Pick<ReplicationComponents, "map" | "replicator">,
   logger: Logger,
 ): boolean {
-  if (replicator.expectsPeers) {
-    logger.warn(
-      {},
-      "this node's data is from a cluster, so it refuses quorum requests until it has joined one. " +
-        "Give it a seed. To run it standalone instead, stop it and delete placement.pb",
-    );
-  }
-
   const problem = replicator.snapshotProblem;
   if (problem === undefined || map.dataLoss?.cause === "corruption") {
     return false;
