@@ -101,7 +101,7 @@ export class NodeProcess {
   }
 
   /** Starts the process and waits until it listens. The node may not have caught up yet. */
-  async start(seeds: readonly NodeProcess[] = []): Promise<void> {
+  async start(seeds: readonly { gossipAddress: string }[] = []): Promise<void> {
     const { token, onExit } = this.#options;
     // Settings that are meant for the user's own nodes must not apply.
     const env = Object.entries(process.env).filter(([name]) => !name.startsWith("DND_"));
@@ -187,7 +187,7 @@ export class NodeProcess {
     }
   }
 
-  #commandLine(seeds: readonly NodeProcess[]): string[] {
+  #commandLine(seeds: readonly { gossipAddress: string }[]): string[] {
     const { dataDir, redis = false, flags = [], execArgv = [] } = this.#options;
 
     return [

@@ -26,7 +26,7 @@ export function snapshotOf(updates: readonly MemberUpdate[]): MembershipSnapshot
     uptimeMs: 0,
     generation: 0,
     incarnation: 0,
-    clusterId: "c".repeat(16),
+    clusterId: "0".repeat(16),
     members: updates.map((update) => ({ update, stateChangedAtMs: 0 })),
     seeds: [],
     ownAddresses: [],

@@ -14,43 +14,25 @@ const UNREACHABLE_SEED = "127.0.0.1:1";
 describe("A node whose seeds do not respond", function () {
   const { start } = useEmbeddedNodes(this);
 
-  it("serves plain requests but refuses quorum requests, even after a restart", async () => {
-    const refusal = { status: 503, code: "quorum-unavailable", outcome: "not-applied" };
+  it("refuses requests, even after a restart without seeds", async () => {
+    const refusal = { status: 503, code: "not-ready", outcome: "not-applied" };
     const node = await start("node", { seeds: [UNREACHABLE_SEED] });
-    await eventually(async () => expect(await node.readiness()).to.include({ ready: true }));
-
-    await node.put("key", "plain", GENEROUS_TIMEOUT);
-    await rejects(node.put("key", "quorum", { w: "quorum" }), refusal);
-    await rejects(node.get("key", { r: "all" }), refusal);
+    await rejects(node.put("key", "plain"), refusal);
 
     await node.close();
     const restarted = await start("node");
 
-    const quorumDelete = restarted.delete("key", { w: "quorum", timeoutMs: 2_000 });
-    await rejects(quorumDelete, { status: 503, outcome: "not-applied" });
-    expect(await restarted.get("key", GENEROUS_TIMEOUT)).to.equal("plain");
+    await rejects(restarted.put("key", "plain"), refusal);
+    await rejects(restarted.ready({ timeoutMs: 1 }), { message: /127\.0\.0\.1:1\b.*dnd init/ });
   });
 
-  it("serves quorum requests once it is restarted as its own only seed", async () => {
-    const stranded = await start("node", { seeds: [UNREACHABLE_SEED] });
-    await stranded.close();
-
-    const node = await start("node", { ...addressOf(stranded), seeds: [stranded.gossipAddress] });
-    await node.put("key", 1, { w: "quorum", ...GENEROUS_TIMEOUT });
-
-    expect(await node.get("key", { r: "quorum", ...GENEROUS_TIMEOUT })).to.equal(1);
-  });
-
-  it("bootstraps like a new node when a seed returns, and keeps its own writes", async () => {
+  it("joins when a seed returns, and adopts its replication factor", async () => {
     const seedKeys = generateKeys(50);
-    const lateKeys = seedKeys.map((key) => `late/${key}`);
     const seed = await start("seed", { replicas: 1 });
     await putAll(seed, seedKeys);
     await seed.close();
 
     const late = await start("late", { replicas: 3, seeds: [seed.gossipAddress] });
-    await eventually(async () => expect(await late.readiness()).to.include({ ready: true }));
-    await putAll(late, lateKeys);
     const lateJoin = late.ready(GENEROUS_TIMEOUT);
     const returnedSeed = await start("seed", addressOf(seed));
 
@@ -63,8 +45,6 @@ describe("A node whose seeds do not respond", function () {
 
     await waitUntilSettled([late, returnedSeed]);
     for (const node of [late, returnedSeed]) {
-      const values = await Promise.all(lateKeys.map((key) => node.get(key, GENEROUS_TIMEOUT)));
-      expect(values).to.deep.equal(lateKeys);
       expect(await node.ring()).to.include({ replicas: 1 });
     }
   });
