@@ -22,7 +22,7 @@ function usePods(suite: Mocha.Suite) {
   const { define } = useNodeProcesses(suite);
   const name = `dnd-${randomUUID()}.test`;
   const records = join(tmpdir(), name);
-  const execArgv = ["--no-opt", `--require=${join(import.meta.dirname, "_test_dns.cjs")}`];
+  const execArgv = ["--no-opt", `--import=${import.meta.resolve("./_test_dns.js")}`];
   let port = 0;
 
   suite.beforeAll(async () => {

@@ -1,9 +1,12 @@
 // Preloaded into a node, so that a test can change what a DNS name resolves to, as Kubernetes does
 // when pods come and go. The name `x.test` has the addresses in the file of that name in the
 // temporary directory.
-const dns = process.getBuiltinModule("node:dns/promises");
-const { readFile } = process.getBuiltinModule("node:fs/promises");
-const directory = process.getBuiltinModule("node:os").tmpdir();
+import dns from "node:dns/promises";
+import { readFile } from "node:fs/promises";
+import { syncBuiltinESMExports } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
 const systemLookup = dns.lookup;
 
 Object.assign(dns, {
@@ -11,8 +14,8 @@ Object.assign(dns, {
     if (!name.endsWith(".test")) {
       return systemLookup(name, options);
     }
-    const addresses = await readFile(`${directory}/${name}`, "utf8");
+    const addresses = await readFile(join(tmpdir(), name), "utf8");
     return addresses.split(",").map((address) => ({ address, family: 4 }));
   },
 });
-process.getBuiltinModule("node:module").syncBuiltinESMExports();
+syncBuiltinESMExports();
