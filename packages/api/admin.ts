@@ -46,6 +46,16 @@ export interface AdminApi {
   ): Promise<ImportResult>;
 
   /**
+   * Founds a cluster on a node that has seeds, once all of them have answered, and waits until the
+   * nodes are in sync. If the node or a seed already has a cluster, it changes nothing. A client
+   * with several URLs tries another only if the request has had no effect.
+   *
+   * @throws {DndError} `timeout`, naming the nodes that have not answered or are not in sync;
+   * `invalid-argument` if `expect` is not a positive integer
+   */
+  init(options?: InitOptions): Promise<InitResult>;
+
+  /**
    * Makes the node join a cluster through these seeds, each a gossip address as `host:port`.
    *
    * @throws {DndError} `foreign-cluster` if the node and a seed are already in different clusters
@@ -93,6 +103,23 @@ export interface ImportOptions extends CallOptions {
    * succeeds, and may later overwrite what the majority has written. Default: `quorum`.
    */
   w?: ConsistencyLevel;
+}
+
+/** Options for {@linkcode AdminApi.init}. */
+export interface InitOptions extends CallOptions {
+  /**
+   * How many nodes must have answered, including this one. Set it if a seed is a DNS name that may
+   * not list every node yet. Default: 1.
+   */
+  expect?: number | undefined;
+}
+
+/** The result of {@linkcode AdminApi.init}. */
+export interface InitResult {
+  /** False if the node or one of its seeds already had a cluster. */
+  founded: boolean;
+  /** The id of the new or existing cluster. */
+  clusterId: string;
 }
 
 /** Options for {@linkcode AdminApi.forget}. */

@@ -27,6 +27,8 @@ export type {
   ForgetOptions,
   ImportOptions,
   ImportResult,
+  InitOptions,
+  InitResult,
   RemovalResult,
 } from "./admin.ts";
 export type {

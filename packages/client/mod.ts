@@ -46,6 +46,8 @@ export type {
   ImportOptions,
   ImportResult,
   IncrementOptions,
+  InitOptions,
+  InitResult,
   Issue,
   IssueCode,
   Item,

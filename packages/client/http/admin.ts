@@ -2,6 +2,9 @@ import {
   type AdminApi,
   type CallOptions,
   DndError,
+  HTTP_STATUS_BY_CODE,
+  type InitOptions,
+  type InitResult,
   invalidArgument,
   type Readiness,
   type RemovalResult,
@@ -12,9 +15,13 @@ import { exportEntries, importEntries } from "./backup.ts";
 import { decodeObject } from "./decode.ts";
 import { isUnsafeInPath, keyPath, withQuery } from "./paths.ts";
 import type { ApiRequest } from "./request.ts";
+import { responseError } from "./request_errors.ts";
 import type { Transport } from "./transport.ts";
 
 const READINESS_POLL_INTERVAL_MS = 100;
+
+/** How long `init` waits beyond its timeout for the node's error, which names the silent nodes. */
+const INIT_GRACE_MS = 5_000;
 
 /** Implements {@linkcode AdminApi} over HTTP. */
 export function createAdminApi(transport: Transport): AdminApi {
@@ -37,6 +44,7 @@ export function createAdminApi(transport: Transport): AdminApi {
     history: (options) =>
       getJson(transport, { path: "/cluster/history", fields: ["traffic"] }, options),
     readiness: (options) => getReadiness(transport, options),
+    init: (options) => initCluster(transport, options),
     export: (options = {}) => exportEntries(transport, options),
     import: (lines, options) => importEntries(transport, lines, options),
 
@@ -113,6 +121,37 @@ export async function waitUntilReady(
     }
     await transport.sleep(READINESS_POLL_INTERVAL_MS, signal);
   }
+}
+
+async function initCluster(
+  transport: Transport,
+  { expect, signal, timeoutMs = transport.defaultTimeoutMs }: InitOptions = {},
+): Promise<InitResult> {
+  const request = {
+    action: "found a cluster",
+    method: "POST",
+    path: "/cluster/init",
+    isWrite: true,
+    signal,
+    timeoutMs: Math.min(timeoutMs + INIT_GRACE_MS, MAX_TIMEOUT_MS),
+    // The transport would retry a timeout that had no effect, although no time is left for that.
+    acceptedStatus: HTTP_STATUS_BY_CODE.timeout,
+  };
+
+  const result = await transport.retry(request, async (attempt) => {
+    const remainingMs = Math.max(1, Math.ceil(attempt.timeoutMs - INIT_GRACE_MS));
+    const path = withQuery(request.path, { expect, timeout: `${remainingMs}ms` });
+    const response = await transport.open({ ...request, path }, attempt);
+    if (response.status === request.acceptedStatus) {
+      return responseError(request, { url: String(attempt.url), response });
+    }
+    return { headers: response.headers, body: await response.bytes() };
+  });
+
+  if (result instanceof DndError) {
+    throw result;
+  }
+  return decodeObject<InitResult>(result, "founded");
 }
 
 async function getReadiness(transport: Transport, options?: CallOptions): Promise<Readiness> {

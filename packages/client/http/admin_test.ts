@@ -27,6 +27,37 @@ describe("readiness", () => {
   });
 });
 
+describe("init", () => {
+  const urls = ["http://first", "http://second"];
+
+  for (const outcome of ["not-applied", "unknown"]) {
+    it(`waits for the node's own timeout, and tries no other node (${outcome})`, async () => {
+      let requestCount = 0;
+      const fetch = async () => {
+        requestCount++;
+        await sleep(50);
+        return Response.json({ code: "timeout", detail: "db3", outcome }, { status: 504 });
+      };
+
+      const init = createClient({ urls, fetch }).init({ timeoutMs: 10 });
+
+      await assert.rejects(init, { code: "timeout", message: "db3" });
+      expect(requestCount).to.equal(1);
+    });
+  }
+
+  it("tries no other node after a lost response", async () => {
+    let requestCount = 0;
+    const fetch = () => {
+      requestCount++;
+      return Promise.reject(new Error("Connection reset"));
+    };
+
+    await assert.rejects(createClient({ urls, fetch }).init(), { outcome: "unknown" });
+    expect(requestCount).to.equal(1);
+  });
+});
+
 describe("leave", () => {
   it("outlasts the client's default timeout, but not its own", async () => {
     const fetch = async (_url: unknown, init?: RequestInit) => {

@@ -1,6 +1,6 @@
 // The options shared by every command that sends requests to a running node.
 import { readFileSync } from "node:fs";
-import { type ConsistencyLevel, parseDuration } from "@dnd/api";
+import { type ConsistencyLevel, DEFAULT_TIMEOUT_MS, parseDuration } from "@dnd/api";
 import { type Client, createClient } from "@dnd/client";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { bracketIpv6, loopbackAddress } from "../addresses.ts";
@@ -24,7 +24,11 @@ export interface ClientFlags {
  *
  * @param usage the command's name and arguments, such as `get <key>`
  */
-export function addClientCommand(parent: Command, usage: string): Command {
+export function addClientCommand(
+  parent: Command,
+  usage: string,
+  { defaultTimeoutMs = DEFAULT_TIMEOUT_MS } = {},
+): Command {
   return parent
     .command(usage)
     .addOption(
@@ -43,7 +47,7 @@ export function addClientCommand(parent: Command, usage: string): Command {
     )
     .option(
       "--timeout <duration>",
-      "request timeout, such as 30s (default: 10s)",
+      `request timeout, such as 30s (default: ${defaultTimeoutMs / 1000}s)`,
       parseDurationFlag,
     )
     .addOption(new Option("--tls-ca <file>", "CA certificate to trust").env("DND_TLS_CA"))

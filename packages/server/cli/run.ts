@@ -18,6 +18,7 @@ interface CommandModule {
  */
 const COMMAND_MODULES: CommandModule[] = [
   { names: ["start", "join"], load: () => import("./commands/start.ts") },
+  { names: ["init"], load: () => import("./commands/init.ts") },
   {
     names: [
       "get",

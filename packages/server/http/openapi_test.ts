@@ -64,6 +64,7 @@ const VALID_BODIES: Record<string, unknown> = {
   joinCluster: { peers: ["127.0.0.1:1", "[::1]:65535"] },
   forgetMember: { node: "a" },
   leaveCluster: {},
+  initCluster: {},
   updateRing: { replicas: 3 },
 };
 

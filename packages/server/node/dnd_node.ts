@@ -19,7 +19,13 @@ import type { Metrics } from "../metrics/metrics.ts";
 import type { RedisServer } from "../redis/server.ts";
 import { exportLines, importLines } from "../services/backup.ts";
 import { createSharedLoading, runBatch } from "../services/batch.ts";
-import { describeCluster, forgetMember, joinCluster, leaveCluster } from "../services/cluster.ts";
+import {
+  describeCluster,
+  forgetMember,
+  initCluster,
+  joinCluster,
+  leaveCluster,
+} from "../services/cluster.ts";
 import { execute, withDeadline } from "../services/execute.ts";
 import { explainKey } from "../services/explain.ts";
 import { describeHistory } from "../services/history.ts";
@@ -284,6 +290,10 @@ export class DndNode implements client.KeyValue, client.AdminApi {
 
   metrics(): Promise<string> {
     return this.#metrics.text();
+  }
+
+  init(options?: client.InitOptions): Promise<client.InitResult> {
+    return initCluster(this.#core, options);
   }
 
   join(seeds: readonly string[]): Promise<void> {

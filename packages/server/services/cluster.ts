@@ -4,6 +4,9 @@ import {
   type ClusterInfo,
   DndError,
   type ForgetOptions,
+  type InitOptions,
+  type InitResult,
+  invalidArgument,
   type Member,
   type RemovalResult,
 } from "@dnd/api";
@@ -15,6 +18,7 @@ import type { Core } from "../core/core.ts";
 import { checkSeeds } from "../core/membership/check_seeds.ts";
 import { readMetadata } from "../core/membership/metadata.ts";
 import { VERSION } from "../version.ts";
+import { withDeadline } from "./execute.ts";
 import { removeMember } from "./removal.ts";
 
 const DIGESTS_TIMEOUT_MS = 500;
@@ -72,6 +76,20 @@ function describeMember(core: Core, member: GossipMember): Member {
     clockOffsetMs: replicator.clockOffsetOf(member.id) ?? null,
     rttMs: member.rttMs ?? null,
   };
+}
+
+/**
+ * Founds a cluster, unless this node or one of its seeds already has one.
+ *
+ * @throws {DndError} `invalid-argument` for an invalid `expect`; `timeout`, naming the nodes that
+ *   have not answered or are not in sync
+ */
+export async function initCluster(core: Core, options: InitOptions = {}): Promise<InitResult> {
+  const { expect } = options;
+  if (expect !== undefined && (!Number.isSafeInteger(expect) || expect < 1)) {
+    throw invalidArgument(`Invalid expect ${expect}: expected a positive integer`);
+  }
+  return withDeadline((signal) => core.init({ expect, signal }), options);
 }
 
 /**

@@ -1,14 +1,24 @@
 // `/cluster`: inspecting and changing the membership.
-import type { ClusterInfo, History } from "@dnd/api";
+import { type ClusterInfo, type History, type InitResult, invalidArgument } from "@dnd/api";
 import { z } from "zod";
 import { hostPortSchema } from "../../options_schema.ts";
-import { describeCluster, forgetMember, joinCluster } from "../../services/cluster.ts";
+import { describeCluster, forgetMember, initCluster, joinCluster } from "../../services/cluster.ts";
 import { withDeadline } from "../../services/execute.ts";
 import { describeHistory } from "../../services/history.ts";
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
-import { issueSchema, memberIdSchema, nameSchemas, okSchema } from "../schemas.ts";
+import {
+  integerParam,
+  issueSchema,
+  memberIdSchema,
+  nameSchemas,
+  okSchema,
+  timeoutParam,
+} from "../schemas.ts";
 import { clusterRole, ROLES } from "../../access/grants.ts";
+
+/** Far more than any cluster has. */
+const MAX_EXPECTED_NODES = 1_000_000;
 
 const memberSchema = z.strictObject({
   id: memberIdSchema,
@@ -44,7 +54,7 @@ const clusterInfoSchema = z.toZod<ClusterInfo>()(
     clusterId: z
       .string()
       .nullable()
-      .describe("Id of the cluster; null until this node meets a peer"),
+      .describe("Id of the cluster; null while this node is waiting for one"),
     node: z.string().describe("Id of this node"),
     name: z.string().describe("Name of this node"),
     version: z.string().describe("Version of dnd that this node runs"),
@@ -84,6 +94,20 @@ const historySchema = z.toZod<History>()(
   }),
 );
 
+const initQuery = z.strictObject({
+  expect: integerParam(1, MAX_EXPECTED_NODES)
+    .optional()
+    .describe("How many nodes must have answered, including this one. Default: 1"),
+  timeout: timeoutParam,
+});
+
+const initResultSchema = z.toZod<InitResult>()(
+  z.strictObject({
+    founded: z.boolean().describe("False if this node or a seed already had a cluster"),
+    clusterId: z.string().describe("Id of the new or existing cluster"),
+  }),
+);
+
 const joinSchema = z.strictObject({
   peers: z.array(hostPortSchema).min(1).describe("Gossip addresses of seed nodes, as host:port"),
 });
@@ -104,6 +128,7 @@ nameSchemas({
   ClusterEvent: eventSchema,
   ClusterInfo: clusterInfoSchema,
   History: historySchema,
+  InitResult: initResultSchema,
   Member: memberSchema,
   Removal: removalSchema,
   TrafficSample: trafficSampleSchema,
@@ -140,6 +165,29 @@ export function clusterRoutes({ core, metrics, leave }: ApiContext): Route[] {
       responses: { 200: jsonResponse("Recent history", historySchema) },
       handle(ctx) {
         ctx.body = describeHistory(core, metrics.traffic);
+      },
+    }),
+
+    defineRoute({
+      operationId: "initCluster",
+      method: "post",
+      path: "/cluster/init",
+      summary: "Found a cluster",
+      description:
+        "Founds a cluster once every address of this node's seeds has answered, and responds " +
+        "when the nodes are in sync. If this node or a seed already has a cluster, it changes " +
+        "nothing. A 504 `timeout` names the nodes that have not answered, or are not in sync.",
+      op: "administration",
+      role: "admin",
+      scope: "cluster",
+      query: initQuery,
+      body: z.strictObject({}).optional(),
+      responses: { 200: jsonResponse("The cluster exists", initResultSchema) },
+      async handle(ctx, { query: { expect }, timeoutMs }) {
+        // An operator who has interrupted the request does not expect a cluster to appear later.
+        const { revocation } = ctx.state;
+        ctx.res.on("close", () => revocation.abort(invalidArgument("The client has disconnected")));
+        ctx.body = await initCluster(core, { expect, timeoutMs, signal: revocation.signal });
       },
     }),
 

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { setTimeout } from "node:timers/promises";
 import type { History } from "@dnd/api";
 import { expect } from "chai";
@@ -9,6 +10,21 @@ describe("/cluster", () => {
 
   it("rejects a seed that is not host:port", async () => {
     const response = await api.request("POST /cluster/join", { body: '{"peers":["nonsense"]}' });
+
+    expect(response).to.include({ status: 400, code: "invalid-argument" });
+  });
+
+  it("rejects an invalid number of expected nodes, as the embedded node does", async () => {
+    for (const count of [0, -1, 1.5, NaN]) {
+      const response = await api.request(`POST /cluster/init?expect=${count}`);
+
+      expect(response).to.include({ status: 400, code: "invalid-argument" });
+      await assert.rejects(api.node.init({ expect: count }), { code: "invalid-argument" });
+    }
+  });
+
+  it("does not ignore a number of expected nodes in the body", async () => {
+    const response = await api.request("POST /cluster/init", { body: '{"expect":3}' });
 
     expect(response).to.include({ status: 400, code: "invalid-argument" });
   });
