@@ -11,11 +11,14 @@
 
 name: dnd
 
-x-node: &node
+x-image: &image
   image: dnd
   build:
     context: ../..
     dockerfile: tools/deploy/Dockerfile
+
+x-node: &node
+  <<: *image
   # A node exits with code 0 after `dnd leave`, and with code 2 whenever it is started again. Docker
   # cannot exempt an exit code from restarts, so their number is limited instead.
   restart: on-failure:5
@@ -58,6 +61,13 @@ services:
         "${LOOPBACK:-127.0.0.1}:6383:6379",
       ]
     volumes: ["node3:/data"]
+  # Founds the cluster at the first start, and exits. At later starts, it changes nothing.
+  init:
+    <<: *image
+    command: [init, --expect, "3", --timeout, 5m, --url, "http://node1:6080"]
+    depends_on: [node1, node2, node3]
+    restart: on-failure:5
+    healthcheck: { disable: true }
 
 volumes:
   node1:

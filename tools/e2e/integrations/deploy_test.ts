@@ -160,6 +160,18 @@ describe("The Helm chart", () => {
     }
   });
 
+  it("renames the init Job only if an upgrade changes its immutable pod", () => {
+    function jobName(values: string): string | undefined {
+      const args = ["template", "db", join(DEPLOY_DIRECTORY, "helm/dnd"), "--set", values];
+      return /db-dnd-init-\w+/.exec(spawnSync("helm", args, { encoding: "utf8" }).stdout)?.[0];
+    }
+
+    const names = ["replicaCount=3", "replicaCount=1", "image.tag=next"].map(jobName);
+
+    expect(new Set(names).size).to.equal(3);
+    expect(jobName("logLevel=debug")).to.equal(names[0]);
+  });
+
   it("rejects misspelled and invalid values", () => {
     for (const value of ["replicas=5", "replicaCount=0", "backup.keep=0", "replaceAfter=soon"]) {
       expect(lint(value).stdout, value).to.include("values don't meet the specifications");

@@ -1,6 +1,7 @@
 // Installs the Helm chart on a real control plane, and runs its pods as local processes. The tests
 // are the steps of one scenario, which runs on an IPv4-only and on an IPv6-only cluster. Run them
 // with `npx nx run e2e:chart-check`, which provides an empty network namespace.
+import assert from "node:assert/strict";
 import { readdir, rm, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
@@ -21,6 +22,8 @@ import { type Pod, PodRunner, type RunningPod } from "./pod_runner.ts";
 
 const CHART = fileURLToPath(new URL("../../../deploy/helm/dnd", import.meta.url));
 const ZONE_LABEL = "topology.kubernetes.io/zone";
+const NODE_SELECTOR = "app.kubernetes.io/component=node";
+const INIT_SELECTOR = "app.kubernetes.io/instance=db,app.kubernetes.io/component=init";
 const POD_NAMES = ["db-dnd-0", "db-dnd-1", "db-dnd-2", "db-dnd-3"];
 
 /** Helm allows no longer name. */
@@ -163,6 +166,11 @@ function defineScenario(this: Mocha.Suite, family: IpFamily): void {
     return (await runner.start(pod as Pod)).exited;
   }
 
+  async function runInitJob(): RunningPod["exited"] {
+    const command = `kubectl get jobs -l ${INIT_SELECTOR} -o jsonpath={.items[*].metadata.name}`;
+    return runJob(await kubernetes.run(command));
+  }
+
   /** Reports a pod's readiness, as its kubelet would. */
   async function setReady(
     name: string,
@@ -188,7 +196,7 @@ function defineScenario(this: Mocha.Suite, family: IpFamily): void {
     const values = "replicaCount=4,zones.enabled=true,backup.enabled=true,backup.keep=2";
     await kubernetes.run(`helm install db ${CHART} --set ${values},redis.enabled=true`);
 
-    const pods = await waitForPods("app.kubernetes.io/instance=db", 4);
+    const pods = await waitForPods(`app.kubernetes.io/instance=db,${NODE_SELECTOR}`, 4);
 
     const zones = new Set(pods.map(({ metadata }) => metadata.labels[ZONE_LABEL]));
     expect([...zones]).to.have.members(["a", "b", "c"]);
@@ -197,7 +205,10 @@ function defineScenario(this: Mocha.Suite, family: IpFamily): void {
   it("gives a second release its own pods, cluster name and key", async () => {
     await kubernetes.run(`helm install ${OTHER_RELEASE} ${CHART} --set backup.enabled=true`);
 
-    const [pod] = await waitForPods(`app.kubernetes.io/instance=${OTHER_RELEASE}`, 3);
+    const [pod] = await waitForPods(
+      `app.kubernetes.io/instance=${OTHER_RELEASE},${NODE_SELECTOR}`,
+      3,
+    );
 
     const name = pod?.metadata.name.replace(/-0$/, "") ?? "";
     const clusterName = pod?.spec.containers[0].env.find(({ name }) => name === "DND_CLUSTER");
@@ -244,12 +255,26 @@ function defineScenario(this: Mocha.Suite, family: IpFamily): void {
     expect(output).to.include("DND_ZONE");
   });
 
-  it("forms one cluster that knows its zones and passes its probes", async () => {
-    for (const name of POD_NAMES) {
-      running.set(name, await startPod(name));
-    }
+  it("serves no data on a pod whose seed resolves only to itself", async () => {
+    running.set("db-dnd-0", await startPod("db-dnd-0"));
     connectClient();
 
+    await eventually(async () => {
+      const { issues = [] } = await client.readiness();
+      expect(issues.map(({ code }) => code)).to.include("awaiting-cluster");
+    });
+    await assert.rejects(client.put("user/1", "Jill", GENEROUS_TIMEOUT), { code: "not-ready" });
+  });
+
+  it("founds one cluster that knows its zones and passes its probes", async () => {
+    const init = runInitJob();
+    for (const name of POD_NAMES.slice(1)) {
+      running.set(name, await startPod(name));
+    }
+
+    const { exitCode, output } = await init;
+    expect(exitCode, output).to.equal(0);
+    expect(output).to.include("Founded");
     await waitUntilHealthy(4);
 
     const { members } = await client.ring();
@@ -319,10 +344,7 @@ function defineScenario(this: Mocha.Suite, family: IpFamily): void {
 
     for (const name of [...POD_NAMES].reverse()) {
       await eventually(async () => {
-        const pods = await waitForPods(
-          "app.kubernetes.io/instance=db,app.kubernetes.io/component=node",
-          4,
-        );
+        const pods = await waitForPods(`app.kubernetes.io/instance=db,${NODE_SELECTOR}`, 4);
         const terminating = pods.filter(({ metadata }) => metadata.deletionTimestamp !== undefined);
         expect(terminating.map(({ metadata }) => metadata.name)).to.deep.equal([name]);
       });
@@ -362,6 +384,15 @@ function defineScenario(this: Mocha.Suite, family: IpFamily): void {
     expect(await client.get("user/1", { r: "quorum", ...GENEROUS_TIMEOUT })).to.equal("Jack");
   });
 
+  it("changes nothing when the upgrade runs a new init Job", async () => {
+    const { clusterId } = await client.cluster();
+
+    const { exitCode, output } = await runInitJob();
+
+    expect(exitCode, output).to.equal(0);
+    expect(output).to.include(`${clusterId} already exists`);
+  });
+
   it("replaces a node that has lost its volume", async () => {
     const readIds = async () => (await client.ring()).members.map(({ id }) => id);
     const formerIds = await readIds();
@@ -395,6 +426,6 @@ function defineScenario(this: Mocha.Suite, family: IpFamily): void {
 
     expect(await errorOf(runner.readSecret("own-dnd"))).to.include("NotFound");
     const pod = await eventually(() => kubernetes.get<Pod>("pod/own-dnd-0"));
-    expect(pod.spec.volumes.map(({ secret }) => secret?.secretName)).to.include("db-dnd");
+    expect(pod.spec.volumes?.map(({ secret }) => secret?.secretName)).to.include("db-dnd");
   });
 }

@@ -22,7 +22,7 @@ interface Container {
   args?: string[];
   workingDir?: string;
   env: Variable[];
-  volumeMounts: { name: string; mountPath: string }[];
+  volumeMounts?: { name: string; mountPath: string }[];
   livenessProbe?: { httpGet: { path: string } };
   readinessProbe?: { httpGet: { path: string } };
 }
@@ -40,7 +40,7 @@ export interface Pod {
     labels: Record<string, string>;
     deletionTimestamp?: string;
   };
-  spec: { containers: [Container]; volumes: Volume[]; subdomain?: string };
+  spec: { containers: [Container]; volumes?: Volume[]; subdomain?: string };
 }
 
 export interface RunningPod {
@@ -148,8 +148,8 @@ export class PodRunner {
   async #mountVolumes({ metadata, spec }: Pod): Promise<(path: string) => string> {
     const directoryByMountPath = new Map<string, string>();
 
-    for (const { name, mountPath } of spec.containers[0].volumeMounts) {
-      const volume = spec.volumes.find((candidate) => candidate.name === name);
+    for (const { name, mountPath } of spec.containers[0].volumeMounts ?? []) {
+      const volume = spec.volumes?.find((candidate) => candidate.name === name);
       const claimName = volume?.persistentVolumeClaim?.claimName;
       const directory = this.volumePath(claimName ?? `${name}-${metadata.name}`);
       directoryByMountPath.set(mountPath, directory);

@@ -39,7 +39,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end }}
 
-{{/* Selects the pods of the nodes, and not those of backups. */}}
+{{/* Selects the pods of the nodes, and not those of Jobs. */}}
 {{- define "dnd.nodeLabels" -}}
 {{ include "dnd.releaseLabels" . }}
 app.kubernetes.io/component: node
