@@ -168,7 +168,7 @@ export const optionsSchema = z.strictObject({
     description: "Allow binding a non-loopback address without encryption or authentication",
   }),
   replicas: replicationFactorSchema.default(3).meta({
-    description: "Replication factor, or all; applies only to the first node of a new cluster",
+    description: "Replication factor, or all; applies only to the node that founds a cluster",
     placeholder: "n",
   }),
   replaceAfter: durationOrOff.default("10m").meta({
@@ -212,10 +212,15 @@ export const optionsSchema = z.strictObject({
   accessLog: flag.default(false).meta({
     description: "Log every HTTP request",
   }),
-  seeds: z.array(hostPortSchema).default([]).meta({
-    description: "Gossip addresses of the seed nodes through which to join a cluster",
-    placeholder: "host:port",
-  }),
+  seeds: z
+    .array(hostPortSchema)
+    .default([])
+    .meta({
+      description:
+        "Gossip addresses of the nodes through which to join a cluster. An empty node with seeds " +
+        "waits for a member or for dnd init; one without seeds founds a cluster",
+      placeholder: "host:port",
+    }),
 });
 
 export type OptionName = keyof typeof optionsSchema.shape;
