@@ -369,10 +369,16 @@ export class Replicator {
    * @throws {DndError} `quorum-unavailable`, or `not-ready` at `one`, after 10 s without progress
    */
   count(request: CountRequest): Promise<KeyCount> {
-    const awaitStart = () => Promise.resolve();
-    return this.#coordinate(awaitStart, { signal: undefined }).then(() =>
-      count(this.#backgroundContext, request),
-    );
+    return this.awaitStart().then(() => count(this.#backgroundContext, request));
+  }
+
+  /**
+   * Resolves once this node accepts requests. A new node gets a few seconds to reach its seeds.
+   *
+   * @throws {DndError} `not-ready` if it has not joined a cluster by then, or if the signal aborts
+   */
+  awaitStart(signal?: AbortSignal): Promise<void> {
+    return this.#coordinate(() => Promise.resolve(), { signal });
   }
 
   /** Estimates the number of keys with a prefix from a local sample, to show progress. */

@@ -93,6 +93,8 @@ export interface Host {
   readonly version: string;
   /** Whether the data survives a restart, for `CONFIG GET appendonly`. Default: false. */
   readonly isPersistent?: boolean;
+  /** Whether the keyspace refuses everything for now. Its errors become LOADING. Default: false. */
+  readonly isLoading?: boolean;
   /**
    * Returns what a password permits, or undefined if it is not valid. It is called for every
    * command, and `password` is undefined before `AUTH`. A server that requires no password returns

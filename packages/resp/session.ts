@@ -134,7 +134,10 @@ export class Session {
       } else {
         const failure =
           error instanceof StoreFailure ? error : new StoreFailure(error, { mayHaveApplied: true });
-        reply = toErrorReply(failure, { isPipelined: !wasIdle || number < this.#startedCount });
+        reply = toErrorReply(failure, {
+          isPipelined: !wasIdle || number < this.#startedCount,
+          isLoading: this.#host.isLoading === true,
+        });
         cause = failure.cause;
       }
     }
@@ -326,7 +329,7 @@ function createClient({
  */
 function toErrorReply(
   { message, cause, mayHaveApplied }: StoreFailure,
-  { isPipelined }: { isPipelined: boolean },
+  { isPipelined, isLoading }: { isPipelined: boolean; isLoading: boolean },
 ): ReplyError {
   const label = hasCode(cause, "storage-full") ? "storage-full: " : "";
   const reason = label + toText(Buffer.from(message));
@@ -337,6 +340,10 @@ function toErrorReply(
   // The command may be too large even for an idle node, so a client must not retry it by itself.
   if (cause === OUT_OF_MEMORY) {
     return new ReplyError(`OOM not applied: ${reason}`);
+  }
+
+  if (isLoading) {
+    return new ReplyError(`LOADING ${reason}`);
   }
 
   const isTransient = cause instanceof DndError && TRANSIENT_STATUSES.includes(cause.status);

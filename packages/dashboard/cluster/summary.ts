@@ -48,6 +48,9 @@ export function summarize(state: ClusterState): Summary {
   if (state.isDisconnected) {
     return describeLostConnection(state);
   }
+  if (state.cluster.issues.some(({ code }) => code === "awaiting-cluster")) {
+    return describeWaitingNode(state);
+  }
 
   const { ring } = state;
   const condition =
@@ -114,6 +117,23 @@ function describeLostConnection({ cluster, now }: ClusterState): Summary {
         cluster.members.length > 1
           ? "Open the dashboard of another member. The rest of the cluster may be working."
           : "Check that the node is running.",
+    },
+  };
+}
+
+/** A node without a cluster cannot judge its health: the cluster may be working elsewhere. */
+function describeWaitingNode(state: ClusterState): Summary {
+  const keyMismatch = checkClusterKeys(state);
+  const cause = keyMismatch === undefined ? "" : `: ${keyMismatch.headline}`;
+
+  return {
+    severity: "error",
+    title: `${state.cluster.name} is waiting for a cluster${cause}.`,
+    facts: {
+      Requests: "This node refuses all data requests.",
+      "What to do":
+        keyMismatch?.remedy ??
+        "Start the members, or check the seeds with `dnd doctor`. If the cluster is new, run `dnd init`.",
     },
   };
 }

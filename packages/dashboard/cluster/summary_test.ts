@@ -207,6 +207,16 @@ describe("summarize()", () => {
     expect(facts["Failure tolerance"]).to.match(/^0 members/);
   });
 
+  it("passes no verdict on a cluster that the node has not joined", () => {
+    const state = clusterState({ names: ["a"], ring: UNAVAILABLE });
+    state.cluster.issues = [{ code: "awaiting-cluster", message: "Any wording" }];
+
+    const { title, facts } = summarize(state);
+
+    expect(title).to.include("waiting").and.not.to.include("unavailable");
+    expect(facts["What to do"]).to.include("`dnd init`");
+  });
+
   it("does not call a node that has not reached its seeds standalone", () => {
     const state = clusterState({ names: ["a"], ring: { partitionsWithoutQuorum: 1 } });
 

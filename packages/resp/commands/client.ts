@@ -111,6 +111,7 @@ function info(requested: string[], { host }: ClientState): Plan {
       uptime_in_seconds: Math.floor(process.uptime()),
     },
     Memory: { maxmemory: 0, maxmemory_policy: "noeviction" },
+    // With 1, ioredis would queue commands without limit instead of reporting the LOADING error.
     Persistence: { loading: 0 },
     Replication: { role: "master", connected_slaves: 0 },
     Cluster: { cluster_enabled: 0 },

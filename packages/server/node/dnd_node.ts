@@ -26,7 +26,7 @@ import {
   joinCluster,
   leaveCluster,
 } from "../services/cluster.ts";
-import { execute, withDeadline } from "../services/execute.ts";
+import { execute, requireCluster, withDeadline } from "../services/execute.ts";
 import { explainKey } from "../services/explain.ts";
 import { describeHistory } from "../services/history.ts";
 import { toDecodedItem } from "../services/item.ts";
@@ -237,6 +237,16 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   async *watch<T = unknown>(
     options: client.WatchOptions = {},
   ): AsyncGenerator<client.Change<T>, void> {
+    try {
+      await requireCluster(this.#core, options);
+    } catch (error) {
+      // An abort or a shutdown ends a watch without an error.
+      if (options.signal?.aborted === true || this.#changes.isClosed) {
+        return;
+      }
+      throw error;
+    }
+
     for await (const { event } of watchEvents(this.#changes, options)) {
       if (event.type !== "heartbeat") {
         yield toChange<T>(event);

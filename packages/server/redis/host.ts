@@ -55,6 +55,10 @@ export class ConnectionHost implements Host {
     this.#credentials = credentials;
   }
 
+  get isLoading(): boolean {
+    return !this.#context.core.replicator.hasJoined;
+  }
+
   /** A lookup hashes the password, so it is repeated only after a reload. */
   authenticate(password: string | undefined): Permissions | undefined {
     const { tokens } = this.#credentials;

@@ -21,6 +21,7 @@ import { z } from "zod";
 import type { Core } from "../core/core.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
 import { toDndError } from "./errors.ts";
+import { requireCluster } from "./execute.ts";
 import { exportEntrySchema, parseImportLine } from "./import_line.ts";
 import { toItem } from "./item.ts";
 import { scanAsTask } from "./list.ts";
@@ -98,6 +99,7 @@ export async function importLines(
   }: ImportOptions & { authorize?: (operation: Operation) => void } = {},
 ): Promise<ImportResult> {
   checkLevel(w);
+  await requireCluster(core, options);
   const result: ImportResult = { imported: 0, failed: [] };
   const verifier = new ExportVerifier(result);
   let batch: (Operation & { lineNumber: number })[] = [];

@@ -12,7 +12,7 @@ import { toDndError } from "./errors.ts";
  */
 export const GRACE_MS = 250;
 
-const deadlines = new SharedDeadlines({ timeoutMs: DEFAULT_TIMEOUT_MS, graceMs: GRACE_MS });
+const requestDeadlines = new SharedDeadlines({ timeoutMs: DEFAULT_TIMEOUT_MS, graceMs: GRACE_MS });
 
 /** Validates and executes one operation. It fails like {@linkcode withDeadline}. */
 export async function execute<T extends Operation>(
@@ -32,6 +32,18 @@ export async function execute<T extends Operation>(
 }
 
 /**
+ * Refuses a whole request on a node without a cluster. A batch would otherwise succeed with failed
+ * operations, and a watch would stay silent, so their clients would not try another node.
+ *
+ * @throws {DndError} `not-ready`
+ */
+export async function requireCluster({ replicator }: Core, options?: CallOptions): Promise<void> {
+  if (!replicator.hasJoined) {
+    await withDeadline((signal) => replicator.awaitStart(signal), options);
+  }
+}
+
+/**
  * Runs a call under the caller's timeout and abort signal. The returned promise settles in time
  * even if the call ignores its signal, for example because the disk has stalled.
  *
@@ -41,6 +53,7 @@ export async function execute<T extends Operation>(
 export async function withDeadline<T>(
   run: (signal: AbortSignal) => Promise<T>,
   options: CallOptions = {},
+  deadlines: SharedDeadlines = requestDeadlines,
 ): Promise<T> {
   try {
     return await deadlines.run(run, options);

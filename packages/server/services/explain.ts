@@ -2,20 +2,21 @@ import { DndError, type KeyDiagnostics, type ReplicaVersion, writeEtag } from "@
 import { type EntryHeader, partitionOf } from "@dnd/protocol";
 import type { ReplicaReport } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
+import { requireCluster } from "./execute.ts";
 
 /**
  * Reports which version of a key each replica has, and which one wins under last-write-wins.
  *
- * @throws {DndError} `invalid-key` if the key is empty
+ * @throws {DndError} `invalid-key` if the key is empty; `not-ready` without a cluster
  */
-export async function explainKey(
-  { replicator, gossip, keyCheck }: Core,
-  key: string,
-): Promise<KeyDiagnostics> {
+export async function explainKey(core: Core, key: string): Promise<KeyDiagnostics> {
   if (key === "") {
     throw new DndError("invalid-key", "A key must not be empty");
   }
 
+  await requireCluster(core);
+
+  const { replicator, gossip, keyCheck } = core;
   const nameById = new Map(gossip.members().map(({ id, name }) => [id, name]));
   const partition = partitionOf(key);
   const reports = await replicator.inspectKey(key);

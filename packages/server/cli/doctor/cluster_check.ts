@@ -1,8 +1,8 @@
 import { decode } from "@dnd/protocol";
 import { isRpcError, PeerClient } from "@dnd/replication";
-import { CHECK_TIMEOUT_MS, type CheckOptions, type CheckResult, failed } from "./check.ts";
+import { CHECK_TIMEOUT_MS, type CheckOptions, type CheckResult, failed, passed } from "./check.ts";
 
-/** Returns a failed check for each join that fails because the two nodes' cluster ids differ. */
+/** Reports that the node has no cluster yet, and each join that fails because cluster ids differ. */
 export async function checkClusterId(
   address: string,
   { cluster, keyring }: CheckOptions,
@@ -18,9 +18,13 @@ export async function checkClusterId(
     const response = await getStatus("no-such-node").catch((error: unknown) =>
       getStatus(isRpcError(error) ? (error.peer?.nodeId ?? "") : ""),
     );
-    return decode("GetStatusResponse", response)
-      .issues.filter(({ code }) => code === "foreign-cluster")
-      .map(({ message }) => failed("cluster", message));
+    return decode("GetStatusResponse", response).issues.flatMap(({ code, message }) => {
+      // Waiting is normal before `dnd init`, which is when an operator checks the network.
+      if (code === "awaiting-cluster") {
+        return [passed("cluster", message)];
+      }
+      return code === "foreign-cluster" ? [failed("cluster", message)] : [];
+    });
   } catch {
     // The other checks cover connectivity. A node that is too busy for this can still be joined.
     return [];

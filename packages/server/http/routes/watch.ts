@@ -4,6 +4,7 @@ import { writeEtag } from "@dnd/api";
 import { z } from "zod";
 import type { ChangeLog } from "../../services/watch/change_log.ts";
 import type { WatchEvent } from "../../services/watch/watch_event.ts";
+import { requireCluster } from "../../services/execute.ts";
 import { toWireItem } from "../../services/item.ts";
 import { watchEvents, type WatcherOptions } from "../../services/watch/watch.ts";
 import type { ApiContext } from "../api_context.ts";
@@ -50,7 +51,9 @@ export function watchRoute(api: ApiContext): Route {
     responses: {
       200: { description: "A stream of server-sent events", contentType: "text/event-stream" },
     },
-    handle(ctx, { query, headers }) {
+    async handle(ctx, { query, headers }) {
+      await requireCluster(api.core);
+
       const disconnected = new AbortController();
       ctx.res.on("close", () => disconnected.abort());
       if (ctx.socket.destroyed) {
