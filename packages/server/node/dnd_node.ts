@@ -227,6 +227,11 @@ export class DndNode implements client.KeyValue, client.AdminApi {
     operations: readonly client.BatchOperation[],
     options?: client.BatchOptions,
   ): Promise<client.BatchResult<T>[]> {
+    // Waiting without need would let the caller's next call overtake this batch.
+    if (!this.#core.replicator.hasJoined) {
+      await requireCluster(this.#core, options);
+    }
+
     const results = await runBatch(this.#core, operations, toOperation, {
       ...options,
       sharedLoading: this.#sharedLoading,

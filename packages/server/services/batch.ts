@@ -25,7 +25,7 @@ import {
   SLOTS_PER_QUEUE,
 } from "../limits/admission.ts";
 import { keyNotFoundError, toDndError } from "./errors.ts";
-import { GRACE_MS, requireCluster } from "./execute.ts";
+import { GRACE_MS } from "./execute.ts";
 
 export const MAX_OPERATIONS = 1000;
 
@@ -147,10 +147,6 @@ export async function runBatch<Input extends Pick<Operation, "op">>(
     throw REJECTIONS.overloaded;
   }
 
-  // Waiting without need would let a later call of an embedded node overtake this batch.
-  if (!core.replicator.hasJoined) {
-    await requireCluster(core, options);
-  }
   await new Batch(core, options, results).run(keys);
   options.signal?.throwIfAborted();
   return results;

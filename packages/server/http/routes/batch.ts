@@ -19,6 +19,7 @@ import { LARGE_REQUEST_BYTES, REJECTIONS } from "../../limits/admission.ts";
 import { isServerFailure } from "../../metrics/traffic_history.ts";
 import { MAX_OPERATIONS, type OperationResult, runBatch } from "../../services/batch.ts";
 import { runBulkBatch } from "../../services/bulk_batch.ts";
+import { requireCluster } from "../../services/execute.ts";
 import { asBuffer, decodeBytes, toItem, toWireItem, toWireValue } from "../../services/item.ts";
 import type { ApiContext } from "../api_context.ts";
 import { toProblem } from "../problem.ts";
@@ -214,6 +215,11 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       if (!tryReserve(keyCount * WAITING_KEY_BYTES + ops.length * WAITING_OPERATION_BYTES)) {
         throw REJECTIONS.memory;
       }
+      await requireCluster(core, { timeoutMs, signal }).catch((error: unknown) => {
+        ctx.state.batch = { requests: ops.length, errors: ops.length };
+        throw error;
+      });
+
       const results =
         ctx.get("Priority") === BACKGROUND_PRIORITY && ops.every(isPlainDelete)
           ? await runBulkBatch(core, ops, { w, timeoutMs, signal, limits, authorize })
