@@ -5,13 +5,30 @@
 // command's own group is signalled, and on Windows only the command itself.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { readdirSync, readFileSync } from "node:fs";
+import {
+  accessSync,
+  constants as fileConstants,
+  existsSync,
+  readdirSync,
+  readFileSync,
+} from "node:fs";
 import { constants } from "node:os";
+import { join } from "node:path";
 import process from "node:process";
+import type { Writable } from "node:stream";
 import { sleep } from "@dnd/async";
 
 const HAS_GROUPS = process.platform !== "win32";
 const POLL_INTERVAL_MS = 20;
+const SHELL = "/bin/sh";
+const DEFAULT_PATH = "/usr/bin:/bin";
+
+/**
+ * A shell script that becomes the command once it has read a line, and exits if `dnd` dies first.
+ * The watchdog needs the id of the session, so it starts second. Without the gate, a command would
+ * survive a kill of `dnd` between the two starts.
+ */
+const GATE_SCRIPT = '(read -r line <&3) && exec "$@" 3<&-';
 
 /**
  * A shell script that kills the session whose id is $0 if `dnd` dies. A normal exit sends the
@@ -46,18 +63,24 @@ export class ProcessSession implements Disposable {
    * @throws the system error if it cannot be started
    */
   static async start(argv: readonly string[], env: NodeJS.ProcessEnv): Promise<ProcessSession> {
+    if (HAS_GROUPS && existsSync(SHELL)) {
+      const { child, watchdog } = await startWatched(argv, env);
+      return new ProcessSession(child, watchdog);
+    }
+
+    // Windows and some container images have no shell. The command then runs without the watchdog.
     const [program = "", ...args] = argv;
     const child = spawn(program, args, { env, stdio: "inherit", detached: HAS_GROUPS });
     await once(child, "spawn");
     return new ProcessSession(child);
   }
 
-  private constructor(child: ChildProcess) {
+  private constructor(child: ChildProcess, watchdog?: ChildProcess) {
     this.#pid = Number(child.pid);
     this.exited = new Promise((resolve) => {
       child.on("exit", (code, signal) => resolve(code ?? exitCodeOfSignal(signal ?? "SIGKILL")));
     });
-    this.#watchdog = HAS_GROUPS ? startWatchdog(this.#pid) : undefined;
+    this.#watchdog = watchdog;
   }
 
   /** Sends a signal to every process, or with 0 sends none. Returns whether any is left. */
@@ -125,13 +148,60 @@ function readStat(pid: string): { group: number; session: number; hasExited: boo
   }
 }
 
-function startWatchdog(sessionId: number): ChildProcess {
-  const watchdog = spawn("/bin/sh", ["-c", WATCHDOG_SCRIPT, String(sessionId)], {
-    stdio: ["pipe", "ignore", "ignore"],
+/** Starts a command behind the gate, and opens the gate once the watchdog runs. */
+async function startWatched(
+  [program = "", ...args]: readonly string[],
+  env: NodeJS.ProcessEnv,
+): Promise<{ child: ChildProcess; watchdog: ChildProcess }> {
+  checkExecutable(program, env);
+  const child = spawn(SHELL, ["-c", GATE_SCRIPT, "dnd", ...restoreEnv(env), program, ...args], {
+    env,
+    stdio: ["inherit", "inherit", "inherit", "pipe"],
     detached: true,
   });
+  await once(child, "spawn");
 
-  // A container image may have no shell. The command then runs without the watchdog.
-  watchdog.on("error", () => {}).stdin.on("error", () => {});
-  return watchdog;
+  // A write to either shell fails only if it has been killed, and then has nothing to be told.
+  const gate = (child.stdio[3] as Writable).on("error", () => {});
+  try {
+    const watchdog = spawn(SHELL, ["-c", WATCHDOG_SCRIPT, String(child.pid)], {
+      stdio: ["pipe", "ignore", "ignore"],
+      detached: true,
+    });
+    await once(watchdog, "spawn");
+    watchdog.stdin.on("error", () => {});
+    gate.write("\n");
+    return { child, watchdog };
+  } finally {
+    gate.end();
+  }
+}
+
+/** Some shells drop variables with names such as `app.mode`. Returns a wrapper that sets those. */
+function restoreEnv(env: NodeJS.ProcessEnv): string[] {
+  const assignments = Object.entries(env)
+    .filter(([name]) => !/^[a-z_]\w*$/i.test(name))
+    .map(([name, value]) => `${name}=${value}`);
+  return assignments.length === 0 ? [] : ["/usr/bin/env", "--", ...assignments];
+}
+
+/**
+ * The gate could report a missing program only by an exit code, as if the command had run.
+ *
+ * @throws the system error if the program is missing or not executable
+ */
+function checkExecutable(program: string, { PATH = DEFAULT_PATH }: NodeJS.ProcessEnv): void {
+  const paths = program.includes("/")
+    ? [program]
+    : PATH.split(":").map((directory) => join(directory, program));
+  const errors: NodeJS.ErrnoException[] = [];
+  for (const path of paths) {
+    try {
+      accessSync(path, fileConstants.X_OK);
+      return;
+    } catch (error) {
+      errors.push(error as NodeJS.ErrnoException);
+    }
+  }
+  throw errors.find(({ code }) => code === "EACCES") ?? (errors.at(-1) as Error);
 }

@@ -128,6 +128,23 @@ describe("dnd lock @slow", () => {
     expect(stderr).to.include('Lost the lock "job"');
   });
 
+  it("takes the command with it if it is killed just as the command starts", async () => {
+    const script = `kill -s KILL $PPID; ${WRAPPER} sh -c 'sleep 15; echo survived'`;
+
+    const { result } = lock("--", "sh", "-c", script);
+
+    expect(await result).to.include({ exitCode: null, stdout: "" });
+  });
+
+  it("passes on variables that a shell would drop or overwrite", async () => {
+    Object.assign(process.env, { "app.mode": "a b", line: "7" });
+    const { result } = lock("--", "env");
+    delete process.env["app.mode"];
+    delete process.env.line;
+
+    expect((await result).stdout.split("\n")).to.include.members(["app.mode=a b", "line=7"]);
+  });
+
   it("takes the command with it if it is killed", async () => {
     // Signals are forwarded only once the command is being watched.
     const script = `trap "echo watched" INT; ${ENDLESS_SCRIPT}; wait`;
