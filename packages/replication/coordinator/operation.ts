@@ -27,6 +27,11 @@ interface Put extends WriteFields, Pick<StoredValue, "value" | "contentType"> {
   op: "put";
   /** With a precondition and without `ttlMs`: keeps the key's expiry time. Default: false. */
   keepTtl?: boolean;
+  /**
+   * Without a precondition or `ttlMs`: the expiry time of a restored entry, in milliseconds since
+   * the Unix epoch. Unlike a TTL, it does not move while the write waits. The caller validates it.
+   */
+  restoredExpiresAt?: number;
 }
 
 /**

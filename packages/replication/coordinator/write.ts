@@ -46,7 +46,12 @@ export async function write(
   for (const operation of run) {
     const replaces = entries.at(-1) ?? stored;
     const content = operation.op === "put" ? operation : { key };
-    const entry = createEntry(content, requestedAt, { ttlMs: operation.ttlMs, replaces });
+    const expiresAt = operation.op === "put" ? operation.restoredExpiresAt : undefined;
+    const entry = createEntry(content, requestedAt, {
+      ttlMs: operation.ttlMs,
+      expiresAt,
+      replaces,
+    });
     if (isFirstQuorumWrite && replaces === undefined) {
       entry.version = firstVersion(map.clock, requestedAt);
     }

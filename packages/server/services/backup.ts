@@ -17,6 +17,7 @@ import {
 import { SLICE_ENTRIES } from "@dnd/async";
 import type { ListedEntry } from "@dnd/protocol";
 import type { Operation } from "@dnd/replication";
+import { checkTtl } from "@dnd/store/replica";
 import { z } from "zod";
 import type { Core } from "../core/core.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
@@ -28,6 +29,9 @@ import { scanAsTask } from "./list.ts";
 
 /** A batch of large values ends at this size, before it has the lines of a whole slice. */
 const MAX_BATCH_CHARACTERS = 4 * 1024 * 1024;
+
+/** Refuses an entry that would expire at once, and take the key's current value with it. */
+const EXPIRED = invalidArgument("Cannot import an entry that has expired");
 
 /** Any line of an export: an entry, the header or the trailer. */
 export const exportLineSchema = z.union([
@@ -115,11 +119,14 @@ export async function importLines(
 
   const writeBatch = async () => {
     options.signal?.throwIfAborted();
-    const results = await runBulkBatch(core, batch, { ...options, w });
+    const check = (operation: Operation) => checkExpiry(core, operation);
+    const results = await runBulkBatch(core, batch, { ...options, w, check });
     for (const [index, { lineNumber }] of batch.entries()) {
       const error = results[index]?.error;
       if (error === undefined) {
         result.imported++;
+      } else if (error === EXPIRED) {
+        result.skipped = (result.skipped ?? 0) + 1;
       } else {
         recordFailure(lineNumber, error);
       }
@@ -150,14 +157,9 @@ export async function importLines(
 
     try {
       const { expiresAt, ...content } = parseImportLine(text, core.settings.maxValueBytes);
-      const ttlMs = expiresAt === undefined ? undefined : expiresAt - core.map.clock.now();
-      const operation: Operation = { op: "put", ttlMs, ...content };
+      const operation: Operation = { op: "put", restoredExpiresAt: expiresAt, ...content };
       authorize?.(operation);
-      if (ttlMs !== undefined && ttlMs <= 0) {
-        result.skipped = (result.skipped ?? 0) + 1;
-      } else {
-        batch.push({ ...operation, lineNumber });
-      }
+      batch.push({ ...operation, lineNumber });
     } catch (error) {
       recordFailure(lineNumber, toDndError(error));
     }
@@ -183,4 +185,17 @@ export async function importLines(
   } finally {
     task.end();
   }
+}
+
+/** @throws {DndError} `EXPIRED`, or `invalid-value` if the expiry time is too far away */
+function checkExpiry({ map }: Core, operation: Operation): void {
+  if (operation.op !== "put" || operation.restoredExpiresAt === undefined) {
+    return;
+  }
+
+  const ttlMs = operation.restoredExpiresAt - map.clock.now();
+  if (ttlMs <= 0) {
+    throw EXPIRED;
+  }
+  checkTtl(ttlMs);
 }

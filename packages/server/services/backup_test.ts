@@ -1,5 +1,6 @@
 import { existsSync, mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import type { AdminApi, ExportLine } from "@dnd/api";
 import { createClient } from "@dnd/client";
 import { expect } from "chai";
@@ -116,5 +117,34 @@ describe("backup and restore without a quorum", function () {
 
   it("still lists values with dnd ls", async () => {
     expect(await runDnd("ls", "--values", "--url", url)).to.include({ exitCode: 0 });
+  });
+});
+
+describe("an import that has to wait", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+  const WAIT_MS = 100;
+
+  async function* slowly(expiresAt: number): AsyncGenerator<string> {
+    yield JSON.stringify({ key: "session", value: "1", expiresAt });
+    await setTimeout(WAIT_MS);
+  }
+
+  it("keeps the exact expiry time", async () => {
+    await using node = await createNode();
+    const expiresAt = Date.now() + 3_600_000;
+
+    await node.import(slowly(expiresAt));
+
+    expect(await node.entry("session")).to.include({ expiresAt });
+  });
+
+  it("skips an entry that expires meanwhile", async () => {
+    await using node = await createNode();
+    await node.put("session", "current");
+
+    const result = await node.import(slowly(Date.now() + WAIT_MS / 2));
+
+    expect(result).to.deep.equal({ imported: 0, skipped: 1, failed: [] });
+    expect(await node.get("session")).to.equal("current");
   });
 });

@@ -8,7 +8,11 @@ import { type ClientLimits, type OperationResult, runBatch } from "./batch.ts";
 /** By default, an overloaded node may reject every operation for this long. */
 const OVERLOAD_TIMEOUT_MS = 30_000;
 
-type Options = BatchOptions & { limits?: ClientLimits; authorize?: (operation: Operation) => void };
+interface Options extends BatchOptions {
+  limits?: ClientLimits;
+  /** Called when an operation has its turn. If it throws, that error is the operation's result. */
+  check?: (operation: Operation) => void;
+}
 
 /**
  * Runs plain writes of long work, such as an import, in paced slices. `timeoutMs` applies to each
@@ -47,7 +51,7 @@ async function runSlice(
   const pending = new Map(operations.entries());
   let backoff = new Backoff(timeoutMs);
   const parse = (operation: Operation) => {
-    options.authorize?.(operation);
+    options.check?.(operation);
     return operation;
   };
   // Earlier slices have been applied, so an overload must not refuse the request as a whole.

@@ -19,6 +19,8 @@ export type LiveEntry = Entry & StoredValue;
 export interface NewEntryOptions {
   /** Time to live in milliseconds. Default: no expiry. */
   ttlMs?: number;
+  /** The expiry time if there is no `ttlMs`, in whole milliseconds since the Unix epoch. */
+  expiresAt?: number;
   /** The entry or tombstone that the new entry must supersede. */
   replaces?: Entry | EntryHeader;
 }
@@ -32,14 +34,13 @@ export interface NewEntryOptions {
 export function createEntry(
   content: Omit<Entry, "version">,
   requestedAt: number,
-  { ttlMs, replaces }: NewEntryOptions = {},
+  { ttlMs, expiresAt, replaces }: NewEntryOptions = {},
 ): Entry {
   const { key, value, contentType } = content;
   checkContent(content);
 
   const version = nextVersion(requestedAt, replaces?.version);
 
-  let expiresAt: number | undefined;
   if (ttlMs !== undefined) {
     checkTtl(ttlMs);
     expiresAt = Math.ceil(requestedAt + ttlMs);

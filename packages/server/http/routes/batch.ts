@@ -222,7 +222,7 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
 
       const results =
         ctx.get("Priority") === BACKGROUND_PRIORITY && ops.every(isPlainDelete)
-          ? await runBulkBatch(core, ops, { w, timeoutMs, signal, limits, authorize })
+          ? await runBulkBatch(core, ops, { w, timeoutMs, signal, limits, check: authorize })
           : await runBatch(core, ops, parse, { r, w, timeoutMs, signal, limits });
 
       // The status of a batch says nothing about its operations, so each is counted by itself.
