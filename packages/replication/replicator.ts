@@ -30,6 +30,7 @@ import {
   soleResult,
   type WriteOperation,
 } from "./coordinator/operation.ts";
+import { needsQuorum } from "./coordinator/quorum.ts";
 import { listQuorum } from "./coordinator/quorum_list.ts";
 import { type CoordinatorReadOptions, read } from "./coordinator/read.ts";
 import { scan, type ScanResult } from "./coordinator/scan.ts";
@@ -353,11 +354,13 @@ export class Replicator {
    * acknowledged at `quorum` before it began.
    *
    * @throws {DndError} `not-ready` if some partition has no reachable in-sync replica
-   * @throws {DndError} `quorum-unavailable` at `quorum`, if some partition has none
+   * @throws {DndError} `quorum-unavailable` above `one`, if some partition has too few
+   * @throws {DndError} `invalid-argument` if the level is malformed, or exceeds the replicas
    */
-  list(request: ListRequest, signal?: AbortSignal): Promise<ListResult> {
+  async list(request: ListRequest, signal?: AbortSignal): Promise<ListResult> {
+    checkLevel(request.r);
     this.#readRate.record();
-    const listPage = request.r === "quorum" ? listQuorum : list;
+    const listPage = needsQuorum(request.r ?? "one") ? listQuorum : list;
     const context = this.#begin(request.isBackground);
     return this.#coordinate((deadline) => listPage(context, request, deadline), { signal });
   }

@@ -8,11 +8,10 @@
 // 3. The remaining keys are read from a quorum. If the replicas disagree on a key, their lists
 //    cannot decide it, because they show neither tombstones nor the ballots that order updates.
 //
-// Unlike a quorum read, a list repairs nothing. It may show a write that was never acknowledged.
+// Unlike a quorum read, a list repairs no value. It may show a write that was never acknowledged.
 import { DndError } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type ListedEntry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
-import { isLive } from "@dnd/store/replica";
 import type { NodeContext } from "../peers/context.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import {
@@ -26,7 +25,7 @@ import { toClientEntry } from "../replica/replica.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { LIST_HEDGE_DELAY_MS, listRemote, lowerCursor } from "./list.ts";
 import { awaitQuorum, isCoveredByQuorum, requiredResponses } from "./quorum.ts";
-import { queryQuorum } from "./read.ts";
+import { readDisputed } from "./read.ts";
 
 /** A value may have grown since it was listed, so the size of a page is checked between groups. */
 const KEYS_PER_READ_GROUP = 64;
@@ -97,6 +96,7 @@ async function listVersions(
   signal: AbortSignal,
 ): Promise<Listings> {
   const { placement } = context;
+  const { r = "quorum" } = request;
   const pages = new Map<string, PartialList>();
   const pending = new Map<string, Promise<PartialList>>();
   let upTo: string | undefined;
@@ -119,7 +119,7 @@ async function listVersions(
     pending.set(id, page);
     return page;
   };
-  const requiredFor = (partition: number) => requiredResponses(placement, "quorum", partition);
+  const requiredFor = (partition: number) => requiredResponses(placement, r, partition);
   const lacksQuorum = (partition: number) =>
     !isCoveredByQuorum(placement, pages, partition, requiredFor(partition));
 
@@ -220,16 +220,19 @@ async function fetchValues(
 /** Reads a key from a quorum. Resolves to undefined if it is absent, deleted or expired. */
 async function readNewest(
   context: NodeContext,
-  { key, partition }: Candidate,
-  { includeValues }: ListRequest,
+  { key }: Candidate,
+  request: ListRequest,
   signal: AbortSignal,
 ): Promise<ListedEntry | undefined> {
-  const required = requiredResponses(context.placement, "quorum", partition);
-  const { newest } = await queryQuorum(context, key, "entry", required, signal);
-  if (newest?.value === undefined || !isLive(newest, context.map.clock.now())) {
+  const newest = await readDisputed(context, key, request, signal);
+  if (newest?.value === undefined) {
     return undefined;
   }
 
   const { value } = newest;
-  return { ...toClientEntry(newest), size: value.length, value: includeValues ? value : undefined };
+  return {
+    ...toClientEntry(newest),
+    size: value.length,
+    value: request.includeValues ? value : undefined,
+  };
 }

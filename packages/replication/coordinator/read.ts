@@ -8,6 +8,7 @@ import type { Peer } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
 import { mayHaveData } from "../replica/digests.ts";
+import type { ListRequest } from "../replica/list_page.ts";
 import { type ReadResponse, toClientEntry, trackCoverage } from "../replica/replica.ts";
 import {
   awaitQuorum,
@@ -84,6 +85,32 @@ async function readQuorum(
       refusedVersion = newest.version;
     }
   }
+}
+
+/**
+ * Decides a key on which the pages of a list or a scan disagree. Resolves to undefined if it is
+ * absent, deleted or expired.
+ *
+ * A failed delete may have left its tombstone on one replica. If the retry of a prefix delete merely
+ * skipped that key, it would succeed while a quorum of the others still returned the value.
+ * `repairsDeletes` therefore writes such a tombstone back.
+ */
+export async function readDisputed(
+  context: NodeContext,
+  key: string,
+  { r = "quorum", repairsDeletes }: Pick<ListRequest, "r" | "repairsDeletes">,
+  signal: AbortSignal,
+): Promise<Entry | undefined> {
+  const required = requiredResponses(context.placement, r, partitionOf(key));
+  const { newest, isUnanimous } = await queryQuorum(context, key, "entry", required, signal);
+  if (newest === undefined || isLive(newest, context.map.clock.now())) {
+    return newest;
+  }
+
+  if (repairsDeletes === true && !isUnanimous) {
+    await readRepair(context, newest, signal, { level: r });
+  }
+  return undefined;
 }
 
 /**

@@ -5,14 +5,15 @@
 // by one quorum read and missed by the next. This is the write-back phase of Attiya, Bar-Noy and
 // Dolev, "Sharing Memory Robustly in Message-Passing Systems", 1995, which Cassandra calls blocking
 // read repair. It makes quorum operations linearizable per key.
-import { DndError } from "@dnd/api";
+import { type ConsistencyLevel, DndError } from "@dnd/api";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { NodeContext } from "../peers/context.ts";
 import { type QuorumHooks, requiredResponses } from "./quorum.ts";
 import { replicateToQuorum } from "./replicate.ts";
 
 /**
- * Writes the newest entry or tombstone of a quorum read back to a majority of the replicas.
+ * Writes the newest entry or tombstone of a quorum read back to a majority of the replicas, or to
+ * as many as `level` requires.
  *
  * @throws {DndError} `quorum-unavailable` or `storage-full`
  */
@@ -20,10 +21,10 @@ export async function readRepair(
   context: NodeContext,
   newest: Entry,
   signal: AbortSignal,
-  hooks?: QuorumHooks,
+  { level = "quorum", ...hooks }: QuorumHooks & { level?: ConsistencyLevel } = {},
 ): Promise<void> {
   const partition = partitionOf(newest.key);
-  const required = requiredResponses(context.placement, "quorum", partition);
+  const required = requiredResponses(context.placement, level, partition);
 
   context.events.emit("readRepair");
   const { reachedQuorum, shortfall, errorCode } = await replicateToQuorum(
@@ -34,7 +35,7 @@ export async function readRepair(
     hooks,
   );
   if (!reachedQuorum) {
-    const reason = `read repair did not reach a majority of replicas (${shortfall})`;
+    const reason = `read repair did not reach ${required} replicas (${shortfall})`;
     const message = `Cannot read ${JSON.stringify(newest.key)}: ${reason}`;
     throw new DndError(errorCode, message);
   }

@@ -30,7 +30,7 @@ import {
   needsQuorum,
   requiredResponses,
 } from "./quorum.ts";
-import { type CoordinatorReadOptions, queryQuorum } from "./read.ts";
+import { type CoordinatorReadOptions, queryQuorum, readDisputed } from "./read.ts";
 
 const POSITIONS_PER_PARTITION = BUCKETS_PER_PARTITION * POSITIONS_PER_BUCKET;
 
@@ -60,7 +60,7 @@ interface Coverage {
 /** Coordinates one page of a scan. */
 export async function scan(
   context: NodeContext,
-  { prefix, position, count, substring, isBackground }: ScanRequest,
+  { prefix, position, count, substring, isBackground, repairsDeletes }: ScanRequest,
   { r = "one", signal }: CoordinatorReadOptions & { signal: AbortSignal },
 ): Promise<ScanResult> {
   if (!isWellFormed(prefix) || !Number.isSafeInteger(position) || Number.isNaN(count)) {
@@ -77,6 +77,7 @@ export async function scan(
     prefix,
     substring,
     isBackground,
+    repairsDeletes: repairsDeletes === true && needsQuorum(r),
     position: start,
     count: limit,
     requireCaughtUp: !needsQuorum(r),
@@ -209,7 +210,7 @@ async function awaitFirstPartition(context: NodeContext, query: Query): Promise<
 /** Combines the pages of the replicas, and reads the keys that only some of them list. */
 async function merge(
   context: NodeContext,
-  { request, required, signal }: Query,
+  { request, r, required, signal }: Query,
   { pagesByPartition, end }: Coverage,
 ): Promise<{ keys: string[]; end: number }> {
   const pagesOf = (key: string) => pagesByPartition.get(partitionOf(key)) ?? [];
@@ -228,7 +229,16 @@ async function merge(
   const disputed = candidates.keys.filter((key) => listings.get(key) !== pagesOf(key).length);
   const reads = disputed.map(async (key) => {
     const { newest } = await queryQuorum(context, key, "header", required, signal);
-    if (!isLive(newest, context.map.clock.now())) {
+    if (isLive(newest, context.map.clock.now())) {
+      return;
+    }
+
+    // A header cannot be written back, so a repair reads the key again, and may find a value.
+    const { repairsDeletes = false } = request;
+    const entry = repairsDeletes
+      ? await readDisputed(context, key, { r, repairsDeletes }, signal)
+      : undefined;
+    if (entry === undefined) {
       absent.add(key);
     }
   });

@@ -1,4 +1,5 @@
 // One replica's page of a list (see coordinator/list.ts).
+import type { ConsistencyLevel } from "@dnd/api";
 import { type ListedEntry, partitionOf } from "@dnd/protocol";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
@@ -20,14 +21,19 @@ export interface ListRequest {
   prefix: string;
   /** Only keys after this one. Empty for the first page. */
   after: string;
-  /** The maximum number of entries. */
+  /** The maximum number of entries. 0 is treated as 1. */
   limit: number;
   /** If false, each entry has only the `size` of its value. */
   includeValues: boolean;
   /** Only keys up to and including this one. Default: no upper bound. */
   upTo?: string | undefined;
   /** How many replicas of each partition must respond. Default: `one`. */
-  r?: "one" | "quorum" | undefined;
+  r?: ConsistencyLevel | undefined;
+  /**
+   * Above `one`, omits a deleted key only once `r` replicas have the delete. A caller that deletes
+   * the listed keys needs this. Default: false, with which a list writes nothing.
+   */
+  repairsDeletes?: boolean | undefined;
   /** Whether the page is part of long work. It may wait 2 s on each node. Default: false. */
   isBackground?: boolean | undefined;
 }
@@ -61,7 +67,8 @@ async function readPage(
   const { prefix, after, includeValues, upTo } = request;
   const { inSync, caughtUp } = placement.states;
   const partitions = requested.intersection(request.allowStale === true ? inSync : caughtUp);
-  const maxEntries = Math.min(request.limit, MAX_PAGE_ENTRIES);
+  // A full page continues after its last entry. Without one, it would pass for the end of the list.
+  const maxEntries = Math.min(Math.max(request.limit, 1), MAX_PAGE_ENTRIES);
   const maxBytes = includeValues ? MAX_MESSAGE_BYTES : Infinity;
   if (partitions.size === 0) {
     return { entries: [], covered: partitions };

@@ -39,6 +39,8 @@ export interface ScanRequest {
   substring?: string | undefined;
   /** Whether the page is part of long work. It may wait 2 s on each node. Default: false. */
   isBackground?: boolean | undefined;
+  /** Above `one`, omits a deleted key only once a quorum has the delete. Default: false. */
+  repairsDeletes?: boolean | undefined;
 }
 
 /** The live keys from the requested position (inclusive) to `end` (exclusive). */

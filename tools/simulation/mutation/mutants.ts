@@ -288,6 +288,30 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "includeValues: true",
     caughtBy: "export-traffic",
   },
+  "prefix delete: a majority decides at all": {
+    file: "replication/coordinator/quorum_list.ts",
+    original: "requiredResponses(placement, r, partition)",
+    replacement: 'requiredResponses(placement, "quorum", partition)',
+    caughtBy: "list-at-all",
+  },
+  "prefix delete: a partial delete is not repaired": {
+    file: "replication/coordinator/read.ts",
+    original: "repairsDeletes === true && !isUnanimous",
+    replacement: "false",
+    caughtBy: "list-after-partial-delete",
+  },
+  "prefix delete: a partial delete is repaired only on a majority at all": {
+    file: "replication/coordinator/read.ts",
+    original: "{ level: r }",
+    replacement: "{}",
+    caughtBy: "list-after-partial-delete",
+  },
+  "prefix delete: FLUSHDB skips a partial delete": {
+    file: "replication/coordinator/scan.ts",
+    original: "repairsDeletes === true && needsQuorum(r)",
+    replacement: "false",
+    caughtBy: "scan-after-partial-delete",
+  },
   "count: one replica decides at quorum": {
     file: "replication/coordinator/count.ts",
     original: "isCoveredByQuorum(placement, responses, partition, required)",

@@ -10,6 +10,9 @@ import type { Nodes, Scenario } from "./scenario.ts";
 
 const KEYS = Array.from({ length: 90 }, (_, index) => `k${index}`).sort();
 
+const FIRST_PAGE = { prefix: "", after: "", limit: 1000, includeValues: false };
+const ANTI_ENTROPY = ["Repair", "GetDigests", "ListVersions", "FetchPartitions"];
+
 /** The value of each key in `KEYS`, or undefined if it is deleted. */
 type Values = (index: number) => string | undefined;
 
@@ -89,6 +92,54 @@ export const QUORUM_LIST_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    id: "list-at-all",
+    title: "lists at all the keys that only one replica has, and fails without that replica",
+    size: 3,
+    async run({ network, nodes }, [node, peer]) {
+      network.shouldDrop = ({ name }) => ANTI_ENTROPY.includes(name);
+      await Promise.all(nodes.map(({ id, map }) => map.set(id, Buffer.from("new"))));
+
+      const { entries } = await node.replicator.list({ ...FIRST_PAGE, r: "all" });
+      invariant(entries.length === nodes.length, `Only ${entries.length} keys were listed`);
+
+      network.isolate([peer]);
+      await assertFails(node.replicator.list({ ...FIRST_PAGE, r: "all" }), "quorum-unavailable");
+    },
+  },
+  {
+    id: "list-after-partial-delete",
+    title: "completes a partial delete before the list of a prefix delete omits its key",
+    size: 3,
+    async run(cluster, [node, peer]) {
+      const request = { ...FIRST_PAGE, r: "all", repairsDeletes: true } as const;
+      await deleteOnOneReplica(cluster, node);
+      const release = cluster.network.hold(
+        ({ name, to }) => name === "Replicate" && to === peer.id,
+      );
+      await assertFails(node.replicator.list(request), "quorum-unavailable");
+
+      release();
+      await sleep(10 * SECOND_MS);
+      await node.replicator.list(request);
+      invariant(
+        cluster.nodes.every(({ map }) => map.size === 0),
+        "A replica still has the value",
+      );
+    },
+  },
+  {
+    id: "scan-after-partial-delete",
+    title: "completes a partial delete before the scan of FLUSHDB omits its key",
+    size: 2,
+    async run(cluster, [node, peer]) {
+      await deleteOnOneReplica(cluster, node);
+
+      const request = { prefix: "", position: 0, count: 1000, repairsDeletes: true };
+      await node.replicator.scan(request, { r: "quorum" });
+      invariant(peer.map.size === 0, "The peer still has the value");
+    },
+  },
+  {
     id: "count-through-stale-replica",
     title: "counts at quorum through any node while one replica is stale",
     size: 4,
@@ -142,6 +193,16 @@ async function listThroughStaleReplica(
     await assertLists(node, AFTER);
   }
   release();
+}
+
+/** Leaves what a failed delete can: a tombstone on one replica, and the value on the others. */
+async function deleteOnOneReplica(
+  { network }: SimulatedCluster,
+  node: SimulatedNode,
+): Promise<void> {
+  await node.replicator.execute(putOrDelete("k", Buffer.from("old")), { w: "all" });
+  network.shouldDrop = ({ name }) => ANTI_ENTROPY.includes(name);
+  await node.map.delete("k");
 }
 
 async function writeAll(node: SimulatedNode, values: Values, w: "quorum" | "all"): Promise<void> {
