@@ -95,7 +95,12 @@ export interface KeyValue {
    */
   lock(key: string, options?: LockOptions): Promise<Lock>;
 
-  /** Deletes every key with a non-empty prefix and returns how many there were. Not atomic. */
+  /**
+   * Deletes every key with a non-empty prefix and returns how many there were. Not atomic.
+   *
+   * @throws {DndError} `quorum-unavailable` if some partition has fewer reachable replicas than `w`
+   * requires, even if no key is found
+   */
   deletePrefix(prefix: string, options?: DeletePrefixOptions): Promise<number>;
 
   /** Returns one page of keys, in key order. */

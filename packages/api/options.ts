@@ -108,7 +108,7 @@ export interface LockOptions {
 
 /** Options for `deletePrefix()`. `timeoutMs` is for each step, and by default up to 30 s. */
 export interface DeletePrefixOptions extends CallOptions {
-  /** How many replicas must acknowledge each delete. Default: `one`. */
+  /** How many replicas must list the keys, and acknowledge each delete. Default: `one`. */
   w?: ConsistencyLevel;
   /** Called after each page of deletes, with the number of keys deleted so far. */
   onProgress?: (deleted: number) => void;
@@ -120,6 +120,12 @@ export interface EntriesOptions extends CallOptions {
   prefix?: string;
   /** Includes each key's value. Default: false. */
   values?: boolean;
+  /**
+   * How many replicas of every partition must respond. With `quorum`, a page reflects every quorum
+   * write and delete that was acknowledged before, or fails with `quorum-unavailable`.
+   * Default: `one`.
+   */
+  r?: ConsistencyLevel;
 }
 
 /** Options for `list()`. */

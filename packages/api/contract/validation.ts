@@ -49,6 +49,12 @@ export function describeValidation(subject: () => KeyValue): void {
       await assert.rejects(subject().deletePrefix("none/", options), { code: "invalid-argument" });
     });
 
+    it("refuses to list at a malformed level", async () => {
+      const options = { r: "most" as ConsistencyLevel };
+      await assert.rejects(subject().list(options), { code: "invalid-argument" });
+      await assert.rejects(subject().entries(options).next(), { code: "invalid-argument" });
+    });
+
     it("refuses a version in quotes, which would never match", async () => {
       for (const ifNoneMatch of ['"1"', 'a", "b', 5 as unknown as string]) {
         const put = { op: "put", key: "validation", value: 1, ifNoneMatch } as const;

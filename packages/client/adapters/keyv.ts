@@ -79,8 +79,9 @@ export default class KeyvDnd extends EventEmitter {
   /** Yields the keys and values of a namespace. */
   async *iterator<Value>(namespace?: string): AsyncGenerator<[string, Value], void> {
     const prefix = this.#prefix + keyPrefixOf(namespace);
+    const items = this.#client.entries({ prefix, values: true, r: this.#consistency });
 
-    for await (const { key, value } of this.#client.entries({ prefix, values: true })) {
+    for await (const { key, value } of items) {
       if (value !== undefined) {
         yield this.#toEntry<Value>(key, value);
       }

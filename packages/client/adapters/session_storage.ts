@@ -86,9 +86,13 @@ export class SessionStorage {
     await this.#client.delete(this.#key(id), { w: this.#consistency });
   }
 
-  /** Returns all sessions, each with its `id`. Like any listing, the result may be stale. */
+  /** Returns all sessions, each with its `id`. */
   async all<Session extends object>(): Promise<(Session & { id: string })[]> {
-    const items = this.#client.entries<Session>({ prefix: this.#prefix, values: true });
+    const items = this.#client.entries<Session>({
+      prefix: this.#prefix,
+      values: true,
+      r: this.#consistency,
+    });
 
     const sessions = [];
     for await (const { key, value } of items) {
@@ -100,7 +104,7 @@ export class SessionStorage {
   }
 
   async count(): Promise<number> {
-    const items = this.#client.entries({ prefix: this.#prefix });
+    const items = this.#client.entries({ prefix: this.#prefix, r: this.#consistency });
 
     let count = 0;
     while ((await items.next()).done !== true) {

@@ -26,15 +26,15 @@ export async function listPage<T>(
   transport: Transport,
   options: ListOptions & BulkOptions,
 ): Promise<Page<T>> {
-  const { prefix, limit, cursor, values, delimiter, watch, signal, timeoutMs } = options;
+  const { prefix, limit, cursor, values, delimiter, watch, r, signal, timeoutMs } = options;
   checkPrefix(prefix);
-  const { timeout } = consistencyQuery({ timeoutMs }, transport.defaultTimeoutMs);
+  const { timeout } = consistencyQuery({ r, timeoutMs }, transport.defaultTimeoutMs);
 
   const response = await transport.send({
     action: "list keys",
     method: "GET",
     isWrite: false,
-    path: withQuery("/kv", { prefix, limit, cursor, values, delimiter, watch, timeout }),
+    path: withQuery("/kv", { prefix, limit, cursor, values, delimiter, watch, r, timeout }),
     signal,
     timeoutMs,
     overloadTimeoutMs: options.overloadTimeoutMs,
@@ -76,7 +76,7 @@ export async function deletePrefix(
   let deletedCount = 0;
 
   try {
-    for await (const page of listAllPages(transport, { ...stepOptions, prefix })) {
+    for await (const page of listAllPages(transport, { ...stepOptions, prefix, r: options.w })) {
       const deletes = page.items.map(({ key }): WireOperation => ({ op: "delete", key }));
       const results = await sendBatch(transport, deletes, batchOptions);
       bulkWrite.record(results);

@@ -84,7 +84,14 @@ export class ReplicatedKeyspace implements Keyspace {
 
   async *scanAll({ prefix, substring, purpose }: FullScan): AsyncGenerator<string[], void> {
     const { map, replicator } = this.#context.core;
-    const request = { prefix, substring, position: 0, count: PAGE_KEYS, isBackground: true };
+    const request = {
+      prefix,
+      substring,
+      position: 0,
+      count: PAGE_KEYS,
+      isBackground: true,
+      repairsDeletes: purpose === "flush",
+    };
     const task = map.tasks.start(purpose, PARTITION_COUNT);
 
     try {

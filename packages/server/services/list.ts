@@ -8,6 +8,7 @@ import {
   type CallOptions,
   checkLevel,
   checkPrefix,
+  type ConsistencyLevel,
   type DeletePrefixOptions,
   DndError,
   type ListOptions,
@@ -48,7 +49,7 @@ export interface EntryPage {
 /**
  * Lists one page of keys and common prefixes, in UTF-8 byte order.
  *
- * @throws {DndError} `invalid-argument` if the limit is out of range
+ * @throws {DndError} `invalid-argument` if the limit is out of range, `quorum-unavailable`
  */
 export async function listPage(
   { replicator }: Core,
@@ -84,7 +85,9 @@ export async function listPage(
   while (true) {
     const isAtCommonPrefix = commonPrefixOf(position) === position;
     const after = isAtCommonPrefix ? position + MAX_KEY_SUFFIX : position;
-    const request = { prefix, after, limit: fetchSize, includeValues: values };
+    const range = { prefix, after, limit: fetchSize };
+    // The client library builds its prefix delete on these pages.
+    const request = { ...range, includeValues: values, r: query.r, repairsDeletes: true };
     const { entries, nextCursor } = await replicator.list(request, signal);
 
     const sizeBeforeFetch = pageSize(page);
@@ -147,7 +150,8 @@ function decodeCursor(cursor: string, prefix: string): string {
 
 interface ScanOptions extends CallOptions {
   values?: boolean;
-  r?: "one" | "quorum";
+  r?: ConsistencyLevel;
+  repairsDeletes?: boolean;
   isBackground?: boolean;
 }
 
@@ -158,13 +162,14 @@ interface ScanOptions extends CallOptions {
 export async function* scanEntries(
   { replicator }: Core,
   prefix: string,
-  { values = false, r, isBackground, ...callOptions }: ScanOptions = {},
+  { values = false, r, repairsDeletes, isBackground, ...callOptions }: ScanOptions = {},
 ): AsyncGenerator<ListedEntry[], void> {
   checkPrefix(prefix);
   let after = "";
 
   while (true) {
-    const request = { prefix, after, limit: MAX_PAGE_SIZE, includeValues: values, r, isBackground };
+    const range = { prefix, after, limit: MAX_PAGE_SIZE };
+    const request = { ...range, includeValues: values, r, repairsDeletes, isBackground };
     const { entries, nextCursor } = await withDeadline(
       (signal) => replicator.list(request, signal),
       callOptions,
@@ -227,10 +232,12 @@ export async function deletePrefix(
   }
   checkLevel(options.w);
 
+  // A weaker list could miss keys that were written at this level, and they would survive.
+  const listOptions = { ...options, r: options.w, repairsDeletes: true };
   const bulkWrite = new BulkWrite();
   let deletedCount = 0;
   try {
-    for await (const entries of scanAsTask(core, prefix, { ...options, kind: "delete" })) {
+    for await (const entries of scanAsTask(core, prefix, { ...listOptions, kind: "delete" })) {
       const deletes = entries.map(({ key }): Operation => ({ op: "delete", key }));
       const results = await runBulkBatch(core, deletes, options);
       bulkWrite.record(results.map(({ error }) => error));

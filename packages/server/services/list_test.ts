@@ -1,4 +1,11 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import type { KeyValue } from "@dnd/api";
+import { createClient } from "@dnd/client";
 import { expect } from "chai";
+import { TEST_TIMEOUT_MS, waitUntil } from "../_test_utils.ts";
+import { runInProcess, useTemporaryDirectory } from "../cli/_test_utils.ts";
+import { createNode } from "../node/create_node.ts";
 import type { DndNode } from "../node/dnd_node.ts";
 import { createTestCluster, type TestCluster } from "../testing.ts";
 
@@ -69,4 +76,51 @@ describe("DndNode.list", () => {
       });
     }
   });
+});
+
+describe("lists and prefix deletes without a quorum", function () {
+  this.timeout(TEST_TIMEOUT_MS);
+  const directory = useTemporaryDirectory();
+  const noQuorum = { code: "quorum-unavailable" };
+  let node: DndNode;
+  let url: string;
+
+  before(async () => {
+    const start = (name: string, seeds: string[]) =>
+      createNode({ profile: "local", port: 0, http: {}, dataDir: join(directory(), name), seeds });
+    node = await start("node", []);
+    url = `http://${node.httpAddress}`;
+    await using peer = await start("peer", [node.gossipAddress]);
+    await waitUntil("both nodes are in sync", async () => {
+      const { members, partitions } = await peer.ring();
+      return members.filter(({ inSync }) => inSync === partitions).length === 2;
+    });
+  });
+  after(() => node.close());
+
+  const apis: Record<string, () => KeyValue> = {
+    embedded: () => node,
+    client: () => createClient({ urls: [url] }),
+  };
+  for (const [name, api] of Object.entries(apis)) {
+    for (const level of ["quorum", "all", 2] as const) {
+      it(`fail at ${level}, although this node has no such key (${name})`, async () => {
+        await assert.rejects(api().deletePrefix("none/", { w: level }), noQuorum);
+        await assert.rejects(api().list({ r: level }), noQuorum);
+        await assert.rejects(api().entries({ r: level }).next(), noQuorum);
+      });
+    }
+
+    it(`succeed by default (${name})`, async () => {
+      await node.put("user/1", 1);
+      expect(await api().deletePrefix("user/")).to.equal(1);
+    });
+  }
+
+  for (const command of ["del none/ --prefix", "ls --json", "ls --values"]) {
+    it(`fail in dnd ${command}`, async () => {
+      const result = await runInProcess(`${command} --consistency quorum --url ${url}`);
+      expect(result).to.include({ exitCode: 1 });
+    });
+  }
 });

@@ -4,6 +4,7 @@ import { buffer } from "node:stream/consumers";
 import {
   type ConsistencyLevel,
   DndError,
+  invalidArgument,
   isJsonType,
   isTextType,
   type Item,
@@ -101,6 +102,7 @@ export function register(program: Command): void {
     .alias("list")
     .description("list keys")
     .option("--values", "also print the values; with --json, in a form that `dnd import` reads")
+    .addOption(consistencyOption("one"))
     .addHelpText("after", "\nExample: dnd ls user/")
     .action(list);
 
@@ -267,7 +269,7 @@ async function deletePrefix(prefix: string, flags: KeyFlags): Promise<void> {
 /** Prints a table on a terminal, and bare keys to a pipe. */
 async function list(
   prefix: string | undefined,
-  flags: ClientFlags & { values?: boolean },
+  flags: KeyFlags & { values?: boolean },
 ): Promise<void> {
   if (flags.values) {
     return listValues(prefix, flags);
@@ -278,7 +280,8 @@ async function list(
     await print(formatListRow({ size: "SIZE", modified: "MODIFIED", key: "KEY" }));
   }
 
-  for await (const entry of createClientFromFlags(flags).entries({ prefix })) {
+  const entries = createClientFromFlags(flags).entries({ prefix, r: flags.consistency });
+  for await (const entry of entries) {
     const key = escapeControls(entry.key);
     if (flags.json) {
       await printJson(entry);
@@ -292,10 +295,15 @@ async function list(
 }
 
 /** Prints each key and its value on one line. It reads an export, which has the exact bytes. */
-async function listValues(prefix: string | undefined, flags: ClientFlags): Promise<void> {
+async function listValues(prefix: string | undefined, flags: KeyFlags): Promise<void> {
+  const { consistency = "one" } = flags;
+  const r = consistency === 1 ? "one" : consistency;
+  if (r !== "one" && r !== "quorum") {
+    throw invalidArgument(`Cannot list values at the consistency level ${r}: use quorum or one`);
+  }
   const { versionTime } = await import("@dnd/store/replica");
 
-  for await (const line of createClientFromFlags(flags).export({ prefix, r: "one" })) {
+  for await (const line of createClientFromFlags(flags).export({ prefix, r })) {
     const { key, contentType, expires } = line;
     const bytes = textToBytes(line);
     const version = readEtag(line.etag);

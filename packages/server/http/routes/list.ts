@@ -12,6 +12,7 @@ import {
   itemSchema,
   nameSchemas,
   prefixParam,
+  readConsistencyParam,
   timeoutParam,
   writeConsistencyParam,
 } from "../schemas.ts";
@@ -32,6 +33,9 @@ const listQuerySchema = z.strictObject({
     .default("")
     .describe("Group keys that contain this string after the prefix into `prefixes`, as S3 does"),
   watch: booleanParam.default(false).describe("Return `Dnd-Watch-Cursor`. Default: false"),
+  r: readConsistencyParam.describe(
+    "Read consistency level: how many replicas of every partition must respond. Default: one",
+  ),
   timeout: timeoutParam,
 });
 
@@ -46,7 +50,9 @@ const deleteQuerySchema = z.strictObject({
     .string({ error: "expected the prefix of the keys to delete" })
     .min(1, { error: "expected a non-empty prefix" })
     .describe("Delete the keys with this prefix, which must not be empty"),
-  w: writeConsistencyParam,
+  w: writeConsistencyParam.describe(
+    "Consistency level: how many replicas must list the keys, and persist each delete. Default: one",
+  ),
   timeout: timeoutParam,
 });
 
