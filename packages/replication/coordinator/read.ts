@@ -91,7 +91,7 @@ async function readQuorum(
  * Decides a key on which the pages of a list or a scan disagree. Resolves to undefined if it is
  * absent, deleted or expired.
  *
- * A failed delete may have left its tombstone on one replica. If the retry of a prefix delete merely
+ * A failed delete may have left its tombstone on one replica. If the retry of a prefix delete
  * skipped that key, it would succeed while a quorum of the others still returned the value.
  * `repairsDeletes` therefore writes such a tombstone back.
  */

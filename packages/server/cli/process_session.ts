@@ -203,5 +203,6 @@ function checkExecutable(program: string, { PATH = DEFAULT_PATH }: NodeJS.Proces
       errors.push(error as NodeJS.ErrnoException);
     }
   }
-  throw errors.find(({ code }) => code === "EACCES") ?? (errors.at(-1) as Error);
+  const reason = errors.find(({ code }) => code === "EACCES") ?? errors.at(-1);
+  throw reason as Error;
 }
