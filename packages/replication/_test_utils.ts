@@ -167,7 +167,6 @@ export class StaticCluster {
     const placement = new Placement({
       self: { id },
       peers: () => network.peersOf(id),
-      hasSeeds: () => false,
       saveSnapshot: async () => {},
     });
     const events: ReplicationEmitter = new EventEmitter();
@@ -266,7 +265,10 @@ export class LiveCluster {
     await Promise.all(this.nodes.map(({ replicator }) => replicator.memberRemoved(node.id)));
   }
 
-  /** Starts a node. The first one founds the cluster, and is in sync when this resolves. */
+  /**
+   * Starts a node. The first one founds the cluster, and is in sync when this resolves. The others
+   * know their peers at once, and fetch the routing table from them.
+   */
   async add(): Promise<LiveNode> {
     const node = {
       id: `node${this.#addedCount++}`,
@@ -275,6 +277,7 @@ export class LiveCluster {
     this.nodes.push(node);
     this.start(node);
     if (this.nodes.length === 1) {
+      await node.replicator.found();
       await this.untilBalanced();
     }
     return node;
@@ -299,7 +302,6 @@ export class LiveCluster {
       self: { id },
       replicationFactor: this.#replicationFactor,
       peers: () => this.network.peersOf(id),
-      hasSeeds: () => node !== this.nodes[0],
       transport: this.network.transportOf(id),
       saveSnapshot: async (bytes) => {
         node.snapshot = bytes;

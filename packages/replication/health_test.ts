@@ -201,22 +201,18 @@ describe("failureTolerance", () => {
     }
   });
 
-  it("reports no quorum on a node that has not reached its seeds", () => {
+  it("reports no quorum on a node that has not joined a cluster", () => {
     const placement = new Placement({
       self: { id: "alone" },
       peers: () => [],
-      hasSeeds: () => true,
       saveSnapshot: async () => {},
     });
-    placement.setReplicationFactor(3, Date.now());
-    placement.transition("startBootstrap", ALL_PARTITIONS);
-    placement.transition("finishBootstrap", ALL_PARTITIONS);
     const reachable = new Map([
       ["alone", { inSync: placement.states.inSync, isWritable: true, unreachableIds: [] }],
     ]);
 
     expect(assessHealth(placement, reachable)).to.include({
-      health: "healthy",
+      health: "unavailable",
       partitionsWithoutQuorum: 1024,
     });
   });

@@ -11,7 +11,6 @@ describe("Placement", () => {
   const options = {
     self: { id: "a" },
     peers: () => peers,
-    hasSeeds: () => true,
     async saveSnapshot(bytes: Uint8Array) {
       snapshot = bytes;
     },
@@ -59,26 +58,32 @@ describe("Placement", () => {
     });
   });
 
-  describe("of a provisional node", () => {
-    beforeEach(() => placement.beginProvisional(1));
+  it("discards the partitions of a snapshot that was saved before the node had joined", async () => {
+    await placement.save();
+    expect(new Placement({ ...options, snapshot }).states.registered.size).to.equal(0);
+  });
 
-    it("releases all partitions when a peer appears", () => {
-      peers = [{ id: "b", address: "b:5000", isAlive: true }];
-      placement.membersChanged();
+  describe("of a standalone node that joins a cluster", () => {
+    beforeEach(() => {
+      const member = new Placement({ ...options, self: { id: "b" } });
+      member.setReplicationFactor(3, Date.now() - 1_000);
+      member.transition("startBootstrap", ALL_PARTITIONS);
 
+      placement.setReplicationFactor(1, Date.now());
+      placement.join(member.routingTable.toMessage());
+    });
+
+    it("releases all partitions", () => {
       expect(placement.states.registered.size).to.equal(0);
-      expect(placement.routingTable.partitionsOf("a").size).to.equal(0);
+      expect(placement.routingTable.memberIds).to.deep.equal(["b"]);
     });
 
-    it("has no partitions after a restart", async () => {
-      await placement.save();
-      expect(new Placement({ ...options, snapshot }).states.registered.size).to.equal(0);
+    it("adopts the cluster's replication factor, although its own is newer", () => {
+      expect(placement.replicationFactor).to.equal(3);
     });
 
-    it("does not pass its replication factor to a peer", async () => {
-      const peer = new Placement({ ...options, self: { id: "b" } });
-      await peer.mergeRoutingTable(placement.routingTable.toMessage());
-      expect(peer.replicationFactor).to.equal(undefined);
+    it("is not the sole member, even before it has met a peer", () => {
+      expect(placement.isSoleMember).to.equal(false);
     });
   });
 });
