@@ -9,7 +9,7 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { INVARIANT_CHANNEL } from "@dnd/store/replica";
 import { type Clock, install } from "@sinonjs/fake-timers";
-import { invariant } from "./invariant_violation.ts";
+import { InvariantViolation } from "./invariant_violation.ts";
 import { seededRandom } from "./prng.ts";
 
 export const SECOND_MS = 1_000;
@@ -24,6 +24,7 @@ const START_TIME_MS = Date.UTC(2030, 0);
 const realSetImmediate = setImmediate;
 
 let activeClock: Clock | undefined;
+let fatalErrors: unknown[] = [];
 
 /**
  * Runs a program with a virtual clock and seeded random numbers. It replaces the timers, clocks and
@@ -49,11 +50,11 @@ export async function inVirtualTime<T>(seed: number, program: () => Promise<T>):
   });
 
   activeClock = clock;
+  fatalErrors = [];
 
   // A node survives a violated assertion like any other error, so each step looks for one.
-  let violation: Error | undefined;
   const onViolation = (error: unknown) => {
-    violation ??= error as Error;
+    endSimulation(new InvariantViolation((error as Error).message));
   };
   subscribe(INVARIANT_CHANNEL, onViolation);
 
@@ -67,20 +68,27 @@ export async function inVirtualTime<T>(seed: number, program: () => Promise<T>):
 
     // `clock.runAllAsync` would wait for a real timeout between timers, which is far slower.
     await drainMicrotasks();
-    while (!isSettled && violation === undefined) {
+    while (!isSettled && fatalErrors.length === 0) {
       if (clock.countTimers() === 0) {
         throw new Error("Deadlock: the simulated program is waiting, but no timer is pending");
       }
       clock.next();
       await drainMicrotasks();
     }
-    invariant(violation === undefined, String(violation?.message));
+    if (fatalErrors.length > 0) {
+      throw fatalErrors[0];
+    }
     return await result;
   } finally {
     unsubscribe(INVARIANT_CHANNEL, onViolation);
     clock.uninstall();
     Math.random = realRandom;
   }
+}
+
+/** Fails the running program after this step. Unlike a `throw`, no node can catch that. */
+export function endSimulation(error: unknown): void {
+  fatalErrors.push(error);
 }
 
 /** Waits on the virtual clock when called inside {@linkcode inVirtualTime}. */

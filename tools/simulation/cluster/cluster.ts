@@ -9,12 +9,12 @@ const DECOMMISSION_TIMEOUT_MS = 30 * SECOND_MS;
 
 /** Options of {@linkcode SimulatedCluster}. */
 export interface ClusterOptions {
-  /** The number of founding nodes. */
+  /** The number of initial nodes. The first founds the cluster when it starts, and the rest join. */
   size: number;
   replicationFactor: ReplicationFactor;
-  /** How far the clock of each founding node is ahead of the virtual time. Default: 0. */
+  /** How far the clock of each initial node is ahead of the virtual time. Default: 0. */
   clockOffsetsMs?: readonly number[] | undefined;
-  /** The zone of each founding node. Default: none. */
+  /** The zone of each initial node. Default: none. */
   zones?: readonly string[] | undefined;
   /** How long a member may be down before it is replaced. Default: it is never replaced. */
   replaceAfterMs?: number | undefined;
@@ -44,23 +44,19 @@ export class SimulatedCluster {
     for (let index = 0; index < size; index++) {
       this.addNode({ clockOffsetMs: clockOffsetsMs[index], zone: zones[index] });
     }
-
-    // The founding nodes all know each other from the beginning.
-    for (const node of this.#nodes) {
-      this.#membership.introduceMembersTo(node);
-    }
   }
 
   /**
    * The current members, whether up or down, and the replaced ones, which rejoin when they return.
-   * Later changes do not modify the returned array.
+   * It includes the nodes that have yet to join. Later changes do not modify the returned array.
    */
   get nodes(): readonly SimulatedNode[] {
     return this.#nodes;
   }
 
-  /** Adds a node that knows the current members. They hear of it once it has been started. */
+  /** Adds an empty node. It joins once it has been started, and reaches a member among its seeds. */
   addNode({ clockOffsetMs = 0, zone }: AddNodeOptions = {}): SimulatedNode {
+    const isFounder = this.#nextNodeNumber === 0;
     const node: SimulatedNode = new SimulatedNode(`node${this.#nextNodeNumber++}`, {
       network: this.network,
       replicationFactor: this.#options.replicationFactor,
@@ -69,11 +65,15 @@ export class SimulatedCluster {
       zone,
       onReplace: (id) => this.replacedIds.add(id),
       onPurge: (header) => assertSafeToPurge(node, header, this.#nodes),
-      hasSeeds: () => this.#nodes.length > 1,
+      onStart: async () => {
+        if (isFounder && !node.hasClusterId) {
+          await node.found();
+        }
+        await this.#membership.contactSeeds(node);
+      },
     });
 
     this.#nodes = [...this.#nodes, node];
-    this.#membership.introduceMembersTo(node);
     return node;
   }
 
@@ -82,7 +82,7 @@ export class SimulatedCluster {
     this.#nodes = this.#nodes.filter((member) => member !== node);
 
     // One member is told and spreads the news, including removals that only this node knew of.
-    const informed = this.#nodes[0];
+    const informed = this.#nodes.find(({ hasClusterId }) => hasClusterId);
     informed?.members.merge(node.members);
     informed?.members.remove(node.id);
   }

@@ -1,8 +1,9 @@
 import { bucketOf, decode, isInternalKey } from "@dnd/protocol";
 import type { Level, WitnessStorage } from "@dnd/store";
-import { verifyChecksum } from "@dnd/store/replica";
+import { verifyChecksum, withoutBallot } from "@dnd/store/replica";
 import { randomInt } from "../prng.ts";
 import { sleep } from "../virtual_time.ts";
+import { InjectedFault } from "./errors.ts";
 
 /** After a crash, a store need not notice the loss of commits that were younger than this. */
 export const WITNESS_LAG_MS = 100;
@@ -81,6 +82,12 @@ export class SimulatedDisk implements Level {
     const row = this.#rows.get(rowNameOf(key, "index"));
     const payload = row && verifyChecksum(row);
     return payload && decode("Entry", payload).version;
+  }
+
+  /** Whether the index has a key at this version or a later one. Default: at any version. */
+  has(key: string, version = ""): boolean {
+    const stored = this.versionOf(key);
+    return stored !== undefined && withoutBallot(stored) >= withoutBallot(version);
   }
 
   /** Changes the last byte of one of a key's rows, if it has that row. */
@@ -175,7 +182,7 @@ export class SimulatedDisk implements Level {
 
   #assertOpen(): void {
     if (this.#state !== "open") {
-      throw new Error(`Cannot access the simulated disk: its state is "${this.#state}"`);
+      throw new InjectedFault(`Cannot access the simulated disk: its state is "${this.#state}"`);
     }
   }
 }
@@ -188,5 +195,5 @@ function rowNameOf(key: string, kind: RowKind): string {
 }
 
 function readError(): Error {
-  return new Error("IO error: Too many open files");
+  return new InjectedFault("IO error: Too many open files");
 }

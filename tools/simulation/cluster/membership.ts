@@ -2,6 +2,7 @@
 //
 // It keeps the properties that matter to replication: each node has its own member list, changes
 // spread only between nodes that can reach each other, and failures are detected with a delay.
+// A new node knows only its seeds, and is invisible until one of them has let it join.
 import type { SimulatedNetwork } from "./network.ts";
 import type { SimulatedNode } from "./node.ts";
 
@@ -29,13 +30,17 @@ export class SimulatedMembership {
     this.#nodes = nodes;
   }
 
-  /** Tells a node about all current members, as a seed would. */
-  introduceMembersTo(node: SimulatedNode): void {
+  /** Lets a starting node join, and learn the members. If no seed responds, each round retries. */
+  async contactSeeds(node: SimulatedNode): Promise<void> {
     this.#zones.set(node.id, node.zone);
-    for (const { id, members } of this.#nodes()) {
-      node.members.apply(id, members.recordOf(id));
+    if (node.hasClusterId) {
+      return;
     }
-    this.#updatePeers(node);
+
+    await this.#tryToJoin(node);
+    if (node.isUp && node.hasClusterId) {
+      this.#gossip(node);
+    }
   }
 
   /** Tells the nodes that can reach a node that it is about to stop. */
@@ -52,20 +57,45 @@ export class SimulatedMembership {
   }
 
   #runRound(): void {
-    const nodes = this.#nodes();
     this.#roundCount++;
 
-    for (const node of nodes.filter(({ isUp }) => isUp)) {
-      for (const peer of nodes) {
-        this.#probe(node, peer);
+    for (const node of this.#nodes().filter(({ isUp }) => isUp)) {
+      if (!node.hasClusterId) {
+        // The node announces itself in the next round, so a fault can come in between.
+        void this.#tryToJoin(node);
+        continue;
       }
-      this.#updatePeers(node);
-      node.replicator.membersChanged();
+
+      this.#gossip(node);
       node.rejoinIfRemoved();
       if (this.#roundCount % ROUNDS_PER_PRESENCE_RECORD === 0) {
         node.recordPresence();
       }
     }
+  }
+
+  async #tryToJoin(node: SimulatedNode): Promise<void> {
+    const seed = this.#seedsOf(node).find(
+      (candidate) =>
+        candidate.hasClusterId &&
+        this.#network.canReach(node.id, candidate.id) &&
+        candidate.replicator.hasJoined,
+    );
+    if (seed !== undefined) {
+      await node.joinThrough(seed);
+    }
+  }
+
+  #seedsOf({ seeds }: SimulatedNode): readonly SimulatedNode[] {
+    return seeds ?? this.#nodes();
+  }
+
+  #gossip(node: SimulatedNode): void {
+    for (const peer of this.#nodes().filter(({ hasClusterId }) => hasClusterId)) {
+      this.#probe(node, peer);
+    }
+    this.#updatePeers(node);
+    node.replicator.membersChanged();
   }
 
   /** Records whether a node can reach a peer. If it can, it learns what the peer knows. */
@@ -79,7 +109,7 @@ export class SimulatedMembership {
     this.#stoppedLinks.delete(link);
 
     const areInContact = node.members.has(peer.id) || peer.members.has(node.id);
-    if (areInContact) {
+    if (areInContact || this.#seedsOf(node).includes(peer)) {
       node.members.merge(peer.members);
     }
   }

@@ -2,6 +2,7 @@ import type { RpcName } from "@dnd/protocol";
 import type { Replicator, PeerTransport, TransportRequest } from "@dnd/replication";
 import { chance, randomInt } from "../prng.ts";
 import { sleep } from "../virtual_time.ts";
+import { assertNoProgrammingError } from "./errors.ts";
 
 /** A node, as the network sees it. */
 export interface Endpoint {
@@ -47,7 +48,7 @@ export class SimulatedNetwork {
   onResponse: (rpc: Rpc, response: Uint8Array) => void = () => {};
 
   readonly #findEndpoint: (id: string) => Endpoint | undefined;
-  #isolatedIds: ReadonlySet<string> = new Set();
+  #isolatedIds = new Set<string>();
   readonly #stalledUntil = new Map<string, number>();
   readonly #holds = new Set<{ matches: (rpc: Rpc) => boolean; released: Promise<void> }>();
 
@@ -61,6 +62,13 @@ export class SimulatedNetwork {
    */
   isolate(nodes: readonly Endpoint[]): void {
     this.#isolatedIds = new Set(nodes.map(({ id }) => id));
+  }
+
+  /** Puts a new node on the same side of the network partition as another node. */
+  placeBeside(node: Endpoint, neighbour: Endpoint): void {
+    if (this.#isolatedIds.has(neighbour.id)) {
+      this.#isolatedIds.add(node.id);
+    }
   }
 
   /** Drops the RPCs between two nodes. Gossip probes indirectly, so both appear alive. */
@@ -133,6 +141,7 @@ export class SimulatedNetwork {
 
       // If the receiver crashes, its handler may never settle.
       const handling = receiver.replicator.handleRpc(name, request.body, senderId);
+      handling.catch(assertNoProgrammingError);
       const response = await Promise.race([handling, rejectOnAbort(signal)]);
       this.onResponse(rpc, response);
 
@@ -164,8 +173,9 @@ export class SimulatedNetwork {
     await sleep(delayMs);
     try {
       await this.#findEndpoint(to)?.replicator.handleRpc(request.name, request.body, from);
-    } catch {
+    } catch (error) {
       // The receiver is down or refuses the sender, so the request is lost.
+      assertNoProgrammingError(error);
     }
   }
 

@@ -5,6 +5,7 @@ import { Clock } from "@dnd/store/replica";
 import { randomInt } from "../prng.ts";
 import { sleep } from "../virtual_time.ts";
 import { SimulatedDisk } from "./disk.ts";
+import { assertNoProgrammingError, InjectedFault } from "./errors.ts";
 import { MemberTable } from "./member_table.ts";
 import type { SimulatedNetwork } from "./network.ts";
 
@@ -21,13 +22,15 @@ interface NodeOptions {
   onReplace: (id: string) => void;
   /** Called before this node deletes a record without a tombstone, except for a quarantine. */
   onPurge: (header: EntryHeader) => void;
-  hasSeeds: () => boolean;
+  /** Called when a process has started, to found the cluster or to contact the seeds. */
+  onStart: () => Promise<void>;
 }
 
 /** The state that a crash destroys. */
 interface Process {
   map: VersionedMap;
   replicator: Replicator;
+  isJoining: boolean;
   isRejoining: boolean;
 }
 
@@ -38,6 +41,10 @@ export class SimulatedNode {
   readonly members: MemberTable = new MemberTable((id) => this.#onRemoval(id));
   /** The member list that the replicator sees. `SimulatedMembership` keeps it up to date. */
   peers: readonly Peer[] = [];
+  /** The nodes that it contacts first. Default: all, as with one DNS name for the cluster. */
+  seeds: readonly SimulatedNode[] | undefined;
+  /** Whether the node has saved the cluster's id. Until then, it takes no part in gossip. */
+  hasClusterId = false;
   /** Whether the peers are told that this node is being decommissioned. */
   isLeaving = false;
   /** How far the node's wall clock is ahead of the virtual time. A change is a step. */
@@ -59,6 +66,7 @@ export class SimulatedNode {
     this.zone = options.zone;
     this.clockOffsetMs = options.clockOffsetMs;
     this.#options = options;
+    this.members.apply(id, { generation: 0, isRemoved: false });
   }
 
   get isUp(): boolean {
@@ -77,7 +85,7 @@ export class SimulatedNode {
 
   /** Starts a new process on the node's disk. */
   async start(): Promise<void> {
-    const { network, replicationFactor, replaceAfterMs, hasSeeds } = this.#options;
+    const { network, replicationFactor, replaceAfterMs } = this.#options;
     const clock = new Clock({ wallClock: () => Date.now() + this.clockOffsetMs });
     const map = await VersionedMap.open(this.disk, { clock, witness: this.disk.witness });
     map.disk.availableBytes = async () => (this.isDiskFull ? 0 : Infinity);
@@ -94,7 +102,7 @@ export class SimulatedNode {
     // The promises of a crashed process keep running, so they must be kept from having any effect.
     const assertRunning = () => {
       if (this.#process?.map !== map) {
-        throw new Error(`This process of ${this.id} has ended`);
+        throw new InjectedFault(`This process of ${this.id} has ended`);
       }
     };
 
@@ -121,16 +129,43 @@ export class SimulatedNode {
       replacement:
         replaceAfterMs === undefined ? undefined : { afterMs: replaceAfterMs, removeMember },
       peers: () => this.peers,
-      hasSeeds,
       snapshot: this.snapshot,
+      lacksClusterId: !this.hasClusterId,
       saveSnapshot,
       lastInMajorityAt: this.#lastInMajorityAt,
       quarantineLocation: () => (this.quarantineDisk = new SimulatedDisk()),
       hasDeparted: (id) => this.members.isRemoved(id),
       transport: network.createTransport(this.id, assertRunning),
     });
-    this.#process = { map, replicator, isRejoining: false };
+    replicator.events.on("syncFailure", ({ error }) => assertNoProgrammingError(error));
+    this.#process = { map, replicator, isJoining: false, isRejoining: false };
     replicator.membersChanged();
+    await this.#options.onStart();
+  }
+
+  /** Founds the cluster, as `dnd init` does. */
+  async found(): Promise<void> {
+    await this.replicator.found();
+    this.hasClusterId = true;
+  }
+
+  /** Saves a member's routing table, and then the cluster's id. Neither knows the other yet. */
+  async joinThrough(seed: SimulatedNode): Promise<void> {
+    const process = this.#runningProcess();
+    if (process.isJoining) {
+      return;
+    }
+
+    process.isJoining = true;
+    try {
+      await process.replicator.join(seed.replicator.routingTable);
+      this.hasClusterId ||= this.#process === process;
+    } catch (error) {
+      // If the process has ended while saving, the next one tries again.
+      if (this.#process === process) {
+        throw error;
+      }
+    }
   }
 
   /** Closes the node cleanly. `SimulatedCluster.shutDown` also withdraws it first. */
@@ -175,7 +210,8 @@ export class SimulatedNode {
         process.isRejoining = false;
         this.members.rejoin(this.id);
       },
-      () => {
+      (error: unknown) => {
+        assertNoProgrammingError(error);
         // No peer has confirmed the time yet, or the node has crashed. A later round tries again.
         process.isRejoining = false;
       },
@@ -196,14 +232,13 @@ export class SimulatedNode {
 
     this.peers = this.peers.filter((peer) => peer.id !== id);
     this.#process?.replicator.membersChanged();
-    this.#process?.replicator.memberRemoved(id).catch(() => {
-      // The node crashed while saving. It will get the change from a peer's routing table.
-    });
+    // If the node crashes while saving, it will get the change from a peer's routing table.
+    this.#process?.replicator.memberRemoved(id).catch(assertNoProgrammingError);
   }
 
   #runningProcess(): Process {
     if (this.#process === undefined) {
-      throw new Error(`${this.id} is down`);
+      throw new InjectedFault(`${this.id} is down`);
     }
     return this.#process;
   }

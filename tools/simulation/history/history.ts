@@ -2,6 +2,7 @@ import { DndError } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import type { ChangeFunction, Replicator } from "@dnd/replication";
 import { putOrDelete } from "../scenarios/fixtures.ts";
+import { assertNoProgrammingError } from "../cluster/errors.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertFitForClients } from "../cluster/registers.ts";
 import { invariant } from "../invariant_violation.ts";
@@ -37,6 +38,9 @@ export class History {
     this.#calls.push(call);
 
     const [result] = await Promise.allSettled([this.#send(replicator, operation, signal)]);
+    if (result.status === "rejected") {
+      assertNoProgrammingError(result.reason);
+    }
     if (!node.isUp || node.replicator !== replicator) {
       // The process has ended, so its response never reaches the client.
       return call.outcome;

@@ -7,6 +7,7 @@ import {
   withoutBallot,
 } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
+import type { SimulatedDisk } from "../cluster/disk.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
 import { assertRegistersDisappear } from "../cluster/registers.ts";
@@ -19,6 +20,12 @@ const CONVERGENCE_TIMEOUT_MS = 5 * MINUTE_MS;
 const ALL_PARTITIONS = Array.from({ length: PARTITION_COUNT }, (_, partition) => partition);
 const EMPTY_DIGEST = 0n;
 
+/** Copies of the disks at the moment at which one of them lost data. */
+interface DiskLoss {
+  lost: SimulatedDisk;
+  surviving: SimulatedDisk[];
+}
+
 /** Records what clients were told during a run, and verifies the final state against it. */
 export class Checker {
   /** The quorum operations whose histories must be linearizable. */
@@ -26,12 +33,12 @@ export class Checker {
   readonly #cluster: SimulatedCluster;
   /** The newest entry or tombstone of each key that a quorum has acknowledged. */
   readonly #quorumEntries = new Map<string, Entry>();
-  /** The newest entry or tombstone of each key that was acknowledged at the level `one`. */
-  readonly #plainEntries = new Map<string, Entry>();
+  /** All that were acknowledged at the level `one`: if the newest is lost, the others still count. */
+  #plainEntries: Entry[] = [];
   /** Keys whose final value is known exactly. Undefined means that the key must be absent. */
   readonly #finalValues = new Map<string, string | undefined>();
+  readonly #diskLosses: DiskLoss[] = [];
   #acknowledgedWrites = 0;
-  #lostDisks = 0;
 
   constructor(cluster: SimulatedCluster) {
     this.#cluster = cluster;
@@ -48,13 +55,14 @@ export class Checker {
 
   /** Waits for a write at the level `one` that has just been started, and records it. */
   async trackPlainWrite(write: Promise<{ entry: Entry }>): Promise<void> {
-    const lostDisksBefore = this.#lostDisks;
+    const earlierLossCount = this.#diskLosses.length;
     const { entry } = await write;
 
     // The only copy may have been on a disk that was lost while the response was in flight.
-    if (this.#lostDisks === lostDisksBefore) {
+    const losses = this.#diskLosses.slice(earlierLossCount);
+    if (!losses.some((loss) => tookOnlyCopy(loss, entry))) {
       this.#acknowledgedWrites++;
-      keepNewest(this.#plainEntries, entry);
+      this.#plainEntries.push(entry);
     }
   }
 
@@ -62,10 +70,16 @@ export class Checker {
     this.#finalValues.set(key, toText(value));
   }
 
-  /** A write at the level `one` is not guaranteed to survive the loss of a disk. */
-  recordDiskLoss(): void {
-    this.#lostDisks++;
-    this.#plainEntries.clear();
+  /**
+   * Forgives the writes at the level `one` that only a lost disk had.
+   *
+   * @param disk what the disk held. The cluster must already be without it.
+   */
+  recordDiskLoss(disk: SimulatedDisk): void {
+    const surviving = this.#cluster.nodes.map((node) => node.disk.copy());
+    const loss = { lost: disk.copy(), surviving };
+    this.#diskLosses.push(loss);
+    this.#plainEntries = this.#plainEntries.filter((entry) => !tookOnlyCopy(loss, entry));
   }
 
   /**
@@ -82,7 +96,10 @@ export class Checker {
     for (const [key, value] of this.#finalValues) {
       this.#verifyFinalValue(key, value);
     }
-    for (const entry of [...this.#quorumEntries.values(), ...this.#plainEntries.values()]) {
+
+    const newestEntries = new Map(this.#quorumEntries);
+    this.#plainEntries.forEach((entry) => keepNewest(newestEntries, entry));
+    for (const entry of newestEntries.values()) {
       await this.#verifyDurability(entry);
     }
 
@@ -171,6 +188,10 @@ export class Checker {
     const replicaIds = nodes[0]?.replicator.preferenceList(partition) ?? [];
     return nodes.filter(({ id }) => replicaIds.includes(id));
   }
+}
+
+function tookOnlyCopy({ lost, surviving }: DiskLoss, { key, version }: Entry): boolean {
+  return lost.has(key, version) && !surviving.some((disk) => disk.has(key, version));
 }
 
 function keepNewest(entries: Map<string, Entry>, entry: Entry): void {

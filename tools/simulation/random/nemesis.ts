@@ -1,11 +1,12 @@
 // The fault injector of a random run. The name is Jepsen's.
 //
-// It avoids only those faults that no replicated store could survive, such as destroying the last
-// copy of a key. Any violation that the checker finds is therefore a bug.
+// The README lists the faults that it avoids, each with its reason. Any violation that the checker
+// finds is a bug, and never a reason to extend that list.
 import type { RpcName } from "@dnd/protocol";
 import type { ReplicationFactor } from "@dnd/replication";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { SimulatedDisk } from "../cluster/disk.ts";
+import { tolerateFault } from "../cluster/errors.ts";
 import type { Rpc } from "../cluster/network.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { REGISTER_EXPIRY_MS } from "../cluster/registers.ts";
@@ -17,16 +18,15 @@ import {
   SECOND_MS,
   skipTime,
   sleep,
-  waitUntil,
   YEAR_MS,
 } from "../virtual_time.ts";
+import { isRedundant } from "./redundancy.ts";
 
 const MAX_FAULT_INTERVAL_MS = 5 * SECOND_MS;
 const MAX_STALL_MS = 20 * SECOND_MS;
 const MAX_EXECUTION_DELAY_MS = 15 * SECOND_MS;
 const MAX_LOSS_RATE = 0.3;
 const ROTTING_ROWS = 4;
-const JOIN_TIMEOUT_MS = 8 * SECOND_MS;
 const MAX_SHORT_LIFETIME_MS = 3 * SECOND_MS;
 
 /** Nodes are removed only from a cluster larger than this. */
@@ -46,11 +46,14 @@ export function randomClockOffsetMs(): number {
 
 export class Nemesis {
   readonly #cluster: SimulatedCluster;
-  readonly #onDiskLoss: () => void;
+  readonly #onDiskLoss: (disk: SimulatedDisk) => void;
   /** The one node whose clock may be wrong in this run. */
   #clockVictim: SimulatedNode | undefined;
 
-  constructor(cluster: SimulatedCluster, { onDiskLoss }: { onDiskLoss: () => void }) {
+  constructor(
+    cluster: SimulatedCluster,
+    { onDiskLoss }: { onDiskLoss: (disk: SimulatedDisk) => void },
+  ) {
     this.#cluster = cluster;
     this.#onDiskLoss = onDiskLoss;
   }
@@ -81,6 +84,11 @@ export class Nemesis {
       this.#clockVictim.clockOffsetMs = 0;
     }
 
+    // All seeds of a node may have left the cluster, which takes an operator to correct.
+    for (const node of this.#cluster.nodes) {
+      node.seeds = undefined;
+    }
+
     await sleep(Math.max(MAX_STALL_MS, MAX_EXECUTION_DELAY_MS));
     await this.#cluster.startAll();
   }
@@ -96,6 +104,8 @@ export class Nemesis {
       () => this.#cutPower(),
       () => network.isolate(nodes.filter(() => chance(1 / 2))),
       () => network.isolate([]),
+      () => network.heal(),
+      () => network.heal(),
       () => network.cutLink(node, pick(nodes)),
       () => network.stall(node, randomInt(MAX_STALL_MS)),
       () => this.#changeLossRate(),
@@ -159,9 +169,8 @@ export class Nemesis {
   }
 
   async #shutDown(node: SimulatedNode): Promise<void> {
-    if (node.isUp && (await this.#cluster.shutDown(node))) {
-      // The node takes its disk with it, and the faults may have kept it from pushing its writes.
-      this.#onDiskLoss();
+    if (node.isUp) {
+      await this.#cluster.shutDown(node);
     }
   }
 
@@ -182,57 +191,64 @@ export class Nemesis {
   }
 
   #canAddNodes(): boolean {
-    const { nodes } = this.#cluster;
-    // New nodes that reach only each other found a cluster of their own, as guarantees.md says. A
-    // founder that went down before it learned the replication factor is still a new node.
-    const running = nodes.filter(({ isUp }) => isUp);
-    const canFindCluster =
-      running.length === nodes.length ||
-      running.some(({ replicator }) => replicator.replicationFactor !== undefined);
-    return nodes.length < JOIN_THRESHOLD && canFindCluster;
+    return this.#cluster.nodes.length < JOIN_THRESHOLD;
   }
 
-  /** Adds a node on a healthy network, so that it can learn the cluster's replication factor. */
+  /** Starts a node on either side of a network partition. Its seeds may be down, or new as well. */
   async #join(): Promise<SimulatedNode> {
-    this.#cluster.network.heal();
+    const { network, nodes } = this.#cluster;
     const node = this.#cluster.addNode({ clockOffsetMs: randomClockOffsetMs() });
-    await node.start();
+    if (chance(1 / 2)) {
+      node.seeds = [pick(nodes), pick(nodes)];
+    }
 
-    await waitUntil(() => node.replicator.replicationFactor !== undefined, {
-      timeoutMs: JOIN_TIMEOUT_MS,
-      intervalMs: 100,
-    });
+    network.placeBeside(node, pick(nodes));
+    await node.start();
     return node;
   }
 
   async #decommission(node: SimulatedNode): Promise<void> {
-    if (node.isUp && this.#cluster.nodes.length > MIN_NODES) {
+    // The last member that a node knows of would take the cluster's data with it.
+    if (node.isUp && node.peers.length > 0 && this.#cluster.nodes.length > MIN_NODES) {
       // Earlier faults may block the handoff.
-      await Promise.allSettled([this.#cluster.decommission(node)]);
+      await this.#cluster.decommission(node).catch(tolerateFault);
     }
   }
 
-  /** Destroys a node with its disk, provided that its partitions have other in-sync replicas. */
+  /** Destroys a node with its disk, forgets it, and starts an empty one. */
   async #destroyAndReplace(node: SimulatedNode): Promise<void> {
-    if (this.#cluster.nodes.length > MIN_NODES && (await this.#waitUntilRedundant())) {
-      this.#onDiskLoss();
-      node.crash();
-      this.#cluster.removeNode(node);
-      await this.#join();
+    if (!isRedundant(node, this.#cluster.nodes)) {
+      return;
     }
+    if (node.isUp) {
+      node.crash();
+    }
+
+    this.#cluster.removeNode(node);
+    this.#onDiskLoss(node.disk);
+    await this.#join();
   }
 
   /** Restarts a node without its store, without its last commits, or without some earlier ones. */
   async #loseDataSilently(node: SimulatedNode): Promise<void> {
-    if (await this.#waitUntilRedundant()) {
-      this.#onDiskLoss();
-      node.crash();
-      const start = randomInt(node.disk.witnessedBatchCount);
-      const lost = { start, count: pick([1, 100, Infinity]) };
-      node.disk = chance(1 / 4) ? new SimulatedDisk() : node.disk.copy(lost);
-      this.#cluster.network.isolate([pick(this.#cluster.nodes)]);
-      await node.start();
+    const { network, nodes } = this.#cluster;
+    if (!isRedundant(node, nodes)) {
+      return;
     }
+    if (node.isUp) {
+      node.crash();
+    }
+
+    const { disk } = node;
+    const lost = { start: randomInt(disk.witnessedBatchCount), count: pick([1, 100, Infinity]) };
+    const losesStore = disk.witnessedBatchCount === 0 || chance(1 / 4);
+    node.disk = losesStore ? new SimulatedDisk() : disk.copy(lost);
+    this.#onDiskLoss(disk);
+
+    if (chance(1 / 2)) {
+      network.isolate([pick(nodes)]);
+    }
+    await node.start();
   }
 
   /** Makes some reads of a disk fail for a while. After a crash, that hits the digests' rebuild. */
@@ -254,9 +270,6 @@ export class Nemesis {
 
   /** Corrupts rows of which other nodes have a copy. Half of the time, a node is joining. */
   async #rotRows(node: SimulatedNode): Promise<void> {
-    if (!(await this.#waitUntilRedundant())) {
-      return;
-    }
     if (this.#canAddNodes() && chance(1 / 2)) {
       await this.#join();
     }
@@ -265,11 +278,15 @@ export class Nemesis {
       await sleep(randomInt(SECOND_MS));
       const { nodes } = this.#cluster;
       const victim = pick([node, ...nodes.slice(-1)]);
+      if (!victim.isUp || !isRedundant(victim, nodes)) {
+        continue;
+      }
+
       const { disk } = victim;
-      const copiesOf = (key: string) =>
-        nodes.filter((member) => member.disk.versionOf(key) === disk.versionOf(key)).length;
+      const hasCopy = (key: string) =>
+        nodes.some((other) => other !== victim && other.disk.has(key, disk.versionOf(key)));
       const hasRotted = (key: string) => nodes.some((member) => member.disk.rottedKeys.has(key));
-      const keys = disk.keys.filter((key) => copiesOf(key) > 2 && !hasRotted(key));
+      const keys = disk.keys.filter((key) => hasCopy(key) && !hasRotted(key));
       if (keys.length > 0) {
         disk.corrupt(pick(keys), pick(["value", "index"]));
       }
@@ -280,23 +297,9 @@ export class Nemesis {
     }
   }
 
-  /** Heals the network, and returns whether every partition then has several in-sync replicas. */
-  async #waitUntilRedundant(): Promise<boolean> {
-    const { network, nodes } = this.#cluster;
-    if (!nodes.every((member) => member.isUp && member.replicator.replicationFactor !== 1)) {
-      return false;
-    }
-
-    network.heal();
-    return waitUntil(() => nodes.every(({ replicator }) => replicator.pendingPartitions === 0), {
-      timeoutMs: MINUTE_MS,
-      intervalMs: 500,
-    });
-  }
-
   async #changeReplicationFactor(node: SimulatedNode): Promise<void> {
     if (node.isUp) {
-      await node.replicator.setReplicationFactor(pick(REPLICATION_FACTORS));
+      await node.replicator.setReplicationFactor(pick(REPLICATION_FACTORS)).catch(tolerateFault);
     }
   }
 }

@@ -1,5 +1,5 @@
 import { SimulatedCluster } from "../cluster/cluster.ts";
-import { chance, pick } from "../prng.ts";
+import { chance, pick, randomInt } from "../prng.ts";
 import { inVirtualTime, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
 import { Checker } from "./checker.ts";
 import { Nemesis, randomClockOffsetMs } from "./nemesis.ts";
@@ -45,11 +45,17 @@ export function randomRun(seed: number): Promise<RunSummary> {
     });
     const checker = new Checker(cluster);
     const workload = new Workload(cluster, checker);
-    const nemesis = new Nemesis(cluster, { onDiskLoss: () => checker.recordDiskLoss() });
+    const nemesis = new Nemesis(cluster, { onDiskLoss: (disk) => checker.recordDiskLoss(disk) });
 
-    // In the other half of the runs, the faults begin while the cluster is still forming.
-    await cluster.startAll();
     if (chance(1 / 2)) {
+      // The faults begin while the cluster is forming. Nodes that start before the founder have
+      // not even joined by then.
+      const split = randomInt(size);
+      for (const node of [...cluster.nodes.slice(split), ...cluster.nodes.slice(0, split)]) {
+        await node.start();
+      }
+    } else {
+      await cluster.startAll();
       await sleep(FORMATION_MS);
       await workload.createPermanentKeys();
     }

@@ -8,9 +8,10 @@
 import type { Replicator, ScanRequest } from "@dnd/replication";
 import { putOrDelete } from "../scenarios/fixtures.ts";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
+import { tolerateFault } from "../cluster/errors.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { assertFitForClients } from "../cluster/registers.ts";
-import { invariant, InvariantViolation } from "../invariant_violation.ts";
+import { invariant } from "../invariant_violation.ts";
 import { chance, pick, randomInt } from "../prng.ts";
 import { HOUR_MS, MINUTE_MS, sleep } from "../virtual_time.ts";
 import type { Checker } from "./checker.ts";
@@ -41,10 +42,11 @@ export class Workload {
   /** Writes the permanent keys to all replicas. From then on, every read must find them. */
   async createPermanentKeys(): Promise<void> {
     for (const key of PERMANENT_KEYS) {
-      await this.#randomCoordinator().execute(
+      const { entry } = await this.#randomCoordinator().execute(
         { op: "put", key, value: randomValue() },
         { w: "all" },
       );
+      this.#checker.recordQuorumWrite(entry);
     }
     for (const key of EXPIRING_KEYS) {
       const options = { w: "all", ttlMs: HOUR_MS } as const;
@@ -54,23 +56,15 @@ export class Workload {
   }
 
   /**
-   * Runs one client, which sends one request at a time to a random node.
-   *
-   * @throws {InvariantViolation} if a response breaks a guarantee
+   * Runs one client, which sends one request at a time to a random node. It ends the simulation if
+   * a response breaks a guarantee, or is an error that no fault explains.
    */
   async runClient(durationMs: number): Promise<void> {
     const endsAt = Date.now() + durationMs;
 
     while (Date.now() < endsAt) {
       await sleep(randomInt(MAX_THINK_TIME_MS));
-      try {
-        await this.#runOperation(pick(this.#cluster.nodes));
-      } catch (error) {
-        // Faults make requests fail all the time. Only a successful request guarantees anything.
-        if (error instanceof InvariantViolation) {
-          throw error;
-        }
-      }
+      await this.#runOperation(pick(this.#cluster.nodes)).catch(tolerateFault);
     }
   }
 
@@ -91,9 +85,8 @@ export class Workload {
         key: "hot",
         value: randomValue(),
       });
-      this.#checker.trackPlainWrite(write).catch(() => {
-        // A write may fail while its partition is being transferred.
-      });
+      // A write may fail while its partition is being transferred.
+      this.#checker.trackPlainWrite(write).catch(tolerateFault);
     }
   }
 
@@ -188,7 +181,8 @@ export class Workload {
       await this.#randomCoordinator().execute({ op: "touch", key }, { w: "one" });
     };
     // These may fail or execute late. Neither may affect the final value.
-    void Promise.allSettled([this.#randomCoordinator().execute({ op: "touch", key }), refresh()]);
+    this.#randomCoordinator().execute({ op: "touch", key }).catch(tolerateFault);
+    refresh().catch(tolerateFault);
 
     const isLogout = chance(1 / 2);
     const finalValue = isLogout ? undefined : randomValue();
@@ -200,6 +194,11 @@ export class Workload {
   #randomCoordinator(): Replicator {
     return pick(this.#cluster.nodes).replicator;
   }
+}
+
+/** Whether clients write a key at the level `one` while faults are injected. */
+export function isWrittenPlainly(key: string): boolean {
+  return PLAIN_KEYS.includes(key) || PERMANENT_KEYS.includes(key);
 }
 
 function numberedKeys(prefix: string, count: number): string[] {

@@ -5,6 +5,7 @@ import { CONSENSUS_SCENARIOS } from "./consensus.ts";
 import { CONSISTENCY_SCENARIOS } from "./consistency.ts";
 import { DATA_LOSS_SCENARIOS } from "./data_loss.ts";
 import { FAILING_READ_SCENARIOS } from "./failing_reads.ts";
+import { FOUNDING_SCENARIOS } from "./founding.ts";
 import { FULL_DISK_SCENARIOS } from "./full_disks.ts";
 import { GROWTH_SCENARIOS } from "./growth.ts";
 import { HEARTBEAT_SCENARIOS } from "./heartbeats.ts";
@@ -35,6 +36,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...SLOPPY_UPDATE_SCENARIOS,
   ...CONSENSUS_SCENARIOS,
   ...REGISTER_SCENARIOS,
+  ...FOUNDING_SCENARIOS,
   ...STARTUP_SCENARIOS,
   ...REBALANCING_SCENARIOS,
   ...BULK_COPY_SCENARIOS,

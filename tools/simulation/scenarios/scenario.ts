@@ -21,11 +21,11 @@ export interface Scenario {
   id: string;
   /** What the cluster guarantees, worded to follow "A cluster". */
   title: string;
-  /** The number of founding nodes. */
+  /** The number of initial nodes. */
   size: number;
   /** The initial replication factor. Default: `all`. */
   replicationFactor?: ReplicationFactor;
-  /** The zone of each founding node. Default: none. */
+  /** The zone of each initial node. Default: none. */
   zones?: readonly string[];
   /** How long a member may be down before it is replaced. Default: it is never replaced. */
   replaceAfterMs?: number;
@@ -33,7 +33,7 @@ export interface Scenario {
   clockOffsetsMs?: readonly number[];
   /** If true, the script starts the nodes itself. By default, the cluster has already formed. */
   isColdStart?: boolean;
-  /** The script. It receives the cluster and its founding nodes. */
+  /** The script. It receives the cluster and its initial nodes. */
   run(cluster: SimulatedCluster, nodes: Nodes): Promise<void>;
 }
 

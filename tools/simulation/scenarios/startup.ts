@@ -1,5 +1,6 @@
 // Nodes that start or restart. Such a node may have missed writes, and it cannot tell whether the
 // peers that it does not hear from are down or only unreachable.
+import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { invariant } from "../invariant_violation.ts";
 import { abortAfter, SECOND_MS, sleep } from "../virtual_time.ts";
 import { assertNoStaleQuorumRead, assertNotReportedAbsent, assertReads } from "./assertions.ts";
@@ -41,40 +42,16 @@ export const STARTUP_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    // A node becomes provisional, and answers alone, only if it has heard of no peer for 7 s.
-    id: "isolated-join",
-    title: "does not report a key as absent on a new node that cannot reach the members",
-    size: 2,
-    async run(cluster, [first]) {
-      await put(first, { key: KEY, w: "all" });
-      const newcomer = cluster.addNode();
-      cluster.network.isolate([newcomer]);
-
-      // The second start uses whatever the first one has saved.
-      for (let start = 1; start <= 2; start++) {
-        // The node has no member list until the next round of gossip.
-        newcomer.peers = [];
-        await newcomer.start();
-        await sleep(SECOND_MS / 4);
-        await assertNotReportedAbsent(newcomer, { key: KEY });
-
-        await sleep(15 * SECOND_MS);
-        await assertNotReportedAbsent(newcomer, { key: KEY });
-        await newcomer.stop();
-      }
-    },
-  },
-  {
     // A live peer that has not responded yet may already be in sync for the partition.
     id: "silent-live-peers",
     title: "does not initialize a partition while RPCs to live peers are being lost",
     size: 3,
-    isColdStart: true,
     async run(cluster, [isolated, coordinator]) {
+      const { routingTable } = isolated.replicator;
       cluster.network.isolate([isolated]);
-      await cluster.startAll();
+      await restartWithoutPlacements(cluster);
       // The isolated node knows the replication factor, but not that its peers have the partitions.
-      await isolated.replicator.setReplicationFactor("all");
+      await isolated.replicator.join({ ...routingTable, registrations: [] });
       await sleep(15 * SECOND_MS);
 
       const key = keyRankedFirstOn(cluster, isolated);
@@ -94,13 +71,12 @@ export const STARTUP_SCENARIOS: readonly Scenario[] = [
   {
     // Only the side with a majority of the members may initialize a partition. A majority of the
     // preference list would not do, because a decommission changes that list on one side only.
-    id: "split-brain-at-formation",
+    id: "split-brain-at-initialization",
     title: "initializes a partition on only one side of a network partition",
     size: 5,
-    isColdStart: true,
     async run(cluster) {
       const [first, second, leaving, coordinator] = rankNodes(cluster, KEY);
-      await cluster.startAll();
+      await restartWithoutPlacements(cluster);
       cluster.network.isolate([first, second]);
       await sleep(15 * SECOND_MS);
 
@@ -113,3 +89,12 @@ export const STARTUP_SCENARIOS: readonly Scenario[] = [
     },
   },
 ];
+
+/** Afterwards the members know each other, but no partition has a replica. */
+async function restartWithoutPlacements(cluster: SimulatedCluster): Promise<void> {
+  for (const node of cluster.nodes) {
+    node.crash();
+    node.snapshot = undefined;
+  }
+  await cluster.startAll();
+}
