@@ -3,7 +3,7 @@
 import { assertBecomesHealthy } from "../cluster/health.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
-import { SECOND_MS, sleep } from "../virtual_time.ts";
+import { SECOND_MS, sleep, waitUntil } from "../virtual_time.ts";
 import { assertFails, assertNotReportedAbsent } from "./assertions.ts";
 import { assertCounts, KEY, put } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
@@ -61,9 +61,7 @@ export const FOUNDING_SCENARIOS: readonly Scenario[] = [
       cluster.network.isolate([joiner]);
       await joiner.start();
       const founding = founder.start();
-      while (!founder.isUp) {
-        await sleep(0);
-      }
+      await waitUntil(() => founder.isUp, { timeoutMs: SECOND_MS, intervalMs: 1 });
       await joiner.joinThrough(founder);
       joiner.crash();
       await founding;
