@@ -561,18 +561,14 @@ export class Replicator {
    * this node has not finished taking over, and delivers hints. Takes a few seconds at most, and
    * needs the transport.
    *
-   * @returns whether this node joined during this run and has no partitions left. It should then
+   * @returns whether this node joined during this run and has handed off everything. It should then
    * leave the cluster, so that no partitions stay assigned to a member that may never return.
    */
   async withdraw(): Promise<boolean> {
-    const { map, placement } = this.#context;
     await this.#maintenance.close();
-    await withdraw(this.#context, { isNewcomer: this.#isNewcomer });
+    const hasHandedOff = await withdraw(this.#context, { isNewcomer: this.#isNewcomer });
     await this.#context.hintDelivery.flush();
-
-    // Without digests, this node has not been able to push the writes that it may have accepted.
-    const hasHandedOff = placement.states.registered.size === 0 && map.digests !== undefined;
-    return this.#isNewcomer && placement.livePeers.length > 0 && hasHandedOff;
+    return this.#isNewcomer && hasHandedOff;
   }
 
   /** Stops the background work. Later requests fail with `closed`. */

@@ -52,7 +52,9 @@ export async function decommission(
   signal: AbortSignal | undefined,
 ): Promise<void> {
   const { placement } = context;
-  if (placement.peers.length === 0) {
+  // A node that has joined, but not met a peer yet, may have sloppy writes to hand off.
+  const hasNoCluster = !placement.hasJoined && placement.peers.length === 0;
+  if (hasNoCluster || placement.isSoleMember) {
     return;
   }
 

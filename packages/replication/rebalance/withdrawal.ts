@@ -4,7 +4,8 @@
 // writes. A node that joins and stops again soon, as a script does, would leave such a replica
 // behind in a share of all partitions, and a few such nodes would make quorums impossible. So the
 // node pushes what it has accepted to the other replicas, and removes itself from the routing
-// table. Its data stays on its disk, and is merged if it returns.
+// table. Its data stays on its disk, and is merged if it returns. A node that has left the cluster
+// may never return, so it stays a member unless that push has succeeded.
 import { withTimeout } from "@dnd/async";
 import { type PartitionPlan, type SyncResult, syncWithPeer } from "../anti_entropy/sync.ts";
 import type { Peer } from "../peer.ts";
@@ -23,11 +24,13 @@ const ANNOUNCE_TIMEOUT_MS = 1_000;
  * Hands off sloppy writes, and withdraws from the partitions that this node is bootstrapping. A
  * newcomer, which is a node that had no partitions when it started, also withdraws from those that
  * it has bootstrapped, as long as their previous replicas have not released them.
+ *
+ * @returns whether this node has no partitions left, and other replicas have all its entries
  */
 export async function withdraw(
   context: NodeContext,
   { isNewcomer }: { isNewcomer: boolean },
-): Promise<void> {
+): Promise<boolean> {
   const { map, placement, rpc } = context;
   const { states, livePeers } = placement;
 
@@ -36,11 +39,15 @@ export async function withdraw(
       const replicaCount = placement.routingTable.replicasOf(partition).length;
       return isNewcomer && replicaCount > placement.preferenceList(partition).length;
     }
-    return mayHaveData(map, partition) || states.stateOf(partition) === "bootstrapping";
+    // Even an empty partition may be about to get a sloppy write, with which a newcomer would leave.
+    const mayBeFallback = isNewcomer && states.stateOf(partition) === "absent";
+    return (
+      mayBeFallback || mayHaveData(map, partition) || states.stateOf(partition) === "bootstrapping"
+    );
   };
   const partitions = ALL_PARTITIONS.filter(isUnfinished);
   if (partitions.length === 0 || livePeers.length === 0) {
-    return;
+    return false;
   }
 
   states.startDraining(partitions);
@@ -62,6 +69,12 @@ export async function withdraw(
   };
   const withdrawn = attempts.filter(isDispensable).map(({ partition }) => partition);
 
+  const isHandedOff = ({ partition, partnerIds }: Attempt) =>
+    !mayHaveData(map, partition) ||
+    partnerIds.some((id) => evidence.stateOf(id, partition) === "synced");
+  // Without any session, a slow disk may still be committing writes that the digests do not show.
+  const hasHandedOff = sessions.size > 0 && attempts.every(isHandedOff);
+
   if (placement.transition("release", withdrawn)) {
     await placement.save();
     // Announce the withdrawal only to the peers that have just responded. A silent peer would delay
@@ -77,6 +90,7 @@ export async function withdraw(
       ),
     );
   }
+  return hasHandedOff && states.registered.size === 0;
 }
 
 /** Returns the results of the sessions that succeeded in time, by peer id. */
