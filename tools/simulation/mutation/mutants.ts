@@ -5,6 +5,7 @@
  * @module
  */
 import { CONSENSUS_MUTANTS } from "./consensus_mutants.ts";
+import { FOUNDING_MUTANTS } from "./founding_mutants.ts";
 import { LONG_WORK_MUTANTS } from "./long_work_mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { STORAGE_MUTANTS } from "./storage_mutants.ts";
@@ -505,6 +506,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
 
   ...CONSENSUS_MUTANTS,
+  ...FOUNDING_MUTANTS,
   ...STORAGE_MUTANTS,
   ...LONG_WORK_MUTANTS,
 
@@ -531,7 +533,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/rebalance/discovery.ts",
     original: "DISCOVERY_PERIOD_MS = 7_000",
     replacement: "DISCOVERY_PERIOD_MS = 0",
-    caughtBy: "isolated-join",
+    caughtBy: "isolated-restart",
   },
   "a partition without an in-sync replica is never initialized": {
     file: "replication/rebalance/transfer.ts",
@@ -758,6 +760,18 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     original: "isRepairDue: true",
     replacement: "isRepairDue: false",
     caughtBy: "short-lived-newcomers",
+  },
+  "a newcomer withdraws and leaves although its push has failed": {
+    file: "replication/rebalance/withdrawal.ts",
+    original: "attempts.every(isHandedOff)",
+    replacement: "true",
+    caughtBy: "withdrawal-without-push",
+  },
+  "a newcomer remains a fallback while it withdraws": {
+    file: "replication/rebalance/withdrawal.ts",
+    original: "mayBeFallback ||",
+    replacement: "",
+    caughtBy: "sloppy-write-during-withdrawal",
   },
   "a node withdraws although no peer confirms that it is in sync": {
     file: "replication/rebalance/withdrawal.ts",

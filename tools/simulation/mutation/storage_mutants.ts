@@ -21,9 +21,9 @@ export const STORAGE_MUTANTS: Record<string, Mutant> = {
     caughtBy: "fallback-without-digests",
   },
   "a newcomer leaves without digests": {
-    file: "replication/replicator.ts",
-    original: "&& map.digests !== undefined",
-    replacement: "",
+    file: "replication/rebalance/withdrawal.ts",
+    original: "sessions.size > 0 && attempts.every(isHandedOff)",
+    replacement: "true",
     caughtBy: "withdrawal-without-digests",
   },
   "a session counts after the store has lost a row": {

@@ -1,6 +1,7 @@
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import { SimulatedCluster } from "../cluster/cluster.ts";
+import { SimulatedDisk } from "../cluster/disk.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { KEY, textEntry } from "../scenarios/fixtures.ts";
 import { DAY_MS, inVirtualTime, SECOND_MS, sleep } from "../virtual_time.ts";
@@ -41,5 +42,42 @@ describe("Checker, after an isolated node has dated a delete eight days back", (
     });
 
     expect(violation).to.match(/did not converge/);
+  });
+});
+
+describe("Checker, when a plain write has vanished after the loss of a disk", () => {
+  /** Resolves to the message of the violation, if the checker finds one. */
+  function verify(holders: readonly ("lost" | "surviving")[]) {
+    return inVirtualTime(1, async () => {
+      const cluster = new SimulatedCluster({ size: 1, replicationFactor: 1 });
+      const [node] = cluster.nodes as [SimulatedNode];
+      const checker = new Checker(cluster);
+      await cluster.startAll();
+
+      const write = node.replicator.execute({ op: "put", ...textEntry(KEY) });
+      await checker.trackPlainWrite(write);
+      const lostDisk = holders.includes("lost") ? node.disk.copy() : new SimulatedDisk();
+      node.crash();
+      node.disk = holders.includes("surviving") ? node.disk : new SimulatedDisk();
+      checker.recordDiskLoss(lostDisk);
+
+      node.disk = new SimulatedDisk();
+      await node.start();
+      const violation = await checker.verify().catch((error: Error) => error.message);
+      await cluster.close();
+      return violation;
+    });
+  }
+
+  it("forgives it if only that disk had it", async () => {
+    expect(await verify(["lost"])).to.equal(undefined);
+  });
+
+  it("reports it if another disk had it too", async () => {
+    expect(await verify(["lost", "surviving"])).to.match(/lost the acknowledged write/);
+  });
+
+  it("reports it if no disk had it", async () => {
+    expect(await verify([])).to.match(/lost the acknowledged write/);
   });
 });

@@ -29,7 +29,7 @@ const MAX_LOSS_RATE = 0.3;
 const ROTTING_ROWS = 4;
 const MAX_SHORT_LIFETIME_MS = 3 * SECOND_MS;
 
-/** Nodes are removed only from a cluster larger than this. */
+/** Nodes are decommissioned only from a cluster larger than this. */
 const MIN_NODES = 3;
 
 /** Nodes join only a cluster smaller than this. */
@@ -208,8 +208,8 @@ export class Nemesis {
   }
 
   async #decommission(node: SimulatedNode): Promise<void> {
-    // The last member that a node knows of would take the cluster's data with it.
-    if (node.isUp && node.peers.length > 0 && this.#cluster.nodes.length > MIN_NODES) {
+    const members = this.#cluster.nodes.filter(({ hasClusterId }) => hasClusterId);
+    if (node.isUp && members.length > MIN_NODES) {
       // Earlier faults may block the handoff.
       await this.#cluster.decommission(node).catch(tolerateFault);
     }

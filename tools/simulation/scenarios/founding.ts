@@ -4,12 +4,12 @@ import { assertBecomesHealthy } from "../cluster/health.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep, waitUntil } from "../virtual_time.ts";
-import { assertFails, assertNotReportedAbsent } from "./assertions.ts";
+import { assertFails, assertNotReportedAbsent, assertReadableAfterHealing } from "./assertions.ts";
 import { assertCounts, KEY, put } from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 /** Longer than a starting node waits for anything. */
-const SILENCE_MS = 40 * SECOND_MS;
+const SILENCE_MS = 70 * SECOND_MS;
 
 export const FOUNDING_SCENARIOS: readonly Scenario[] = [
   {
@@ -76,6 +76,21 @@ export const FOUNDING_SCENARIOS: readonly Scenario[] = [
       cluster.network.heal();
       await assertBecomesHealthy(cluster.nodes);
       await assertCounts(joiner, 2);
+    },
+  },
+  {
+    id: "decommission-before-contact",
+    title: "does not let a node leave with its writes that has joined, but never met a member",
+    size: 1,
+    async run(cluster, [member]) {
+      const joiner = cluster.addNode();
+      cluster.network.isolate([joiner]);
+      await joiner.start();
+      await joiner.joinThrough(member);
+      const entry = await put(joiner, { key: KEY, w: "one" });
+
+      await assertFails(cluster.decommission(joiner), "timeout");
+      await assertReadableAfterHealing(cluster, entry);
     },
   },
   {

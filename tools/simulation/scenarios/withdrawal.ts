@@ -7,7 +7,14 @@ import { invariant } from "../invariant_violation.ts";
 import { abortAfter, SECOND_MS, sleep, waitUntil } from "../virtual_time.ts";
 import { assertHealth, assertNoStaleQuorumRead, assertReads } from "./assertions.ts";
 import { Dataset } from "./dataset.ts";
-import { awaitState, keysStoredOnlyOn, keyRankedFirstOn, put, textEntry } from "./fixtures.ts";
+import {
+  awaitState,
+  keysStoredOnlyOn,
+  keyRankedFirstOn,
+  put,
+  sendReplicate,
+  textEntry,
+} from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 export const WITHDRAWAL_SCENARIOS: readonly Scenario[] = [
@@ -71,7 +78,63 @@ export const WITHDRAWAL_SCENARIOS: readonly Scenario[] = [
       cluster.network.shouldDrop = ({ from }) => from === newcomer.id;
       await put(newcomer, { key: keyRankedFirstOn(cluster, newcomer) });
 
+      const { replicator } = newcomer;
       invariant(!(await cluster.shutDown(newcomer)), `${newcomer.id} left with the only copy`);
+      const isRegistered = replicator.routingTable.registrations.some(
+        ({ memberId, partitions }) => memberId === newcomer.id && partitions.some(Boolean),
+      );
+      invariant(isRegistered, `${newcomer.id} gave up partitions that no peer has confirmed`);
+    },
+  },
+  {
+    // The peers confirm that they are in sync, which does not mean that they have the write.
+    id: "withdrawal-without-push",
+    title: "keeps a stopping newcomer as a member if its peers respond, but its push fails",
+    size: 3,
+    replicationFactor: 2,
+    async run(cluster, [replica]) {
+      // The sessions with the members that do not replicate the key succeed.
+      const newcomer = await joinWithoutBootstrap(cluster);
+      const [key = ""] = keysStoredOnlyOn(cluster, [newcomer, replica]);
+      await newcomer.map.set(key, "only copy");
+      cluster.network.shouldDrop = ({ name }) => name === "Repair";
+
+      invariant(!(await cluster.shutDown(newcomer)), `${newcomer.id} left with the only copy`);
+    },
+  },
+  {
+    id: "sloppy-write-during-withdrawal",
+    title: "does not use a newcomer as a fallback once it has begun to push its writes",
+    size: 3,
+    replicationFactor: 3,
+    async run(cluster, permanent) {
+      const newcomer = await joinWithoutBootstrap(cluster);
+      const [key = ""] = keysStoredOnlyOn(cluster, permanent);
+      cluster.network.heal();
+      invariant(await newcomer.replicator.withdraw(), `${newcomer.id} did not withdraw`);
+
+      const refused = await sendReplicate(newcomer, [createEntry(textEntry(key), Date.now())]);
+      invariant(refused.length > 0, `${newcomer.id} accepted a write that it will take with it`);
+    },
+  },
+  {
+    id: "withdrawal-during-commit",
+    title: "hands off a sloppy write that a newcomer is still committing when it stops",
+    size: 3,
+    replicationFactor: 3,
+    async run(cluster, permanent) {
+      const newcomer = await joinWithoutBootstrap(cluster);
+      const [key = ""] = keysStoredOnlyOn(cluster, permanent);
+      const entry = createEntry(textEntry(key), Date.now());
+      cluster.network.heal();
+      newcomer.disk.extraLatencyMs = 200;
+
+      const [, hasLeft] = await Promise.all([
+        newcomer.map.merge([entry]),
+        cluster.shutDown(newcomer),
+      ]);
+      invariant(hasLeft, `${newcomer.id} did not leave the cluster`);
+      await assertReads(permanent[0], entry);
     },
   },
   {
