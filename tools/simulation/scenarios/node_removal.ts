@@ -5,8 +5,9 @@ import { assertBecomesHealthy } from "../cluster/health.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { abortAfter, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
-import { assertReads } from "./assertions.ts";
+import { assertFails, assertReads } from "./assertions.ts";
 import {
+  awaitState,
   KEY,
   keysStoredOnlyOn,
   keyRankedFirstOn,
@@ -123,9 +124,16 @@ export const NODE_REMOVAL_SCENARIOS: readonly Scenario[] = [
     id: "cancelled-decommission",
     title: "accepts writes on a node whose decommission was cancelled",
     size: 3,
-    async run(_cluster, [staying, coordinator]) {
+    async run({ network }, [staying, coordinator]) {
       staying.isLeaving = true;
-      await Promise.allSettled([staying.replicator.decommission(abortAfter(SECOND_MS / 2))]);
+      const controller = new AbortController();
+      const decommission = staying.replicator.decommission(controller.signal);
+      await awaitState(staying, KEY, "draining");
+
+      const release = network.hold(({ name }) => name === "GetDigests");
+      controller.abort();
+      await assertFails(decommission, "timeout");
+      release();
       staying.isLeaving = false;
 
       await sleep(5 * SECOND_MS);
