@@ -92,8 +92,12 @@ function set(
         return { result: reply === "get" ? valueOf(current) : null };
       }
 
-      const expiresAt = options.expiry === "keepttl" ? current?.expiresAt : expiry?.(now);
-      const next = withExpiry(toStoredValue(value, undefined), expiresAt, now);
+      // `now` may come from a fast clock. Comparing a kept expiry with it would end a lease early.
+      const stored = toStoredValue(value, undefined);
+      const next =
+        options.expiry === "keepttl"
+          ? { ...stored, expiresAt: current?.expiresAt }
+          : withExpiry(stored, expiry?.(now), now);
       return { next, result: reply === "get" ? valueOf(current) : OK };
     },
   };
