@@ -8,6 +8,7 @@ import {
   type Clock,
   derivedVersion,
   isLive,
+  RESOLUTION_MS,
   stateForUpdate,
   versionTime,
   withBallot,
@@ -61,6 +62,7 @@ export function evaluateAll(
   let replaced = current;
   let processedBytes = 0;
   let elapsedMs = 0;
+  let now = 0;
   const startedAt = performance.now();
 
   const results = commands.map(({ request, signal }): Evaluated["results"][number] => {
@@ -72,8 +74,9 @@ export function evaluateAll(
 
     // If two clocks disagree, a TTL starts at the later time. The value, which may be a lock, then
     // lasts for its whole TTL by either clock.
-    const now = Math.floor(clock.latest());
+    now = Math.max(now, Math.floor(clock.latest()));
     const state = stateForUpdate(replaced, clock);
+    now = notBeforeExpiry(now, state, clock);
     const { outcome, next } = runChange(request, state, now);
     elapsedMs = performance.now() - startedAt;
 
@@ -92,6 +95,19 @@ export function evaluateAll(
     return { status: "applied", outcome, entry };
   });
   return { entry, results };
+}
+
+/**
+ * Advances a time to the expiry of a value that a change will find expired, or a lease could begin
+ * before the previous one ends. The value may have expired since `now` was read, or on replicas
+ * whose clocks are slightly ahead. A time that only a wrong clock can have reached is not adopted,
+ * because it would lengthen the next TTL by that clock's error.
+ */
+function notBeforeExpiry(now: number, state: Entry | undefined, clock: Clock): number {
+  if (state?.expiresAt === undefined || state.value !== undefined || state.expiresAt <= now) {
+    return now;
+  }
+  return state.expiresAt <= clock.latest() + RESOLUTION_MS ? state.expiresAt : now;
 }
 
 export function isApplied(result: Evaluated["results"][number] | undefined): boolean {

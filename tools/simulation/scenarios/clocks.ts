@@ -1,5 +1,5 @@
 // Wrong clocks. These scenarios test model/clock.ts of @dnd/store, and everything that uses it.
-import { createEntry } from "@dnd/store/replica";
+import { applyExpiry, createEntry } from "@dnd/store/replica";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS, sleep, YEAR_MS } from "../virtual_time.ts";
@@ -11,6 +11,22 @@ const TTL_MS = 30 * MINUTE_MS;
 const EXTREME_CLOCK_OFFSETS_MS = [10 * YEAR_MS, 0, -HOUR_MS];
 
 export const CLOCK_SCENARIOS: readonly Scenario[] = [
+  {
+    id: "lease-after-early-expiry",
+    title: "starts a lease no earlier than the end of one that the replicas have already expired",
+    size: 3,
+    async run({ nodes }, [coordinator]) {
+      const ttlMs = 500;
+      const endsAt = Date.now() + ttlMs;
+      const expired = applyExpiry(createEntry(textEntry(KEY), Date.now(), { ttlMs }), endsAt);
+      await Promise.all(nodes.map(({ map }) => map.merge([expired])));
+
+      const { expiresAt = 0 } = await put(coordinator, { key: KEY, ifNoneMatch: "*", ttlMs });
+
+      const overlapMs = endsAt - (expiresAt - ttlMs);
+      invariant(overlapMs <= 0, `Two leases overlap by ${overlapMs} ms`);
+    },
+  },
   {
     id: "writes-with-clock-skew",
     title: "applies successive writes in order although the clocks are years apart",
