@@ -32,6 +32,13 @@ const MAX_RPC_TIMEOUT_MS = 4 * RPC_TIMEOUT_MS;
 /** How long a partition is left alone after a repair found nothing to transfer. */
 const FRUITLESS_REPAIR_BACKOFF_MS = 60_000;
 
+/**
+ * How long a routine repair waits for sweeps, during which a scan would mostly find obsolete
+ * registers. It counts from when the repair with that peer became due. A limit for each sweep would
+ * not do, because the sweeps of two replicas can follow each other without a gap.
+ */
+const MAX_SWEEP_DEFERRAL_MS = 60_000;
+
 interface PeerSyncState {
   /** When the last session began. */
   lastStartedAt: number;
@@ -273,7 +280,7 @@ export class AntiEntropyScheduler {
     return {
       mode: isPulled ? pullMode : "push",
       isRepairDue: !isPostponed && (isAwaited || isDue(state, partition)),
-      isRoutine: !isAwaited,
+      yieldsToSweep: !isAwaited && !isOverdue(state, partition),
     };
   }
 
@@ -332,12 +339,16 @@ function isDue({ repairDueAt, lastStartedAt }: PeerSyncState, partition: number)
   return (repairDueAt.get(partition) ?? Infinity) <= lastStartedAt;
 }
 
+function isOverdue({ repairDueAt, lastStartedAt }: PeerSyncState, partition: number): boolean {
+  return (repairDueAt.get(partition) ?? Infinity) + MAX_SWEEP_DEFERRAL_MS <= lastStartedAt;
+}
+
 function scheduleRepairs(state: PeerSyncState, result: SyncResult): void {
   const { lastStartedAt, repairDueAt } = state;
   trackRefusals(state.refused, result);
 
   result.outcomes.forEach(({ status, isPeerInSync, hasMovedEntries }, partition) => {
-    if (status === "deferred") {
+    if (status === "deferred" || status === "yielded") {
       repairDueAt.set(partition, repairDueAt.get(partition) ?? lastStartedAt);
     } else if (isPeerInSync && status === "identical") {
       forgetMismatches(state, [partition], lastStartedAt);

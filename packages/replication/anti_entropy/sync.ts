@@ -59,8 +59,8 @@ export interface PartitionPlan {
   mode: "push" | "exchange" | "merge";
   /** If false, the difference is only reported. */
   isRepairDue: boolean;
-  /** A routine repair waits while either side sweeps its registers, as their digests differ. */
-  isRoutine?: boolean;
+  /** Whether the repair waits while either side sweeps its registers, as their digests differ. */
+  yieldsToSweep?: boolean;
 }
 
 /** What the concurrent sessions of a round share. */
@@ -89,13 +89,14 @@ export interface SessionPlan {
 
 export interface PartitionOutcome {
   /**
-   * - `skipped`: not in the plan, or different because of a sweep or the peer's bootstrap
+   * - `skipped`: not in the plan, or different because of the peer's bootstrap
+   * - `yielded`: different, but perhaps only because of a sweep
    * - `deferred`: different, and left to a later session
    * - `identical`: the digests were equal
    * - `reconciled`: repaired, apart from concurrent writes
    * - `refused`: reconciled, but the peer still lacks values, because its disk is full
    */
-  status: "skipped" | "deferred" | "identical" | "reconciled" | "refused";
+  status: "skipped" | "yielded" | "deferred" | "identical" | "reconciled" | "refused";
   /** Whether the repair has changed either store. */
   hasMovedEntries: boolean;
   /** Whether the peer was in sync when the session began. */
@@ -118,7 +119,7 @@ export interface SyncResult {
 
 /** Whether a session has left no difference that it could have repaired. */
 export function isSettled({ status }: PartitionOutcome): boolean {
-  return status !== "skipped" && status !== "deferred";
+  return status !== "skipped" && status !== "yielded" && status !== "deferred";
 }
 
 /** Updates the set of the partitions whose last repair a peer's full disk has refused. */
@@ -205,12 +206,12 @@ async function compareAndRepair(session: Session): Promise<void> {
   }
 
   const toRepair: number[] = [];
-  for (const [partition, { mode, isRepairDue, isRoutine }] of compared) {
+  for (const [partition, { mode, isRepairDue, yieldsToSweep }] of compared) {
     const outcome = session.outcomeOf(partition);
     if (digests.partitions[partition] === peerDigests[partition]) {
       outcome.status = "identical";
-    } else if (isRoutine === true && session.isEitherSweeping) {
-      outcome.status = "skipped";
+    } else if (yieldsToSweep === true && session.isEitherSweeping && outcome.isPeerInSync) {
+      outcome.status = "yielded";
     } else if (outcome.isPeerInSync || mode === "merge") {
       outcome.status = "deferred";
       if (isRepairDue && admit(session, partition)) {

@@ -52,10 +52,9 @@ export function expiryHorizon({ clock }: VersionedMap): number {
   return (Math.floor(clock.confirmed() / BALLOT_LIFETIME_MS) - 2) * BALLOT_LIFETIME_MS;
 }
 
-/** Whether routine repair should wait for a sweep. It waits for at most two thirds of the time. */
+/** Whether this replica is removing registers, which makes its digests differ from the others'. */
 export function isSweeping({ tasks }: VersionedMap): boolean {
-  const earliestStart = performance.now() - (2 * BALLOT_LIFETIME_MS) / 3;
-  return tasks.running.some(({ kind, startedAt }) => kind === "sweep" && startedAt > earliestStart);
+  return tasks.running.some(({ kind }) => kind === "sweep");
 }
 
 export function hasExpired(map: VersionedMap, ballot: string): boolean {

@@ -70,15 +70,30 @@ export const PACING_SCENARIOS: readonly Scenario[] = [
       await seedKeys(cluster, 10);
       await awaitThat("a sweep begins", () => gate.isReached, 6 * MINUTE_MS);
       const other = cluster.addNode();
-      await growTo(cluster, 2);
+      await growTo(cluster, 2, { timeoutMs: 30 * SECOND_MS });
       await sleep(5 * SECOND_MS);
 
       await storeOnlyOn(other, KEY);
       await sleep(20 * SECOND_MS);
       assertStored([sweeping], { key: KEY, value: undefined });
 
-      await awaitThat("the key is repaired", () => sweeping.map.get(KEY) === VALUE, 4 * MINUTE_MS);
+      await awaitThat("the key is repaired", () => sweeping.map.get(KEY) === VALUE, 50 * SECOND_MS);
       gate.open();
+    },
+  },
+  {
+    id: "alternating-sweeps",
+    title: "repairs a replica while it and its peer take turns to sweep",
+    size: 2,
+    async run(_cluster, [first, second]) {
+      await storeOnlyOn(first, KEY);
+      for (const { map } of [first, second, first, second]) {
+        const sweep = map.tasks.start("sweep", 0);
+        await sleep(17 * SECOND_MS);
+        sweep.end();
+      }
+
+      assertStored([second], { key: KEY, value: VALUE });
     },
   },
 ];
