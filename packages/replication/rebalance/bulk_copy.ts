@@ -7,12 +7,16 @@
 //
 // A copy consists of *passes*, each with one source. The sessions of a round choose the next pass,
 // and wait while it runs. The cursor is a key, so after a failure another replica can continue.
+//
+// If a partition loses its majority during a pass, its sessions resume. The pass goes on beside
+// them, because after a brief outage the source would otherwise have to scan its values again.
 import { SLICE_ENTRIES, type Task } from "@dnd/async";
 import { type Entry, partitionOf } from "@dnd/protocol";
 import type { SyncResult } from "../anti_entropy/sync.ts";
 import { displayName, type Peer } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
 import { inSyncPartitionsOf } from "../peers/peer_channel.ts";
+import type { ReportTable } from "../peers/report_table.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import { mergeReplicated } from "../replica/write.ts";
 
@@ -30,6 +34,7 @@ interface Pass {
 
 export class BulkCopy {
   readonly #context: NodeContext;
+  readonly #reports: ReportTable;
   /** Where the partitions continue whose pass was interrupted. */
   readonly #cursors = new Map<number, string | undefined>();
   readonly #copied = new Set<number>();
@@ -38,13 +43,16 @@ export class BulkCopy {
   #task: Task | undefined;
   #running: Promise<void> | undefined;
 
-  constructor(context: NodeContext) {
+  constructor(context: NodeContext, reports: ReportTable) {
     this.#context = context;
+    this.#reports = reports;
   }
 
   /** Whether the sessions of a partition should wait for the copy. */
   delaysSessionsOf(partition: number): boolean {
-    return this.#waiting.has(partition) && this.#isWanted(partition);
+    return (
+      this.#waiting.has(partition) && this.#isWanted(partition) && this.#keepsQuorum(partition)
+    );
   }
 
   /** Starts the next pass in the background, if the sessions of a round show that it pays. */
@@ -96,6 +104,22 @@ export class BulkCopy {
     const inSync = [...sessions.values()].filter(
       ({ outcomes }) => outcomes[partition]?.isPeerInSync,
     );
+    return this.#isMajority(inSync, partition);
+  }
+
+  /** Like `#hasQuorum`, while no sessions run. A peer counts unless there is news against it. */
+  #keepsQuorum(partition: number): boolean {
+    const { placement, rpc } = this.#context;
+    const inSync = placement.liveReplicas(partition).filter((peer) => {
+      const report = this.#reports.get(peer.id);
+      const isInSync =
+        report === undefined || PartitionSet.fromBytes(report.inSyncPartitions).has(partition);
+      return isInSync && !rpc.to(peer).isKnownUnreachable;
+    });
+    return this.#isMajority(inSync, partition);
+  }
+
+  #isMajority(inSync: readonly unknown[], partition: number): boolean {
     return inSync.length > this.#context.placement.preferenceList(partition).length / 2;
   }
 

@@ -58,7 +58,7 @@ export class Rebalancer {
     this.#context = context;
     this.#options = options;
     this.#scheduler = new TransferScheduler(context, reports);
-    this.#copy = new BulkCopy(context);
+    this.#copy = new BulkCopy(context, reports);
     this.#purger = new Purger(context);
   }
 

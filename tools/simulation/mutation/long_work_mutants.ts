@@ -136,14 +136,32 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
   },
   "a sweep defers bootstraps": {
     file: "replication/anti_entropy/sync.ts",
-    original: "isRoutine === true &&",
+    original: "yieldsToSweep === true &&",
     replacement: "",
     caughtBy: "repair-during-sweep",
   },
   "a sweep defers repair without a limit": {
-    file: "replication/replica/registers.ts",
-    original: "&& startedAt > earliestStart",
+    file: "replication/anti_entropy/scheduler.ts",
+    original: "&& !isOverdue(state, partition)",
     replacement: "",
-    caughtBy: "repair-during-sweep",
+    caughtBy: "alternating-sweeps",
+  },
+  "sessions wait for a bulk copy that has lost its majority": {
+    file: "replication/rebalance/bulk_copy.ts",
+    original: "&& this.#keepsQuorum(partition)",
+    replacement: "",
+    caughtBy: "majority-removed-during-copy",
+  },
+  "a damaged replica counts for the majority of a bulk copy": {
+    file: "replication/rebalance/bulk_copy.ts",
+    original: "isInSync &&",
+    replacement: "",
+    caughtBy: "majority-damaged-during-copy",
+  },
+  "an unreachable replica counts for the majority of a bulk copy": {
+    file: "replication/rebalance/bulk_copy.ts",
+    original: "&& !rpc.to(peer).isKnownUnreachable",
+    replacement: "",
+    caughtBy: "majority-unreachable-during-copy",
   },
 };

@@ -124,6 +124,34 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
     replicationFactor: 3,
     run: (cluster) => assertNoCopy(cluster, () => cluster.addNode().start()),
   },
+  ...(["removed", "damaged", "unreachable"] as const).map((kind): Scenario => ({
+    id: `majority-${kind}-during-copy`,
+    title: `stops waiting for a bulk copy when one of two replicas is ${kind}`,
+    size: 2,
+    replicationFactor: 3,
+    async run(cluster, [first, second]) {
+      const { receiver, source, pages } = await beginCopy(cluster, 4.5 * SECOND_MS);
+      const lost = source === first ? second : first;
+      if (kind === "removed") {
+        lost.crash();
+        cluster.removeNode(lost);
+        cluster.nodes.forEach(({ members }) => members.remove(lost.id));
+      } else if (kind === "damaged") {
+        cluster.network.shouldDrop = ({ name, from }) => name === "GetDigests" && from === lost.id;
+        await loseKeys(lost, 500);
+      } else {
+        cluster.network.shouldDrop = ({ to }) => to === lost.id;
+      }
+
+      let hasResumed = false;
+      receiver.replicator.events.on("rpc", ({ name }) => (hasResumed ||= name === "ListVersions"));
+      await awaitThat("the sessions resume", () => hasResumed);
+      invariant(pages.length < 4, "The sessions waited for the whole pass");
+
+      cluster.network.heal();
+      await assertSettles(cluster, KEY_COUNT);
+    },
+  })),
   {
     id: "copy-source-crashes",
     title: "continues a bulk copy on another replica when its source crashes",
