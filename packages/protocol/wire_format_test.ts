@@ -102,7 +102,7 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
   },
   {
     name: "ReplicateResponse",
-    message: { status, drainingPartitions: [0, 1023], refusedEntries: [2] },
+    message: { status, drainingPartitions: [0, 1023], refusedEntries: [2], unreadableEntries: [] },
     hex: "0a0c0a02018010ffffffffffff3f120300ff071a0102",
   },
   {
@@ -125,6 +125,7 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
     message: {
       entries: [tombstone],
       remainingKeys: ["b"],
+      unreadableKeys: [],
       status,
       headers: [{ ...tombstone, size: 0 }],
     },

@@ -64,4 +64,9 @@ export interface MapEntriesOptions {
 export interface MergeOptions {
   /** Receives each entry that a full disk refuses. Default: the merge fails with `storage-full`. */
   onRefused?: ((entry: Entry) => void) | undefined;
+  /**
+   * Receives each entry that is not merged because the stored version of its key cannot be read.
+   * Default: the merge fails with `storage-failed`.
+   */
+  onUnreadable?: ((entry: Entry) => void) | undefined;
 }

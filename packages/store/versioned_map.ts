@@ -19,6 +19,7 @@ import { isLive, stateForUpdate } from "./model/tombstone.ts";
 import { checkEntry, checkKey, encodeContent } from "./model/validation.ts";
 import type { CompleteDigests } from "./storage/digests.ts";
 import type { GroupCommit } from "./storage/group_commit.ts";
+import { UnreadableKeyError } from "./storage/isolated_read.ts";
 import type { MapEvents } from "./storage/map_events.ts";
 import type { RecordReader } from "./storage/record_reader.ts";
 import { valueRange } from "./storage/row_layout.ts";
@@ -224,10 +225,13 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    *
    * @returns the entries that won
    * @throws {DndError} `invalid-entry`, `invalid-key`, `key-too-large` or `invalid-value` if any
-   *   entry is invalid, in which case none is merged; `storage-full` or `too-many-requests`, in
-   *   which case some may be
+   *   entry is invalid, in which case none is merged; `storage-full`, `storage-failed` or
+   *   `too-many-requests`, in which case some may be
    */
-  async merge(entries: readonly Entry[], { onRefused }: MergeOptions = {}): Promise<Entry[]> {
+  async merge(
+    entries: readonly Entry[],
+    { onRefused, onUnreadable }: MergeOptions = {},
+  ): Promise<Entry[]> {
     for (const entry of entries) {
       checkEntry(entry);
     }
@@ -245,6 +249,8 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     results.forEach((result, position) => {
       if (onRefused !== undefined && hasCode(result, "storage-full")) {
         onRefused(entries[position] as Entry);
+      } else if (onUnreadable !== undefined && result instanceof UnreadableKeyError) {
+        onUnreadable(entries[position] as Entry);
       } else if (result instanceof Error) {
         throw result;
       } else if (result !== undefined) {

@@ -3435,6 +3435,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             const ReplicateResponse = function (properties) {
                 this.drainingPartitions = [];
                 this.refusedEntries = [];
+                this.unreadableEntries = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -3445,6 +3446,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReplicateResponse.prototype.drainingPartitions = $util.emptyArray;
             ReplicateResponse.prototype.refusedEntries = $util.emptyArray;
             ReplicateResponse.prototype.backgroundShare = null;
+            ReplicateResponse.prototype.unreadableEntries = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -3475,6 +3477,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(26).uint32s(message.refusedEntries);
                 if (message.backgroundShare != null && $Object.hasOwnProperty.call(message, "backgroundShare"))
                     writer.uint32(33).double(message.backgroundShare);
+                if (message.unreadableEntries != null && message.unreadableEntries.length)
+                    writer.uint32(42).uint32s(message.unreadableEntries);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3550,6 +3554,20 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._backgroundShare = "backgroundShare";
                             continue;
                         }
+                    case 5: {
+                            if (wireType === 2) {
+                                if (!(message.unreadableEntries && message.unreadableEntries.length))
+                                    message.unreadableEntries = [];
+                                reader.uint32s(message.unreadableEntries);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.unreadableEntries && message.unreadableEntries.length))
+                                message.unreadableEntries = [];
+                            message.unreadableEntries.push(reader.uint32());
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -3598,6 +3616,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (object.backgroundShare != null)
                     message.backgroundShare = $Number(object.backgroundShare);
+                if (object.unreadableEntries) {
+                    if (!$Array.isArray(object.unreadableEntries))
+                        throw $TypeError(".dnd.v1.ReplicateResponse.unreadableEntries: array expected");
+                    message.unreadableEntries = $Array(object.unreadableEntries.length);
+                    for (let i = 0; i < object.unreadableEntries.length; ++i)
+                        message.unreadableEntries[i] = object.unreadableEntries[i] >>> 0;
+                }
                 return message;
             };
 
@@ -3612,6 +3637,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (options.arrays || options.defaults) {
                     object.drainingPartitions = [];
                     object.refusedEntries = [];
+                    object.unreadableEntries = [];
                 }
                 if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
                     object.status = $root.dnd.v1.ReplicaStatus.toObject(message.status, options, _depth + 1);
@@ -3627,6 +3653,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (message.backgroundShare != null && $Object.hasOwnProperty.call(message, "backgroundShare"))
                     object.backgroundShare = options.json && !$isFinite(message.backgroundShare) ? $String(message.backgroundShare) : message.backgroundShare;
+                if (message.unreadableEntries && message.unreadableEntries.length) {
+                    object.unreadableEntries = $Array(message.unreadableEntries.length);
+                    for (let j = 0; j < message.unreadableEntries.length; ++j)
+                        object.unreadableEntries[j] = message.unreadableEntries[j];
+                }
                 return object;
             };
 
@@ -3938,6 +3969,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReadRequest.prototype.headerKeys = $util.emptyArray;
             ReadRequest.prototype.isBackground = null;
             ReadRequest.prototype.isBulk = null;
+            ReadRequest.prototype.allowUnreadable = null;
 
             let $oneOfFields;
 
@@ -3950,6 +3982,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ReadRequest.prototype, "_isBulk", {
                 get: $util.oneOfGetter($oneOfFields = ["isBulk"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ReadRequest.prototype, "_allowUnreadable", {
+                get: $util.oneOfGetter($oneOfFields = ["allowUnreadable"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -3972,6 +4010,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(48).bool(message.isBackground);
                 if (message.isBulk != null && $Object.hasOwnProperty.call(message, "isBulk"))
                     writer.uint32(56).bool(message.isBulk);
+                if (message.allowUnreadable != null && $Object.hasOwnProperty.call(message, "allowUnreadable"))
+                    writer.uint32(64).bool(message.allowUnreadable);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4044,6 +4084,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._isBulk = "isBulk";
                             continue;
                         }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            message.allowUnreadable = reader.bool();
+                            message._allowUnreadable = "allowUnreadable";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -4092,6 +4139,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     message.isBackground = $Boolean(object.isBackground);
                 if (object.isBulk != null)
                     message.isBulk = $Boolean(object.isBulk);
+                if (object.allowUnreadable != null)
+                    message.allowUnreadable = $Boolean(object.allowUnreadable);
                 return message;
             };
 
@@ -4125,6 +4174,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.isBackground = message.isBackground;
                 if (message.isBulk != null && $Object.hasOwnProperty.call(message, "isBulk"))
                     object.isBulk = message.isBulk;
+                if (message.allowUnreadable != null && $Object.hasOwnProperty.call(message, "allowUnreadable"))
+                    object.allowUnreadable = message.allowUnreadable;
                 return object;
             };
 
@@ -4141,6 +4192,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 this.entries = [];
                 this.remainingKeys = [];
                 this.headers = [];
+                this.unreadableKeys = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -4151,6 +4203,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReadResponse.prototype.remainingKeys = $util.emptyArray;
             ReadResponse.prototype.status = null;
             ReadResponse.prototype.headers = $util.emptyArray;
+            ReadResponse.prototype.unreadableKeys = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -4178,6 +4231,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (message.headers != null && message.headers.length)
                     for (let i = 0; i < message.headers.length; ++i)
                         $root.dnd.v1.EntryHeader.encode(message.headers[i], writer.uint32(34).fork(), _depth + 1).ldelim();
+                if (message.unreadableKeys != null && message.unreadableKeys.length)
+                    for (let i = 0; i < message.unreadableKeys.length; ++i)
+                        writer.uint32(42).string(message.unreadableKeys[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4242,6 +4298,14 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.headers.push($root.dnd.v1.EntryHeader.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.unreadableKeys && message.unreadableKeys.length))
+                                message.unreadableKeys = [];
+                            message.unreadableKeys.push(reader.stringVerify());
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -4301,6 +4365,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.headers[i] = $root.dnd.v1.EntryHeader.fromObject(object.headers[i], _depth + 1);
                     }
                 }
+                if (object.unreadableKeys) {
+                    if (!$Array.isArray(object.unreadableKeys))
+                        throw $TypeError(".dnd.v1.ReadResponse.unreadableKeys: array expected");
+                    message.unreadableKeys = $Array(object.unreadableKeys.length);
+                    for (let i = 0; i < object.unreadableKeys.length; ++i)
+                        message.unreadableKeys[i] = $String(object.unreadableKeys[i]);
+                }
                 return message;
             };
 
@@ -4316,6 +4387,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.entries = [];
                     object.remainingKeys = [];
                     object.headers = [];
+                    object.unreadableKeys = [];
                 }
                 if (message.entries && message.entries.length) {
                     object.entries = $Array(message.entries.length);
@@ -4333,6 +4405,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.headers = $Array(message.headers.length);
                     for (let j = 0; j < message.headers.length; ++j)
                         object.headers[j] = $root.dnd.v1.EntryHeader.toObject(message.headers[j], options, _depth + 1);
+                }
+                if (message.unreadableKeys && message.unreadableKeys.length) {
+                    object.unreadableKeys = $Array(message.unreadableKeys.length);
+                    for (let j = 0; j < message.unreadableKeys.length; ++j)
+                        object.unreadableKeys[j] = message.unreadableKeys[j];
                 }
                 return object;
             };

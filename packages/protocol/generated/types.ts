@@ -1249,11 +1249,14 @@ export declare namespace dnd {
              */
             drainingPartitions: number[];
 
-            /** The positions in the request, from 0, of the entries that the receiver's full disk has refused. */
+            /** The positions in the request, from 0, of the entries that the receiver's disk has refused. */
             refusedEntries: number[];
 
             /** The fraction of the time that the receiver gives to long work, from 0.1 to 1. Absent means 1. */
             backgroundShare: (number|null);
+
+            /** Those of `refused_entries` whose keys the receiver cannot read. The others found its disk full. */
+            unreadableEntries: number[];
         }
 
         namespace ReplicateResponse {
@@ -1270,11 +1273,14 @@ export declare namespace dnd {
                  */
                 drainingPartitions?: number[];
 
-                /** The positions in the request, from 0, of the entries that the receiver's full disk has refused. */
+                /** The positions in the request, from 0, of the entries that the receiver's disk has refused. */
                 refusedEntries?: number[];
 
                 /** The fraction of the time that the receiver gives to long work, from 0.1 to 1. Absent means 1. */
                 backgroundShare?: (number|null);
+
+                /** Those of `refused_entries` whose keys the receiver cannot read. The others found its disk full. */
+                unreadableEntries?: number[];
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1410,6 +1416,9 @@ export declare namespace dnd {
 
             /** See ReplicateRequest.is_bulk. */
             isBulk: (boolean|null);
+
+            /** Lists the keys that cannot be read in `unreadable_keys`. Otherwise such a key fails the RPC. */
+            allowUnreadable: (boolean|null);
         }
 
         namespace ReadRequest {
@@ -1434,6 +1443,9 @@ export declare namespace dnd {
 
                 /** See ReplicateRequest.is_bulk. */
                 isBulk?: (boolean|null);
+
+                /** Lists the keys that cannot be read in `unreadable_keys`. Otherwise such a key fails the RPC. */
+                allowUnreadable?: (boolean|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1477,6 +1489,9 @@ export declare namespace dnd {
 
             /** The headers that the receiver has of `header_keys`. They always fit into the response. */
             headers: dnd.v1.EntryHeader[];
+
+            /** The keys that the receiver has failed to read, and may have. See `allow_unreadable`. */
+            unreadableKeys: string[];
         }
 
         namespace ReadResponse {
@@ -1499,6 +1514,9 @@ export declare namespace dnd {
 
                 /** The headers that the receiver has of `header_keys`. They always fit into the response. */
                 headers?: dnd.v1.EntryHeader.$Properties[];
+
+                /** The keys that the receiver has failed to read, and may have. See `allow_unreadable`. */
+                unreadableKeys?: string[];
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -174,17 +174,24 @@ export class HintDelivery {
     }
   }
 
-  /** Delivers up to `limit` hints, and returns whether that has succeeded. */
+  /** Delivers up to `limit` hints, and returns whether the delivery should go on. */
   async #deliverBatch(peer: Peer, limit: number, task: Task): Promise<boolean> {
     const { hints, events } = this.#context;
 
     // The hints are removed first, so that a write that is missed meanwhile leaves a new one.
     const keys = hints.take(peer.id, limit);
     try {
+      const unreadable: string[] = [];
       for (const [source, group] of this.#groupBySource(peer, keys)) {
-        await this.#sendEntries(peer, source, group);
+        unreadable.push(...(await this.#sendEntries(peer, source, group)));
       }
-      task.advance(keys.length);
+      unreadable.forEach((key) => hints.add(peer.id, key));
+
+      const doneCount = keys.length - unreadable.length;
+      if (doneCount === 0) {
+        return false;
+      }
+      task.advance(doneCount);
       task.total = task.done + hints.countFor(peer.id);
       return true;
     } catch (error) {
@@ -231,32 +238,43 @@ export class HintDelivery {
     return groups;
   }
 
-  async #sendEntries(target: Peer, source: Peer | "local", keys: string[]): Promise<void> {
+  /** Returns the keys that the source cannot read. */
+  async #sendEntries(target: Peer, source: Peer | "local", keys: string[]): Promise<string[]> {
     const { map, rpc, events } = this.#context;
     const { signal } = this.#shutdown;
+    const unreadable: string[] = [];
     let remaining = keys;
 
     while (remaining.length > 0) {
       // A flush may begin during any wait, so each step checks for it again.
       const isBackground = !this.#isFlushing;
       const overdueMs = isBackground ? 0 : Infinity;
-      const { entries, remainingKeys } =
+      const request = { keys: remaining, isBackground, allowUnreadable: true };
+      const { entries, remainingKeys, unreadableKeys } =
         source === "local"
-          ? await map.pacer.run(() => readBatch(map, remaining), { signal, overdueMs })
-          : await rpc.to(source).call("Read", { keys: remaining, isBackground }, signal);
+          ? await map.pacer.run(() => readBatch(map, remaining, request), { signal, overdueMs })
+          : await rpc.to(source).call("Read", request, signal);
       if (remainingKeys.length >= remaining.length) {
         throw new Error(`Cannot deliver hints: none of ${remaining.length} keys was read`);
       }
+
+      const count = remaining.length - remainingKeys.length - unreadableKeys.length;
+      unreadable.push(...unreadableKeys);
+      remaining = remainingKeys;
+      if (count === 0) {
+        continue;
+      }
+
       const isUrgent = this.#isFlushing;
       await rpc.to(target).call("Repair", { update: { entries }, isUrgent }, signal);
 
-      events.emit("hints", { result: "delivered", count: remaining.length - remainingKeys.length });
-      remaining = remainingKeys;
+      events.emit("hints", { result: "delivered", count });
 
       const wait = this.#waits.get(target.id);
       if (wait !== undefined) {
         wait.lastProgressAt = performance.now();
       }
     }
+    return unreadable;
   }
 }

@@ -25,6 +25,7 @@ import { displayName, type Peer } from "../peer.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 import type { Quarantine } from "../replica/quarantine.ts";
+import { unreadableError } from "../replica/read.ts";
 import { registerKey } from "../replica/registers.ts";
 import type { ReadResponse, ReplicaResponse, VoteResponse } from "../replica/replica.ts";
 import { drainingError } from "../replica/write.ts";
@@ -238,7 +239,7 @@ export class PeerChannel {
    * Sends a write, and resolves once the peer has it on disk. A queued write is never dropped. One
    * that does not fit into the queue or onto the disk, or whose RPC fails, leaves a hint.
    *
-   * @throws {DndError} `storage-full`
+   * @throws {DndError} `storage-full`, or `storage-failed` if the peer cannot read the key
    * @throws {Error} if the RPC fails, the partition is draining on the peer, or the queue is full
    */
   replicate(entry: Entry, { isBackground }: Origin = {}): Promise<ReplicaResponse> {
@@ -347,7 +348,7 @@ export class PeerChannel {
       }
       if (refused.has(position)) {
         this.#node.hints.add(this.#peer.id, key);
-        return diskFullError();
+        return response.unreadableEntries.includes(position) ? unreadableError() : diskFullError();
       }
       return { isInSync: inSync.has(partition) };
     });
@@ -375,6 +376,7 @@ export class PeerChannel {
       keys,
       headerKeys: [...wanted.header],
       requireCaughtUp,
+      allowUnreadable: true,
       isBulk: isBulk(requests),
     });
     if (keys.length > 0 && response.remainingKeys.length >= keys.length) {
@@ -386,11 +388,15 @@ export class PeerChannel {
     const headers = new Map(response.headers.map((header) => [header.key, header]));
     const records = { entry: entries, header: headers };
     const remaining = new Set(response.remainingKeys);
-    return requests.map(({ key, form }) =>
-      form === "entry" && remaining.has(key)
+    const unreadable = new Set(response.unreadableKeys);
+    return requests.map(({ key, form }) => {
+      if (unreadable.has(key)) {
+        return unreadableError();
+      }
+      return form === "entry" && remaining.has(key)
         ? DEFERRED
-        : { record: records[form].get(key), isInSync: inSync.has(partitionOf(key)) },
-    );
+        : { record: records[form].get(key), isInSync: inSync.has(partitionOf(key)) };
+    });
   }
 
   async #sendPaxos(messages: PaxosMessage[]): Promise<ItemResult<VoteResponse>[]> {

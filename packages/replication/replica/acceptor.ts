@@ -6,7 +6,7 @@
 // after a higher promise is stored all the same. That is harmless, because a stored proposal is not
 // a vote: the response shows the higher ballot, and the proposer counts it as a refusal.
 import { DndError } from "@dnd/api";
-import type { PaxosMessage, Vote } from "@dnd/protocol";
+import { type Entry, isInternalKey, ownerOf, type PaxosMessage, type Vote } from "@dnd/protocol";
 import { checkEntry, checkKey, versionTime } from "@dnd/store/replica";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
@@ -21,10 +21,15 @@ import { isWritable, type ReplicaContext, trackCoverage } from "./replica.ts";
 
 export const EMPTY_VOTE: Vote = { highestBallot: "", acceptedBallot: "", isDeferred: false };
 const DEFERRED_VOTE: Vote = { ...EMPTY_VOTE, isDeferred: true };
+const UNREADABLE_VOTE: Vote = {
+  ...EMPTY_VOTE,
+  abstention: "the key cannot be read; check the log and the disk",
+};
 
 /**
  * Votes on each message, with one write for all of them. Once the values that answer Prepares fill
- * a response, the remaining ones are deferred.
+ * a response, the remaining ones are deferred. The acceptor abstains for a key if it cannot read its
+ * entry or a register.
  *
  * @throws {DndError} if a message is invalid, or the store fails
  */
@@ -52,9 +57,13 @@ export async function voteOnAll(
     }
   }
 
-  await map.merge(admitted.map(toRegister));
+  const unreadable = new Set<string>();
+  const onUnreadable = (key: string) => unreadable.add(isInternalKey(key) ? ownerOf(key) : key);
+  const mergeOptions = { onUnreadable: ({ key }: Entry) => onUnreadable(key) };
+
+  await map.merge(admitted.map(toRegister), mergeOptions);
   const promiseKeys = admitted.map(({ key }) => promiseKey(key));
-  const promises = await reader.readAll(promiseKeys, "header");
+  const promises = await reader.readAll(promiseKeys, "header", onUnreadable);
 
   // Refuse an old ballot, because the higher promise that should block it may have expired and been
   // removed. The check follows the read, in case the process paused before it. It uses the
@@ -76,9 +85,14 @@ export async function voteOnAll(
     }
   });
 
-  const answers = promised.length === 0 ? [] : await answerPrepares(map, promised, isDiskFull);
+  const answers =
+    promised.length === 0 ? [] : await answerPrepares(map, promised, isDiskFull, onUnreadable);
   promised.forEach((message, position) => votes.set(message, answers[position] ?? DEFERRED_VOTE));
-  return { votes: messages.map((message) => votes.get(message) as Vote), covered: covered() };
+
+  // The votes above take an unreadable record for absent, which could hide a promise or a decision.
+  const voteOn = (message: PaxosMessage) =>
+    unreadable.has(message.key) ? UNREADABLE_VOTE : (votes.get(message) as Vote);
+  return { votes: messages.map(voteOn), covered: covered() };
 }
 
 /** Returns the votes for as many promised Prepares as fit into a response, and at least one. */
@@ -86,12 +100,13 @@ async function answerPrepares(
   { reader }: ReplicaContext["map"],
   prepares: readonly PaxosMessage[],
   isDiskFull: boolean,
+  onUnreadable: (key: string) => void,
 ): Promise<Vote[]> {
   // The headers cost no extra reads, because the Accept and the commit then find them in the cache.
   // They also save looking for the values that do not exist.
   const keys = prepares.map(({ key }) => key);
   const proposalKeys = keys.map(proposalKey);
-  const headers = await reader.readAll([...keys, ...proposalKeys], "header");
+  const headers = await reader.readAll([...keys, ...proposalKeys], "header", onUnreadable);
 
   let count = 0;
   for (let bytes = 0; count < keys.length && bytes <= MAX_MESSAGE_BYTES; count++) {
@@ -100,8 +115,8 @@ async function answerPrepares(
 
   // Read the proposal before the entry. A proposal may be removed as soon as the entry covers it,
   // so in the other order a vote could have the old entry and no proposal, and miss the result.
-  const proposals = await reader.readAll(proposalKeys.slice(0, count), "entry");
-  const entries = await reader.readAll(keys.slice(0, count), "entry");
+  const proposals = await reader.readAll(proposalKeys.slice(0, count), "entry", onUnreadable);
+  const entries = await reader.readAll(keys.slice(0, count), "entry", onUnreadable);
 
   return proposals.map((accepted, position) => ({
     highestBallot: later(prepares[position]?.ballot, accepted?.version),

@@ -1,7 +1,7 @@
 // A coordinator uses its own replica as it uses a peer's, only without encoding.
 import { batched } from "@dnd/async";
 import { type Entry, partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
-import { diskFullError, type RecordForm, type Records } from "@dnd/store/replica";
+import type { RecordForm, Records } from "@dnd/store/replica";
 import { voteOnAll } from "./acceptor.ts";
 import {
   isWritable,
@@ -11,7 +11,7 @@ import {
   trackCoverage,
   type VoteResponse,
 } from "./replica.ts";
-import { drainingError, mergeWhatFits } from "./write.ts";
+import { drainingError, mergeReplicated } from "./write.ts";
 
 export class LocalReplica {
   /** If this node is slow, asking a peer instead would not help. */
@@ -49,10 +49,7 @@ export class LocalReplica {
     if (!isWritable(placement, entry.key)) {
       throw drainingError(partition);
     }
-    const { refused } = await mergeWhatFits(this.#context, [entry], "write");
-    if (refused.length > 0) {
-      throw diskFullError();
-    }
+    await mergeReplicated(this.#context, [entry], "write");
     return { isInSync: placement.states.isInSync(partition) };
   }
 
@@ -64,20 +61,11 @@ export class LocalReplica {
     const batch = voteOnAll(this.#context, messages);
 
     return messages.map((message, position) =>
-      batch.then(
-        ({ votes, covered }) => {
-          const vote = votes[position] as Vote;
-          const isInSync = covered.has(partitionOf(message.key));
-          return vote.isDeferred ? this.vote(message) : { vote, isInSync };
-        },
-        (error: unknown) => {
-          if (messages.length === 1) {
-            throw error;
-          }
-          // One unreadable key must not fail the updates of the others.
-          return this.#voteOn([message])[0] as Promise<VoteResponse>;
-        },
-      ),
+      batch.then(({ votes, covered }) => {
+        const vote = votes[position] as Vote;
+        const isInSync = covered.has(partitionOf(message.key));
+        return vote.isDeferred ? this.vote(message) : { vote, isInSync };
+      }),
     );
   }
 }

@@ -1,3 +1,4 @@
+import { DndError } from "@dnd/api";
 import { SLICE_ENTRIES } from "@dnd/async";
 import { type Entry, type Messages, partitionOf, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
@@ -13,28 +14,44 @@ interface Batch {
   entries: Entry[];
   /** The keys that did not fit. */
   remainingKeys: string[];
+  /** The keys that could not be read. None of them is in `remainingKeys`. */
+  unreadableKeys: string[];
 }
 
 /**
  * Reads the entries and tombstones of as many keys as are likely to fit into one RPC message, and
  * always of at least one. Keys that the store does not have are skipped.
+ *
+ * @throws {DndError} `storage-failed` if a key cannot be read, unless `allowUnreadable` is set
  */
-export async function readBatch(map: VersionedMap, keys: readonly string[]): Promise<Batch> {
+export async function readBatch(
+  map: VersionedMap,
+  keys: readonly string[],
+  { allowUnreadable }: { allowUnreadable?: boolean | undefined } = {},
+): Promise<Batch> {
   const limit = Math.min(keys.length, MAX_MESSAGE_ENTRIES);
   const entries: Entry[] = [];
+  const unreadable = new Set<string>();
+  const onUnreadable = allowUnreadable === true ? (key: string) => unreadable.add(key) : undefined;
   let keysRead = 0;
   let bytes = 0;
   let concurrency = INITIAL_CONCURRENCY;
   let expectedBytes = 1;
 
+  const toBatch = (): Batch => ({
+    entries,
+    remainingKeys: keys.slice(keysRead).filter((key) => !unreadable.has(key)),
+    unreadableKeys: [...unreadable],
+  });
+
   while (keysRead < limit && concurrency > 0) {
     const chunk = keys.slice(keysRead, Math.min(keysRead + concurrency, limit));
-    for (const entry of await map.reader.readAll(chunk, "entry")) {
+    for (const entry of await map.reader.readAll(chunk, "entry", onUnreadable)) {
       const size = entry?.value?.length ?? 0;
       bytes += size;
       expectedBytes = Math.max(expectedBytes, size);
       if (bytes > MAX_MESSAGE_BYTES && entries.length > 0) {
-        return { entries, remainingKeys: keys.slice(keysRead) };
+        return toBatch();
       }
       if (entry !== undefined) {
         entries.push(entry);
@@ -48,21 +65,34 @@ export async function readBatch(map: VersionedMap, keys: readonly string[]): Pro
     concurrency = Math.min(MAX_CONCURRENCY, expectedToFit);
     expectedBytes = Math.ceil(expectedBytes / 2);
   }
-  return { entries, remainingKeys: keys.slice(keysRead) };
+  return toBatch();
 }
 
 export async function handleRead(
   { map, placement }: ReplicaContext,
-  { keys, headerKeys, requireCaughtUp }: Messages["ReadRequest"],
+  { keys, headerKeys, requireCaughtUp, allowUnreadable }: Messages["ReadRequest"],
 ): Promise<RpcResponse<"Read">> {
   const covered = trackCoverage(placement, { requireCaughtUp });
+  const unreadableKeys: string[] = [];
+  const onUnreadable =
+    allowUnreadable === true ? (key: string) => unreadableKeys.push(key) : undefined;
+
   // Headers are small, so all of them fit into the response.
   const [batch, found] = await Promise.all([
-    readBatch(map, keys),
-    map.reader.readAll(headerKeys, "header"),
+    readBatch(map, keys, { allowUnreadable }),
+    map.reader.readAll(headerKeys, "header", onUnreadable),
   ]);
   const headers = found.filter((header) => header !== undefined);
-  return { status: replicaStatus(placement, covered()), headers, ...batch };
+  unreadableKeys.push(...batch.unreadableKeys);
+  return { status: replicaStatus(placement, covered()), headers, ...batch, unreadableKeys };
+}
+
+/** The error for a key that a replica cannot read. It may reach peers, so it names no key. */
+export function unreadableError(): DndError {
+  return new DndError(
+    "storage-failed",
+    "A replica cannot read the key. Check its log and its disk",
+  );
 }
 
 export async function handleFetchPartitions(

@@ -7,34 +7,48 @@ import {
   type RpcResponse,
 } from "@dnd/protocol";
 import { diskFullError } from "@dnd/store/replica";
+import { unreadableError } from "./read.ts";
 import { withoutObsoleteRegisters } from "./registers.ts";
 import { isWritable, type ReplicaContext, replicaStatus } from "./replica.ts";
+
+interface MergeResult {
+  /** The entries that were newer than the local ones, and have replaced them. */
+  stored: Entry[];
+  /** The entries that the disk has refused. */
+  refused: Entry[];
+  /** Those of `refused` whose keys cannot be read. For the others, the disk had no space. */
+  unreadable: Entry[];
+}
 
 /**
  * Stores entries from a coordinator or another replica. If the disk refuses some of them, their
  * partitions become stale, because other replicas may have stored them.
  *
  * @param origin only a `write` is published, and dropped by a draining partition
- * @returns the entries that were newer than the local ones, by whether the disk had space for them
  * @throws {DndError} if the entries are invalid, or the store fails
  */
-export async function mergeWhatFits(
+async function mergeWhatFits(
   { map, placement, publish }: ReplicaContext,
   received: readonly Entry[],
   origin: "write" | "repair" = "repair",
-): Promise<{ stored: Entry[]; refused: Entry[] }> {
+): Promise<MergeResult> {
   const isAccepted = ({ key }: Entry) => isWritable(placement, key);
   const entries = origin === "write" ? received.filter(isAccepted) : received;
   const refused: Entry[] = [];
+  const unreadable: Entry[] = [];
   try {
     const hasRegisters = entries.some(({ key }) => isInternalKey(key));
     const needed = hasRegisters ? await withoutObsoleteRegisters(map, entries) : entries;
-    const stored = await map.merge(needed, { onRefused: (entry) => refused.push(entry) });
+    const stored = await map.merge(needed, {
+      onRefused: (entry) => refused.push(entry),
+      onUnreadable: (entry) => unreadable.push(entry),
+    });
+    refused.push(...unreadable);
     placement.markMissed(refused);
     if (origin === "write") {
       publish(stored);
     }
-    return { stored, refused };
+    return { stored, refused, unreadable };
   } catch (error) {
     if (isDiskError(error)) {
       placement.markMissed(entries);
@@ -43,14 +57,15 @@ export async function mergeWhatFits(
   }
 }
 
-/** Like {@linkcode mergeWhatFits}, but fails with `storage-full` unless all entries fit. */
+/** Like {@linkcode mergeWhatFits}, but fails if the disk refuses any entry. */
 export async function mergeReplicated(
   context: ReplicaContext,
   entries: readonly Entry[],
+  origin: "write" | "repair" = "repair",
 ): Promise<Entry[]> {
-  const { stored, refused } = await mergeWhatFits(context, entries);
+  const { stored, refused, unreadable } = await mergeWhatFits(context, entries, origin);
   if (refused.length > 0) {
-    throw diskFullError();
+    throw unreadable.length > 0 ? unreadableError() : diskFullError();
   }
   return stored;
 }
@@ -66,7 +81,7 @@ export async function handleReplicate(
   const findDraining = () =>
     entries.filter(({ key }) => !isWritable(placement, key)).map(({ key }) => partitionOf(key));
   const wereDraining = findDraining();
-  const { stored, refused } = await mergeWhatFits(context, entries, "write");
+  const { stored, refused, unreadable } = await mergeWhatFits(context, entries, "write");
 
   for (const entry of stored) {
     // While this node hands a partition off, the coordinator may not know the new replicas yet. If
@@ -81,8 +96,15 @@ export async function handleReplicate(
 
   const drainingPartitions = [...new Set([...wereDraining, ...findDraining()])];
   const refusedEntries = refused.map((entry) => entries.indexOf(entry));
+  const unreadableEntries = unreadable.map((entry) => entries.indexOf(entry));
   const backgroundShare = context.map.pacer.share;
-  return { drainingPartitions, refusedEntries, backgroundShare, status: replicaStatus(placement) };
+  return {
+    drainingPartitions,
+    refusedEntries,
+    unreadableEntries,
+    backgroundShare,
+    status: replicaStatus(placement),
+  };
 }
 
 /** The error for a write that a replica refuses because it is handing the partition off. */

@@ -18,6 +18,7 @@ import type { Clock } from "../model/clock.ts";
 import { closedError } from "../store_error.ts";
 import type { DigestTracker } from "./digest_tracker.ts";
 import { type BulkLoad, IndexLookup } from "./index_lookup.ts";
+import { readIsolated } from "./isolated_read.ts";
 import type { KeyCounter } from "./key_counter.ts";
 import type { CommitEvent } from "./map_events.ts";
 import type { RecordCache } from "./record_cache.ts";
@@ -201,7 +202,7 @@ export class GroupCommit {
     }
 
     const availableBytes = await this.#database.availableBytes({ allowsRecent: true });
-    const headers = await this.#readHeaders(mutations);
+    const { headers, readErrors } = await this.#readHeaders(mutations);
 
     const group = new WriteGroup({
       headers,
@@ -211,7 +212,7 @@ export class GroupCommit {
     await this.#restoreIndexRows(group);
     const results = mutations.map((mutation) => {
       try {
-        return group.apply(mutation);
+        return readErrors.get(mutation.key) ?? group.apply(mutation);
       } catch (error) {
         return error as Error;
       }
@@ -229,7 +230,9 @@ export class GroupCommit {
   }
 
   /** Reads the headers of the group's keys. A corrupted row is reported, and left out. */
-  async #readHeaders(mutations: Mutation[]): Promise<Map<string, EntryHeader>> {
+  async #readHeaders(
+    mutations: Mutation[],
+  ): Promise<{ headers: Map<string, EntryHeader>; readErrors: Map<string, Error> }> {
     const { cache } = this.#options;
     for (const { key } of mutations.filter(({ bypassesCache }) => bypassesCache)) {
       cache.invalidate(key);
@@ -250,8 +253,21 @@ export class GroupCommit {
       }
     }
 
-    const contents = uncachedKeys.length === 0 ? [] : await this.#index.read(uncachedKeys);
-    for (const [key, content] of contents) {
+    const readIndexRows = async (wanted: string[]) => {
+      const rows = await this.#index.read(wanted);
+      return wanted.map((key) => rows.get(key));
+    };
+    const contents =
+      uncachedKeys.length === 0 ? [] : await readIsolated(uncachedKeys, readIndexRows);
+
+    const readErrors = new Map<string, Error>();
+    for (const [position, key] of uncachedKeys.entries()) {
+      const content = contents[position];
+      if (content instanceof Error) {
+        readErrors.set(key, content);
+        continue;
+      }
+
       const header = decodeIndexRow(content, key);
       if (header !== undefined) {
         headers.set(key, header);
@@ -259,7 +275,7 @@ export class GroupCommit {
         this.reportCorruption(key, { isIndexRowLost: true });
       }
     }
-    return headers;
+    return { headers, readErrors };
   }
 
   /**

@@ -1,11 +1,12 @@
 // The read path. Reads bypass the write queue and never return corrupted data. When the rows of a
 // key look inconsistent, the reader requests a repair, which checks them again inside that queue.
 // The read waits for the repair and fails with it, so a lost key is reported before it is absent.
-import { DndError } from "@dnd/api";
+import { DndError, hasCode } from "@dnd/api";
 import { batched, DEFERRED, type ItemResult, type Pacer } from "@dnd/async";
 import { BUCKET_COUNT, BUCKETS_PER_PARTITION, type Entry, type EntryHeader } from "@dnd/protocol";
 import type { Database, Row, RowRange } from "../database.ts";
 import { hasValue, type RecordForm, type Records, tombstoneOf } from "../model/header.ts";
+import { readIsolated } from "./isolated_read.ts";
 import type { CacheHit, RecordCache } from "./record_cache.ts";
 import {
   decodeIndexRow,
@@ -115,16 +116,28 @@ export class RecordReader {
     return intact[form];
   }
 
-  /** Like `read`, for several keys at once. Only those that are not cached cost a promise. */
+  /**
+   * Like `read`, for several keys at once. Only those that are not cached cost a promise.
+   *
+   * @param onUnreadable receives each key that the disk fails to read or repair. Its record is then
+   *   undefined, although it may exist. Default: such a key fails the whole call.
+   */
   async readAll<F extends RecordForm>(
     keys: readonly string[],
     form: F,
+    onUnreadable?: (key: string) => void,
   ): Promise<(Records[F] | undefined)[]> {
     const reads: Promise<unknown>[] = [];
     const records: (Records[F] | undefined)[] = keys.map((key, position) => {
       const hit = this.peek(key, form);
       if (hit === undefined) {
-        reads.push(this.read(key, form).then((record) => (records[position] = record)));
+        const onError = (error: unknown) => {
+          if (onUnreadable === undefined || !hasCode(error, "storage-failed", "storage-full")) {
+            throw error;
+          }
+          onUnreadable(key);
+        };
+        reads.push(this.read(key, form).then((record) => (records[position] = record), onError));
       }
       return hit?.record;
     });
@@ -304,7 +317,7 @@ export class RecordReader {
    * by then can withdraw its reads.
    */
   async #readRows(rowNames: string[]): Promise<ItemResult<Buffer | undefined>[]> {
-    const rows: (Buffer | undefined)[] = [];
+    const rows: (Buffer | undefined | Error)[] = [];
     let totalBytes = 0;
 
     while (rows.length < rowNames.length && totalBytes < TARGET_BYTES_PER_TRIP) {
@@ -315,8 +328,13 @@ export class RecordReader {
         valueCount += Number(rowName === valueRow(keyOfRow(rowName)));
       }
 
-      const trip = await this.#database.getEach(rowNames.slice(rows.length, end));
-      const bytes = trip.reduce((sum, row) => sum + (row?.length ?? 0), 0);
+      const trip = await readIsolated(rowNames.slice(rows.length, end), (names) =>
+        this.#database.getEach(names),
+      );
+      const bytes = trip.reduce(
+        (sum, row) => sum + (row instanceof Uint8Array ? row.length : 0),
+        0,
+      );
       rows.push(...trip);
       totalBytes += bytes;
       if (valueCount > 0) {

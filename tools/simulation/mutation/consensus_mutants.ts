@@ -182,6 +182,12 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "return false",
     caughtBy: "proposal-after-expired-write",
   },
+  "consensus: a lease begins before the previous one ends": {
+    file: "replication/atomic/evaluate.ts",
+    original: "now = notBeforeExpiry(now, state, clock);",
+    replacement: "",
+    caughtBy: "lease-after-early-expiry",
+  },
   "consensus: a proposal inherits a short tombstone": {
     file: "replication/atomic/evaluate.ts",
     original: "request.mayLeaveShortTombstone === true &&",
@@ -236,7 +242,7 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   // Acceptors
   "consensus: an acceptor reads its promise before it stores a proposal": {
     file: "replication/replica/acceptor.ts",
-    original: "await map.merge(admitted.map(toRegister));",
+    original: "await map.merge(admitted.map(toRegister), mergeOptions);",
     replacement: `
       const before = await reader.readAll(admitted.map((m) => promiseKey(m.key)), "header");
       await map.merge(admitted.map(toRegister));

@@ -38,6 +38,42 @@ export const STORAGE_MUTANTS: Record<string, Mutant> = {
     replacement: "",
     caughtBy: "slow-commit-during-handoff",
   },
+  "an unreadable key fails the reads beside it": {
+    file: "store/storage/isolated_read.ts",
+    original: "readIsolated([name], read)",
+    replacement: "read([name])",
+    caughtBy: "unreadable-on-coordinator-reads",
+  },
+  "a commit takes an unreadable key for absent": {
+    file: "store/storage/group_commit.ts",
+    original: "readErrors.get(mutation.key) ??",
+    replacement: "",
+    caughtBy: "unreadable-during-commit",
+  },
+  "a write of an unreadable key is acknowledged": {
+    file: "replication/replica/write.ts",
+    original: "refused.push(...unreadable);",
+    replacement: "",
+    caughtBy: "unreadable-during-commit",
+  },
+  "a coordinator takes an unreadable key for absent": {
+    file: "replication/peers/peer_channel.ts",
+    original: "unreadable.has(key)",
+    replacement: "false",
+    caughtBy: "unreadable-on-peer-reads",
+  },
+  "an acceptor votes on an unreadable key": {
+    file: "replication/replica/acceptor.ts",
+    original: "unreadable.has(message.key)",
+    replacement: "false",
+    caughtBy: "unreadable-on-peer-prepares",
+  },
+  "the hint of an unreadable key is dropped": {
+    file: "replication/peers/hint_delivery.ts",
+    original: "unreadable.push(...unreadableKeys);",
+    replacement: "",
+    caughtBy: "unreadable-hint",
+  },
   "a corrupted row reads as absent": {
     file: "store/storage/record_reader.ts",
     original: "return record && { record };",

@@ -24,6 +24,7 @@ import { SLOPPY_UPDATE_SCENARIOS } from "./sloppy_updates.ts";
 import { SLOW_REPLICA_SCENARIOS } from "./slow_replicas.ts";
 import { STARTUP_SCENARIOS } from "./startup.ts";
 import { STORAGE_SCENARIOS } from "./storage.ts";
+import { UNREADABLE_KEY_SCENARIOS } from "./unreadable_keys.ts";
 import { UPDATE_SCENARIOS } from "./updates.ts";
 import { WITHDRAWAL_SCENARIOS } from "./withdrawal.ts";
 
@@ -53,6 +54,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...HINT_SCENARIOS,
   ...STORAGE_SCENARIOS,
   ...FAILING_READ_SCENARIOS,
+  ...UNREADABLE_KEY_SCENARIOS,
   ...FULL_DISK_SCENARIOS,
   ...CLOCK_SCENARIOS,
   ...DATA_LOSS_SCENARIOS,

@@ -1,0 +1,86 @@
+// Requests share RPCs, reads of the disk and commits. A key that a replica cannot read must fail
+// alone, and must never count as absent, stored or voted on.
+import { hasCode } from "@dnd/api";
+import type { SimulatedNode } from "../cluster/node.ts";
+import { invariant } from "../invariant_violation.ts";
+import { SECOND_MS, sleep } from "../virtual_time.ts";
+import { put, VALUE } from "./fixtures.ts";
+import { awaitThat } from "./long_work.ts";
+import type { Scenario } from "./scenario.ts";
+
+const UNREADABLE_KEY = "unreadable";
+const READABLE_KEYS = Array.from({ length: 20 }, (_, index) => `key${index}`);
+const ALL_KEYS = READABLE_KEYS.toSpliced(10, 0, UNREADABLE_KEY);
+
+type Request = (coordinator: SimulatedNode, key: string) => Promise<unknown>;
+
+const REQUESTS: Record<string, Request> = {
+  reads: ({ replicator }, key) => replicator.execute({ op: "get", key }, { r: "quorum" }),
+  writes: (coordinator, key) => put(coordinator, { key, w: "quorum" }),
+  updates: ({ replicator }, key) => replicator.execute({ op: "increment", key, by: 1 }),
+  // An update that changes nothing relies on its Prepare alone.
+  prepares: ({ replicator }, key) =>
+    replicator.execute({ op: "modify", key, change: () => ({ result: undefined }) }),
+};
+
+export const UNREADABLE_KEY_SCENARIOS: readonly Scenario[] = [
+  ...Object.entries(REQUESTS).flatMap(([kind, request]) =>
+    (["peer", "coordinator"] as const).map((role): Scenario => ({
+      id: `unreadable-on-${role}-${kind}`,
+      title: `fails only one of a batch of ${kind} if a key is unreadable on the ${role}`,
+      size: 2,
+      async run(_cluster, [coordinator, peer]) {
+        failReadsOfKey({ coordinator, peer }[role]);
+        await assertFailsAlone((key) => request(coordinator, key));
+      },
+    })),
+  ),
+  {
+    id: "unreadable-during-commit",
+    title: "acknowledges the other writes of a commit in which a key is unreadable",
+    size: 2,
+    async run(_cluster, [coordinator, peer]) {
+      // The first phase finds the keys absent without the disk, so that only the commit reads it.
+      peer.map.reader.readAll = async (keys) => keys.map(() => undefined);
+      failReadsOfKey(peer);
+
+      await assertFailsAlone((key) => put(coordinator, { key, w: "quorum" }));
+    },
+  },
+  {
+    id: "unreadable-hint",
+    title: "delivers the other hints while a key is unreadable, and its own afterwards",
+    size: 2,
+    async run({ network }, [coordinator, peer]) {
+      network.shouldDrop = () => true;
+      await Promise.all(ALL_KEYS.map((key) => put(coordinator, { key, w: "one" })));
+      await sleep(6 * SECOND_MS);
+      failReadsOfKey(coordinator);
+      coordinator.map.reader.peek = () => undefined;
+      network.shouldDrop = ({ name }) => name === "GetDigests";
+
+      const isDelivered = (key: string) => peer.map.get(key) === VALUE;
+      await awaitThat("the other hints are delivered", () => READABLE_KEYS.every(isDelivered));
+      invariant(!isDelivered(UNREADABLE_KEY), "The key was readable");
+
+      coordinator.disk.shouldFailRead = () => false;
+      await awaitThat("the last hint is delivered", () => isDelivered(UNREADABLE_KEY));
+    },
+  },
+];
+
+function failReadsOfKey({ disk }: SimulatedNode): void {
+  disk.shouldFailRead = (kind, rowName) => kind === "get" && rowName.includes(UNREADABLE_KEY);
+}
+
+async function assertFailsAlone(request: (key: string) => Promise<unknown>): Promise<void> {
+  const results = await Promise.allSettled(ALL_KEYS.map(request));
+  const failed = ALL_KEYS.filter((_, position) => results[position]?.status === "rejected");
+  invariant(failed.join() === UNREADABLE_KEY, `${failed.length} keys failed: ${failed.join()}`);
+  invariant(
+    results.every(
+      (result) => result.status === "fulfilled" || !hasCode(result.reason, "storage-full"),
+    ),
+    "An unreadable key was reported as a full disk",
+  );
+}
