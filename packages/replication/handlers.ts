@@ -11,7 +11,7 @@ import type { ChangeFeed } from "./change_feed.ts";
 import type { Heartbeats } from "./heartbeat/heartbeats.ts";
 import type { HintDelivery } from "./peers/hint_delivery.ts";
 import { PartitionSet } from "./placement/partition_set.ts";
-import { voteOnAll } from "./replica/acceptor.ts";
+import { checkMessage, voteOnAll } from "./replica/acceptor.ts";
 import { countLocal } from "./replica/count_page.ts";
 import { handleGetDigests } from "./replica/digests.ts";
 import { listLocal } from "./replica/list_page.ts";
@@ -83,6 +83,7 @@ const handlers: Handlers = {
   },
 
   async Paxos(context, { messages }) {
+    messages.forEach(checkMessage);
     const { votes, covered } = await voteOnAll(context, messages);
     return { votes, status: replicaStatus(context.placement, covered) };
   },

@@ -28,17 +28,16 @@ const UNREADABLE_VOTE: Vote = {
 
 /**
  * Votes on each message, with one write for all of them. Once the values that answer Prepares fill
- * a response, the remaining ones are deferred. The acceptor abstains for a key if it cannot read its
- * entry or a register.
+ * a response, the remaining ones are deferred. The acceptor abstains for a key if it cannot read
+ * its entry or a register.
  *
- * @throws {DndError} if a message is invalid, or the store fails
+ * @param messages must have passed {@linkcode checkMessage}
+ * @throws {DndError} if the store fails
  */
 export async function voteOnAll(
   { map, placement }: ReplicaContext,
   messages: PaxosMessage[],
 ): Promise<{ votes: Vote[]; covered: PartitionSet }> {
-  messages.forEach(checkMessage);
-
   const { reader, clock } = map;
   const covered = trackCoverage(placement);
   const isDiskFull = (await map.disk.availableBytes({ allowsRecent: true })) === 0;
@@ -136,7 +135,7 @@ function later(ballot = "", other = ""): string {
  * Refuses a proposal with an invalid entry. Every later round would adopt it and fail to commit it,
  * which would block the key for good.
  */
-function checkMessage({ key, proposal }: PaxosMessage): void {
+export function checkMessage({ key, proposal }: PaxosMessage): void {
   checkKey(key);
   if (proposal === undefined) {
     return;

@@ -2,7 +2,7 @@
 import { batched } from "@dnd/async";
 import { type Entry, partitionOf, type PaxosMessage, type Vote } from "@dnd/protocol";
 import type { RecordForm, Records } from "@dnd/store/replica";
-import { voteOnAll } from "./acceptor.ts";
+import { checkMessage, voteOnAll } from "./acceptor.ts";
 import {
   isWritable,
   type ReadResponse,
@@ -54,6 +54,7 @@ export class LocalReplica {
   }
 
   async vote(message: PaxosMessage): Promise<VoteResponse> {
+    checkMessage(message);
     return await this.#enqueuePaxos(message);
   }
 
