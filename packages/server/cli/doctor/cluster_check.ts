@@ -2,7 +2,7 @@ import { decode } from "@dnd/protocol";
 import { isRpcError, PeerClient } from "@dnd/replication";
 import { CHECK_TIMEOUT_MS, type CheckOptions, type CheckResult, failed, passed } from "./check.ts";
 
-/** Reports that the node has no cluster yet, and each join that fails because cluster ids differ. */
+/** Reports that the node has no cluster, and each join that fails because cluster ids differ. */
 export async function checkClusterId(
   address: string,
   { cluster, keyring }: CheckOptions,
