@@ -48,7 +48,7 @@ export function summarize(state: ClusterState): Summary {
   if (state.isDisconnected) {
     return describeLostConnection(state);
   }
-  if (state.cluster.issues.some(({ code }) => code === "awaiting-cluster")) {
+  if (state.cluster.clusterId === null) {
     return describeWaitingNode(state);
   }
 

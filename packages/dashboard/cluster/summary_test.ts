@@ -79,7 +79,7 @@ function clusterState(overrides: Overrides = {}): ClusterState {
       node: "a",
       name: "a",
       version: "1.0.0",
-      clusterId: null,
+      clusterId: "9b71ff01a73b3793",
       issues: [],
       digest: "",
       keys: 1,
@@ -209,7 +209,7 @@ describe("summarize()", () => {
 
   it("passes no verdict on a cluster that the node has not joined", () => {
     const state = clusterState({ names: ["a"], ring: UNAVAILABLE });
-    state.cluster.issues = [{ code: "awaiting-cluster", message: "Any wording" }];
+    state.cluster.clusterId = null;
 
     const { title, facts } = summarize(state);
 

@@ -160,15 +160,15 @@ export class GossipNode extends EventEmitter<GossipEvents> {
   }
 
   /**
-   * Enters a cluster: a new one, or that of an `offer` event. Save the id first, because the node
-   * announces itself at once, to its seeds and to the member at the `host:port` in `through`.
+   * Enters a cluster: a new one, or that of an `offer` event, with its member. Save both first,
+   * because the node announces itself at once.
    *
    * @throws {TypeError} unless the id has 16 lowercase hexadecimal digits
    * @throws {Error} if this node has had a peer, whose cluster it would merge with the other
    */
-  async setClusterId(clusterId: string, { through }: { through?: string } = {}): Promise<void> {
+  async setClusterId(clusterId: string, member?: ClusterOffer["member"]): Promise<void> {
     checkClusterId(clusterId);
-    await this.#engine.call("setClusterId", clusterId, through);
+    await this.#engine.call("setClusterId", clusterId, member);
   }
 
   /**

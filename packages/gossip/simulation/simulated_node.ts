@@ -152,8 +152,8 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
   }
 
   /** See `GossipNode.setClusterId`. */
-  setClusterId(clusterId: string, { through }: { through?: string } = {}): void {
-    this.#swim?.setClusterId(clusterId, through);
+  setClusterId(clusterId: string, member?: ClusterOffer["member"]): void {
+    this.#swim?.setClusterId(clusterId, member);
   }
 
   /** See `GossipNode.markEstablished`. */

@@ -58,7 +58,7 @@ export function addServerNode(
 ): SimulatedNode {
   const clusterId = seeds.length > 0 ? null : String(simulation.nodes.length).padStart(16, "f");
   const node = simulation.add({ seeds, start, clusterId });
-  node.on("offer", (offer) => node.setClusterId(offer.clusterId, { through: offer.address }));
+  node.on("offer", (offer) => node.setClusterId(offer.clusterId, offer.member));
   return node;
 }
 

@@ -1,6 +1,7 @@
 import type { MessageInput } from "@dnd/protocol";
 import type { MemberRecord } from "./membership/member_record.ts";
 import type { Random } from "./random.ts";
+import type { SnapshotMember } from "./snapshot.ts";
 
 /**
  * The protocol's only access to the outside world. The code in `swim/` opens no socket, sets no
@@ -49,14 +50,12 @@ type TimerTask =
 /** The outcome of contacting a seed. `Seed.state` documents the values. */
 export type SeedState = "answered" | "silent" | "self" | "waiting" | "foreign";
 
-/** A member of a cluster in which this node appears to belong. */
+/** A cluster in which this node appears to belong. */
 export interface ClusterOffer {
-  /** The member's id. */
-  readonly id: string;
-
-  /** The member's `host:port`. */
-  readonly address: string;
   readonly clusterId: string;
+
+  /** The member that this node has heard from, as it belongs in a snapshot with that cluster id. */
+  readonly member: SnapshotMember;
 }
 
 /** A node of another cluster that is a seed of this node, or has this node as a seed. */

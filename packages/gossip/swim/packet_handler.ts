@@ -59,14 +59,17 @@ export class PacketHandler {
     }
 
     if (sender !== undefined && isUp(sender.update)) {
-      const isNewPeer = previousSenderUpdate === undefined || !isUp(previousSenderUpdate);
+      // A node that has accepted an offer lists its first peer before it hears from it.
+      const isFirstPeer = table.clusterSize === 2 && sender.sourceAddress === undefined;
+      const isNewPeer =
+        isFirstPeer || previousSenderUpdate === undefined || !isUp(previousSenderUpdate);
       this.#servePeer(packet, { peer: sender, from, isNewPeer });
     }
   }
 
   /**
    * Whether the packet comes from this node's cluster. Accepting a single update from another
-   * cluster, or sending one in reply, would merge the two.
+   * cluster would merge the two.
    */
   #isAdmitted({ clusterId, sender, recipient, join, waitingAddress }: Packet): boolean {
     const { identity, table } = this.#context;
@@ -83,22 +86,24 @@ export class PacketHandler {
 
   /**
    * Handles a packet from outside the cluster. A ping is still acknowledged, which serves
-   * diagnostic tools and tells a joining node the cluster id.
+   * diagnostic tools and tells a joining node the cluster id and its first peer.
    */
   #refuse(packet: Packet, from: string): void {
     const { environment, identity, table, disseminator, pinger } = this.#context;
     const { sender, recipient, clusterId, waitingAddress, ping, ack } = packet;
     if (ping !== undefined) {
-      disseminator.sendBare(from, { ack: this.#ackFor(ping) });
+      const mayJoin = identity.id !== undefined && (packet.join || waitingAddress !== "");
+      const updates = mayJoin ? [table.self.update] : [];
+      disseminator.sendBare(from, { ack: this.#ackFor(ping), updates });
     }
     if (!MEMBER_ID_PATTERN.test(sender)) {
       return;
     }
 
     if (ack !== undefined && (clusterId !== "" || waitingAddress !== "")) {
-      pinger.handleRefusal(ack.sequence, { packet, from });
+      pinger.handleRefusal(ack.sequence, packet);
     }
-    this.#seeds.handleInvitation(packet, from);
+    this.#seeds.handleInvitation(packet);
 
     if (identity.id === undefined && waitingAddress !== "") {
       environment.notify({ type: "node-waiting", address: waitingAddress });

@@ -36,7 +36,7 @@ import type { MemberRecord } from "./membership/member_record.ts";
 import { isDown } from "./membership/member_update.ts";
 import { reapMembers } from "./membership/reaper.ts";
 import { PacketHandler } from "./packet_handler.ts";
-import type { MembershipSnapshot } from "./snapshot.ts";
+import type { MembershipSnapshot, SnapshotMember } from "./snapshot.ts";
 import { type Profile, TIMINGS } from "./timing.ts";
 
 /** A node's identity and settings. `GossipOptions` documents the fields. */
@@ -125,18 +125,19 @@ export class Swim {
   }
 
   /** Enters a cluster, and announces this node to the seeds. See `GossipNode.setClusterId`. */
-  setClusterId(clusterId: string, memberAddress?: string): void {
-    const { environment, identity, table, pinger } = this.#context;
+  setClusterId(clusterId: string, member?: SnapshotMember): void {
+    const { environment, identity, table, membership } = this.#context;
     if (!table.isEmpty) {
       throw new Error(`Cannot move to cluster ${clusterId}: this node has already had peers`);
     }
 
     identity.id = clusterId;
     environment.notify({ type: "cluster-changed", clusterId });
-    this.#seeds.clusterChanged();
-    if (memberAddress !== undefined) {
-      pinger.handshake(memberAddress);
+    if (member !== undefined) {
+      membership.restore(member);
     }
+    this.#handshakeWithSome(table.up);
+    this.#seeds.contactAll();
   }
 
   /** Removes those of the seeds that are in another cluster, and returns their addresses. */

@@ -241,7 +241,7 @@ export declare namespace dnd {
          *
          * A packet is accepted if it has the receiver's `cluster_id`. One without a `cluster_id` is accepted
          * if its sender is a member, if `recipient` is the receiver, or if `join` is set. Otherwise the
-         * receiver answers its Ping with an Ack that has no updates and no recipient, and ignores the rest.
+         * receiver answers its Ping with an Ack that has no recipient, and ignores the rest.
          * See "Cluster ids" in SPEC.md.
          */
         class Packet {

@@ -118,6 +118,7 @@ export class StartupGate {
       this.#state = "starting";
       this.#pollTimer = setInterval(() => this.#poll(), POLL_INTERVAL_MS);
     }
+    this.#resumeAll();
   }
 
   close(): void {

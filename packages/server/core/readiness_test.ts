@@ -1,7 +1,6 @@
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { expect } from "chai";
-import { eventually } from "../_test_utils.ts";
 import { createNode } from "../node/create_node.ts";
 import type { DndNode } from "../node/dnd_node.ts";
 
@@ -19,22 +18,14 @@ describe("readiness of a new node whose seeds do not respond", () => {
     silentSeed.close();
   });
 
-  it("reports a catching-up issue at first", async () => {
+  it("reports that it is waiting", async () => {
     const { ready, issues = [] } = await node.readiness();
 
     expect(ready).to.equal(false);
-    expect(issues.map(({ code }) => code)).to.include("catching-up");
+    expect(issues.map(({ code }) => code)).to.include("awaiting-cluster");
   });
 
-  it("becomes ready on its own after the discovery period, and keeps earlier writes", async () => {
-    await node.put("user1", "Jack");
-
-    await eventually(async () => expect(await node.readiness()).to.include({ ready: true }));
-
-    expect(await node.readiness()).to.deep.equal({ ready: true, alone: true });
-    expect(await node.get("user1")).to.equal("Jack");
-
-    // The node serves requests, but an embedding application must learn that it has not joined.
+  it("names the seed when ready() times out", async () => {
     const error = await node.ready({ timeoutMs: 100 }).catch((reason: unknown) => reason);
     expect(error).to.include({ code: "not-ready" });
     expect(String(error)).to.include(`through 127.0.0.1:${silentSeed.address().port}`);

@@ -40,7 +40,7 @@ describe("an import on an overloaded node", () => {
       return run.map((entry) => ({ status: "fulfilled", value: { entry } }));
     };
     const core = {
-      replicator: { executeRun, paceWrites: (batch: () => unknown) => batch() },
+      replicator: { hasJoined: true, executeRun, paceWrites: (batch: () => unknown) => batch() },
       map: { tasks: new TaskList() },
       settings: { maxValueBytes: 100 },
     } as unknown as Core;

@@ -2,7 +2,6 @@
 import { createHash } from "node:crypto";
 import {
   type ClusterInfo,
-  DEFAULT_TIMEOUT_MS,
   DndError,
   type ForgetOptions,
   type InitOptions,
@@ -11,7 +10,7 @@ import {
   type Member,
   type RemovalResult,
 } from "@dnd/api";
-import { resultWithin, SharedDeadlines } from "@dnd/async";
+import { resultWithin } from "@dnd/async";
 import type { GossipMember } from "@dnd/gossip";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
@@ -23,9 +22,6 @@ import { withDeadline } from "./execute.ts";
 import { removeMember } from "./removal.ts";
 
 const DIGESTS_TIMEOUT_MS = 500;
-
-/** The grace lets `init` finish a poll of the other nodes, so that its error can name them. */
-const initDeadlines = new SharedDeadlines({ timeoutMs: DEFAULT_TIMEOUT_MS, graceMs: 4_000 });
 
 /**
  * Describes this node and the members that it knows.
@@ -93,7 +89,7 @@ export async function initCluster(core: Core, options: InitOptions = {}): Promis
   if (expect !== undefined && (!Number.isSafeInteger(expect) || expect < 1)) {
     throw invalidArgument(`Invalid expect ${expect}: expected a positive integer`);
   }
-  return withDeadline((signal) => core.init({ expect, signal }), options, initDeadlines);
+  return withDeadline((signal) => core.init({ expect, signal }), options);
 }
 
 /**

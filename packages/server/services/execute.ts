@@ -12,7 +12,7 @@ import { toDndError } from "./errors.ts";
  */
 export const GRACE_MS = 250;
 
-const requestDeadlines = new SharedDeadlines({ timeoutMs: DEFAULT_TIMEOUT_MS, graceMs: GRACE_MS });
+const deadlines = new SharedDeadlines({ timeoutMs: DEFAULT_TIMEOUT_MS, graceMs: GRACE_MS });
 
 /** Validates and executes one operation. It fails like {@linkcode withDeadline}. */
 export async function execute<T extends Operation>(
@@ -53,7 +53,6 @@ export async function requireCluster({ replicator }: Core, options?: CallOptions
 export async function withDeadline<T>(
   run: (signal: AbortSignal) => Promise<T>,
   options: CallOptions = {},
-  deadlines: SharedDeadlines = requestDeadlines,
 ): Promise<T> {
   try {
     return await deadlines.run(run, options);

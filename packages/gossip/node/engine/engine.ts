@@ -14,6 +14,7 @@ import { UdpSocket } from "../../net/udp_socket.ts";
 import type { Environment, SwimEvent } from "../../swim/environment.ts";
 import type { ShutdownState } from "../../swim/membership/graceful_leave.ts";
 import { Random } from "../../swim/random.ts";
+import type { SnapshotMember } from "../../swim/snapshot.ts";
 import { Swim } from "../../swim/swim.ts";
 import type { GossipLogger } from "../logger.ts";
 import type { Seed } from "../member.ts";
@@ -119,8 +120,8 @@ export class Engine {
     return this.#swim?.removeForeignSeeds(seeds) ?? [];
   }
 
-  setClusterId(clusterId: string, memberAddress: string | undefined): void {
-    this.#swim?.setClusterId(clusterId, memberAddress);
+  setClusterId(clusterId: string, member: SnapshotMember | undefined): void {
+    this.#swim?.setClusterId(clusterId, member);
   }
 
   markEstablished(): void {

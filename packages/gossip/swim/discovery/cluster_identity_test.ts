@@ -163,6 +163,28 @@ describe("Nodes without a cluster id", () => {
     });
   }
 
+  it("ignore another cluster that has one of them as a seed, while their own seeds are down", () => {
+    const simulation = createSimulation();
+    const [wiped] = addNodes(simulation, { size: 3, topology: TOPOLOGIES["all nodes as seeds"] });
+    wiped.start();
+    simulation.add({ seeds: [wiped.address] });
+
+    simulation.run(60_000);
+
+    expect(clusterIdsOf([wiped])).to.deep.equal([undefined]);
+  });
+
+  it("know the member whose offer they have accepted, even if it crashes at that moment", () => {
+    const simulation = createSimulation();
+    const founder = addServerNode(simulation);
+    const joiner = addServerNode(simulation, { seeds: [founder.address] });
+    joiner.on("offer", () => founder.kill());
+
+    simulation.run(60_000);
+
+    expect(joiner.members().find(({ id }) => id === founder.id)).to.include({ state: "dead" });
+  });
+
   it("stay unknown to the cluster until the application has accepted an offer", () => {
     const simulation = createSimulation();
     const member = simulation.add();

@@ -12,6 +12,7 @@ import { type Invitation, MemberState, type Packet } from "@dnd/protocol";
 import type { SwimContext } from "../context.ts";
 import type { SeedState } from "../environment.ts";
 import type { MemberRecord } from "../membership/member_record.ts";
+import { isValidUpdate } from "../membership/member_update.ts";
 import type { MembershipSnapshot } from "../snapshot.ts";
 import type { ForeignNodes } from "./foreign_nodes.ts";
 
@@ -27,7 +28,7 @@ const MAX_INVITED_DATA_AGE_MS = 15_000;
 interface Seed {
   readonly address: string;
 
-  /** Whether the seed was passed to `join` since this node got its cluster id. */
+  /** Whether the seed was passed to `join`. */
   isRequested: boolean;
 
   /** Whether a member of this node's cluster has ever answered at the address. */
@@ -107,17 +108,8 @@ export class Seeds {
     this.#establishedAtMs ??= this.#context.environment.uptimeMs() - ageMs;
   }
 
-  /** Contacts the seeds under a new cluster id. */
-  clusterChanged(): void {
-    // The new cluster may list this node from now on, so following another seed would put it in two.
-    for (const seed of this.#seeds.values()) {
-      seed.isRequested = false;
-    }
-    this.contactAll();
-  }
-
   /** Offers the cluster of a refused packet, if the packet shows that this node belongs there. */
-  handleInvitation(packet: Packet, from: string): void {
+  handleInvitation(packet: Packet): void {
     const { identity, table } = this.#context;
     const { clusterId, invitation, recipient } = packet;
 
@@ -125,7 +117,7 @@ export class Seeds {
     const isKnownToSender = identity.id === undefined && recipient === table.self.update.id;
     const isInvited = invitation !== undefined && this.#acceptsInvitation(invitation);
     if (clusterId !== "" && (isKnownToSender || isInvited)) {
-      this.#offer(packet, from);
+      this.#offer(packet);
     }
   }
 
@@ -175,7 +167,7 @@ export class Seeds {
       join: true,
       invitation: this.#follows(seed) ? undefined : { wasMember, runningForMs },
       onAck: (id) => this.#handleAnswer(seed, id),
-      onRefusal: (packet, from) => this.#handleRefusal(seed, { packet, from }),
+      onRefusal: (packet) => this.#handleRefusal(seed, packet),
       onTimeout: () => this.#setState(seed, "silent"),
     });
   }
@@ -191,7 +183,7 @@ export class Seeds {
     }
   }
 
-  #handleRefusal(seed: Seed, { packet, from }: { packet: Packet; from: string }): void {
+  #handleRefusal(seed: Seed, packet: Packet): void {
     const { identity, table } = this.#context;
     const { sender: id, clusterId } = packet;
     if (clusterId === "") {
@@ -207,7 +199,7 @@ export class Seeds {
       this.#setState(seed, "foreign");
     }
     if (this.#follows(seed)) {
-      this.#offer(packet, from);
+      this.#offer(packet);
     }
   }
 
@@ -220,11 +212,13 @@ export class Seeds {
   #acceptsInvitation({ wasMember, runningForMs }: Invitation): boolean {
     const { environment, identity, table } = this.#context;
 
-    // A waiting node may have received the address of the sender's seed by chance, and belong in the
-    // cluster of a seed that is silent. It is no chance if the node lists that address itself.
+    // A waiting node may belong in the cluster of a seed that is silent, while the sender has a
+    // wrong seed, or one whose address this node has received by chance. Neither is the case if the
+    // sender has had a member at an address that this node lists as a seed too.
     if (identity.id === undefined) {
       const states = [...this.#seeds.values()].map(({ state }) => state);
-      return states.includes("self") || states.every((state) => state === "waiting");
+      const hasNoOtherCluster = states.every((state) => state === "waiting" || state === "self");
+      return hasNoOtherCluster || (wasMember && states.includes("self"));
     }
 
     const isNewAndSeedless =
@@ -246,11 +240,13 @@ export class Seeds {
     return mayBeReplacement && dataAgeMs < MAX_INVITED_DATA_AGE_MS;
   }
 
-  #offer({ sender, clusterId, updates }: Packet, from: string): void {
-    // Behind NAT, the source of an invitation accepts no connections.
-    const address = updates.find(({ id }) => id === sender)?.address ?? from;
-    const offer = { id: sender, address, clusterId };
-    this.#context.environment.notify({ type: "cluster-offered", offer });
+  #offer({ sender, clusterId, updates }: Packet): void {
+    const { environment } = this.#context;
+    const update = updates.find(({ id }) => id === sender);
+    if (update?.state === MemberState.alive && isValidUpdate(update)) {
+      const member = { update, stateChangedAtMs: environment.uptimeMs() };
+      environment.notify({ type: "cluster-offered", offer: { clusterId, member } });
+    }
   }
 
   #setState(seed: Seed, state: SeedState): void {

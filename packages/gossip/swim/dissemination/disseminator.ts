@@ -108,8 +108,8 @@ export class Disseminator {
     environment.send(address, { ...header, ...message, updates: [...updates, ...piggybacked] });
   }
 
-  /** Sends a message without updates, which must not leak to a node with another cluster id. */
-  sendBare(address: string, message: Pick<Message, "ack" | "ping">): void {
+  /** Sends a message without the pending updates, which must not leak to another cluster. */
+  sendBare(address: string, message: Pick<Message, "ack" | "ping" | "updates">): void {
     this.#deps.environment.send(address, { ...this.#senderFields(), ...message });
   }
 

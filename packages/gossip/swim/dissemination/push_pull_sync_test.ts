@@ -1,4 +1,5 @@
 import { MemberState } from "@dnd/protocol";
+import { expect } from "chai";
 import { createSimulation } from "../../simulation/mod.ts";
 import { memberUpdate, snapshotOf } from "../_test_utils.ts";
 
@@ -9,12 +10,21 @@ describe("PushPullSync", () => {
       const id = index.toString(16).padStart(8, "0").repeat(4);
       return memberUpdate({ id, state: MemberState.stopped });
     });
-    // With some random seeds, the transfer pauses for lack of progress and resumes later.
-    const simulation = createSimulation({ seed: 2 });
-    const seed = simulation.add({ snapshot: snapshotOf(members) });
 
-    const newcomer = simulation.add({ seeds: [seed.address] });
+    const wasImmediate = [1, 2, 3, 4, 5, 6].map((randomSeed) => {
+      const simulation = createSimulation({ seed: randomSeed });
+      const seed = simulation.add({ snapshot: snapshotOf(members) });
+      const newcomer = simulation.add({ seeds: [seed.address] });
+      const knowsAll = () => newcomer.members().length === members.length + 2;
 
-    simulation.runUntil(() => newcomer.members().length === members.length + 2, 1_000);
+      simulation.run(1_000);
+      const result = knowsAll();
+      simulation.run(9_000);
+      expect(knowsAll(), `random seed ${randomSeed}`).to.equal(true);
+      return result;
+    });
+
+    // In some runs, the transfer pauses for lack of progress and resumes later.
+    expect(wasImmediate).to.include(true);
   });
 });

@@ -13,7 +13,7 @@ export interface AckHandler {
   onNack?(): void;
 
   /** Receives an ack from outside the cluster. If this is absent, such an ack is ignored. */
-  readonly onRefusal?: (packet: Packet, from: string) => void;
+  readonly onRefusal?: (packet: Packet) => void;
   onTimeout(sequence: number): void;
 }
 
@@ -121,11 +121,11 @@ export class Pinger {
   }
 
   /** Handles a packet from outside the cluster that acknowledges this sequence number. */
-  handleRefusal(sequence: number, { packet, from }: { packet: Packet; from: string }): void {
+  handleRefusal(sequence: number, packet: Packet): void {
     const onRefusal = this.#handlers.get(sequence)?.onRefusal;
     if (onRefusal !== undefined) {
       this.#handlers.delete(sequence);
-      onRefusal(packet, from);
+      onRefusal(packet);
     }
   }
 

@@ -6,8 +6,8 @@
 // then let gossip use the id. A node that others know of therefore survives a crash with both. After
 // a crash between the saves, a founder draws an id for its placement, and a joiner starts over.
 import { randomBytes } from "node:crypto";
-import { DndError, type Issue } from "@dnd/api";
-import { sleep } from "@dnd/async";
+import { DndError, type InitOptions, type InitResult, type Issue } from "@dnd/api";
+import { sleep, withTimeout } from "@dnd/async";
 import type { ClusterOffer, GossipNode } from "@dnd/gossip";
 import type { MessageInput } from "@dnd/protocol";
 import type { Replicator } from "@dnd/replication";
@@ -19,17 +19,11 @@ const RETRY_INTERVAL_MS = 400;
 const SYNC_POLL_INTERVAL_MS = 200;
 const RESUME_INTERVAL_MS = 1_000;
 
-export interface InitOptions {
-  /** How many nodes must have answered, including this one. Default: 1. */
-  expect?: number | undefined;
-  signal: AbortSignal;
-}
-
 interface FoundingComponents {
   gossip: GossipNode;
   replicator: Replicator;
-  /** Writes the id to node.json, and rejects if that fails. */
-  saveClusterId(clusterId: string): Promise<void>;
+  /** Saves the id and the first peer in node.json, and then passes them to gossip. */
+  enterCluster: GossipNode["setClusterId"];
 }
 
 export class Founding {
@@ -43,9 +37,9 @@ export class Founding {
   /** Set from the decision to found a cluster until it is saved, which a full disk can delay. */
   #mustFound: boolean;
   #pollsInFlight = 0;
-  /** Set once this node has shared a cluster id with another, even if gossip has yet to show it. */
-  #isCommitted = false;
-  #joinFailure: string | undefined;
+  /** Whether another node has fetched this node's cluster id, and may be about to arrive. */
+  #hasAdmittedNode = false;
+  #failedJoin: { clusterId: string; reason: string } | undefined;
 
   constructor(context: StartupContext, components: FoundingComponents) {
     const { gossip, replicator } = components;
@@ -86,10 +80,7 @@ export class Founding {
    * @throws {DndError} `timeout`, with what is missing, if the signal aborts; `storage-failed`;
    *   `closed`
    */
-  async init({
-    expect = 1,
-    signal,
-  }: InitOptions): Promise<{ founded: boolean; clusterId: string }> {
+  async init({ expect = 1, signal }: InitOptions & { signal: AbortSignal }): Promise<InitResult> {
     const { gossip } = this.#components;
     const caller = { ...this.#context, signal };
     let obstacle: string | undefined;
@@ -107,6 +98,11 @@ export class Founding {
       const answers = await pollSeeds(caller, gossip, this.#waitingNodes.addresses);
       this.#pollsInFlight--;
 
+      // A member that is not a seed may have invited this node.
+      if (this.#failedJoin !== undefined) {
+        return { founded: false, clusterId: this.#failedJoin.clusterId };
+      }
+
       const decision = decideInit(answers, expect);
       if (decision.type === "exists") {
         return { founded: false, clusterId: decision.clusterId };
@@ -114,7 +110,7 @@ export class Founding {
       if (decision.type === "wait") {
         // A poll that the timeout has cut short would also blame nodes that were about to answer.
         obstacle = signal.aborted ? (obstacle ?? decision.reason) : decision.reason;
-      } else if (gossip.clusterId === undefined && !this.#isBusy) {
+      } else if (gossip.clusterId === undefined && !this.#isBusy && !signal.aborted) {
         this.#mustFound = true;
         const clusterId = await this.#runChange(() => this.#found());
         await this.#waitUntilInSync(decision.addressesById, signal);
@@ -122,7 +118,7 @@ export class Founding {
       }
 
       // A random pause lets one of two candidates get ahead of the other.
-      await sleep(2 * RETRY_INTERVAL_MS * Math.random());
+      await sleep(2 * RETRY_INTERVAL_MS * Math.random(), signal);
     }
     return { founded: false, clusterId: gossip.clusterId };
   }
@@ -144,7 +140,7 @@ export class Founding {
       throw new DndError("unavailable", "This node is not a member yet: try again");
     }
 
-    this.#isCommitted = true;
+    this.#hasAdmittedNode = true;
     return { clusterId: gossip.clusterId, table: replicator.routingTable };
   }
 
@@ -169,8 +165,7 @@ export class Founding {
 
     await replicator.found();
     if (gossip.clusterId === undefined) {
-      await this.#components.saveClusterId(clusterId);
-      await gossip.setClusterId(clusterId);
+      await this.#components.enterCluster(clusterId);
       this.#context.logger.info({ clusterId }, "founded a new cluster");
     }
     this.#mustFound = false;
@@ -180,29 +175,29 @@ export class Founding {
   /** Gossip repeats an offer, so one that is ignored or fails needs no retry here. */
   async #accept(offer: ClusterOffer): Promise<void> {
     const { moveTo = offer.clusterId } = this.#context.settings;
-    if (this.#isBusy || this.#isCommitted || moveTo !== offer.clusterId) {
+    if (this.#isBusy || this.#hasAdmittedNode || moveTo !== offer.clusterId) {
       return;
     }
 
     try {
       await this.#runChange(() => this.#join(offer));
     } catch (error) {
-      this.#joinFailure = `Joining through ${offer.address} failed: ${(error as Error).message}`;
+      const reason = `Joining through ${offer.member.update.address} failed: ${(error as Error).message}`;
+      this.#failedJoin = { clusterId: offer.clusterId, reason };
     }
   }
 
-  async #join(offer: ClusterOffer): Promise<void> {
-    const { gossip, replicator } = this.#components;
-    const { clusterId, table } = await callNode(this.#context, offer, "Join", {});
-    if (clusterId !== offer.clusterId || table === undefined) {
-      throw new Error(`it is no longer in cluster ${offer.clusterId}`);
+  async #join({ clusterId, member }: ClusterOffer): Promise<void> {
+    const response = await callNode(this.#context, member.update, "Join", {});
+    if (response.clusterId !== clusterId || response.table === undefined) {
+      throw new Error(`it is no longer in cluster ${clusterId}`);
     }
 
-    await replicator.join(table);
-    await this.#components.saveClusterId(clusterId);
-    this.#isCommitted = true;
-    await gossip.setClusterId(clusterId, { through: offer.address });
-    this.#context.logger.info({ clusterId }, `joined the cluster through ${offer.address}`);
+    await this.#components.replicator.join(response.table);
+    // If the member crashes now, this node must still know it: as a member that is down, and not
+    // only as a registration that no operator can remove.
+    await this.#components.enterCluster(clusterId, member);
+    this.#context.logger.info({ clusterId }, `joined the cluster through ${member.update.address}`);
   }
 
   async #runChange<T>(change: () => Promise<T>): Promise<T> {
@@ -220,22 +215,27 @@ export class Founding {
     const { gossip, replicator } = this.#components;
     const nodes = [[gossip.id, gossip.address] as const, ...others];
 
-    for (;;) {
+    let behind = nodes;
+    while (!signal.aborted) {
       this.#throwIfClosed();
-      const { members } = await replicator.clusterStatus();
-      const behind = nodes.filter(([id]) => members.get(id)?.pendingPartitions !== 0);
+      // A status that fails or comes too late leaves the previous one in place.
+      const status = await withTimeout(replicator.clusterStatus(), { signal }).catch(
+        () => undefined,
+      );
+      if (status !== undefined) {
+        behind = nodes.filter(([id]) => status.members.get(id)?.pendingPartitions !== 0);
+      }
       if (behind.length === 0) {
         return;
       }
-      if (signal.aborted) {
-        throw new DndError(
-          "timeout",
-          "The cluster was founded, but these nodes are not in sync yet: " +
-            `${behind.map(([, address]) => address).join(", ")}. Follow them with \`dnd status\``,
-        );
-      }
-      await sleep(SYNC_POLL_INTERVAL_MS);
+      await sleep(SYNC_POLL_INTERVAL_MS, signal);
     }
+
+    throw new DndError(
+      "timeout",
+      "The cluster was founded, but these nodes are not in sync yet: " +
+        `${behind.map(([, address]) => address).join(", ")}. Follow them with \`dnd status\``,
+    );
   }
 
   #throwIfClosed(): void {
@@ -255,7 +255,7 @@ export class Founding {
 
     const states = seeds.map(({ address, state, reason }) => `${address} (${reason ?? state})`);
     const advice =
-      this.#joinFailure ??
+      this.#failedJoin?.reason ??
       "If the cluster exists, check that a member is running at a seed, with the same cluster " +
         "name and key file. If it is new, run `dnd init` on one node";
     return `Waiting to join a cluster through ${states.join(" or ")}. ${advice}`;

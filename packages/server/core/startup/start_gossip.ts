@@ -1,5 +1,5 @@
 import { batched } from "@dnd/async";
-import type { GossipNode } from "@dnd/gossip";
+import type { GossipNode, MembershipSnapshot } from "@dnd/gossip";
 import type { VersionedMap } from "@dnd/store";
 import { EventLog } from "../event_log.ts";
 import { foreignClusterIssue } from "../membership/cluster_id.ts";
@@ -48,8 +48,8 @@ export async function startGossip(
   });
 
   let isDecommissioned = false;
-  // The id is saved before gossip learns it.
-  let clusterId = gossip.clusterId;
+  // A node saves its cluster before gossip learns it.
+  let entered: Pick<MembershipSnapshot, "clusterId" | "members"> | undefined;
   // A burst of changes, such as the member list that a new node receives, shares one snapshot.
   const writeState = batched<void, void>(async (requests) => {
     await directory?.writeNodeState({
@@ -58,7 +58,7 @@ export async function startGossip(
       storeId: replicator.storeId,
       address: gossip.address,
       lastInMajorityAt: replicator.quarantine.lastInMajorityAt,
-      membership: { ...gossip.snapshot(), clusterId },
+      membership: { ...gossip.snapshot(), ...entered },
       isDecommissioned,
     });
     return requests;
@@ -66,9 +66,15 @@ export async function startGossip(
   // A failure is only logged, so that a full disk does not stop the node.
   const saveState = () =>
     writeState().catch((error: unknown) => failures.report("saving node.json", error));
-  const saveClusterId = (newId: string) => {
-    clusterId = newId;
-    return writeState();
+  const enterCluster: GossipNode["setClusterId"] = async (clusterId, member) => {
+    entered = { clusterId, members: member === undefined ? [] : [member] };
+    try {
+      await writeState();
+      await gossip.setClusterId(clusterId, member);
+    } finally {
+      entered = undefined;
+    }
+    void saveState();
   };
   const markDecommissioned = () => {
     isDecommissioned = true;
@@ -103,7 +109,7 @@ export async function startGossip(
   gossip.on("foreign", (node) => {
     logger.warn({ ...node }, foreignClusterIssue(node, gossip.clusterId).message);
   });
-  const founding = new Founding(context, { gossip, replicator, saveClusterId });
+  const founding = new Founding(context, { gossip, replicator, enterCluster });
   membership.connect(gossip, replicator, founding);
   await founding.start();
   await saveState();

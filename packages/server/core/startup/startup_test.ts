@@ -72,14 +72,6 @@ describe("requests during startup", () => {
     });
     afterEach(() => node.close());
 
-    it("succeed after the discovery period", async () => {
-      await node.put("a", 1, LONG_TIMEOUT);
-
-      assert.equal(await node.get("a", LONG_TIMEOUT), 1);
-      assert.equal(await node.get("absent", LONG_TIMEOUT), undefined);
-      assert.equal((await node.list(LONG_TIMEOUT)).items.length, 1);
-    });
-
     it("stop waiting at their deadline", async () => {
       const put = node.put("a", 1, { ifNoneMatch: "*", timeoutMs: 50 });
 
