@@ -33,10 +33,12 @@ export const STARTUP_SCENARIOS: readonly Scenario[] = [
     title: "does not report a key as absent while a restarted node is looking for its peers",
     size: 3,
     async run(cluster, [restarted, coordinator]) {
+      // The node considers its peers down from the start, so no session delays its first round.
+      cluster.network.isolate([restarted]);
+      await sleep(5 * SECOND_MS);
       await restarted.stop();
       await put(coordinator, { key: KEY, w: "one" });
 
-      cluster.network.isolate([restarted]);
       await restarted.start();
       await assertNotReportedAbsent(restarted, { key: KEY, signal: abortAfter(5 * SECOND_MS) });
     },
