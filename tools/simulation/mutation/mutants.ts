@@ -231,7 +231,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/peers/peer_channel.ts",
     original: "status.routingDigest !== placement.routingTable.digest",
     replacement: "false",
-    caughtBy: "seed 1",
+    caughtBy: "routing-table-in-responses",
   },
   "a quorum write does not read the current version from a quorum": {
     file: "replication/coordinator/write.ts",

@@ -22,6 +22,20 @@ import type { Nodes, Scenario } from "./scenario.ts";
 
 export const REBALANCING_SCENARIOS: readonly Scenario[] = [
   {
+    id: "routing-table-in-responses",
+    title: "has a coordinator learn a new routing table from the responses to its own request",
+    size: 3,
+    async run({ network }, [coordinator, replica]) {
+      network.shouldDrop = ({ name, from }) =>
+        from !== coordinator.id || !["Read", "Replicate", "SyncRoutingTable"].includes(name);
+      await replica.replicator.setReplicationFactor(3);
+
+      await put(coordinator, { key: KEY, w: "all" });
+      const { replicationFactor } = coordinator.replicator;
+      invariant(replicationFactor === 3, `${coordinator.id} has used an outdated routing table`);
+    },
+  },
+  {
     // A new replica is in sync only once it has synced with a majority of the existing ones. It
     // must also remember across a crash that it is not.
     id: "bootstrap-from-minority",
