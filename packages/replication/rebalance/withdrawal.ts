@@ -39,7 +39,7 @@ export async function withdraw(
       const replicaCount = placement.routingTable.replicasOf(partition).length;
       return isNewcomer && replicaCount > placement.preferenceList(partition).length;
     }
-    // Even an empty partition may be about to get a sloppy write, with which a newcomer would leave.
+    // Even an empty partition may yet get a sloppy write, which would leave with a newcomer.
     const mayBeFallback = isNewcomer && states.stateOf(partition) === "absent";
     return (
       mayBeFallback || mayHaveData(map, partition) || states.stateOf(partition) === "bootstrapping"

@@ -9,7 +9,7 @@ const DECOMMISSION_TIMEOUT_MS = 30 * SECOND_MS;
 
 /** Options of {@linkcode SimulatedCluster}. */
 export interface ClusterOptions {
-  /** The number of initial nodes. The first founds the cluster when it starts, and the rest join. */
+  /** The number of initial nodes. The first founds the cluster when it starts. */
   size: number;
   replicationFactor: ReplicationFactor;
   /** How far the clock of each initial node is ahead of the virtual time. Default: 0. */
@@ -54,7 +54,7 @@ export class SimulatedCluster {
     return this.#nodes;
   }
 
-  /** Adds an empty node. It joins once it has been started, and reaches a member among its seeds. */
+  /** Adds an empty node. It joins once it is running, and reaches a member among its seeds. */
   addNode({ clockOffsetMs = 0, zone }: AddNodeOptions = {}): SimulatedNode {
     const isFounder = this.#nextNodeNumber === 0;
     const node: SimulatedNode = new SimulatedNode(`node${this.#nextNodeNumber++}`, {

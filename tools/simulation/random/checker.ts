@@ -33,7 +33,7 @@ export class Checker {
   readonly #cluster: SimulatedCluster;
   /** The newest entry or tombstone of each key that a quorum has acknowledged. */
   readonly #quorumEntries = new Map<string, Entry>();
-  /** All that were acknowledged at the level `one`: if the newest is lost, the others still count. */
+  /** Every write acknowledged at the level `one`. If the newest is lost, older ones count. */
   #plainEntries: Entry[] = [];
   /** Keys whose final value is known exactly. Undefined means that the key must be absent. */
   readonly #finalValues = new Map<string, string | undefined>();
