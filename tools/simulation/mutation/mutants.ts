@@ -631,7 +631,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/replica/replica.ts",
     original: "!states.isDraining(partitionOf(key))",
     replacement: "true",
-    caughtBy: "decommission-under-load",
+    caughtBy: "sloppy-write-during-withdrawal",
   },
   "a refused entry is acknowledged if its partition stops draining": {
     file: "replication/replica/write.ts",
