@@ -21,6 +21,7 @@ import { sleep } from "@dnd/async";
 const HAS_GROUPS = process.platform !== "win32";
 const POLL_INTERVAL_MS = 20;
 const SHELL = "/bin/sh";
+const BASH = "/bin/bash";
 const DEFAULT_PATH = "/usr/bin:/bin";
 
 /**
@@ -154,7 +155,11 @@ async function startWatched(
   env: NodeJS.ProcessEnv,
 ): Promise<{ child: ChildProcess; watchdog: ChildProcess }> {
   checkExecutable(program, env);
-  const child = spawn(SHELL, ["-c", GATE_SCRIPT, "dnd", ...restoreEnv(env), program, ...args], {
+
+  // Dash, the `sh` of Debian, drops variables with names such as `app.mode`, whereas Bash passes
+  // them on. The flags keep Bash from running startup files and importing functions.
+  const [shell, ...flags] = existsSync(BASH) ? [BASH, "--norc", "-p"] : [SHELL];
+  const child = spawn(shell, [...flags, "-c", GATE_SCRIPT, "dnd", program, ...args], {
     env,
     stdio: ["inherit", "inherit", "inherit", "pipe"],
     detached: true,
@@ -175,14 +180,6 @@ async function startWatched(
   } finally {
     gate.end();
   }
-}
-
-/** Some shells drop variables with names such as `app.mode`. Returns a wrapper that sets those. */
-function restoreEnv(env: NodeJS.ProcessEnv): string[] {
-  const assignments = Object.entries(env)
-    .filter(([name]) => !/^[a-z_]\w*$/i.test(name))
-    .map(([name, value]) => `${name}=${value}`);
-  return assignments.length === 0 ? [] : ["/usr/bin/env", "--", ...assignments];
 }
 
 /**
