@@ -93,7 +93,7 @@ export interface ExportOptions extends CallOptions {
    * With `quorum`, the export reflects every quorum write and delete that was acknowledged before
    * it began. `one` works without a majority, but may miss them. Default: `quorum`.
    */
-  r?: "one" | "quorum";
+  r?: ConsistencyLevel;
 }
 
 /** Options for {@linkcode AdminApi.import}. */

@@ -54,7 +54,7 @@ const secondsAsMs = z
 
 const consistencyName = z.enum(["one", "quorum", "all"]);
 
-const consistencyLevel = z.union([consistencyName, integerParam(1, 255)], {
+export const consistencyLevel = z.union([consistencyName, integerParam(1, 255)], {
   error: "expected one, quorum, all or an integer from 1 to 255",
 });
 

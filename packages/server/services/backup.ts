@@ -49,9 +49,7 @@ export async function* exportLines(
   core: Core,
   { prefix = "", r = "quorum", ...options }: ExportOptions,
 ): AsyncGenerator<ExportLine, void> {
-  if (!["one", "quorum"].includes(r)) {
-    throw invalidArgument(`Cannot export at the consistency level ${r}: use quorum or one`);
-  }
+  checkLevel(r);
 
   try {
     const pages = scanAsTask(core, prefix, { ...options, kind: "export", r, values: true });

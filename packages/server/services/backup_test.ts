@@ -80,7 +80,7 @@ describe("backup and restore without a quorum", function () {
     });
 
     it(`refuses an unknown level for an export (${name})`, async () => {
-      const error = await keysOf(api().export({ r: "all" as "one" })).catch(
+      const error = await keysOf(api().export({ r: "most" as "one" })).catch(
         (error: unknown) => error,
       );
       expect(error).to.include({ code: "invalid-argument" });

@@ -4,14 +4,13 @@ import {
   type ConsistencyLevel,
   DndError,
   type ExportLine,
-  type ExportOptions,
   ExportVerifier,
   invalidArgument,
   serializeExport,
   splitLines,
 } from "@dnd/api";
 import type { Client } from "@dnd/client";
-import { type Command, Option } from "commander";
+import type { Command } from "commander";
 import { createFileAtomically } from "../atomic_file.ts";
 import {
   addClientCommand,
@@ -35,12 +34,7 @@ export function register(program: Command): void {
     .summary("back up all entries as NDJSON")
     .description("back up all entries as NDJSON, to a new file or to standard output")
     .option("--prefix <prefix>", "export only keys with this prefix")
-    .addOption(
-      new Option(
-        "--consistency <level>",
-        "replicas to read: quorum by default; one needs no majority, but may miss writes",
-      ).choices(["quorum", "one"]),
-    )
+    .addOption(consistencyOption("quorum"))
     .addHelpText("after", "\nExample: dnd export backup.ndjson")
     .action(exportEntries);
 
@@ -57,7 +51,7 @@ export function register(program: Command): void {
 
 async function exportEntries(
   file: string | undefined,
-  flags: ClientFlags & { prefix?: string; consistency?: ExportOptions["r"] },
+  flags: ClientFlags & { prefix?: string; consistency?: ConsistencyLevel },
   command: Command,
 ): Promise<void> {
   if (isPath(file) && existsSync(file)) {

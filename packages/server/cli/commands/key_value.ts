@@ -4,7 +4,6 @@ import { buffer } from "node:stream/consumers";
 import {
   type ConsistencyLevel,
   DndError,
-  invalidArgument,
   isJsonType,
   isTextType,
   type Item,
@@ -296,11 +295,7 @@ async function list(
 
 /** Prints each key and its value on one line. It reads an export, which has the exact bytes. */
 async function listValues(prefix: string | undefined, flags: KeyFlags): Promise<void> {
-  const { consistency = "one" } = flags;
-  const r = consistency === 1 ? "one" : consistency;
-  if (r !== "one" && r !== "quorum") {
-    throw invalidArgument(`Cannot list values at the consistency level ${r}: use quorum or one`);
-  }
+  const { consistency: r = "one" } = flags;
   const { versionTime } = await import("@dnd/store/replica");
 
   for await (const line of createClientFromFlags(flags).export({ prefix, r })) {

@@ -6,6 +6,7 @@ import { exportLines, exportLineSchema, importLines } from "../../services/backu
 import type { ApiContext } from "../api_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
+  consistencyLevel,
   errorCodeSchema,
   nameSchemas,
   outcomeSchema,
@@ -55,8 +56,7 @@ function exportRoute(core: Core): Route {
     scope: { keysOf: ({ prefix }) => prefix },
     query: z.strictObject({
       prefix: prefixParam,
-      r: z
-        .enum(["one", "quorum"], { error: "expected quorum or one" })
+      r: consistencyLevel
         .optional()
         .describe(
           "Read consistency level. With quorum, the export reflects every quorum write and delete " +
