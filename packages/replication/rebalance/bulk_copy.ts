@@ -50,9 +50,7 @@ export class BulkCopy {
 
   /** Whether the sessions of a partition should wait for the copy. */
   delaysSessionsOf(partition: number): boolean {
-    return (
-      this.#waiting.has(partition) && this.#isWanted(partition) && this.#keepsQuorum(partition)
-    );
+    return this.#waiting.has(partition) && this.#isWanted(partition) && this.#hasQuorum(partition);
   }
 
   /** Starts the next pass in the background, if the sessions of a round show that it pays. */
@@ -79,7 +77,7 @@ export class BulkCopy {
 
     const total = Math.round(pass.keysPerPartition * wanted.length);
     this.#task ??= this.#context.map.tasks.start("copy", total);
-    this.#waiting = new Set(wanted.filter((partition) => this.#hasQuorum(partition, sessions)));
+    this.#waiting = new Set(wanted.filter((partition) => this.#hasQuorum(partition)));
     this.#running = this.#run(pass, this.#task, signal).finally(() => {
       this.#waiting.clear();
       this.#running = undefined;
@@ -98,17 +96,9 @@ export class BulkCopy {
 
   /**
    * Whether a majority is in sync. Otherwise requests wait for this node, and sessions restore the
-   * first partitions sooner than a copy does.
+   * first partitions sooner than a copy does. A peer counts unless there is news against it.
    */
-  #hasQuorum(partition: number, sessions: ReadonlyMap<string, SyncResult>): boolean {
-    const inSync = [...sessions.values()].filter(
-      ({ outcomes }) => outcomes[partition]?.isPeerInSync,
-    );
-    return this.#isMajority(inSync, partition);
-  }
-
-  /** Like `#hasQuorum`, while no sessions run. A peer counts unless there is news against it. */
-  #keepsQuorum(partition: number): boolean {
+  #hasQuorum(partition: number): boolean {
     const { placement, rpc } = this.#context;
     const inSync = placement.liveReplicas(partition).filter((peer) => {
       const report = this.#reports.get(peer.id);
@@ -116,16 +106,12 @@ export class BulkCopy {
         report === undefined || PartitionSet.fromBytes(report.inSyncPartitions).has(partition);
       return isInSync && !rpc.to(peer).isKnownUnreachable;
     });
-    return this.#isMajority(inSync, partition);
-  }
-
-  #isMajority(inSync: readonly unknown[], partition: number): boolean {
-    return inSync.length > this.#context.placement.preferenceList(partition).length / 2;
+    return inSync.length > placement.preferenceList(partition).length / 2;
   }
 
   /** Chooses the source with the most wanted partitions, and avoids one that has just failed. */
   #choosePass(wanted: number[], sessions: ReadonlyMap<string, SyncResult>): Pass | undefined {
-    const eligible = wanted.filter((partition) => this.#hasQuorum(partition, sessions));
+    const eligible = wanted.filter((partition) => this.#hasQuorum(partition));
     const passes: Pass[] = [];
 
     for (const [id, { outcomes, size }] of sessions) {

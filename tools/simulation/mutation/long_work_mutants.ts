@@ -148,7 +148,7 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
   },
   "sessions wait for a bulk copy that has lost its majority": {
     file: "replication/rebalance/bulk_copy.ts",
-    original: "&& this.#keepsQuorum(partition)",
+    original: "&& this.#hasQuorum(partition)",
     replacement: "",
     caughtBy: "majority-removed-during-copy",
   },
