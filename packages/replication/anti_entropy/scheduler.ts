@@ -11,6 +11,7 @@ import type { NodeContext } from "../peers/context.ts";
 import type { HintDelivery } from "../peers/hint_delivery.ts";
 import { RPC_TIMEOUT_MS } from "../peers/peer_channel.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
+import { unreadableError } from "../replica/read.ts";
 import {
   isSettled,
   type PartitionPlan,
@@ -260,7 +261,11 @@ export class AntiEntropyScheduler {
     if (peer.id === round.routinePeerId) {
       state.mayDiffer = deferred.some((partition) => isDue(state, partition));
     }
-    events.emit("sync", { peer, deferredPartitions: backlog.length });
+    if (result.outcomes.some(({ status }) => status === "unreadable")) {
+      events.emit("syncFailure", { peer, error: unreadableError() });
+    } else {
+      events.emit("sync", { peer, deferredPartitions: backlog.length });
+    }
   }
 
   #planPartition(partition: number, state: PeerSyncState, round: Round): PartitionPlan {

@@ -16,7 +16,7 @@ import {
   type RpcRequest,
   type RpcResponse,
 } from "@dnd/protocol";
-import { type CompleteDigests, isCounted } from "@dnd/store/replica";
+import { type CompleteDigests, diskFullError, isCounted } from "@dnd/store/replica";
 import type { LimitFunction } from "p-limit";
 import { displayName, type Peer } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
@@ -33,7 +33,7 @@ import {
   scanBuckets,
   take,
 } from "../replica/version_pages.ts";
-import { mergeReplicated } from "../replica/write.ts";
+import { mergeWhatFits } from "../replica/write.ts";
 import { estimateSize, type SizeEstimate } from "./size_estimate.ts";
 
 const CONCURRENCY = 2;
@@ -92,11 +92,13 @@ export interface PartitionOutcome {
    * - `skipped`: not in the plan, or different because of the peer's bootstrap
    * - `yielded`: different, but perhaps only because of a sweep
    * - `deferred`: different, and left to a later session
+   * - `unreadable`: repaired, apart from keys that either side cannot read
    * - `identical`: the digests were equal
    * - `reconciled`: repaired, apart from concurrent writes
    * - `refused`: reconciled, but the peer still lacks values, because its disk is full
    */
-  status: "skipped" | "yielded" | "deferred" | "identical" | "reconciled" | "refused";
+  status:
+    "skipped" | "yielded" | "deferred" | "unreadable" | "identical" | "reconciled" | "refused";
   /** Whether the repair has changed either store. */
   hasMovedEntries: boolean;
   /** Whether the peer was in sync when the session began. */
@@ -119,7 +121,7 @@ export interface SyncResult {
 
 /** Whether a session has left no difference that it could have repaired. */
 export function isSettled({ status }: PartitionOutcome): boolean {
-  return status !== "skipped" && status !== "yielded" && status !== "deferred";
+  return status === "identical" || status === "reconciled" || status === "refused";
 }
 
 /** Updates the set of the partitions whose last repair a peer's full disk has refused. */
@@ -145,6 +147,8 @@ interface Session extends NodeContext, SessionPlan {
   peerDigests: BigUint64Array;
   /** The partitions for which the peer has been in sync in every response. */
   stillInSync: PartitionSet;
+  /** The partitions with a key that was left out, because either side cannot read it. */
+  unreadable: Set<number>;
   isPeerFull: boolean;
   isEitherSweeping: boolean;
   size: SizeEstimate | undefined;
@@ -187,6 +191,7 @@ export async function syncWithPeer(
     digests,
     peerDigests: decodeDigests(response.digests),
     stillInSync: peerInSync,
+    unreadable: new Set(),
     isPeerFull: false,
     isEitherSweeping: response.isSweeping === true || isSweeping(map),
     size: estimateSize(context, response),
@@ -289,6 +294,8 @@ async function repairPartitions(session: Session, partitions: number[]): Promise
     if (outcome.isPeerInSync && !session.stillInSync.has(partition)) {
       // The peer has released the partition meanwhile, and may have deleted what was to be copied.
       outcome.status = "deferred";
+    } else if (session.unreadable.has(partition)) {
+      outcome.status = "unreadable";
     } else if (outcome.status !== "refused") {
       outcome.status = "reconciled";
     }
@@ -448,10 +455,12 @@ async function pullEntries(session: Session, keys: string[]): Promise<void> {
   let remaining = keys;
 
   while (remaining.length > 0) {
-    const { entries, remainingKeys } = await callPeer(session, "Read", {
+    const { entries, remainingKeys, unreadableKeys } = await callPeer(session, "Read", {
       keys: remaining,
       isBackground: session.isUrgent !== true,
+      allowUnreadable: true,
     });
+    unreadableKeys.forEach((key) => leaveUnsettled(session, key));
     await storePulled(session, entries);
     if (remainingKeys.length >= remaining.length) {
       throw new Error(`${displayName(peer)} read none of ${remaining.length} requested keys`);
@@ -461,7 +470,13 @@ async function pullEntries(session: Session, keys: string[]): Promise<void> {
 }
 
 async function storePulled(session: Session, entries: Entry[]): Promise<void> {
-  const stored = await paced(session, () => mergeReplicated(session, entries));
+  const { stored, refused, unreadable } = await paced(session, () =>
+    mergeWhatFits(session, entries),
+  );
+  if (refused.length > unreadable.length) {
+    throw diskFullError();
+  }
+  unreadable.forEach(({ key }) => leaveUnsettled(session, key));
   recordRepair(session, "pulled", stored, stored.length);
 }
 
@@ -470,11 +485,22 @@ async function pushEntries(session: Session, keys: string[]): Promise<void> {
   let remaining = keys;
 
   while (remaining.length > 0) {
-    const { entries, remainingKeys } = await paced(session, () => readBatch(map, remaining));
+    const { entries, remainingKeys, unreadableKeys } = await paced(session, () =>
+      readBatch(map, remaining, { allowUnreadable: true }),
+    );
+    remaining = remainingKeys;
+    unreadableKeys.forEach((key) => leaveUnsettled(session, key));
+
     try {
       const { storedCount } = await callPeer(session, "Repair", { update: { entries }, isUrgent });
       recordRepair(session, "pushed", entries, storedCount);
     } catch (error) {
+      // The peer stores the keys that it can read. The next digests show which those were.
+      if (hasCode(error, "storage-failed")) {
+        entries.forEach(({ key }) => leaveUnsettled(session, key));
+        continue;
+      }
+
       // A full disk on the peer does not fail the session. Otherwise a new node with a value that
       // the peer lacks could never finish its bootstrap from that peer.
       if (!hasCode(error, "storage-full")) {
@@ -483,8 +509,11 @@ async function pushEntries(session: Session, keys: string[]): Promise<void> {
       session.isPeerFull = true;
       entries.forEach(({ key }) => (session.outcomeOf(partitionOf(key)).status = "refused"));
     }
-    remaining = remainingKeys;
   }
+}
+
+function leaveUnsettled({ unreadable }: Session, key: string): void {
+  unreadable.add(partitionOf(key));
 }
 
 /** Records that `count` of the entries have changed a store. */

@@ -103,9 +103,11 @@ export async function handleFetchPartitions(
   const limit = SLICE_ENTRIES + 1;
   const keys = await map.reader.keysInPartitions(partitions, limit, after);
   const page = keys.slice(0, SLICE_ENTRIES);
-  const { entries, remainingKeys } = await readBatch(map, page);
+  // The caller compares digests afterwards, which reveals the keys that are left out.
+  const { entries, remainingKeys } = await readBatch(map, page, { allowUnreadable: true });
 
-  const readCount = page.length - remainingKeys.length;
+  const [nextKey] = remainingKeys;
+  const readCount = nextKey === undefined ? page.length : page.indexOf(nextKey);
   const nextCursor = readCount < keys.length ? keys[readCount - 1] : undefined;
   return { entries, nextCursor, status: replicaStatus(placement) };
 }

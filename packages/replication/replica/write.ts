@@ -27,7 +27,7 @@ interface MergeResult {
  * @param origin only a `write` is published, and dropped by a draining partition
  * @throws {DndError} if the entries are invalid, or the store fails
  */
-async function mergeWhatFits(
+export async function mergeWhatFits(
   { map, placement, publish }: ReplicaContext,
   received: readonly Entry[],
   origin: "write" | "repair" = "repair",

@@ -74,6 +74,18 @@ export const STORAGE_MUTANTS: Record<string, Mutant> = {
     replacement: "",
     caughtBy: "unreadable-hint",
   },
+  "a partition with an unreadable key counts as synced": {
+    file: "replication/anti_entropy/sync.ts",
+    original: "session.unreadable.has(partition)",
+    replacement: "false",
+    caughtBy: "unreadable-on-source-bootstrap",
+  },
+  "an unreadable key keeps the others from being synced": {
+    file: "replication/anti_entropy/sync.ts",
+    original: "unreadable.add(partitionOf(key));",
+    replacement: "throw new Error(key);",
+    caughtBy: "unreadable-on-source-push",
+  },
   "a corrupted row reads as absent": {
     file: "store/storage/record_reader.ts",
     original: "return record && { record };",

@@ -67,6 +67,46 @@ export const UNREADABLE_KEY_SCENARIOS: readonly Scenario[] = [
       await awaitThat("the last hint is delivered", () => isDelivered(UNREADABLE_KEY));
     },
   },
+  ...(["source", "target"] as const).flatMap((role) =>
+    (["pull", "push"] as const).map((direction): Scenario => ({
+      id: `unreadable-on-${role}-${direction}`,
+      title: `lets anti-entropy ${direction} the other keys while some are unreadable on the ${role}`,
+      size: 2,
+      async run({ network }, [source, target]) {
+        const passive = direction === "pull" ? source : target;
+        network.shouldDrop = ({ name, from }) => name === "GetDigests" && from === passive.id;
+        const readable = Array.from({ length: 300 }, (_, index) => `key${index}`);
+        const unreadable = READABLE_KEYS.map((key) => `${UNREADABLE_KEY}/${key}`);
+        await Promise.all(
+          [...readable, ...unreadable].map((key) => source.map.set(key, Buffer.from(key))),
+        );
+        failReadsOfKey({ source, target }[role]);
+        source.map.reader.peek = () => undefined;
+
+        await awaitThat("the other keys arrive", () => target.map.size === readable.length);
+      },
+    })),
+  ),
+  {
+    id: "unreadable-on-source-bootstrap",
+    title: "bootstraps the other partitions while a key is unreadable, and its own afterwards",
+    size: 1,
+    replicationFactor: 3,
+    async run(cluster, [source]) {
+      await Promise.all(ALL_KEYS.map((key) => put(source, { key, w: "one" })));
+      failReadsOfKey(source);
+      source.map.reader.peek = () => undefined;
+
+      const target = cluster.addNode();
+      await target.start();
+      await sleep(30 * SECOND_MS);
+      const { pendingPartitions } = target.replicator;
+      invariant(pendingPartitions === 1, `${pendingPartitions} partitions are pending, not 1`);
+
+      source.disk.shouldFailRead = () => false;
+      await awaitThat("the last key arrives", () => target.map.size === ALL_KEYS.length);
+    },
+  },
 ];
 
 function failReadsOfKey({ disk }: SimulatedNode): void {
