@@ -31,8 +31,8 @@ export interface GossipOptions {
 
   /**
    * The cluster id, 16 lowercase hexadecimal digits. Nodes with different ids refuse each other.
-   * With `null`, the node waits for {@linkcode GossipNode.setClusterId}. It is ignored if `snapshot`
-   * has an id. Default: sixteen zeros.
+   * With `null`, the node waits for {@linkcode GossipNode.setClusterId}. An id in `snapshot`
+   * takes precedence. Default: sixteen zeros.
    */
   readonly clusterId?: string | null;
 

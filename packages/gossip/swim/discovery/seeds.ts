@@ -61,7 +61,7 @@ export class Seeds {
     return [...this.#seeds.values()].some(({ state }) => state === "foreign");
   }
 
-  /** Whether any seed is not an alive member. It may start at any moment, and need an invitation. */
+  /** Whether any seed is not an alive member. It may start at any time, and need an invitation. */
   get isAnyMissing(): boolean {
     return [...this.#seeds.values()].some(
       ({ address, state }) => state !== "self" && this.#aliveMemberAt(address) === undefined,

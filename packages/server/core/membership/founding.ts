@@ -3,7 +3,7 @@
 // waits until gossip finds a member, or until an operator runs `dnd init`, as in CockroachDB.
 //
 // Founders and joiners take the same three steps: save the placement, save the cluster id, and only
-// then let gossip use the id. A node that others know of therefore survives a crash with both. After
+// then let gossip use the id. A node that others know of therefore has both on disk. After
 // a crash between the saves, a founder draws an id for its placement, and a joiner starts over.
 import { randomBytes } from "node:crypto";
 import { DndError, type InitOptions, type InitResult, type Issue } from "@dnd/api";

@@ -15,7 +15,7 @@ import { ping } from "./ping.ts";
 
 const ANSWER_TIMEOUT_MS = 3_000;
 
-/** A waiting node contacts its seeds every second. One that stays away has probably been stopped. */
+/** A waiting node contacts its seeds every second. One that stays away has probably stopped. */
 const WAITING_NODE_TTL_MS = 10_000;
 const MAX_WAITING_NODES = 1_000;
 
