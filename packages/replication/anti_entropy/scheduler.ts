@@ -63,6 +63,8 @@ interface PeerSyncState {
   readonly repairDueAt: Map<number, number>;
   /** The partitions whose last repair the peer's full disk has refused. */
   readonly refused: Set<number>;
+  /** The partitions whose last repair has left out an unreadable key. */
+  readonly unreadable: Set<number>;
 }
 
 /** The sessions that the transfer of one partition needs in a round. */
@@ -129,7 +131,9 @@ export class AntiEntropyScheduler {
 
   /** Returns why the latest session with a peer failed, if it did. */
   lastErrorOf(peerId: string): Error | undefined {
-    return this.#peerStates.get(peerId)?.lastError;
+    const state = this.#peerStates.get(peerId);
+    const hasUnreadableKeys = state !== undefined && state.unreadable.size > 0;
+    return state?.lastError ?? (hasUnreadableKeys ? unreadableError() : undefined);
   }
 
   /** Forgets the peers that are down, so that each is synced first when it returns. */
@@ -285,6 +289,7 @@ export class AntiEntropyScheduler {
     return {
       mode: isPulled ? pullMode : "push",
       isRepairDue: !isPostponed && (isAwaited || isDue(state, partition)),
+      wasUnreadable: state.unreadable.has(partition),
       yieldsToSweep: !isAwaited && !isOverdue(state, partition),
     };
   }
@@ -300,6 +305,7 @@ export class AntiEntropyScheduler {
 
     state.hasSynced = true;
     delete state.lastError;
+    state.unreadable.clear();
     forgetMismatches(state, [...state.repairDueAt.keys()], performance.now());
     // Peers without a shared partition always look identical. Reporting that as a successful sync
     // would hide that the sessions with the other peers fail.
@@ -333,6 +339,7 @@ export class AntiEntropyScheduler {
         timeoutMs: RPC_TIMEOUT_MS,
         repairDueAt: new Map(),
         refused: new Set(),
+        unreadable: new Set(),
       };
       this.#peerStates.set(id, state);
     }
@@ -353,6 +360,12 @@ function scheduleRepairs(state: PeerSyncState, result: SyncResult): void {
   trackRefusals(state.refused, result);
 
   result.outcomes.forEach(({ status, isPeerInSync, hasMovedEntries }, partition) => {
+    if (status === "unreadable") {
+      state.unreadable.add(partition);
+    } else if (status !== "deferred") {
+      state.unreadable.delete(partition);
+    }
+
     if (status === "deferred" || status === "yielded") {
       repairDueAt.set(partition, repairDueAt.get(partition) ?? lastStartedAt);
     } else if (isPeerInSync && status === "identical") {

@@ -61,6 +61,8 @@ export interface PartitionPlan {
   isRepairDue: boolean;
   /** Whether the repair waits while either side sweeps its registers, as their digests differ. */
   yieldsToSweep?: boolean;
+  /** Whether its last repair has left out an unreadable key. */
+  wasUnreadable?: boolean;
 }
 
 /** What the concurrent sessions of a round share. */
@@ -209,6 +211,10 @@ async function compareAndRepair(session: Session): Promise<void> {
   if (placement.self.id > peer.id) {
     compared.reverse();
   }
+  // Partitions that keep failing would otherwise use up the limit each time, and starve the rest.
+  compared.sort(
+    ([, a], [, b]) => Number(a.wasUnreadable === true) - Number(b.wasUnreadable === true),
+  );
 
   const toRepair: number[] = [];
   for (const [partition, { mode, isRepairDue, yieldsToSweep }] of compared) {

@@ -86,6 +86,12 @@ export const STORAGE_MUTANTS: Record<string, Mutant> = {
     replacement: "throw new Error(key);",
     caughtBy: "unreadable-on-source-push",
   },
+  "partitions with unreadable keys starve the others": {
+    file: "replication/anti_entropy/scheduler.ts",
+    original: "state.unreadable.has(partition)",
+    replacement: "false",
+    caughtBy: "many-unreadable-partitions",
+  },
   "a corrupted row reads as absent": {
     file: "store/storage/record_reader.ts",
     original: "return record && { record };",

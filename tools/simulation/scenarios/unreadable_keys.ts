@@ -107,6 +107,24 @@ export const UNREADABLE_KEY_SCENARIOS: readonly Scenario[] = [
       await awaitThat("the last key arrives", () => target.map.size === ALL_KEYS.length);
     },
   },
+  {
+    id: "many-unreadable-partitions",
+    title: "bootstraps the readable keys while hundreds of partitions have an unreadable one",
+    size: 1,
+    replicationFactor: 3,
+    async run(cluster, [source]) {
+      const readable = Array.from({ length: 300 }, (_, index) => `key${index}`);
+      const keys = readable.flatMap((key) => [key, `${UNREADABLE_KEY}/${key}`]);
+      await Promise.all(keys.map((key) => source.map.set(key, Buffer.from(key))));
+      failReadsOfKey(source);
+      source.map.reader.peek = () => undefined;
+
+      const target = cluster.addNode();
+      await target.start();
+
+      await awaitThat("the other keys arrive", () => target.map.size === readable.length);
+    },
+  },
 ];
 
 function failReadsOfKey({ disk }: SimulatedNode): void {
