@@ -156,9 +156,10 @@ async function startWatched(
 ): Promise<{ child: ChildProcess; watchdog: ChildProcess }> {
   checkExecutable(program, env);
 
-  // Dash, the `sh` of Debian, drops variables with names such as `app.mode`, whereas Bash passes
-  // them on. The flags keep Bash from running startup files and importing functions.
-  const [shell, ...flags] = existsSync(BASH) ? [BASH, "--norc", "-p"] : [SHELL];
+  // Dash, the `sh` of Debian, drops variables with names such as `app.mode`. Bash passes them on,
+  // but resets SHELLOPTS. Its flags keep it from running startup files and importing functions.
+  const needsBash = Object.keys(env).some((name) => !/^[a-z_]\w*$/i.test(name));
+  const [shell, ...flags] = needsBash && existsSync(BASH) ? [BASH, "--norc", "-p"] : [SHELL];
   const child = spawn(shell, [...flags, "-c", GATE_SCRIPT, "dnd", program, ...args], {
     env,
     stdio: ["inherit", "inherit", "inherit", "pipe"],
