@@ -110,6 +110,12 @@ export function describeRemedy({ down, ring }: Outage): string {
 
   const restart = `Restart ${formatNames(failed)}.`;
   if (ring.health === "unavailable") {
+    if (ring.members.some(({ id, name }) => name === first.name && id !== first.id)) {
+      return (
+        `${first.name} has returned without its data directory, and some keys have no other ` +
+        `replica. Restore that directory or, to give them up, run \`dnd forget --force ${first.id}\`.`
+      );
+    }
     return `${restart} Some keys have no other replica, so \`dnd forget --force\` would lose them.`;
   }
   if (ring.partitionsWithoutQuorum > 0) {

@@ -115,6 +115,16 @@ describe("summarize()", () => {
     expect(facts["Failure tolerance"]).to.match(/^1 member/);
   });
 
+  it("does not suggest the restart of a last replica that has returned with an empty disk", () => {
+    const state = clusterState({
+      members: { b: { state: "dead" } },
+      ringMembers: { c: { name: "b" } },
+      ring: { health: "unavailable", unavailablePartitions: 1 },
+    });
+
+    expect(summarize(state).facts["What to do"]).to.include("dnd forget --force b");
+  });
+
   for (const [host, command] of [
     ["10.0.0.7", "dnd join 10.0.0.7:5000"],
     ["127.0.0.1", "dnd join 127.0.0.1:5000 --port 5001 --server-port 6001"],

@@ -199,7 +199,7 @@ export class StartupGate {
 /** The refusal of a request by a node that has no cluster. */
 export function notJoinedError(): DndError {
   const message =
-    "This node has not joined a cluster. Check that a member is running at one of its seeds. " +
+    "This node has not reached its cluster. Check that a member is running at one of its seeds. " +
     "If the cluster is new, run `dnd init`";
   return new DndError("not-ready", message);
 }
