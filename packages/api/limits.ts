@@ -7,5 +7,5 @@ export const DEFAULT_TIMEOUT_MS = 10_000;
 /** The default time limit in milliseconds for a step of long work, which busy nodes may delay. */
 export const PACED_TIMEOUT_MS = 30_000;
 
-/** The `Priority` header (RFC 9218) that marks a batch of deletes as a step of long work. */
-export const BACKGROUND_PRIORITY = "u=7";
+/** The `Priority` header (RFC 9218) that gives a batch of deletes the priority `paced`. */
+export const PACED_PRIORITY = "u=7";

@@ -95,12 +95,7 @@ export {
 } from "./operations.ts";
 export { BulkWrite } from "./bulk_write.ts";
 export { addImportFailure } from "./import_failures.ts";
-export {
-  BACKGROUND_PRIORITY,
-  DEFAULT_TIMEOUT_MS,
-  MAX_KEY_BYTES,
-  PACED_TIMEOUT_MS,
-} from "./limits.ts";
+export { DEFAULT_TIMEOUT_MS, MAX_KEY_BYTES, PACED_PRIORITY, PACED_TIMEOUT_MS } from "./limits.ts";
 export {
   checkAmount,
   checkIncrementOptions,

@@ -34,6 +34,13 @@ export {
 } from "./deadline.ts";
 export { resultWithin, sleep, sleepInBackground } from "./delay.ts";
 export { InFlightMap } from "./in_flight.ts";
-export { Pacer, SLICE_ENTRIES, SLICE_MS, type SliceOptions } from "./pacer.ts";
+export {
+  Pacer,
+  type Priority,
+  SLICE_ENTRIES,
+  SLICE_MS,
+  type SliceOptions,
+  type WorkContext,
+} from "./pacer.ts";
 export { Semaphore } from "./semaphore.ts";
 export { type Task, TaskList } from "./task_list.ts";

@@ -8,6 +8,26 @@
 // Only this node's own waiting makes a request slow. Its whole latency would include distant or
 // hung peers, which doing less here cannot help. The pacer therefore measures for how much of the
 // time a new request would have waited too long for the event loop or the store.
+import type { TaskList } from "./task_list.ts";
+
+/**
+ * How a piece of work shares a node's time.
+ *
+ * - `client`: a request, or an RPC on its behalf. It runs at once, and counts as the load to which
+ *   long work yields.
+ * - `unpaced`: runs at once, and does not count. Either it cannot wait, like a purge on a full
+ *   disk, or its coordinator has already waited, like the writes of an import.
+ * - `paced`: a slice of long work, which waits up to 2 s for its turn.
+ * - `housekeeping`: local work that nobody waits for, like a routine scrub. It gets the smallest
+ *   share, because its loop also observes {@linkcode Pacer.pauseAfterHousekeeping}.
+ */
+export type Priority = "client" | "unpaced" | "paced" | "housekeeping";
+
+/** Where long work asks for time, and shows its progress. All parts of a node share one. */
+export interface WorkContext {
+  readonly pacer: Pacer;
+  readonly tasks: TaskList;
+}
 
 /** About how long a slice should take, in milliseconds. */
 export const SLICE_MS = 10;
@@ -36,12 +56,11 @@ const OVERDUE_HALF_LIFE_MS = 20_000;
 
 /** The options of {@linkcode Pacer.run}. */
 export interface SliceOptions {
+  /** Default: `paced`. */
+  priority?: Priority | undefined;
   /** Ends the wait, and rejects with the signal's reason. */
   signal?: AbortSignal | undefined;
-  /**
-   * For work that must keep up with the writes: the age of its backlog. An older backlog waits
-   * less, and `Infinity` not at all. Default: 0.
-   */
+  /** The age of the backlog, if the work should wait less as it falls behind. Default: 0. */
   overdueMs?: number;
 }
 
@@ -105,8 +124,14 @@ export class Pacer {
    * nor for another slice, on any node.
    */
   async run<T>(slice: () => Promise<T>, options: SliceOptions = {}): Promise<T> {
-    options.signal?.throwIfAborted();
-    const isPaced = this.share < 1 && options.overdueMs !== Infinity;
+    const { priority, signal } = options;
+    signal?.throwIfAborted();
+    if (priority === "client") {
+      this.recordRequest();
+      return slice();
+    }
+
+    const isPaced = this.share < 1 && priority !== "unpaced";
     this.#window.hasSlices = true;
     if (!isPaced) {
       return slice();
@@ -123,10 +148,7 @@ export class Pacer {
     }
   }
 
-  /**
-   * Returns the pause in milliseconds after a step of housekeeping, such as a scrub. Nobody waits
-   * for its end, so it gets the smallest share as long as there are requests.
-   */
+  /** Returns the pause in milliseconds after a step of housekeeping: 0 without requests. */
   pauseAfterHousekeeping(durationMs: number): number {
     const isIdle = performance.now() - this.#lastRequestAt >= WINDOW_MS;
     return isIdle ? 0 : durationMs * (1 / MIN_SHARE - 1);

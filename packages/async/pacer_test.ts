@@ -61,6 +61,17 @@ describe("Pacer", () => {
     expect(pacer.share).to.equal(1);
   });
 
+  for (const [priority, isLoad] of [
+    ["client", true],
+    ["unpaced", false],
+  ] as const) {
+    it(`runs ${priority} work at once, and ${isLoad ? "yields" : "does not yield"} to it`, async () => {
+      hasRequests = false;
+      const [own, other = 0] = await measureShares({ priority }, {});
+      expect([own, other < 0.5]).to.deep.equal([1, isLoad]);
+    });
+  }
+
   it("gives overdue work more time, without starving the other tasks", async () => {
     const [overdue, other] = await measureShares({ overdueMs: 180_000 }, {});
     expect(overdue).to.be.above(0.5);

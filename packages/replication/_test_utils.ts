@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import { DndError, type StoredValue } from "@dnd/api";
-import { sleep } from "@dnd/async";
+import { Pacer, sleep, TaskList, type WorkContext } from "@dnd/async";
 import { type Entry, partitionOf, type RpcName } from "@dnd/protocol";
 import { VersionedMap } from "@dnd/store";
 import { install } from "@sinonjs/fake-timers";
@@ -163,7 +163,8 @@ export class StaticCluster {
   async add(): Promise<TestNode> {
     const { network } = this;
     const id = `node${this.nodes.length}`;
-    const map = await VersionedMap.open(new MemoryLevel());
+    const work = { pacer: new Pacer(), tasks: new TaskList() };
+    const map = await VersionedMap.open(new MemoryLevel(), work);
     const placement = new Placement({
       self: { id },
       peers: () => network.peersOf(id),
@@ -171,7 +172,7 @@ export class StaticCluster {
     });
     const events: ReplicationEmitter = new EventEmitter();
     const transport = network.transportOf(id);
-    const node = { id, ...createComponents(placement, events, { map, transport }) };
+    const node = { id, ...createComponents(placement, events, { ...work, map, transport }) };
 
     const localStatus = async () => ({
       inSyncPartitions: placement.states.inSync.toBytes(),
@@ -235,7 +236,7 @@ export class StaticCluster {
   }
 }
 
-export interface LiveNode {
+export interface LiveNode extends WorkContext {
   readonly id: string;
   readonly map: VersionedMap;
   replicator: Replicator;
@@ -270,9 +271,11 @@ export class LiveCluster {
    * know their peers at once, and fetch the routing table from them.
    */
   async add(): Promise<LiveNode> {
+    const work = { pacer: new Pacer(), tasks: new TaskList() };
     const node = {
+      ...work,
       id: `node${this.#addedCount++}`,
-      map: await VersionedMap.open(new MemoryLevel()),
+      map: await VersionedMap.open(new MemoryLevel(), work),
     } as LiveNode;
     this.nodes.push(node);
     this.start(node);
@@ -295,10 +298,9 @@ export class LiveCluster {
 
   /** Starts a node's replicator from its last snapshot. */
   start(node: LiveNode): void {
-    const { id, map, snapshot } = node;
+    const { id } = node;
     const replicator = new Replicator({
-      map,
-      snapshot,
+      ...node,
       self: { id },
       replicationFactor: this.#replicationFactor,
       peers: () => this.network.peersOf(id),

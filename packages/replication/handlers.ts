@@ -22,7 +22,7 @@ import { scanLocal } from "./replica/scan_page.ts";
 import { listVersions } from "./replica/version_pages.ts";
 import { handleReplicate, mergeReplicated } from "./replica/write.ts";
 import { decodeRequest } from "./request_limits.ts";
-import { isBackground, isOverload, type RpcHandler } from "./rpc/transport.ts";
+import { isOverload, priorityOf, type RpcHandler } from "./rpc/transport.ts";
 
 /** Serves the RPCs about the cluster id, which the caller of a `Replicator` keeps. */
 export interface FoundingHandlers {
@@ -45,9 +45,6 @@ type Handlers = {
     request: Messages[`${Name}Request`],
   ) => Promise<MessageInput<`${Name}Response`>>;
 };
-
-/** The RPCs that a client may be waiting for. */
-const CLIENT_RPCS = new Set<RpcName>(["Read", "Replicate", "Paxos", "List", "Scan"]);
 
 const handlers: Handlers = {
   Replicate: handleReplicate,
@@ -78,7 +75,8 @@ const handlers: Handlers = {
   },
 
   async Scan(context, request) {
-    const { keys, end, covered } = await scanLocal(context, request);
+    const priority = priorityOf("Scan", request);
+    const { keys, end, covered } = await scanLocal(context, { ...request, priority });
     return { keys, end, status: replicaStatus(context.placement, covered) };
   },
 
@@ -130,18 +128,18 @@ export function createRpcHandler(context: HandlerContext): RpcHandler {
       context: HandlerContext,
       request: unknown,
     ) => Promise<RpcResponse<RpcName>>;
-    const { pacer } = context.map;
+    const priority = priorityOf(name, request);
     try {
-      if (isBackground(name, request)) {
+      if (priority === "paced") {
         const slice = async () => {
           // Either side may have been removed from the cluster during the wait.
           context.quarantine.checkRpc(name, senderId);
           return encode(`${name}Response`, await handler(context, request));
         };
-        return await inBackground(() => pacer.run(slice));
+        return await inBackground(() => context.pacer.run(slice));
       }
-      if (CLIENT_RPCS.has(name) && (request as { isBulk?: boolean }).isBulk !== true) {
-        pacer.recordRequest();
+      if (priority === "client") {
+        context.pacer.recordRequest();
       }
       return encode(`${name}Response`, await handler(context, request));
     } catch (cause) {

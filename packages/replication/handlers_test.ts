@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { mock } from "node:test";
 import { partitionOf, type RpcResponse } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
@@ -19,6 +20,22 @@ describe("RPC handlers", () => {
     channel = cluster.node(0).rpc.to(cluster.node(0).placement.findPeer(server.id) as Peer);
   });
   afterEach(() => cluster[Symbol.asyncDispose]());
+
+  for (const [name, priority, expected] of [
+    ["Read", undefined, { requests: 1, slices: 0 }],
+    ["Read", "housekeeping", { requests: 1, slices: 0 }],
+    ["Read", "unpaced", { requests: 0, slices: 0 }],
+    ["Scan", "paced", { requests: 0, slices: 1 }],
+    ["Repair", undefined, { requests: 0, slices: 1 }],
+    ["Repair", "unpaced", { requests: 0, slices: 0 }],
+  ] as const) {
+    it(`schedule a ${name} whose priority is ${priority}`, async () => {
+      const requests = mock.method(server.pacer, "recordRequest").mock;
+      const slices = mock.method(server.pacer, "run").mock;
+      await channel.call(name, { priority });
+      expect({ requests: requests.callCount(), slices: slices.callCount() }).to.eql(expected);
+    });
+  }
 
   it("reject a malformed request", async () => {
     const send = cluster.network.transportOf("unknown-node");

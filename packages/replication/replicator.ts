@@ -7,7 +7,14 @@ import {
   kindOf,
   type OperationWith,
 } from "@dnd/api";
-import { MAX_QUEUED_ITEMS, SharedDeadlines } from "@dnd/async";
+import {
+  MAX_QUEUED_ITEMS,
+  Pacer,
+  type Priority,
+  SharedDeadlines,
+  TaskList,
+  type WorkContext,
+} from "@dnd/async";
 import {
   type Entry,
   type Messages,
@@ -77,6 +84,10 @@ const READS_PER_YIELD = 128;
 export interface ReplicatorOptions extends SealOptions, MaintenanceOptions, QuarantineOptions {
   /** The local store. The caller opens it, and closes it after the replicator. */
   map: VersionedMap;
+  /** Pass the same one to the store, so that all long work takes turns. Default: a new one. */
+  pacer?: Pacer;
+  /** Pass the same list to the store, so that the status shows its tasks. Default: a new one. */
+  tasks?: TaskList;
   /** Delivers RPCs to peers. The peers pass them to their own `handleRpc`. */
   transport: PeerTransport;
   /**
@@ -109,16 +120,16 @@ export interface NodeComponents extends NodeContext {
 export function createComponents(
   placement: Placement,
   events: ReplicationEmitter,
-  options: Pick<ReplicatorOptions, "map" | "transport"> & QuarantineOptions,
+  options: Pick<ReplicatorOptions, "map" | "transport"> & QuarantineOptions & WorkContext,
 ): NodeComponents {
-  const { map, transport } = options;
+  const { map, pacer, tasks, transport } = options;
   const quarantine = new Quarantine(map, events, options);
   const hints = new HintStore({ placement, events });
   const rpc = new RpcClient({ placement, transport, events, quarantine, hints });
   const changeFeed = new ChangeFeed({ map, placement, rpc });
   const publish = (entries: readonly Entry[]) => changeFeed.publish(entries);
   const forward = (entry: Entry) => rpc.replicateAsync(entry);
-  const replica = { map, placement, publish, forward };
+  const replica = { map, pacer, tasks, placement, publish, forward };
   const context = { ...replica, localReplica: new LocalReplica(replica), rpc, hints, events };
 
   const updates = new UpdateQueue(context);
@@ -147,7 +158,6 @@ export class Replicator {
   /** Measures this node's absence from its cluster, for {@linkcode rejoin}. */
   readonly quarantine: Pick<Quarantine, "lastInMajorityAt" | "observePeers">;
   readonly #context: NodeComponents;
-  readonly #backgroundContext: NodeComponents;
   readonly #seal: SnapshotSeal;
   readonly #otherIssues: () => Issue[];
   readonly #credentials: ReplicatorOptions["credentials"];
@@ -169,15 +179,14 @@ export class Replicator {
   #readCount = 0;
 
   constructor(options: ReplicatorOptions) {
-    const { map } = options;
+    const { map, pacer = new Pacer(), tasks = new TaskList() } = options;
     this.#seal = new SnapshotSeal(map, options);
     this.#otherIssues = options.otherIssues ?? (() => []);
     this.#credentials = options.credentials;
     this.#initialReplicationFactor = options.replicationFactor;
     const placement = new Placement(this.#seal.placementOptions);
-    const context = createComponents(placement, this.events, options);
+    const context = createComponents(placement, this.events, { ...options, pacer, tasks });
     this.#context = context;
-    this.#backgroundContext = { ...context, isBackground: true };
     this.changeFeed = context.changeFeed;
     this.quarantine = context.quarantine;
     this.handleRpc = createRpcHandler({
@@ -289,7 +298,7 @@ export class Replicator {
    */
   async executeRun<T extends Operation>(
     run: readonly T[],
-    { r, w, maxValueBytes, signal, isBackground }: ExecuteOptions = {},
+    { r, w, maxValueBytes, signal, priority }: ExecuteOptions = {},
   ): Promise<PromiseSettledResult<ResultOf<T>>[]> {
     const [first] = run;
     if (first === undefined) {
@@ -308,7 +317,7 @@ export class Replicator {
       (kind === "read" ? this.#readRate : this.#writeRate).record();
     }
 
-    const context = this.#begin(isBackground);
+    const context = this.#begin(priority);
     if (kind === "read") {
       const entry = await this.#coordinate((signal) => read(context, key, { r, signal }), {
         signal,
@@ -342,7 +351,7 @@ export class Replicator {
    */
   scan(request: ScanRequest, options: CoordinatorReadOptions = {}): Promise<ScanResult> {
     this.#readRate.record();
-    const context = this.#begin(request.isBackground);
+    const context = this.#begin(request.priority);
     return this.#coordinate((signal) => scan(context, request, { r: options.r, signal }), {
       signal: options.signal,
     });
@@ -361,7 +370,7 @@ export class Replicator {
     checkLevel(request.r);
     this.#readRate.record();
     const listPage = needsQuorum(request.r ?? "one") ? listQuorum : list;
-    const context = this.#begin(request.isBackground);
+    const context = this.#begin(request.priority);
     return this.#coordinate((deadline) => listPage(context, request, deadline), { signal });
   }
 
@@ -372,7 +381,7 @@ export class Replicator {
    * @throws {DndError} `quorum-unavailable`, or `not-ready` at `one`, after 10 s without progress
    */
   count(request: CountRequest): Promise<KeyCount> {
-    return this.awaitStart().then(() => count(this.#backgroundContext, request));
+    return this.awaitStart().then(() => count(this.#begin("paced"), request));
   }
 
   /**
@@ -390,7 +399,7 @@ export class Replicator {
   }
 
   /**
-   * Runs a batch of about 150 writes with `isBackground`, no faster than this node and its peers
+   * Runs a batch of about 150 `unpaced` writes, no faster than this node and its peers
    * can afford. It waits up to 2 s before the batch, and up to 450 ms afterwards.
    *
    * @throws the error of the batch, or the reason of the signal if it aborts before the batch
@@ -585,11 +594,11 @@ export class Replicator {
   }
 
   /** Returns the context for an operation, and records it as a request unless it is long work. */
-  #begin(isBackground = false): NodeComponents {
-    if (isBackground) {
-      return this.#backgroundContext;
+  #begin(priority: Priority = "client"): NodeComponents {
+    if (priority !== "client") {
+      return { ...this.#context, priority };
     }
-    this.#context.map.pacer.recordRequest();
+    this.#context.pacer.recordRequest();
     return this.#context;
   }
 
@@ -630,7 +639,7 @@ export class Replicator {
   }
 
   async #localStatus(): Promise<RpcResponse<"GetStatus">> {
-    const { map, placement } = this.#context;
+    const { map, placement, tasks } = this.#context;
     const disk = await this.#diskSampler.sample();
     return {
       ...disk,
@@ -638,7 +647,7 @@ export class Replicator {
       keyCount: map.size,
       pendingPartitions: this.pendingPartitions,
       issues: await this.issues(),
-      tasks: map.tasks.progress,
+      tasks: tasks.progress,
       credentials: this.#credentials?.(),
       readsPerSecond: this.#readRate.perSecond,
       writesPerSecond: this.#writeRate.perSecond,

@@ -68,7 +68,7 @@ export class TransferProgress {
         previous?.task.end();
         this.#pending.delete(kind);
       } else {
-        const task = previous?.task ?? this.#context.map.tasks.start(kind, partitions.size);
+        const task = previous?.task ?? this.#context.tasks.start(kind, partitions.size);
         task.advance(finished.length);
         task.total = task.done + partitions.size;
         this.#pending.set(kind, { task, partitions });
@@ -100,7 +100,7 @@ export class TransferProgress {
   }
 
   get #tasks(): Task[] {
-    return this.#context.map.tasks.running.filter(({ kind }) => TRANSFER_KINDS.includes(kind));
+    return this.#context.tasks.running.filter(({ kind }) => TRANSFER_KINDS.includes(kind));
   }
 
   #kindOf(partition: number): PartitionKind | undefined {
@@ -144,9 +144,9 @@ export class TransferProgress {
   }
 
   async #investigate(): Promise<Finding> {
-    const { map, placement } = this.#context;
+    const { placement, tasks } = this.#context;
     const peerFindings = await Promise.all(placement.livePeers.map((peer) => this.#ask(peer)));
-    if (isDeliveringHints(map.tasks.progress) || peerFindings.some((each) => each.isAdvancing)) {
+    if (isDeliveringHints(tasks.progress) || peerFindings.some((each) => each.isAdvancing)) {
       return { isAdvancing: true };
     }
 

@@ -37,7 +37,7 @@ describe("The progress of transfers", () => {
   });
 
   it("counts each partition once, and ends", async () => {
-    const running = () => cluster.nodes.flatMap(({ map }) => map.tasks.running);
+    const running = () => cluster.nodes.flatMap(({ tasks }) => tasks.running);
     const tasks = running();
     const total = joiner.replicator.pendingPartitions;
     cluster.network.intercept = () => {};
@@ -62,7 +62,7 @@ describe("The progress of transfers", () => {
   });
 
   it("reports no stall on either member while a copy advances", async () => {
-    const copy = joiner.map.tasks.start("copy", 100);
+    const copy = joiner.tasks.start("copy", 100);
     for (let page = 0; page < 5; page++) {
       await sleep(20_000);
       copy.advance(1);

@@ -1,7 +1,7 @@
 // What the store needs from a storage engine: sorted rows, atomic writes, and an honest account of
 // what it has lost. `leveldb/` implements it, and nothing else knows of files, logs or compaction.
 import type { DndError } from "@dnd/api";
-import type { Pacer, TaskList } from "@dnd/async";
+import type { TaskList, WorkContext } from "@dnd/async";
 import { prependChecksum, verifyChecksum } from "./checksum.ts";
 import type { DataLoss, StorePosition } from "./model/position.ts";
 
@@ -38,12 +38,6 @@ export interface SnapshotOptions {
    * no check of their own, and the event loop is never blocked.
    */
   isReadToEnd: boolean;
-}
-
-/** Where long work asks for time, and shows its progress. */
-export interface WorkContext {
-  pacer: Pacer;
-  tasks: TaskList;
 }
 
 export interface Database {

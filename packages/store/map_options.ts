@@ -1,10 +1,11 @@
 // The options and argument types of `VersionedMap`.
+import type { WorkContext } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import type { Clock } from "./model/clock.ts";
 import type { WitnessStorage } from "./model/position.ts";
 
-/** Options for `VersionedMap.open`. */
-export interface MapOptions {
+/** Options for `VersionedMap.open`. Without a node's `pacer` and `tasks`, the map has its own. */
+export interface MapOptions extends Partial<WorkContext> {
   /**
    * Whether to fsync before acknowledging a write, so that it survives a power failure.
    * Default: true. A temporary map never syncs.

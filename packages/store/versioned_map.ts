@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
 import { contentTypeOf, decodeValue, DndError, hasCode, isWellFormed } from "@dnd/api";
-import type { Pacer, TaskList } from "@dnd/async";
+import { Pacer, TaskList } from "@dnd/async";
 import { type Entry, type EntryHeader, isInternalKey, type KeyVersion } from "@dnd/protocol";
 import type { Database } from "./database.ts";
 import { type Level, openDatabase } from "./leveldb/open_database.ts";
@@ -68,20 +68,17 @@ export class VersionedMap extends EventEmitter<MapEvents> {
   readonly disk: Pick<Database, "availableBytes" | "isFull" | "diskUsage">;
   /** Lets the caller tie a snapshot of its own state to the contents of this map. */
   readonly witness: Database["witness"];
-  /** Paces the long work of this map, and that of a node around it. */
-  readonly pacer: Pacer;
-  /** The progress of that work. */
-  readonly tasks: TaskList;
+  readonly #pacer: Pacer;
   readonly #engine: StorageEngine;
 
-  private constructor(database: Database, clock: Clock) {
+  private constructor(database: Database, options: MapOptions) {
     super();
-    this.#engine = new StorageEngine(database, clock, this);
-    this.clock = clock;
+    const { pacer = new Pacer(), tasks = new TaskList() } = options;
+    this.clock = clockOf(options);
+    this.#pacer = pacer;
+    this.#engine = new StorageEngine(database, this.clock, this, { pacer, tasks });
     this.reader = this.#engine.reader;
     this.writer = this.#engine.writer;
-    this.pacer = this.#engine.pacer;
-    this.tasks = this.#engine.tasks;
     this.disk = database;
     this.witness = database.witness;
   }
@@ -100,7 +97,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     const { sync = true, witness } = options;
     const database = await openDatabase(location, { sync, witness });
 
-    const map = new VersionedMap(database, clockOf(options));
+    const map = new VersionedMap(database, options);
     await map.#engine.start();
     return map;
   }
@@ -170,7 +167,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
       return undefined;
     }
 
-    this.pacer.recordRequest();
+    this.#pacer.recordRequest();
     const entry = this.#engine.reader.readEntrySync(key);
     return entry !== undefined && this.#isLive(entry) ? entry : undefined;
   }
@@ -310,7 +307,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     const { key, value } = content;
     // A commit reads all its keys in one call, so an invalid key could fail the whole group.
     checkKey(key);
-    this.pacer.recordRequest();
+    this.#pacer.recordRequest();
 
     const decide = (stored: EntryHeader | undefined): Decision => {
       const current = stateForUpdate(stored, this.clock);

@@ -1,5 +1,4 @@
 import {
-  BACKGROUND_PRIORITY,
   BulkWrite,
   checkLevel,
   checkPrefix,
@@ -7,6 +6,7 @@ import {
   type EntriesOptions,
   invalidArgument,
   type ListOptions,
+  PACED_PRIORITY,
   PACED_TIMEOUT_MS,
   type Page,
   type WireOperation,
@@ -74,7 +74,7 @@ export async function deletePrefix(
   const bulkWrite = new BulkWrite();
   const stepOptions = { ...options, ...bulkOptions(options) };
   const { timeoutMs = Math.max(transport.defaultTimeoutMs, PACED_TIMEOUT_MS) } = options;
-  const batchOptions = { ...stepOptions, timeoutMs, headers: { priority: BACKGROUND_PRIORITY } };
+  const batchOptions = { ...stepOptions, timeoutMs, headers: { priority: PACED_PRIORITY } };
   let deletedCount = 0;
 
   try {

@@ -3266,7 +3266,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             ReplicateRequest.prototype.update = null;
             ReplicateRequest.prototype.routingDigest = null;
-            ReplicateRequest.prototype.isBulk = null;
+            ReplicateRequest.prototype.priority = null;
 
             let $oneOfFields;
 
@@ -3283,8 +3283,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             });
 
             // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(ReplicateRequest.prototype, "_isBulk", {
-                get: $util.oneOfGetter($oneOfFields = ["isBulk"]),
+            $Object.defineProperty(ReplicateRequest.prototype, "_priority", {
+                get: $util.oneOfGetter($oneOfFields = ["priority"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -3299,8 +3299,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     $root.dnd.v1.Update.encode(message.update, writer.uint32(10).fork(), _depth + 1).ldelim();
                 if (message.routingDigest != null && $Object.hasOwnProperty.call(message, "routingDigest"))
                     writer.uint32(16).uint64(message.routingDigest);
-                if (message.isBulk != null && $Object.hasOwnProperty.call(message, "isBulk"))
-                    writer.uint32(24).bool(message.isBulk);
+                if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
+                    writer.uint32(34).string(message.priority);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3348,11 +3348,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._routingDigest = "routingDigest";
                             continue;
                         }
-                    case 3: {
-                            if (wireType !== 0)
+                    case 4: {
+                            if (wireType !== 2)
                                 break;
-                            message.isBulk = reader.bool();
-                            message._isBulk = "isBulk";
+                            message.priority = reader.stringVerify();
+                            message._priority = "priority";
                             continue;
                         }
                     }
@@ -3396,8 +3396,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.routingDigest = object.routingDigest;
                     else if (typeof object.routingDigest === "object")
                         message.routingDigest = new $util.LongBits(object.routingDigest.low >>> 0, object.routingDigest.high >>> 0).toNumber(true);
-                if (object.isBulk != null)
-                    message.isBulk = $Boolean(object.isBulk);
+                if (object.priority != null)
+                    message.priority = $String(object.priority);
                 return message;
             };
 
@@ -3418,8 +3418,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.routingDigest = options.longs === $String ? $String(message.routingDigest) : message.routingDigest;
                     else
                         object.routingDigest = options.longs === $String ? $util.Long.prototype.toString.call(message.routingDigest) : options.longs === $Number ? new $util.LongBits(message.routingDigest.low >>> 0, message.routingDigest.high >>> 0).toNumber(true) : message.routingDigest;
-                if (message.isBulk != null && $Object.hasOwnProperty.call(message, "isBulk"))
-                    object.isBulk = message.isBulk;
+                if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
+                    object.priority = message.priority;
                 return object;
             };
 
@@ -3678,7 +3678,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             RepairRequest.prototype.update = null;
-            RepairRequest.prototype.isUrgent = null;
+            RepairRequest.prototype.priority = null;
 
             let $oneOfFields;
 
@@ -3689,8 +3689,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             });
 
             // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(RepairRequest.prototype, "_isUrgent", {
-                get: $util.oneOfGetter($oneOfFields = ["isUrgent"]),
+            $Object.defineProperty(RepairRequest.prototype, "_priority", {
+                get: $util.oneOfGetter($oneOfFields = ["priority"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -3703,8 +3703,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     throw $Error("max depth exceeded");
                 if (message.update != null && $Object.hasOwnProperty.call(message, "update"))
                     $root.dnd.v1.Update.encode(message.update, writer.uint32(10).fork(), _depth + 1).ldelim();
-                if (message.isUrgent != null && $Object.hasOwnProperty.call(message, "isUrgent"))
-                    writer.uint32(16).bool(message.isUrgent);
+                if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
+                    writer.uint32(26).string(message.priority);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3745,11 +3745,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._update = "update";
                             continue;
                         }
-                    case 2: {
-                            if (wireType !== 0)
+                    case 3: {
+                            if (wireType !== 2)
                                 break;
-                            message.isUrgent = reader.bool();
-                            message._isUrgent = "isUrgent";
+                            message.priority = reader.stringVerify();
+                            message._priority = "priority";
                             continue;
                         }
                     }
@@ -3784,8 +3784,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         throw $TypeError(".dnd.v1.RepairRequest.update: object expected");
                     message.update = $root.dnd.v1.Update.fromObject(object.update, _depth + 1);
                 }
-                if (object.isUrgent != null)
-                    message.isUrgent = $Boolean(object.isUrgent);
+                if (object.priority != null)
+                    message.priority = $String(object.priority);
                 return message;
             };
 
@@ -3799,8 +3799,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 let object = {};
                 if (message.update != null && $Object.hasOwnProperty.call(message, "update"))
                     object.update = $root.dnd.v1.Update.toObject(message.update, options, _depth + 1);
-                if (message.isUrgent != null && $Object.hasOwnProperty.call(message, "isUrgent"))
-                    object.isUrgent = message.isUrgent;
+                if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
+                    object.priority = message.priority;
                 return object;
             };
 
@@ -3967,27 +3967,20 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReadRequest.prototype.keys = $util.emptyArray;
             ReadRequest.prototype.requireCaughtUp = false;
             ReadRequest.prototype.headerKeys = $util.emptyArray;
-            ReadRequest.prototype.isBackground = null;
-            ReadRequest.prototype.isBulk = null;
             ReadRequest.prototype.allowUnreadable = null;
+            ReadRequest.prototype.priority = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(ReadRequest.prototype, "_isBackground", {
-                get: $util.oneOfGetter($oneOfFields = ["isBackground"]),
-                set: $util.oneOfSetter($oneOfFields)
-            });
-
-            // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(ReadRequest.prototype, "_isBulk", {
-                get: $util.oneOfGetter($oneOfFields = ["isBulk"]),
-                set: $util.oneOfSetter($oneOfFields)
-            });
-
-            // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ReadRequest.prototype, "_allowUnreadable", {
                 get: $util.oneOfGetter($oneOfFields = ["allowUnreadable"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ReadRequest.prototype, "_priority", {
+                get: $util.oneOfGetter($oneOfFields = ["priority"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -4006,12 +3999,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (message.headerKeys != null && message.headerKeys.length)
                     for (let i = 0; i < message.headerKeys.length; ++i)
                         writer.uint32(42).string(message.headerKeys[i]);
-                if (message.isBackground != null && $Object.hasOwnProperty.call(message, "isBackground"))
-                    writer.uint32(48).bool(message.isBackground);
-                if (message.isBulk != null && $Object.hasOwnProperty.call(message, "isBulk"))
-                    writer.uint32(56).bool(message.isBulk);
                 if (message.allowUnreadable != null && $Object.hasOwnProperty.call(message, "allowUnreadable"))
                     writer.uint32(64).bool(message.allowUnreadable);
+                if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
+                    writer.uint32(74).string(message.priority);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4070,25 +4061,18 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.headerKeys.push(reader.stringVerify());
                             continue;
                         }
-                    case 6: {
-                            if (wireType !== 0)
-                                break;
-                            message.isBackground = reader.bool();
-                            message._isBackground = "isBackground";
-                            continue;
-                        }
-                    case 7: {
-                            if (wireType !== 0)
-                                break;
-                            message.isBulk = reader.bool();
-                            message._isBulk = "isBulk";
-                            continue;
-                        }
                     case 8: {
                             if (wireType !== 0)
                                 break;
                             message.allowUnreadable = reader.bool();
                             message._allowUnreadable = "allowUnreadable";
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 2)
+                                break;
+                            message.priority = reader.stringVerify();
+                            message._priority = "priority";
                             continue;
                         }
                     }
@@ -4135,12 +4119,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let i = 0; i < object.headerKeys.length; ++i)
                         message.headerKeys[i] = $String(object.headerKeys[i]);
                 }
-                if (object.isBackground != null)
-                    message.isBackground = $Boolean(object.isBackground);
-                if (object.isBulk != null)
-                    message.isBulk = $Boolean(object.isBulk);
                 if (object.allowUnreadable != null)
                     message.allowUnreadable = $Boolean(object.allowUnreadable);
+                if (object.priority != null)
+                    message.priority = $String(object.priority);
                 return message;
             };
 
@@ -4170,12 +4152,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let j = 0; j < message.headerKeys.length; ++j)
                         object.headerKeys[j] = message.headerKeys[j];
                 }
-                if (message.isBackground != null && $Object.hasOwnProperty.call(message, "isBackground"))
-                    object.isBackground = message.isBackground;
-                if (message.isBulk != null && $Object.hasOwnProperty.call(message, "isBulk"))
-                    object.isBulk = message.isBulk;
                 if (message.allowUnreadable != null && $Object.hasOwnProperty.call(message, "allowUnreadable"))
                     object.allowUnreadable = message.allowUnreadable;
+                if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
+                    object.priority = message.priority;
                 return object;
             };
 
@@ -5083,7 +5063,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ListRequest.prototype.includeValues = false;
             ListRequest.prototype.upTo = null;
             ListRequest.prototype.allowStale = null;
-            ListRequest.prototype.isBackground = null;
+            ListRequest.prototype.priority = null;
 
             let $oneOfFields;
 
@@ -5100,8 +5080,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             });
 
             // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(ListRequest.prototype, "_isBackground", {
-                get: $util.oneOfGetter($oneOfFields = ["isBackground"]),
+            $Object.defineProperty(ListRequest.prototype, "_priority", {
+                get: $util.oneOfGetter($oneOfFields = ["priority"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -5126,8 +5106,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(50).string(message.upTo);
                 if (message.allowStale != null && $Object.hasOwnProperty.call(message, "allowStale"))
                     writer.uint32(56).bool(message.allowStale);
-                if (message.isBackground != null && $Object.hasOwnProperty.call(message, "isBackground"))
-                    writer.uint32(64).bool(message.isBackground);
+                if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
+                    writer.uint32(74).string(message.priority);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -5220,11 +5200,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._allowStale = "allowStale";
                             continue;
                         }
-                    case 8: {
-                            if (wireType !== 0)
+                    case 9: {
+                            if (wireType !== 2)
                                 break;
-                            message.isBackground = reader.bool();
-                            message._isBackground = "isBackground";
+                            message.priority = reader.stringVerify();
+                            message._priority = "priority";
                             continue;
                         }
                     }
@@ -5276,8 +5256,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     message.upTo = $String(object.upTo);
                 if (object.allowStale != null)
                     message.allowStale = $Boolean(object.allowStale);
-                if (object.isBackground != null)
-                    message.isBackground = $Boolean(object.isBackground);
+                if (object.priority != null)
+                    message.priority = $String(object.priority);
                 return message;
             };
 
@@ -5316,8 +5296,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.upTo = message.upTo;
                 if (message.allowStale != null && $Object.hasOwnProperty.call(message, "allowStale"))
                     object.allowStale = message.allowStale;
-                if (message.isBackground != null && $Object.hasOwnProperty.call(message, "isBackground"))
-                    object.isBackground = message.isBackground;
+                if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
+                    object.priority = message.priority;
                 return object;
             };
 
@@ -5745,20 +5725,20 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ScanRequest.prototype.position = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             ScanRequest.prototype.count = 0;
             ScanRequest.prototype.requireCaughtUp = false;
-            ScanRequest.prototype.isBackground = null;
             ScanRequest.prototype.substring = null;
+            ScanRequest.prototype.priority = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(ScanRequest.prototype, "_isBackground", {
-                get: $util.oneOfGetter($oneOfFields = ["isBackground"]),
+            $Object.defineProperty(ScanRequest.prototype, "_substring", {
+                get: $util.oneOfGetter($oneOfFields = ["substring"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
             // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(ScanRequest.prototype, "_substring", {
-                get: $util.oneOfGetter($oneOfFields = ["substring"]),
+            $Object.defineProperty(ScanRequest.prototype, "_priority", {
+                get: $util.oneOfGetter($oneOfFields = ["priority"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -5777,10 +5757,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(24).uint32(message.count);
                 if (message.requireCaughtUp != null && $Object.hasOwnProperty.call(message, "requireCaughtUp") && message.requireCaughtUp !== false)
                     writer.uint32(32).bool(message.requireCaughtUp);
-                if (message.isBackground != null && $Object.hasOwnProperty.call(message, "isBackground"))
-                    writer.uint32(40).bool(message.isBackground);
                 if (message.substring != null && $Object.hasOwnProperty.call(message, "substring"))
                     writer.uint32(50).string(message.substring);
+                if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
+                    writer.uint32(58).string(message.priority);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -5850,18 +5830,18 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.requireCaughtUp;
                             continue;
                         }
-                    case 5: {
-                            if (wireType !== 0)
-                                break;
-                            message.isBackground = reader.bool();
-                            message._isBackground = "isBackground";
-                            continue;
-                        }
                     case 6: {
                             if (wireType !== 2)
                                 break;
                             message.substring = reader.stringVerify();
                             message._substring = "substring";
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            message.priority = reader.stringVerify();
+                            message._priority = "priority";
                             continue;
                         }
                     }
@@ -5910,10 +5890,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (object.requireCaughtUp != null)
                     if (object.requireCaughtUp)
                         message.requireCaughtUp = $Boolean(object.requireCaughtUp);
-                if (object.isBackground != null)
-                    message.isBackground = $Boolean(object.isBackground);
                 if (object.substring != null)
                     message.substring = $String(object.substring);
+                if (object.priority != null)
+                    message.priority = $String(object.priority);
                 return message;
             };
 
@@ -5948,10 +5928,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.count = message.count;
                 if (message.requireCaughtUp != null && $Object.hasOwnProperty.call(message, "requireCaughtUp"))
                     object.requireCaughtUp = message.requireCaughtUp;
-                if (message.isBackground != null && $Object.hasOwnProperty.call(message, "isBackground"))
-                    object.isBackground = message.isBackground;
                 if (message.substring != null && $Object.hasOwnProperty.call(message, "substring"))
                     object.substring = message.substring;
+                if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
+                    object.priority = message.priority;
                 return object;
             };
 
@@ -8619,7 +8599,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             ListVersionsRequest.prototype.buckets = $util.emptyArray;
             ListVersionsRequest.prototype.after = null;
-            ListVersionsRequest.prototype.isUrgent = null;
+            ListVersionsRequest.prototype.priority = null;
 
             let $oneOfFields;
 
@@ -8630,8 +8610,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             });
 
             // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(ListVersionsRequest.prototype, "_isUrgent", {
-                get: $util.oneOfGetter($oneOfFields = ["isUrgent"]),
+            $Object.defineProperty(ListVersionsRequest.prototype, "_priority", {
+                get: $util.oneOfGetter($oneOfFields = ["priority"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -8646,8 +8626,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(10).uint32s(message.buckets);
                 if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
                     writer.uint32(18).string(message.after);
-                if (message.isUrgent != null && $Object.hasOwnProperty.call(message, "isUrgent"))
-                    writer.uint32(24).bool(message.isUrgent);
+                if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
+                    writer.uint32(34).string(message.priority);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -8702,11 +8682,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._after = "after";
                             continue;
                         }
-                    case 3: {
-                            if (wireType !== 0)
+                    case 4: {
+                            if (wireType !== 2)
                                 break;
-                            message.isUrgent = reader.bool();
-                            message._isUrgent = "isUrgent";
+                            message.priority = reader.stringVerify();
+                            message._priority = "priority";
                             continue;
                         }
                     }
@@ -8745,8 +8725,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (object.after != null)
                     message.after = $String(object.after);
-                if (object.isUrgent != null)
-                    message.isUrgent = $Boolean(object.isUrgent);
+                if (object.priority != null)
+                    message.priority = $String(object.priority);
                 return message;
             };
 
@@ -8767,8 +8747,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
                     object.after = message.after;
-                if (message.isUrgent != null && $Object.hasOwnProperty.call(message, "isUrgent"))
-                    object.isUrgent = message.isUrgent;
+                if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
+                    object.priority = message.priority;
                 return object;
             };
 

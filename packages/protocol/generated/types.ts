@@ -1189,11 +1189,8 @@ export declare namespace dnd {
             /** The digest of the sender's routing table. If the receiver's is the same, it need not forward. */
             routingDigest: (number|null);
 
-            /**
-             * All entries belong to long work, such as an import, so they do not count as client traffic. The
-             * receiver does not delay them: the caller pauses instead, according to `background_share`.
-             */
-            isBulk: (boolean|null);
+            /** See "Priorities" in SPEC.md. Default: `client`. */
+            priority: (string|null);
         }
 
         namespace ReplicateRequest {
@@ -1207,11 +1204,8 @@ export declare namespace dnd {
                 /** The digest of the sender's routing table. If the receiver's is the same, it need not forward. */
                 routingDigest?: (number|null);
 
-                /**
-                 * All entries belong to long work, such as an import, so they do not count as client traffic. The
-                 * receiver does not delay them: the caller pauses instead, according to `background_share`.
-                 */
-                isBulk?: (boolean|null);
+                /** See "Priorities" in SPEC.md. Default: `client`. */
+                priority?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1312,8 +1306,8 @@ export declare namespace dnd {
             /** The entries that the receiver may be missing. */
             update: (dnd.v1.Update|null);
 
-            /** Skips the wait for the pacer, because a draining partition depends on this request. */
-            isUrgent: (boolean|null);
+            /** See "Priorities" in SPEC.md. Default: `paced`. */
+            priority: (string|null);
         }
 
         namespace RepairRequest {
@@ -1324,8 +1318,8 @@ export declare namespace dnd {
                 /** The entries that the receiver may be missing. */
                 update?: (dnd.v1.Update.$Properties|null);
 
-                /** Skips the wait for the pacer, because a draining partition depends on this request. */
-                isUrgent?: (boolean|null);
+                /** See "Priorities" in SPEC.md. Default: `paced`. */
+                priority?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1411,14 +1405,11 @@ export declare namespace dnd {
             /** Further keys, of which only the headers are wanted. */
             headerKeys: string[];
 
-            /** Whether this is a part of long work, which may wait up to 2 s for the pacer. */
-            isBackground: (boolean|null);
-
-            /** See ReplicateRequest.is_bulk. */
-            isBulk: (boolean|null);
-
             /** Lists the keys that cannot be read in `unreadable_keys`. Otherwise such a key fails the RPC. */
             allowUnreadable: (boolean|null);
+
+            /** See "Priorities" in SPEC.md. Default: `client`. */
+            priority: (string|null);
         }
 
         namespace ReadRequest {
@@ -1438,14 +1429,11 @@ export declare namespace dnd {
                 /** Further keys, of which only the headers are wanted. */
                 headerKeys?: string[];
 
-                /** Whether this is a part of long work, which may wait up to 2 s for the pacer. */
-                isBackground?: (boolean|null);
-
-                /** See ReplicateRequest.is_bulk. */
-                isBulk?: (boolean|null);
-
                 /** Lists the keys that cannot be read in `unreadable_keys`. Otherwise such a key fails the RPC. */
                 allowUnreadable?: (boolean|null);
+
+                /** See "Priorities" in SPEC.md. Default: `client`. */
+                priority?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1767,8 +1755,8 @@ export declare namespace dnd {
             /** Also covers the partitions for which the receiver is stale. */
             allowStale: (boolean|null);
 
-            /** The page is part of long work, and the receiver may delay it by up to 2 seconds. */
-            isBackground: (boolean|null);
+            /** See "Priorities" in SPEC.md. Default: `client`. */
+            priority: (string|null);
         }
 
         namespace ListRequest {
@@ -1800,8 +1788,8 @@ export declare namespace dnd {
                 /** Also covers the partitions for which the receiver is stale. */
                 allowStale?: (boolean|null);
 
-                /** The page is part of long work, and the receiver may delay it by up to 2 seconds. */
-                isBackground?: (boolean|null);
+                /** See "Priorities" in SPEC.md. Default: `client`. */
+                priority?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1968,11 +1956,11 @@ export declare namespace dnd {
             /** See ReadRequest.require_caught_up. */
             requireCaughtUp: boolean;
 
-            /** The page is part of long work, and the receiver may delay it by up to 2 seconds. */
-            isBackground: (boolean|null);
-
             /** The receiver may leave out the keys that do not contain this text. */
             substring: (string|null);
+
+            /** See "Priorities" in SPEC.md. Default: `client`. */
+            priority: (string|null);
         }
 
         namespace ScanRequest {
@@ -1992,11 +1980,11 @@ export declare namespace dnd {
                 /** See ReadRequest.require_caught_up. */
                 requireCaughtUp?: boolean;
 
-                /** The page is part of long work, and the receiver may delay it by up to 2 seconds. */
-                isBackground?: (boolean|null);
-
                 /** The receiver may leave out the keys that do not contain this text. */
                 substring?: (string|null);
+
+                /** See "Priorities" in SPEC.md. Default: `client`. */
+                priority?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2868,8 +2856,8 @@ export declare namespace dnd {
             /** Continues after this key, which must be in the first of the buckets. */
             after: (string|null);
 
-            /** Skips the wait for the pacer, because a draining partition depends on this request. */
-            isUrgent: (boolean|null);
+            /** See "Priorities" in SPEC.md. Default: `paced`. */
+            priority: (string|null);
         }
 
         namespace ListVersionsRequest {
@@ -2886,8 +2874,8 @@ export declare namespace dnd {
                 /** Continues after this key, which must be in the first of the buckets. */
                 after?: (string|null);
 
-                /** Skips the wait for the pacer, because a draining partition depends on this request. */
-                isUrgent?: (boolean|null);
+                /** See "Priorities" in SPEC.md. Default: `paced`. */
+                priority?: (string|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -4,6 +4,7 @@
 // per round. A stale partition is synced with all its replicas in every round, and one that is
 // being transferred with the partners that the round's plan names.
 import { hasCode } from "@dnd/api";
+import type { Priority } from "@dnd/async";
 import pLimit from "p-limit";
 import type { HeartbeatResult, Heartbeats } from "../heartbeat/heartbeats.ts";
 import type { Peer } from "../peer.ts";
@@ -96,10 +97,10 @@ export interface RoundResult {
 interface Round extends RoundPlan, RoundResult {
   shared: SharedRepairs;
   /**
-   * Whether a registered partition refuses writes until the round ends. Such a round is not paced,
-   * and leaves all other repairs to the next one.
+   * `unpaced` if a registered partition refuses writes until the round ends. Such a round
+   * leaves all other repairs to the next one.
    */
-  isUrgent: boolean;
+  priority: Priority;
   /** The peer with which all shared partitions are compared. */
   routinePeerId: string | undefined;
 }
@@ -161,15 +162,16 @@ export class AntiEntropyScheduler {
     }
 
     const routinePeerId = this.#chooseRoutinePeer()?.id;
+    const isRefusingWrites = placement.states.draining.some(
+      (partition) => placement.states.stateOf(partition) !== "absent",
+    );
     const round: Round = {
       ...plan,
       sessions: new Map(),
       hasBacklog: false,
       shared: { admitted: new Set(), cost: 0, lock: pLimit(1), hints: this.#hintDelivery },
       routinePeerId,
-      isUrgent: placement.states.draining.some(
-        (partition) => placement.states.stateOf(partition) !== "absent",
-      ),
+      priority: isRefusingWrites ? "unpaced" : "paced",
     };
     const pending = ALL_PARTITIONS.filter(
       (partition) => plan.transfers.has(partition) || this.#isStale(partition),
@@ -207,7 +209,7 @@ export class AntiEntropyScheduler {
 
   async #runSession(peer: Peer, round: Round, compared: number[]): Promise<void> {
     const { map, placement, events } = this.#context;
-    const { shared, isUrgent, signal } = round;
+    const { shared, priority, signal } = round;
     const startedAt = performance.now();
     const generation = this.#generation;
 
@@ -220,7 +222,7 @@ export class AntiEntropyScheduler {
 
     let result: SyncResult;
     try {
-      const plan = { partitions, shared, isUrgent, timeoutMs: state.timeoutMs, signal };
+      const plan = { partitions, shared, priority, timeoutMs: state.timeoutMs, signal };
       result = await syncWithPeer(this.#context, peer, plan);
     } catch (error) {
       signal.throwIfAborted();
@@ -285,7 +287,8 @@ export class AntiEntropyScheduler {
       (this.#isStale(partition) && isPulled);
 
     const pullMode = transfer?.mergesSurvivors === true ? "merge" : "exchange";
-    const isPostponed = round.isUrgent && !this.#context.placement.states.isDraining(partition);
+    const isPostponed =
+      round.priority === "unpaced" && !this.#context.placement.states.isDraining(partition);
     return {
       mode: isPulled ? pullMode : "push",
       isRepairDue: !isPostponed && (isAwaited || isDue(state, partition)),

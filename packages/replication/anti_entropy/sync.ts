@@ -7,7 +7,7 @@
 // Each page is repaired before the next is requested, so a session that fails keeps its progress.
 // The same session serves bootstrap and handoff, which are only larger differences.
 import { hasCode } from "@dnd/api";
-import { sleep, SLICE_ENTRIES } from "@dnd/async";
+import { type Priority, sleep, SLICE_ENTRIES } from "@dnd/async";
 import {
   bucketOf,
   BUCKETS_PER_PARTITION,
@@ -81,8 +81,8 @@ export interface SessionPlan {
   partitions: ReadonlyMap<number, PartitionPlan>;
   /** Without it, the session repairs everything at once, and does not wait for hints. */
   shared?: SharedRepairs;
-  /** Whether neither side waits for its pacer. Default: false. */
-  isUrgent?: boolean;
+  /** Applies to both sides. Default: `paced`. */
+  readonly priority?: Priority;
   /** The timeout of each RPC. Default: `RPC_TIMEOUT_MS`. */
   timeoutMs?: number;
   /** Abandons the session. */
@@ -189,13 +189,14 @@ export async function syncWithPeer(
   const session: Session = {
     ...context,
     ...plan,
+    priority: plan.priority ?? "paced",
     peer,
     digests,
     peerDigests: decodeDigests(response.digests),
     stillInSync: peerInSync,
     unreadable: new Set(),
     isPeerFull: false,
-    isEitherSweeping: response.isSweeping === true || isSweeping(map),
+    isEitherSweeping: response.isSweeping === true || isSweeping(context.tasks),
     size: estimateSize(context, response),
     outcomeOf: (partition) => outcomes[partition] as PartitionOutcome,
   };
@@ -260,8 +261,8 @@ function admit({ shared, size, placement }: Session, partition: number): boolean
 }
 
 /** Runs a slice of this node's work. The peer paces its own. */
-function paced<T>({ map, isUrgent, signal }: Session, slice: () => Promise<T>): Promise<T> {
-  return isUrgent === true ? slice() : map.pacer.run(slice, { signal });
+function paced<T>({ pacer, priority, signal }: Session, slice: () => Promise<T>): Promise<T> {
+  return pacer.run(slice, { priority, signal });
 }
 
 function shouldPull({ partitions }: Session, partition: number): boolean {
@@ -283,7 +284,7 @@ async function repairPartitions(session: Session, partitions: number[]): Promise
     (partition) => partitionDigests[partition] !== peerDigests[partition],
   );
   let buckets = await findDivergedBuckets(session, differing);
-  if (buckets.length > 0 && shared !== undefined && session.isUrgent !== true) {
+  if (buckets.length > 0 && shared !== undefined && session.priority === "paced") {
     const hasPendingHints = await shared.hints.awaitClusterHints(peer, signal);
     if (hasPendingHints) {
       return;
@@ -390,11 +391,11 @@ async function findDifferingBuckets(session: Session, partitions: number[]): Pro
 
 /** Pages through the peer's versions in ascending buckets, and repairs each page. */
 async function repairBuckets(session: Session, buckets: number[]): Promise<void> {
-  const { peer, isUrgent } = session;
+  const { peer, priority } = session;
   let request: Page = { buckets };
 
   while (true) {
-    const response = await callPeer(session, "ListVersions", { isUrgent, ...request });
+    const response = await callPeer(session, "ListVersions", { priority, ...request });
     const { nextCursor } = response;
     await repairPage(session, request, response);
     if (nextCursor === undefined) {
@@ -463,7 +464,7 @@ async function pullEntries(session: Session, keys: string[]): Promise<void> {
   while (remaining.length > 0) {
     const { entries, remainingKeys, unreadableKeys } = await callPeer(session, "Read", {
       keys: remaining,
-      isBackground: session.isUrgent !== true,
+      priority: session.priority,
       allowUnreadable: true,
     });
     unreadableKeys.forEach((key) => leaveUnsettled(session, key));
@@ -487,7 +488,7 @@ async function storePulled(session: Session, entries: Entry[]): Promise<void> {
 }
 
 async function pushEntries(session: Session, keys: string[]): Promise<void> {
-  const { map, isUrgent } = session;
+  const { map, priority } = session;
   let remaining = keys;
 
   while (remaining.length > 0) {
@@ -498,7 +499,7 @@ async function pushEntries(session: Session, keys: string[]): Promise<void> {
     unreadableKeys.forEach((key) => leaveUnsettled(session, key));
 
     try {
-      const { storedCount } = await callPeer(session, "Repair", { update: { entries }, isUrgent });
+      const { storedCount } = await callPeer(session, "Repair", { update: { entries }, priority });
       recordRepair(session, "pushed", entries, storedCount);
     } catch (error) {
       // The peer stores the keys that it can read. The next digests show which those were.

@@ -40,11 +40,11 @@ export class RegisterSweeper {
   }
 
   async #sweep(signal: AbortSignal): Promise<void> {
-    const { map, events } = this.#context;
+    const { map, pacer, tasks, events } = this.#context;
     const limit = pLimit(CONCURRENCY);
-    const task = map.tasks.start("sweep", this.#lastCount);
+    const task = tasks.start("sweep", this.#lastCount);
     const paced = <T>(slice: () => Promise<T>) =>
-      map.pacer.run(slice, { signal, overdueMs: performance.now() - task.startedAt });
+      pacer.run(slice, { signal, overdueMs: performance.now() - task.startedAt });
 
     try {
       const pages = map.reader.scanInternalEntries();

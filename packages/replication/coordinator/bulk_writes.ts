@@ -13,7 +13,7 @@ const MAX_TURN_MS = 5 * SLICE_MS;
 
 /** Runs a batch as one slice of this node's pacer, and then pauses for the peers. */
 export async function paceWrites<T>(
-  { map, placement, rpc }: NodeContext,
+  { pacer, placement, rpc }: NodeContext,
   batch: () => Promise<T>,
   signal?: AbortSignal,
 ): Promise<T> {
@@ -22,7 +22,7 @@ export async function paceWrites<T>(
     await resultWithin(started.pending, MAX_TURN_MS);
     return started;
   };
-  const { startedAt, pending } = await map.pacer.run(slice, { signal });
+  const { startedAt, pending } = await pacer.run(slice, { signal });
   const result = await pending;
 
   const share = Math.min(...placement.livePeers.map((peer) => rpc.to(peer).backgroundShare));

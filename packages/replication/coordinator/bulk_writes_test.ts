@@ -7,8 +7,8 @@ describe("paceWrites", () => {
   for (const share of [1, 0.25]) {
     it(`keeps to a share of ${share} on a replica that the writes do not wait for`, async () => {
       await using cluster = await StaticCluster.create(3);
-      Object.defineProperty(cluster.node(2).map.pacer, "share", { value: share });
-      const node = { ...cluster.node(0), isBackground: true as const };
+      Object.defineProperty(cluster.node(2).pacer, "share", { value: share });
+      const node = { ...cluster.node(0), priority: "unpaced" as const };
 
       const startedAt = performance.now();
       await paceWrites(node, () =>
@@ -20,8 +20,8 @@ describe("paceWrites", () => {
 
   it("does not pause in proportion to a long wait for its peers", async () => {
     await using cluster = await StaticCluster.create(3);
-    Object.defineProperty(cluster.node(2).map.pacer, "share", { value: 0.1 });
-    const node = { ...cluster.node(0), isBackground: true as const };
+    Object.defineProperty(cluster.node(2).pacer, "share", { value: 0.1 });
+    const node = { ...cluster.node(0), priority: "unpaced" as const };
 
     const startedAt = performance.now();
     await paceWrites(node, () =>
@@ -32,7 +32,7 @@ describe("paceWrites", () => {
 
   it("lets other tasks go on while a batch waits for its peers", async () => {
     await using cluster = await StaticCluster.create(1);
-    const { pacer } = cluster.node(0).map;
+    const { pacer } = cluster.node(0);
     Object.defineProperty(pacer, "share", { value: 0.5 });
 
     const batch = paceWrites(cluster.node(0), () => sleep(1_000)).then(() => "batch");

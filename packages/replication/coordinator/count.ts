@@ -47,7 +47,7 @@ interface Chunk {
 
 /** Coordinates a count. */
 export async function count(context: NodeContext, request: CountRequest): Promise<KeyCount> {
-  const task = context.map.tasks.start("count", PARTITION_COUNT);
+  const task = context.tasks.start("count", PARTITION_COUNT);
   try {
     return await new Count(context, request, task).run();
   } finally {

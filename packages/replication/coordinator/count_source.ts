@@ -38,7 +38,7 @@ export class CountSource {
     }
 
     await this.#channel.awaitPendingWrites();
-    const response = await this.#channel.call("Read", { requireCaughtUp, isBulk: true });
+    const response = await this.#channel.call("Read", { requireCaughtUp, priority: "unpaced" });
     this.covered = inSyncPartitionsOf(response);
   }
 
@@ -83,7 +83,7 @@ export class CountSource {
 
   async #page(request: PageRequest): Promise<Page> {
     if (this.#channel === undefined) {
-      return this.#context.map.pacer.run(() =>
+      return this.#context.pacer.run(() =>
         withTimeout(countLocal(this.#context, request), { timeoutMs: RPC_TIMEOUT_MS }),
       );
     }

@@ -42,7 +42,7 @@ describe("count", () => {
     const { map } = cluster.node(0);
     await fill(map, 10);
     let hasFailed = false;
-    map.pacer.run = async (slice) => {
+    cluster.node(0).pacer.run = async (slice) => {
       if (hasFailed) {
         return slice();
       }
@@ -129,7 +129,7 @@ describe("count", () => {
         cluster.stop(...cluster.nodes.slice(r === "one" ? 2 : 3));
         const { code } = await failureOf(countKeys({ r }));
         expect(code).to.equal(r === "one" ? "not-ready" : "quorum-unavailable");
-        expect(cluster.node(0).map.tasks.running).to.deep.equal([]);
+        expect(cluster.node(0).tasks.running).to.deep.equal([]);
       });
     }
   });

@@ -13,6 +13,7 @@ import {
   type Preconditions,
   type StoredValue,
 } from "@dnd/api";
+import type { Priority } from "@dnd/async";
 import type { Entry } from "@dnd/protocol";
 import { checkContent, checkKey, checkTtl } from "@dnd/store/replica";
 
@@ -62,8 +63,8 @@ export interface ExecuteOptions {
   w?: ConsistencyLevel;
   /** The largest value to put, or to produce by a patch. Default: the store's limit of 16 MiB. */
   maxValueBytes?: number;
-  /** Marks a plain write within `Replicator.paceWrites`. Default: false. */
-  isBackground?: boolean;
+  /** Use `unpaced` for a plain write within `Replicator.paceWrites`. Default: `client`. */
+  priority?: Extract<Priority, "client" | "unpaced">;
   /** Ends the wait for replicas, but does not undo a write. Default: a timeout of 10 s. */
   signal?: AbortSignal;
 }

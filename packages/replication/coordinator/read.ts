@@ -163,7 +163,7 @@ export async function queryQuorum<F extends RecordForm>(
 ): Promise<{ newest: Records[F] | undefined; isUnanimous: boolean }> {
   // The reads that are still queued for a slow replica are dropped once the quorum is decided.
   let isDecided = false;
-  const readOptions = { signal, isNeeded: () => !isDecided, isBackground: context.isBackground };
+  const readOptions = { signal, isNeeded: () => !isDecided, priority: context.priority };
   const unlessRefused = (response: Promise<ReadResponse<Records[F]>>) =>
     refusedVersion === undefined ? response : requireOlder(response, refusedVersion);
   const result = await awaitQuorum(context, {
@@ -261,7 +261,7 @@ export async function queryOne<F extends RecordForm>(
 
 /** Queries the preferred replica. If it is slow or not in sync, queries the others as well. */
 async function queryPeers<F extends RecordForm>(
-  { placement, rpc, isBackground }: NodeContext,
+  { placement, rpc, priority }: NodeContext,
   key: string,
   form: F,
   { signal, isBestEffort = false }: PlainLookupOptions,
@@ -270,7 +270,7 @@ async function queryPeers<F extends RecordForm>(
   let isDecided = false;
   const isNeeded = () => !isDecided;
   const readFrom = (peer: Peer) =>
-    rpc.to(peer).read(key, form, { requireCaughtUp: true, signal, isNeeded, isBackground });
+    rpc.to(peer).read(key, form, { requireCaughtUp: true, signal, isNeeded, priority });
   const replicas = placement.liveReplicas(partition);
   const requests = new Map<string, Promise<ReadResponse<Records[F]>>>();
 

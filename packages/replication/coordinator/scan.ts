@@ -60,7 +60,7 @@ interface Coverage {
 /** Coordinates one page of a scan. */
 export async function scan(
   context: NodeContext,
-  { prefix, position, count, substring, isBackground, repairsDeletes }: ScanRequest,
+  { prefix, position, count, substring, priority, repairsDeletes }: ScanRequest,
   { r = "one", signal }: CoordinatorReadOptions & { signal: AbortSignal },
 ): Promise<ScanResult> {
   if (!isWellFormed(prefix) || !Number.isSafeInteger(position) || Number.isNaN(count)) {
@@ -76,7 +76,7 @@ export async function scan(
   const request = {
     prefix,
     substring,
-    isBackground,
+    priority,
     repairsDeletes: repairsDeletes === true && needsQuorum(r),
     position: start,
     count: limit,
@@ -135,7 +135,7 @@ async function queryAllNodes(context: NodeContext, query: Query): Promise<Covera
 
   // Long work asks one replica after another. A needless page would cost a slice, and the requests
   // would pile up on a busy node for which nothing waits.
-  while (request.isBackground === true && !signal.aborted) {
+  while (request.priority === "paced" && !signal.aborted) {
     const { end, isCutShort } = coverage();
     if (!isCutShort) {
       return coverage();

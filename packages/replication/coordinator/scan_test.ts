@@ -96,7 +96,7 @@ describe("scan", () => {
 
       it("completes in the background while a node is silent", async () => {
         cluster.network.intercept = ({ to }) => (to === "node4" ? blackhole() : undefined);
-        const pages = await pagesOf({ prefix: "a/", count: 7, isBackground: true }, r, [
+        const pages = await pagesOf({ prefix: "a/", count: 7, priority: "paced" }, r, [
           cluster.node(0),
         ]);
         expect(pages.flat().sort()).to.deep.equal(keys);
@@ -167,7 +167,7 @@ describe("scan", () => {
     await writeAll(numbered("a/", 60));
     cluster.network.rpcs.length = 0;
 
-    const request = { prefix: "a/", substring: "42", count: 7, isBackground: true };
+    const request = { prefix: "a/", substring: "42", count: 7, priority: "paced" as const };
     expect(await pagesOf(request, "quorum")).to.deep.equal([["a/42"]]);
     expect(cluster.network.rpcs).to.have.length(1);
   });

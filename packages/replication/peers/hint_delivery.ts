@@ -11,7 +11,7 @@
 // delivery sends what anti-entropy would: an entry that a member stores now, in a `Repair` RPC that
 // is subject to the same quarantine.
 import { hasCode } from "@dnd/api";
-import { resultWithin, sleep, SLICE_ENTRIES, type Task } from "@dnd/async";
+import { type Priority, resultWithin, sleep, SLICE_ENTRIES, type Task } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import type { Peer } from "../peer.ts";
 import { readBatch } from "../replica/read.ts";
@@ -45,7 +45,7 @@ export class HintDelivery {
   readonly #deliveries = new Map<string, Promise<void>>();
   readonly #waits = new Map<string, Wait>();
   /** A shutdown has no time to wait for any pacer. */
-  #isFlushing = false;
+  #priority: Priority = "paced";
 
   constructor(context: NodeContext, reports: ReportTable) {
     this.#context = context;
@@ -126,7 +126,7 @@ export class HintDelivery {
 
   /** Gives the hints for reachable peers a last moment to be delivered before a shutdown. */
   async flush(): Promise<void> {
-    this.#isFlushing = true;
+    this.#priority = "unpaced";
     this.start();
     await resultWithin(Promise.all(this.#deliveries.values()), 2 * LONG_POLL_MS);
   }
@@ -153,7 +153,7 @@ export class HintDelivery {
 
   /** Ends when no hints are left, or at the first failure. A later call of `start` retries. */
   async #deliver(peer: Peer): Promise<void> {
-    const task = this.#context.map.tasks.start("hints", 0);
+    const task = this.#context.tasks.start("hints", 0);
     const deliverBatches = async () => {
       let isAccepted = true;
       while (isAccepted && this.#context.hints.has(peer.id) && !this.#shutdown.signal.aborted) {
@@ -240,19 +240,18 @@ export class HintDelivery {
 
   /** Returns the keys that the source cannot read. */
   async #sendEntries(target: Peer, source: Peer | "local", keys: string[]): Promise<string[]> {
-    const { map, rpc, events } = this.#context;
+    const { map, pacer, rpc, events } = this.#context;
     const { signal } = this.#shutdown;
     const unreadable: string[] = [];
     let remaining = keys;
 
     while (remaining.length > 0) {
       // A flush may begin during any wait, so each step checks for it again.
-      const isBackground = !this.#isFlushing;
-      const overdueMs = isBackground ? 0 : Infinity;
-      const request = { keys: remaining, isBackground, allowUnreadable: true };
+      const priority = this.#priority;
+      const request = { keys: remaining, priority, allowUnreadable: true };
       const { entries, remainingKeys, unreadableKeys } =
         source === "local"
-          ? await map.pacer.run(() => readBatch(map, remaining, request), { signal, overdueMs })
+          ? await pacer.run(() => readBatch(map, remaining, request), { priority, signal })
           : await rpc.to(source).call("Read", request, signal);
       if (remainingKeys.length >= remaining.length) {
         throw new Error(`Cannot deliver hints: none of ${remaining.length} keys was read`);
@@ -265,8 +264,9 @@ export class HintDelivery {
         continue;
       }
 
-      const isUrgent = this.#isFlushing;
-      await rpc.to(target).call("Repair", { update: { entries }, isUrgent }, signal);
+      await rpc
+        .to(target)
+        .call("Repair", { update: { entries }, priority: this.#priority }, signal);
 
       events.emit("hints", { result: "delivered", count });
 

@@ -140,17 +140,17 @@ describe("HintDelivery", () => {
       coordinator.hints.add(target.id, key);
     }
 
-    const urgentReads: boolean[] = [];
-    coordinator.map.pacer.run = (slice, options) => {
-      urgentReads.push(options?.overdueMs === Infinity);
+    const readPriorities: unknown[] = [];
+    coordinator.pacer.run = (slice, options) => {
+      readPriorities.push(options?.priority);
       return slice();
     };
-    const urgentRepairs: boolean[] = [];
+    const repairPriorities: unknown[] = [];
     let flushed: Promise<void> | undefined;
     cluster.network.intercept = ({ name, body }) => {
       if (name === "Repair") {
-        urgentRepairs.push(decode("RepairRequest", body).isUrgent === true);
-        if (urgentRepairs.length === 2) {
+        repairPriorities.push(decode("RepairRequest", body).priority);
+        if (repairPriorities.length === 2) {
           flushed = coordinator.hintDelivery.flush();
         }
       }
@@ -158,8 +158,8 @@ describe("HintDelivery", () => {
     await awaitHints();
     await flushed;
 
-    expect(urgentReads).to.deep.equal([false, false, true]);
-    expect(urgentRepairs).to.deep.equal([false, false, true]);
+    expect(readPriorities).to.deep.equal(["paced", "paced", "unpaced"]);
+    expect(repairPriorities).to.deep.equal(["paced", "paced", "unpaced"]);
   });
 
   it("drops the hints whose entries the peer rejects", async () => {

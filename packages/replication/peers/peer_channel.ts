@@ -3,6 +3,7 @@ import {
   DEFERRED,
   InFlightMap,
   type ItemResult,
+  type Priority,
   SharedDeadlines,
   withTimeout,
 } from "@dnd/async";
@@ -29,7 +30,7 @@ import { unreadableError } from "../replica/read.ts";
 import { registerKey } from "../replica/registers.ts";
 import type { ReadResponse, ReplicaResponse, VoteResponse } from "../replica/replica.ts";
 import { drainingError } from "../replica/write.ts";
-import { isBackground, type PeerTransport } from "../rpc/transport.ts";
+import { type PeerTransport, priorityOf } from "../rpc/transport.ts";
 import { CircuitBreaker, type ProbeLimit } from "./circuit_breaker.ts";
 import type { HintStore } from "./hint_store.ts";
 import type { LatencyTracker } from "./latency_tracker.ts";
@@ -53,8 +54,8 @@ const FAST_RPCS: ReadonlySet<RpcName> = new Set(["Read", "Replicate", "Paxos", "
 const ENTRY_OVERHEAD_BYTES = 200;
 
 interface Origin {
-  /** Whether the request is part of long work. An RPC with only such requests is marked as bulk. */
-  isBackground?: boolean | undefined;
+  /** Default: `client`. */
+  priority?: Priority | undefined;
 }
 
 interface PendingWrite extends Origin {
@@ -189,7 +190,7 @@ export class PeerChannel {
     signal?: AbortSignal,
     timeoutMs: number = RPC_TIMEOUT_MS,
   ): Promise<RpcResponse<Name>> {
-    const isPaced = isBackground(name, request);
+    const isPaced = priorityOf(name, request) === "paced";
     const transmit = () =>
       this.#transmit(name, encode(`${name}Request`, request), timeoutMs, { signal, isPaced });
 
@@ -242,7 +243,7 @@ export class PeerChannel {
    * @throws {DndError} `storage-full`, or `storage-failed` if the peer cannot read the key
    * @throws {Error} if the RPC fails, the partition is draining on the peer, or the queue is full
    */
-  replicate(entry: Entry, { isBackground }: Origin = {}): Promise<ReplicaResponse> {
+  replicate(entry: Entry, { priority }: Origin = {}): Promise<ReplicaResponse> {
     if (!this.hasRoomFor(entry)) {
       this.#node.events.emit("rejection", "send-queue-full");
       this.#node.hints.add(this.#peer.id, entry.key);
@@ -251,7 +252,7 @@ export class PeerChannel {
     }
 
     const routingDigest = this.#routingDigestFor(entry);
-    const write: PendingWrite = { entry, isBackground, routingDigest, response: undefined };
+    const write: PendingWrite = { entry, priority, routingDigest, response: undefined };
     write.response = this.#enqueueWrite(write);
     this.#lastWrite = write;
     this.#pendingWrites.set(entry.key, write);
@@ -285,13 +286,13 @@ export class PeerChannel {
   read(
     key: string,
     form: RecordForm,
-    { requireCaughtUp = false, signal, isNeeded, isBackground }: ReplicaReadOptions = {},
+    { requireCaughtUp = false, signal, isNeeded, priority }: ReplicaReadOptions = {},
   ): Promise<ReadResponse> {
     if (!requireCaughtUp) {
-      return this.#enqueueQuorumRead({ key, form, isBackground }, { signal, isNeeded });
+      return this.#enqueueQuorumRead({ key, form, priority }, { signal, isNeeded });
     }
 
-    const enqueue = () => this.#enqueuePlainRead({ key, form, isBackground }, { signal, isNeeded });
+    const enqueue = () => this.#enqueuePlainRead({ key, form, priority }, { signal, isNeeded });
     return this.#pendingWrites.has(key)
       ? this.awaitPendingWrites(key, signal).then(enqueue)
       : enqueue();
@@ -326,7 +327,7 @@ export class PeerChannel {
         : undefined;
       response = await this.call("Replicate", {
         update: { entries },
-        isBulk: isBulk(writes),
+        priority: batchPriority(writes),
         routingDigest,
       });
     } catch (error) {
@@ -377,7 +378,7 @@ export class PeerChannel {
       headerKeys: [...wanted.header],
       requireCaughtUp,
       allowUnreadable: true,
-      isBulk: isBulk(requests),
+      priority: batchPriority(requests),
     });
     if (keys.length > 0 && response.remainingKeys.length >= keys.length) {
       throw new Error(`${displayName(this.#peer)} read none of ${keys.length} requested keys`);
@@ -451,8 +452,9 @@ export class PeerChannel {
   }
 }
 
-function isBulk(requests: readonly Origin[]): boolean {
-  return requests.every(({ isBackground }) => isBackground === true);
+/** A batch is never `paced`, because the clients' requests in its queue would wait behind it. */
+function batchPriority(requests: readonly Origin[]): Priority {
+  return requests.some(({ priority = "client" }) => priority === "client") ? "client" : "unpaced";
 }
 
 function entryBytes({ key, value }: Entry): number {

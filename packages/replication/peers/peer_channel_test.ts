@@ -37,7 +37,7 @@ describe("PeerChannel", () => {
     const { outsider, first } = cluster.rolesFor("key");
     const channel = outsider.rpc.to(outsider.placement.findPeer(first.id) as Peer);
 
-    await channel.call("Read", { keys: ["key"], isBackground: true });
+    await channel.call("Read", { keys: ["key"], priority: "paced" });
 
     expect(channel.latency.averageMs).to.equal(undefined);
   });

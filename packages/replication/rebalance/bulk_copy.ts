@@ -76,7 +76,7 @@ export class BulkCopy {
     }
 
     const total = Math.round(pass.keysPerPartition * wanted.length);
-    this.#task ??= this.#context.map.tasks.start("copy", total);
+    this.#task ??= this.#context.tasks.start("copy", total);
     this.#waiting = new Set(wanted.filter((partition) => this.#hasQuorum(partition)));
     this.#running = this.#run(pass, this.#task, signal).finally(() => {
       this.#waiting.clear();
@@ -152,7 +152,7 @@ export class BulkCopy {
   }
 
   async #copy({ source, partitions, after }: Pass, task: Task, signal: AbortSignal): Promise<void> {
-    const { map, rpc } = this.#context;
+    const { pacer, rpc } = this.#context;
     const fetchPage = () => {
       const request = { partitions: PartitionSet.of(partitions).toBytes(), after };
       const page = rpc.to(source).call("Copy", request, signal);
@@ -179,7 +179,7 @@ export class BulkCopy {
 
       for (let start = 0; start < entries.length; start += SLICE_ENTRIES) {
         const slice = entries.slice(start, start + SLICE_ENTRIES);
-        await map.pacer.run(() => this.#store(slice), { signal });
+        await pacer.run(() => this.#store(slice), { signal });
         task.advance(slice.length);
       }
 

@@ -33,9 +33,9 @@ export class Purger {
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    const { map, placement, events } = this.#context;
+    const { placement, tasks, events } = this.#context;
     const { states } = placement;
-    const task = map.tasks.start("purge", 0);
+    const task = tasks.start("purge", 0);
 
     try {
       for (
@@ -60,9 +60,9 @@ export class Purger {
   }
 
   async #purge(partition: number, signal: AbortSignal): Promise<void> {
-    const { map, placement } = this.#context;
+    const { map, pacer, placement } = this.#context;
     const fromBucket = partition * BUCKETS_PER_PARTITION;
-    const overdueMs = (await map.disk.isFull()) ? Infinity : 0;
+    const priority = (await map.disk.isFull()) ? "unpaced" : "paced";
     const batch: KeyVersion[] = [];
 
     const purgeBatch = async () => {
@@ -74,7 +74,7 @@ export class Purger {
       }
       return isWanted;
     };
-    const runSlice = () => map.pacer.run(purgeBatch, { signal, overdueMs });
+    const runSlice = () => pacer.run(purgeBatch, { priority, signal });
 
     for await (const header of map.reader.scanHeaders(
       fromBucket,

@@ -107,7 +107,7 @@ async function pushToPartners(
     const partitions = new Map(shared.map(({ partition }) => [partition, PUSH]));
     sessions.set(
       peer.id,
-      await syncWithPeer(context, peer, { partitions, isUrgent: true, signal }),
+      await syncWithPeer(context, peer, { partitions, priority: "unpaced", signal }),
     );
   };
 

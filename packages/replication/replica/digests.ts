@@ -39,7 +39,7 @@ export function requireDigests({ digests }: VersionedMap): CompleteDigests {
 }
 
 export async function handleGetDigests(
-  { map, placement }: ReplicaContext,
+  { map, placement, tasks }: ReplicaContext,
   { partitions, table }: Messages["GetDigestsRequest"],
 ): Promise<RpcResponse<"GetDigests">> {
   // Merge the caller's table before reading the digests. A bootstrapping caller then misses no
@@ -58,7 +58,7 @@ export async function handleGetDigests(
     status: replicaStatus(placement),
     drainingPartitions: placement.states.draining,
     keyCount: estimateInSyncKeys({ map, placement }),
-    isSweeping: isSweeping(map),
+    isSweeping: isSweeping(tasks),
     table: table && placement.routingTable.toMessage(),
   };
 }

@@ -1,5 +1,6 @@
 // One replica's page of a list (see coordinator/list.ts).
 import type { ConsistencyLevel } from "@dnd/api";
+import type { Priority } from "@dnd/async";
 import { type ListedEntry, partitionOf } from "@dnd/protocol";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
@@ -34,8 +35,8 @@ export interface ListRequest {
    * the listed keys needs this. Default: false, with which a list writes nothing.
    */
   repairsDeletes?: boolean | undefined;
-  /** Whether the page is part of long work. It may wait 2 s on each node. Default: false. */
-  isBackground?: boolean | undefined;
+  /** A `paced` page may wait 2 s on each node. Default: `client`. */
+  priority?: Priority | undefined;
 }
 
 /** One page of live entries, sorted by the UTF-8 bytes of their keys. */
@@ -53,7 +54,7 @@ export interface PartialList extends ListResult {
 /** Lists the local entries of those of the given partitions that this node can serve. */
 export function listLocal(
   context: ReplicaContext,
-  request: ListRequest & { allowStale?: boolean | undefined },
+  request: Omit<ListRequest, "priority"> & { allowStale?: boolean | undefined },
   requested: PartitionSet,
 ): Promise<PartialList> {
   return inTurn(context, () => readPage(context, request, requested));

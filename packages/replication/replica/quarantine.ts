@@ -10,7 +10,7 @@
 //
 // A wrong clock would decide wrongly either way, so the absence is measured in confirmed time only.
 import { DndError } from "@dnd/api";
-import { sleepInBackground, SLICE_ENTRIES } from "@dnd/async";
+import { sleepInBackground, SLICE_ENTRIES, type WorkContext } from "@dnd/async";
 import { BUCKET_COUNT, type Entry, type KeyVersion, type RpcName } from "@dnd/protocol";
 import { type Level, VersionedMap } from "@dnd/store";
 import { hasValue, TOMBSTONE_GRACE_MS, tombstoneOf, versionTime } from "@dnd/store/replica";
@@ -40,14 +40,18 @@ export interface QuarantineOptions {
 export class Quarantine {
   readonly #map: VersionedMap;
   readonly #events: ReplicationEmitter;
-  readonly #options: QuarantineOptions;
+  readonly #options: QuarantineOptions & WorkContext;
   /** When this process started, by the monotonic clock. */
   readonly #startedAt = performance.now();
   #lastInMajorityAt: number | undefined;
   #lastObservedAt: number;
   #isInProgress = false;
 
-  constructor(map: VersionedMap, events: ReplicationEmitter, options: QuarantineOptions) {
+  constructor(
+    map: VersionedMap,
+    events: ReplicationEmitter,
+    options: QuarantineOptions & WorkContext,
+  ) {
     this.#map = map;
     this.#events = events;
     this.#options = options;
@@ -165,7 +169,7 @@ export class Quarantine {
   async #moveEntriesBefore(cutoff: number): Promise<number> {
     const location = this.#options.quarantineLocation?.(cutoff);
     const quarantineStore = await VersionedMap.open(location, { sync: true });
-    const task = this.#map.tasks.start("quarantine", this.#map.size);
+    const task = this.#options.tasks.start("quarantine", this.#map.size);
     const batches = scanOutdated(this.#map, cutoff);
 
     const moveBatch = async () => {
@@ -181,7 +185,7 @@ export class Quarantine {
     };
 
     try {
-      while (await this.#map.pacer.run(moveBatch)) {
+      while (await this.#options.pacer.run(moveBatch)) {
         // The size of the map leaves out tombstones and internal keys.
         task.total = Math.max(task.total, task.done);
       }

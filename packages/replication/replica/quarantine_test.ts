@@ -1,6 +1,7 @@
 import { EventEmitter } from "node:events";
 import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
+import { Pacer, TaskList } from "@dnd/async";
 import { internalKey } from "@dnd/protocol";
 import { VersionedMap } from "@dnd/store";
 import { Clock, createEntry } from "@dnd/store/replica";
@@ -24,6 +25,7 @@ describe("Quarantine", () => {
   afterEach(() => map.close());
 
   let now: number;
+  const work = { pacer: new Pacer(), tasks: new TaskList() };
 
   /** Simulates a node that stored one key and then was down for the given number of days. */
   async function restartAfterDays(days: number): Promise<Quarantine> {
@@ -33,7 +35,7 @@ describe("Quarantine", () => {
     await map.set("key", "value");
 
     now += days * DAY_MS;
-    return new Quarantine(map, new EventEmitter(), { lastInMajorityAt });
+    return new Quarantine(map, new EventEmitter(), { ...work, lastInMajorityAt });
   }
 
   it("keeps the data within the tombstone grace period of seven days", async () => {
@@ -87,7 +89,7 @@ describe("Quarantine", () => {
     now++;
     await map.set("new", "value");
     const read = mock.method(map.reader, "read").mock;
-    const run = mock.method(map.pacer, "run").mock;
+    const run = mock.method(work.pacer, "run").mock;
 
     await quarantine.prepareToRejoin();
 
@@ -110,7 +112,7 @@ describe("Quarantine", () => {
       map = await VersionedMap.open(undefined, { clock });
       const content = { key: "key", value: Buffer.from('"value"') };
       await map.merge([createEntry(content, lastInMajorityAt)]);
-      const quarantine = new Quarantine(map, new EventEmitter(), { lastInMajorityAt });
+      const quarantine = new Quarantine(map, new EventEmitter(), { ...work, lastInMajorityAt });
 
       const prepared = quarantine.prepareToRejoin();
       await setImmediate();

@@ -10,6 +10,7 @@
 // An idle key has no registers. Acceptors refuse ballots that are older than a *lifetime*, so a
 // promise that is twice as old protects nothing. A proposal of that age may still be the only
 // record of a decision, and goes only once the replica's entry covers it.
+import type { TaskList } from "@dnd/async";
 import { decode, encode, type Entry, internalKey, isInternalKey, ownerOf } from "@dnd/protocol";
 import type { KeyVersion, PaxosMessage, Proposal } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
@@ -53,7 +54,7 @@ export function expiryHorizon({ clock }: VersionedMap): number {
 }
 
 /** Whether this replica is removing registers, which makes its digests differ from the others'. */
-export function isSweeping({ tasks }: VersionedMap): boolean {
+export function isSweeping(tasks: TaskList): boolean {
   return tasks.running.some(({ kind }) => kind === "sweep");
 }
 

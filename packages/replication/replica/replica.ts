@@ -1,4 +1,5 @@
 // What all responses of a replica have in common, whether the coordinator is this node or a peer.
+import type { Priority, WorkContext } from "@dnd/async";
 import {
   type Entry,
   type EntryHeader,
@@ -11,12 +12,12 @@ import { withoutBallot } from "@dnd/store/replica";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 
-export interface ReplicaContext {
+export interface ReplicaContext extends WorkContext {
   /** The local store. */
   readonly map: VersionedMap;
   readonly placement: Placement;
-  /** Set while coordinating long work, which is paced and does not count as requests. */
-  readonly isBackground?: true;
+  /** The priority of the operation that this node is coordinating. Default: `client`. */
+  readonly priority?: Priority;
   /** Tells watchers of the client writes that this node has stored. */
   readonly publish: (entries: readonly Entry[]) => void;
   /** Passes a stored entry on to the live replicas of its partition, without waiting. */
@@ -56,11 +57,8 @@ export function trackCoverage(
 }
 
 /** Reads a local page: as a slice if it is part of long work, and otherwise at once. */
-export function inTurn<T>(
-  { map, isBackground }: ReplicaContext,
-  read: () => Promise<T>,
-): Promise<T> {
-  return isBackground === true ? map.pacer.run(read) : read();
+export function inTurn<T>({ pacer, priority }: ReplicaContext, read: () => Promise<T>): Promise<T> {
+  return priority === "paced" ? pacer.run(read) : read();
 }
 
 /** A draining partition takes no write and no vote, because its handoff could miss them. */

@@ -7,6 +7,7 @@
 //   small prefix, however many other keys there are.
 //
 // A page starts with the walk, whose first rows tell how large the prefix is.
+import type { Priority } from "@dnd/async";
 import {
   BUCKET_COUNT,
   bucketOf,
@@ -37,8 +38,8 @@ export interface ScanRequest {
   count: number;
   /** Only keys that contain this text. Default: all. */
   substring?: string | undefined;
-  /** Whether the page is part of long work. It may wait 2 s on each node. Default: false. */
-  isBackground?: boolean | undefined;
+  /** A `paced` page may wait 2 s on each node. Default: `client`. */
+  priority?: Priority | undefined;
   /** Above `one`, omits a deleted key only once a quorum has the delete. Default: false. */
   repairsDeletes?: boolean | undefined;
 }
@@ -132,7 +133,7 @@ async function walkIndex(map: VersionedMap, request: ScanRequest): Promise<KeyRa
   const page = new PageBuilder(request);
   const now = map.clock.now();
   let bucket = Math.floor(request.position / POSITIONS_PER_BUCKET);
-  let maxRows = request.isBackground === true ? INDEX_ROWS_PER_SLICE : MAX_SCANNED_ENTRIES;
+  let maxRows = request.priority === "paced" ? INDEX_ROWS_PER_SLICE : MAX_SCANNED_ENTRIES;
   let rows = 0;
   let matches = 0;
 

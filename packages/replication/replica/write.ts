@@ -97,7 +97,7 @@ export async function handleReplicate(
   const drainingPartitions = [...new Set([...wereDraining, ...findDraining()])];
   const refusedEntries = refused.map((entry) => entries.indexOf(entry));
   const unreadableEntries = unreadable.map((entry) => entries.indexOf(entry));
-  const backgroundShare = context.map.pacer.share;
+  const backgroundShare = context.pacer.share;
   return {
     drainingPartitions,
     refusedEntries,

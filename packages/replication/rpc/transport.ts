@@ -1,4 +1,5 @@
 import { DndError, hasCode } from "@dnd/api";
+import type { Priority } from "@dnd/async";
 import { RPC_ERROR_STATUS, type RpcErrorCode, type RpcName } from "@dnd/protocol";
 import type { Peer } from "../peer.ts";
 
@@ -34,18 +35,19 @@ export const MAX_REQUEST_BYTES: Record<RpcName, number> = {
   PrepareInit: KIB,
 };
 
-const BACKGROUND_RPCS = new Set<RpcName>([
-  "Copy",
-  "FetchPartitions",
-  "ListVersions",
-  "Count",
-  "Repair",
-]);
+const CLIENT_RPCS = new Set<RpcName>(["Read", "Replicate", "Paxos", "List", "Scan"]);
+const PACED_RPCS = new Set<RpcName>(["Copy", "FetchPartitions", "ListVersions", "Count", "Repair"]);
 
-/** Whether a request is a slice of long work, and so waits for the pacer of its receiver. */
-export function isBackground(name: RpcName, request: unknown): boolean {
-  const flags = request as { isBackground?: boolean; isUrgent?: boolean };
-  return BACKGROUND_RPCS.has(name) ? flags.isUrgent !== true : flags.isBackground === true;
+/** The priority that a request states, or else the default of its RPC. */
+export function priorityOf(name: RpcName, request: unknown): Priority {
+  const { priority } = request as { priority?: string };
+  if (priority === "client" || priority === "unpaced" || priority === "paced") {
+    return priority;
+  }
+  if (CLIENT_RPCS.has(name)) {
+    return "client";
+  }
+  return PACED_RPCS.has(name) ? "paced" : "unpaced";
 }
 
 /** One encoded RPC request. */

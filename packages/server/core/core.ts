@@ -1,4 +1,5 @@
 import type { Readiness } from "@dnd/api";
+import type { WorkContext } from "@dnd/async";
 import type { GossipNode } from "@dnd/gossip";
 import type { Replicator } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
@@ -11,7 +12,7 @@ import type { KeyCheck } from "./membership/key_check.ts";
 import type { MemberLog } from "./membership/member_log.ts";
 
 /** A running node without its client APIs: storage, replication and membership. */
-export interface Core {
+export interface Core extends WorkContext {
   readonly settings: NodeSettings;
   readonly logger: Logger;
   /** The node id: 32 hexadecimal digits, persisted in the data directory. */

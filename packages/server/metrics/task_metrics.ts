@@ -23,7 +23,7 @@ const TASK_GAUGES = [
   },
 ];
 
-export function registerTaskMetrics(registry: Registry, { map, replicator }: Core): void {
+export function registerTaskMetrics(registry: Registry, { pacer, tasks, replicator }: Core): void {
   for (const { name, help, read } of TASK_GAUGES) {
     new Gauge({
       name,
@@ -32,7 +32,7 @@ export function registerTaskMetrics(registry: Registry, { map, replicator }: Cor
       registers: [registry],
       collect() {
         this.reset();
-        for (const task of map.tasks.progress) {
+        for (const task of tasks.progress) {
           const value = read(task);
           if (value !== undefined) {
             this.set({ kind: task.kind }, value);
@@ -45,7 +45,7 @@ export function registerTaskMetrics(registry: Registry, { map, replicator }: Cor
   registerGauge(registry, {
     name: "dnd_pacer_share_ratio",
     help: "Fraction of the time that background work may take; below 1 after slow requests",
-    read: () => map.pacer.share,
+    read: () => pacer.share,
   });
   registerGauge(registry, {
     name: "dnd_transfer_stalled",

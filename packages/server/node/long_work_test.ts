@@ -86,4 +86,13 @@ describe("long work for a client", function () {
     await node.put("redis/0/key0", 1, { w: "all" });
     expect(new Set(requests.calls.map((call) => call.this)).size).to.equal(2);
   });
+
+  it("reports a node's requests and its store's waits to the same pacer", async () => {
+    const requests = mock.method(Pacer.prototype, "recordRequest").mock;
+    const waits = mock.method(Pacer.prototype, "recordWait").mock;
+    await node.put("redis/0/key0", 1, { w: "all" });
+    const pacers = requests.calls.map((call) => call.this);
+    expect(waits.calls.map((call) => call.this)).to.include.members(pacers);
+    expect(pacers).to.include.members(waits.calls.map((call) => call.this));
+  });
 });

@@ -83,16 +83,16 @@ export class ReplicatedKeyspace implements Keyspace {
   }
 
   async *scanAll({ prefix, substring, purpose }: FullScan): AsyncGenerator<string[], void> {
-    const { map, replicator } = this.#context.core;
+    const { tasks, replicator } = this.#context.core;
     const request = {
       prefix,
       substring,
       position: 0,
       count: PAGE_KEYS,
-      isBackground: true,
+      priority: "paced" as const,
       repairsDeletes: purpose === "flush",
     };
-    const task = map.tasks.start(purpose, PARTITION_COUNT);
+    const task = tasks.start(purpose, PARTITION_COUNT);
 
     try {
       while (true) {
@@ -133,7 +133,7 @@ export class ReplicatedKeyspace implements Keyspace {
       limit: PAGE_KEYS,
       includeValues: false,
       r,
-      isBackground: true,
+      priority: "paced" as const,
     };
     const { entries, nextCursor } = await this.#readPage((signal) =>
       replicator.list(request, signal),

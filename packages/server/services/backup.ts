@@ -54,7 +54,7 @@ export async function* exportLines(
   try {
     const pages = scanAsTask(core, prefix, { ...options, kind: "export", r, values: true });
     for await (const entries of pages) {
-      yield* await core.map.pacer.run(async () => entries.map(toExportLine), options);
+      yield* await core.pacer.run(async () => entries.map(toExportLine), options);
     }
   } catch (cause) {
     if (r === "quorum" && hasCode(cause, "quorum-unavailable")) {
@@ -109,7 +109,7 @@ export async function importLines(
   let batchCharacters = 0;
   let batchLines = 0;
   // The length of a stream is unknown, so the task has no total.
-  const task = core.map.tasks.start("import", 0);
+  const task = core.tasks.start("import", 0);
 
   const recordFailure = (lineNumber: number, { code, message, outcome }: DndError) => {
     batchFailures.push({ line: lineNumber, code, detail: message, outcome });

@@ -80,7 +80,7 @@ type SharedLoading = Partial<Record<QueueName, Semaphore>>;
 type Options = BatchOptions & {
   limits?: ClientLimits;
   sharedLoading?: SharedLoading;
-  isBackground?: boolean;
+  priority?: "unpaced";
 };
 
 /**
@@ -266,7 +266,7 @@ class Batch {
       replicator,
       settings: { maxValueBytes },
     } = this.#core;
-    const { r, w, limits, isBackground } = this.#options;
+    const { r, w, limits, priority } = this.#options;
     const isRead = kindOf(run[0] as Operation) === "read";
     const deadline = isRead ? this.#readDeadline : this.#deadline;
     const { signal } = deadline;
@@ -279,7 +279,7 @@ class Batch {
     }
 
     const outcomes = await deadline.wait(
-      replicator.executeRun(run, { r, w, maxValueBytes, signal, isBackground }),
+      replicator.executeRun(run, { r, w, maxValueBytes, signal, priority }),
     );
     return outcomes.map((outcome, position) => {
       const operation = run[position] as Operation;

@@ -66,7 +66,7 @@ async function runSlice(
   while (pending.size > 0) {
     const roundResults = await core.replicator
       .paceWrites(
-        () => runBatch(core, [...pending.values()], parse, { ...options, isBackground: true }),
+        () => runBatch(core, [...pending.values()], parse, { ...options, priority: "unpaced" }),
         signal,
       )
       .catch(rejectEach);

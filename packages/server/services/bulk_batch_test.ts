@@ -41,7 +41,7 @@ describe("an import on an overloaded node", () => {
     };
     const core = {
       replicator: { hasJoined: true, executeRun, paceWrites: (batch: () => unknown) => batch() },
-      map: { tasks: new TaskList() },
+      tasks: new TaskList(),
       settings: { maxValueBytes: 100 },
     } as unknown as Core;
     const lines = ["a", "b", "a"].map((key, index) => JSON.stringify({ key, value: `${index}` }));

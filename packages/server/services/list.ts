@@ -15,6 +15,7 @@ import {
   MAX_KEY_BYTES,
   PACED_TIMEOUT_MS,
 } from "@dnd/api";
+import type { Priority } from "@dnd/async";
 import type { ListedEntry, Operation } from "@dnd/replication";
 import type { Core } from "../core/core.ts";
 import { runBulkBatch } from "./bulk_batch.ts";
@@ -152,7 +153,7 @@ interface ScanOptions extends CallOptions {
   values?: boolean;
   r?: ConsistencyLevel;
   repairsDeletes?: boolean;
-  isBackground?: boolean;
+  priority?: Priority;
 }
 
 /**
@@ -162,14 +163,14 @@ interface ScanOptions extends CallOptions {
 export async function* scanEntries(
   { replicator }: Core,
   prefix: string,
-  { values = false, r, repairsDeletes, isBackground, ...callOptions }: ScanOptions = {},
+  { values = false, r, repairsDeletes, priority, ...callOptions }: ScanOptions = {},
 ): AsyncGenerator<ListedEntry[], void> {
   checkPrefix(prefix);
   let after = "";
 
   while (true) {
     const range = { prefix, after, limit: MAX_PAGE_SIZE };
-    const request = { ...range, includeValues: values, r, repairsDeletes, isBackground };
+    const request = { ...range, includeValues: values, r, repairsDeletes, priority };
     const { entries, nextCursor } = await withDeadline(
       (signal) => replicator.list(request, signal),
       callOptions,
@@ -191,13 +192,13 @@ export async function* scanAsTask(
   prefix: string,
   { kind, timeoutMs = PACED_TIMEOUT_MS, ...options }: ScanOptions & { kind: "export" | "delete" },
 ): AsyncGenerator<ListedEntry[], void> {
-  const task = core.map.tasks.start(kind, 0);
+  const task = core.tasks.start(kind, 0);
   let chunkCount = 0;
   try {
     for await (const entries of scanEntries(core, prefix, {
       ...options,
       timeoutMs,
-      isBackground: true,
+      priority: "paced",
     })) {
       // An estimate costs more than a small prefix does. If it fails, only the progress is wrong.
       if (++chunkCount === 2) {

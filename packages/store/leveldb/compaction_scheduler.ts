@@ -8,12 +8,12 @@
 // LevelDB also compacts by itself, in proportion to the bytes that are written. Unless the disk is
 // full, the garbage is therefore left to it while it is less than an hour of writes at the recent
 // rate. A steady load causes at most one compaction per hour, and one more when it subsides.
+import type { WorkContext } from "@dnd/async";
 import {
   counterRowWrite,
   type Database,
   decodeCounter,
   type RowWrite,
-  type WorkContext,
   type WriteSizes,
 } from "../database.ts";
 

@@ -1,7 +1,7 @@
 // Row-level access to LevelDB. Every failure passes through `#fail`, which records corruption for
 // `recovery/database_recovery.ts` and converts the error into a DndError.
 import { DndError } from "@dnd/api";
-import { sleepInBackground, type TaskList } from "@dnd/async";
+import { sleepInBackground, type TaskList, type WorkContext } from "@dnd/async";
 import { ClassicLevel } from "classic-level";
 import type {
   Database,
@@ -10,7 +10,6 @@ import type {
   RowWrite,
   ScanRange,
   SnapshotOptions,
-  WorkContext,
   WriteSizes,
 } from "../database.ts";
 import { consumeCheckpoint, saveCheckpoint } from "../directory/checkpoint.ts";

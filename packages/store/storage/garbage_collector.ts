@@ -2,9 +2,9 @@
 // `model/tombstone.ts`). The GC rows are sorted by time, so a run reads only the keys that are due.
 //
 // Both steps are irreversible, so they go by the confirmed time (see `model/clock.ts`).
-import { SLICE_ENTRIES, type Task } from "@dnd/async";
+import { SLICE_ENTRIES, type Task, type WorkContext } from "@dnd/async";
 import type { EntryHeader } from "@dnd/protocol";
-import type { Database, Row, RowRange, WorkContext } from "../database.ts";
+import type { Database, Row, RowRange } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
 import { hasValue, tombstoneOf } from "../model/header.ts";
 import { HOUR_MS, isDueForGc } from "../model/tombstone.ts";
@@ -125,8 +125,8 @@ export class GarbageCollector {
   /** Expiry must keep up with the writes, and on a full disk the writes are waiting for it. */
   async #pace<T>(slice: () => Promise<T>, dueAt: number): Promise<T> {
     const { database, clock, pacer, signal } = this.#options;
-    const overdueMs = (await database.isFull()) ? Infinity : clock.now() - dueAt;
-    return pacer.run(slice, { signal, overdueMs });
+    const priority = (await database.isFull()) ? "unpaced" : "paced";
+    return pacer.run(slice, { priority, signal, overdueMs: clock.now() - dueAt });
   }
 
   async #hasRowsBetween(fromMs: number, toMs: number): Promise<boolean> {

@@ -1,4 +1,5 @@
 import { mock } from "node:test";
+import { Pacer, TaskList } from "@dnd/async";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import { expect } from "chai";
 import {
@@ -67,25 +68,27 @@ describe("Garbage collection", () => {
     expect(map.size).to.equal(0);
   });
 
-  for (const [title, isFull, overdueMs] of [
-    ["tells the pacer the age of its backlog", false, 59_000],
-    ["is not paced on a full disk", true, Infinity],
+  for (const [title, isFull, priority] of [
+    ["tells the pacer the age of its backlog", false, "paced"],
+    ["is not paced on a full disk", true, "unpaced"],
   ] as const) {
     it(title, async () => {
-      await using map = await openMap();
+      const [pacer, tasks] = [new Pacer(), new TaskList()];
+      await using map = await VersionedMap.open(undefined, { now: () => now, pacer, tasks });
       await map.collectGarbage();
       await Promise.all(numberedKeys(2_000).map((key) => map.set(key, 1, { ttlMs: 1_000 })));
       map.disk.isFull = () => Promise.resolve(isFull);
-      const run = mock.method(map.pacer, "run").mock;
-      const start = mock.method(map.tasks, "start").mock;
+      const run = mock.method(pacer, "run").mock;
+      const start = mock.method(tasks, "start").mock;
 
       await advanceClock(60_000, [map]);
 
       const ages = new Set(run.calls.map((call) => call.arguments[1]?.overdueMs));
+      const priorities = new Set(run.calls.map((call) => call.arguments[1]?.priority));
       const task = start.calls.find((call) => call.arguments[0] === "expiry")?.result;
-      expect([map.size, ...ages]).to.deep.equal([0, overdueMs]);
+      expect([map.size, ...ages, ...priorities]).to.deep.equal([0, 59_000, priority]);
       expect(task?.done).to.be.above(0).and.equal(task?.total);
-      expect(map.tasks.running).not.to.include(task);
+      expect(tasks.running).not.to.include(task);
     });
   }
 

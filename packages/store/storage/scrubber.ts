@@ -9,9 +9,10 @@
 // A large store remembers its last scrub across restarts, and resumes one after a clean shutdown.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import type { Priority, WorkContext } from "@dnd/async";
 import { bucketOf, type Entry, type EntryHeader } from "@dnd/protocol";
 import { prependChecksum, verifyChecksum } from "../checksum.ts";
-import { type Database, type Row, successorOf, type WorkContext } from "../database.ts";
+import { type Database, type Row, successorOf } from "../database.ts";
 import { AGREEMENT_MS, type Clock } from "../model/clock.ts";
 import { hasValue } from "../model/header.ts";
 import type { StorePosition } from "../model/position.ts";
@@ -68,8 +69,8 @@ export interface ScrubberOptions extends WorkContext {
 
 /** Verifies every key, either at once or in short slices. */
 export class Scrubber {
-  /** Whether reads may be wrong until the current check has ended, so that it is not routine. */
-  isUrgent = false;
+  /** Raised to `paced` if reads may be wrong until the current check has ended. */
+  priority: Priority = "housekeeping";
   readonly #database: Database;
   readonly #options: ScrubberOptions;
   #progress: Progress = { latestExpiry: 0 };
@@ -88,7 +89,7 @@ export class Scrubber {
 
   /** Continues from the previous run. No commit may have happened yet. */
   async load(): Promise<void> {
-    this.isUrgent = this.#database.recovery.hasUncheckedFiles;
+    this.priority = this.#database.recovery.hasUncheckedFiles ? "paced" : "housekeeping";
 
     // A missing or damaged file only costs a scrub.
     const file = this.#progressFile;
@@ -151,7 +152,7 @@ export class Scrubber {
   async #runSliceIfDue(): Promise<boolean> {
     const { clock, writer, pacer, signal } = this.#options;
     if (isClearlyAhead(this.#progress.latestExpiry, clock)) {
-      this.isUrgent = true;
+      this.priority = "paced";
       this.#progress = { latestExpiry: 0 };
       this.#periodicComparison = undefined;
       await this.#abandonSteps();
@@ -161,9 +162,9 @@ export class Scrubber {
     const hasWork =
       (isDue || this.#steps !== undefined) && !this.#database.recovery.isUnrecoverable;
     if (hasWork) {
-      await pacer.run(() => this.#runStep(), { signal });
+      await pacer.run(() => this.#runStep(), { priority: this.priority, signal });
     } else {
-      this.isUrgent = false;
+      this.priority = "housekeeping";
       await this.#abandonSteps();
     }
 
@@ -229,7 +230,7 @@ export class Scrubber {
 
     const buckets = comparison.unbalancedBuckets;
     if (buckets.size > 0) {
-      this.isUrgent = true;
+      this.priority = "paced";
       yield* this.#checkBuckets(buckets);
     }
   }

@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import process from "node:process";
 import { mock } from "node:test";
 import { setTimeout } from "node:timers/promises";
+import { Pacer, TaskList } from "@dnd/async";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { copyStore, expectRestoredByMerge } from "../_test_damage.ts";
@@ -66,8 +67,10 @@ describe("The scrub of a large store", () => {
   let map: VersionedMap;
   let countPages: () => number;
   let countRows: () => number;
+  let pacer: Pacer;
+  let tasks: TaskList;
 
-  const open = (path: string) => VersionedMap.open(path, { now: () => now });
+  const open = (path: string) => VersionedMap.open(path, { now: () => now, pacer, tasks });
 
   async function waitUntil(condition: () => boolean): Promise<void> {
     const deadline = Date.now() + 20_000;
@@ -79,6 +82,7 @@ describe("The scrub of a large store", () => {
 
   beforeEach(async () => {
     now = Date.UTC(2026, 0, 1);
+    [pacer, tasks] = [new Pacer(), new TaskList()];
     directory = createDirectory();
     map = await open(directory);
     await map.collectGarbage();
@@ -98,7 +102,7 @@ describe("The scrub of a large store", () => {
   it("looks up no value, although keys are written, added and deleted meanwhile", async () => {
     const getEach = mock.method(LevelDatabase.prototype, "getEach").mock;
     // On a busy machine, the writes would slow the scrub down tenfold.
-    map.pacer.recordRequest = () => {};
+    pacer.recordRequest = () => {};
     now += DAY_MS;
 
     let isDone = false;
@@ -118,7 +122,7 @@ describe("The scrub of a large store", () => {
     await map.set("session", "value", { ttlMs: DAY_MS + HOUR_MS });
     now += DAY_MS;
     await waitUntil(() => countPages() > 0);
-    const run = mock.method(map.pacer, "run").mock;
+    const run = mock.method(pacer, "run").mock;
     run.mockImplementationOnce(async (slice) => {
       now += HOUR_MS;
       await waitUntil(() => map.size === keys.length);
@@ -127,15 +131,17 @@ describe("The scrub of a large store", () => {
 
     await waitUntil(() => map.size === keys.length);
 
-    expect(map.tasks.running.map(({ kind }) => kind)).to.deep.equal(["scrub"]);
-    await waitUntil(() => map.tasks.running.length === 0);
+    expect(tasks.running.map(({ kind }) => kind)).to.deep.equal(["scrub"]);
+    await waitUntil(() => tasks.running.length === 0);
   });
 
   it("lets a script exit that has not closed its map", () => {
     const script = `
       import { VersionedMap } from ${JSON.stringify(MODULE_URL)};
-      const map = await VersionedMap.open(process.argv[1], { now: () => ${now + DAY_MS} });
-      const isScrubbing = () => map.tasks.running.some(({ kind }) => kind === "scrub");
+      import { TaskList } from ${JSON.stringify(import.meta.resolve("@dnd/async"))};
+      const tasks = new TaskList();
+      await VersionedMap.open(process.argv[1], { now: () => ${now + DAY_MS}, tasks });
+      const isScrubbing = () => tasks.running.some(({ kind }) => kind === "scrub");
       const timer = setInterval(() => isScrubbing() && clearInterval(timer), 1);
       process.on("exit", () => console.log(String(isScrubbing())));`;
     const args = ["--input-type=module", "-e", script, copyStore(directory)];

@@ -7,7 +7,7 @@
 //     Scrubber             the background search for corruption
 import type { EventEmitter } from "node:events";
 import process from "node:process";
-import { Pacer, SLICE_MS, sleepInBackground, TaskList } from "@dnd/async";
+import { sleepInBackground, SLICE_MS, type WorkContext } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
 import type { Database } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
@@ -27,8 +27,6 @@ const MAINTENANCE_INTERVAL_MS = 1000;
 /** Stores versioned records in an open database. */
 export class StorageEngine {
   readonly database: Database;
-  readonly pacer: Pacer = new Pacer();
-  readonly tasks: TaskList = new TaskList();
   readonly reader: RecordReader;
   readonly writer: GroupCommit;
   readonly keyCounter: KeyCounter;
@@ -37,26 +35,33 @@ export class StorageEngine {
   readonly #garbageCollector: GarbageCollector;
   readonly #scrubber: Scrubber;
   readonly #events: EventEmitter<MapEvents>;
+  readonly #work: WorkContext;
   readonly #closing = new AbortController();
   readonly #runningJobs = new Set<BackgroundTask>();
   #maintenanceTimer: NodeJS.Timeout | undefined;
   #lastCollection = Promise.resolve();
   #closed: Promise<void> | undefined;
 
-  constructor(database: Database, clock: Clock, events: EventEmitter<MapEvents>) {
+  constructor(
+    database: Database,
+    clock: Clock,
+    events: EventEmitter<MapEvents>,
+    work: WorkContext,
+  ) {
     const repair = (key: string, evidence?: object) =>
       repairKey(key, { database, writer: this.writer, ...evidence });
     const cache = this.#cache;
 
     this.#events = events;
+    this.#work = work;
     this.database = database;
     database.onError = (error) => events.emit("storageError", error);
-    this.reader = new RecordReader(database, { cache, pacer: this.pacer, repairKey: repair });
+    this.reader = new RecordReader(database, { cache, pacer: work.pacer, repairKey: repair });
     this.keyCounter = new KeyCounter(database);
 
     this.digestTracker = new DigestTracker({
       scanIndex: (onSkip) => this.reader.scanIndex(onSkip),
-      startTask: () => this.tasks.start("digest-rebuild", this.keyCounter.count),
+      startTask: () => work.tasks.start("digest-rebuild", this.keyCounter.count),
       betweenCommits: (run) => this.writer.betweenCommits(run),
       scrubAll: () => this.#scrubber.scrubAll(),
       onError: (error) => this.#reportFailure("recovery", error),
@@ -66,7 +71,7 @@ export class StorageEngine {
     });
 
     this.writer = new GroupCommit(database, {
-      pacer: this.pacer,
+      pacer: work.pacer,
       cache,
       keyCounter: this.keyCounter,
       digestTracker: this.digestTracker,
@@ -86,7 +91,7 @@ export class StorageEngine {
       },
     });
 
-    const pacing = { pacer: this.pacer, tasks: this.tasks, signal: this.#closing.signal };
+    const pacing = { ...work, signal: this.#closing.signal };
     this.#garbageCollector = new GarbageCollector({
       database,
       writer: this.writer,
@@ -125,7 +130,9 @@ export class StorageEngine {
       this.#startJob("garbage-collection", () => this.#collectGarbage());
       this.#startJob("scrub", () => this.#scrubInBackground());
       // The scheduler measures the write rate at every call. A failure has been emitted.
-      this.#runTask("compaction", () => this.database.reclaimSpace(this)).catch(() => undefined);
+      this.#runTask("compaction", () => this.database.reclaimSpace(this.#work)).catch(
+        () => undefined,
+      );
     }, MAINTENANCE_INTERVAL_MS);
     this.#maintenanceTimer.unref();
 
@@ -193,7 +200,8 @@ export class StorageEngine {
     const startedAt = performance.now();
     try {
       while (!isRecovering() && (await this.#scrubber.runSliceIfDue())) {
-        const pauseMs = this.#scrubber.isUrgent ? 0 : this.pacer.pauseAfterHousekeeping(SLICE_MS);
+        const isHousekeeping = this.#scrubber.priority === "housekeeping";
+        const pauseMs = isHousekeeping ? this.#work.pacer.pauseAfterHousekeeping(SLICE_MS) : 0;
         // Even a pause of 0 matters: with a read always in flight, a script that has not closed its
         // map could not exit.
         await sleepInBackground(pauseMs);

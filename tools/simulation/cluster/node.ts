@@ -1,3 +1,4 @@
+import { Pacer, TaskList, type WorkContext } from "@dnd/async";
 import { BUCKETS_PER_PARTITION, type EntryHeader, PARTITION_COUNT } from "@dnd/protocol";
 import { type Peer, type ReplicationFactor, Replicator } from "@dnd/replication";
 import { VersionedMap } from "@dnd/store";
@@ -27,7 +28,7 @@ interface NodeOptions {
 }
 
 /** The state that a crash destroys. */
-interface Process {
+interface Process extends WorkContext {
   map: VersionedMap;
   replicator: Replicator;
   isJoining: boolean;
@@ -83,11 +84,22 @@ export class SimulatedNode {
     return this.#runningProcess().replicator;
   }
 
+  /** @throws {Error} if the node is down */
+  get pacer(): Pacer {
+    return this.#runningProcess().pacer;
+  }
+
+  /** @throws {Error} if the node is down */
+  get tasks(): TaskList {
+    return this.#runningProcess().tasks;
+  }
+
   /** Starts a new process on the node's disk. */
   async start(): Promise<void> {
     const { network, replicationFactor, replaceAfterMs } = this.#options;
     const clock = new Clock({ wallClock: () => Date.now() + this.clockOffsetMs });
-    const map = await VersionedMap.open(this.disk, { clock, witness: this.disk.witness });
+    const work = { pacer: new Pacer(), tasks: new TaskList() };
+    const map = await VersionedMap.open(this.disk, { ...work, clock, witness: this.disk.witness });
     map.disk.availableBytes = async () => (this.isDiskFull ? 0 : Infinity);
 
     const purge = map.purge.bind(map);
@@ -123,6 +135,7 @@ export class SimulatedNode {
     };
 
     const replicator = new Replicator({
+      ...work,
       map,
       self: { id: this.id, zone: this.zone },
       replicationFactor,
@@ -138,7 +151,7 @@ export class SimulatedNode {
       transport: network.createTransport(this.id, assertRunning),
     });
     replicator.events.on("syncFailure", ({ error }) => assertNoProgrammingError(error));
-    this.#process = { map, replicator, isJoining: false, isRejoining: false };
+    this.#process = { ...work, map, replicator, isJoining: false, isRejoining: false };
     replicator.membersChanged();
     await this.#options.onStart();
   }

@@ -118,14 +118,14 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
   },
   "the last sync waits for its own pacer": {
     file: "replication/anti_entropy/sync.ts",
-    original: "isUrgent === true ? slice()",
-    replacement: "false ? slice()",
+    original: "pacer.run(slice, { priority, signal })",
+    replacement: "pacer.run(slice, { signal })",
     caughtBy: "unpaced-last-sync",
   },
   "the last sync waits for the peer's pacer": {
     file: "replication/rpc/transport.ts",
-    original: "flags.isUrgent !== true",
-    replacement: "true",
+    original: 'priority === "unpaced" ||',
+    replacement: "",
     caughtBy: "unpaced-last-sync",
   },
   "routine repair ignores the peer's sweep": {

@@ -265,7 +265,7 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
       const { receiver, pages } = await beginCopy(cluster);
       cluster.nodes.forEach((node) => (node.isDiskFull = true));
       await sleep(15 * SECOND_MS);
-      const task = receiver.map.tasks.running.find(({ kind }) => kind === "copy");
+      const task = receiver.tasks.running.find(({ kind }) => kind === "copy");
       invariant(task?.error !== undefined, "The copy does not report why it has stopped");
       invariant(pages.length <= 3, `${pages.length} pages were sent to a full disk`);
       invariant(!receiver.replicator.hasCaughtUp, "The new node is ready without its data");

@@ -20,8 +20,8 @@ export class Gate {
   }
 }
 
-export function isRunning({ map }: SimulatedNode, kind: string): boolean {
-  return map.tasks.running.some((task) => task.kind === kind);
+export function isRunning({ tasks }: SimulatedNode, kind: string): boolean {
+  return tasks.running.some((task) => task.kind === kind);
 }
 
 export async function awaitThat(
@@ -58,7 +58,7 @@ export async function assertSettles(
   deletedKeys: readonly string[] = [],
 ): Promise<void> {
   await assertBecomesHealthy(nodes, { timeoutMs: 2 * MINUTE_MS });
-  await awaitThat("all tasks end", () => nodes.every(({ map }) => map.tasks.running.length === 0));
+  await awaitThat("all tasks end", () => nodes.every(({ tasks }) => tasks.running.length === 0));
 
   for (let index = 0; index < keyCount; index++) {
     const key = `seeded/${index}`;

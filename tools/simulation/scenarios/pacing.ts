@@ -19,9 +19,9 @@ export const PACING_SCENARIOS: readonly Scenario[] = [
       await seedKeys(cluster, keyCount);
       await assertCounts(first, 1);
       const slowRequests = setInterval(() => {
-        for (const { map } of cluster.nodes.filter(({ isUp }) => isUp)) {
-          map.pacer.recordRequest();
-          map.pacer.recordWait(performance.now() - 250);
+        for (const { pacer } of cluster.nodes.filter(({ isUp }) => isUp)) {
+          pacer.recordRequest();
+          pacer.recordWait(performance.now() - 250);
         }
       }, 250);
 
@@ -31,7 +31,7 @@ export const PACING_SCENARIOS: readonly Scenario[] = [
       await assertSettles(cluster, keyCount);
 
       for (const node of cluster.nodes) {
-        invariant(node.map.pacer.share < 0.2, `${node.id} was not throttled`);
+        invariant(node.pacer.share < 0.2, `${node.id} was not throttled`);
         invariant((await registersOf(node)).length === 0, `${node.id} has kept registers`);
       }
       clearInterval(slowRequests);
@@ -47,8 +47,9 @@ export const PACING_SCENARIOS: readonly Scenario[] = [
       await awaitState(previous, KEY, "draining");
 
       const gate = new Gate();
-      for (const { map } of cluster.nodes) {
-        map.pacer.run = (slice) => gate.pass().then(slice);
+      for (const { pacer } of cluster.nodes) {
+        pacer.run = (slice, options) =>
+          options?.priority === "unpaced" ? slice() : gate.pass().then(slice);
       }
       await storeOnlyOn(previous, KEY);
       await awaitThat("the key is handed off", () => heir.map.get(KEY) === VALUE);
@@ -87,8 +88,8 @@ export const PACING_SCENARIOS: readonly Scenario[] = [
     size: 2,
     async run(_cluster, [first, second]) {
       await storeOnlyOn(first, KEY);
-      for (const { map } of [first, second, first, second]) {
-        const sweep = map.tasks.start("sweep", 0);
+      for (const { tasks } of [first, second, first, second]) {
+        const sweep = tasks.start("sweep", 0);
         await sleep(17 * SECOND_MS);
         sweep.end();
       }

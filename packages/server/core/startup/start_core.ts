@@ -5,6 +5,7 @@
 // connected to gossip last.
 import { open } from "node:fs/promises";
 import { devNull } from "node:os";
+import { Pacer, TaskList } from "@dnd/async";
 import { parseHostPort } from "@dnd/gossip";
 import type { Credentials } from "../../access/credentials.ts";
 import { defaultNodeName } from "../../addresses.ts";
@@ -45,7 +46,8 @@ export async function startCore(
   try {
     const savedState = (await directory?.readNodeState(cluster)) ?? newNodeState(cluster);
     const state = await moveToCluster(savedState, { settings, directory, credentials, logger });
-    const context = { settings, logger, failures, lifecycle, directory, credentials, state };
+    const work = { pacer: new Pacer(), tasks: new TaskList() };
+    const context = { settings, logger, failures, lifecycle, directory, credentials, work, state };
 
     const replicationComponents = await startReplication(context);
     await assertUniqueNodeId(replicationComponents.peerClient, state);
@@ -107,6 +109,7 @@ function createCore(
   });
 
   return {
+    ...context.work,
     settings,
     logger,
     id: gossip.id,

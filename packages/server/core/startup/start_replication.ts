@@ -70,6 +70,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
   const peerClient = new PeerClient(peerIdentity);
   const keyCheck = new KeyCheck({ cluster, keyring, peerClient, logger });
   const replicator = new Replicator({
+    ...context.work,
     map,
     self: { id, zone, weight },
     replicationFactor: settings.replicas,
@@ -191,9 +192,11 @@ function createClock(logger: Logger): Clock {
   });
 }
 
-async function openStore({ settings, logger, lifecycle }: StartupContext): Promise<VersionedMap> {
+async function openStore(context: StartupContext): Promise<VersionedMap> {
+  const { settings, logger, lifecycle, work } = context;
   const { dataDir, durability } = settings;
   const map = await VersionedMap.open(dataDir && storePath(dataDir), {
+    ...work,
     sync: durability === "sync",
     clock: createClock(logger),
   });

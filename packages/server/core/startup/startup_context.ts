@@ -1,3 +1,4 @@
+import type { WorkContext } from "@dnd/async";
 import type { Credentials } from "../../access/credentials.ts";
 import type { Logger, NodeSettings } from "../../options.ts";
 import type { FailureLog } from "../failure_log.ts";
@@ -15,6 +16,7 @@ export interface StartupContext {
   /** Undefined for an ephemeral node. */
   directory: DataDirectory | undefined;
   credentials: Credentials;
+  work: WorkContext;
   /** The state that the previous run saved, or a new identity. */
   state: NodeState;
 }

@@ -1,13 +1,13 @@
 // `POST /batch`: many independent operations in one request.
 import { setImmediate } from "node:timers/promises";
 import {
-  BACKGROUND_PRIORITY,
   DndError,
   type DndErrorCode,
   encodeValue,
   isJsonType,
   kindOf,
   type OperationName,
+  PACED_PRIORITY,
   type StoredValue,
   type WireResult,
   writeEtag,
@@ -221,7 +221,7 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       });
 
       const results =
-        ctx.get("Priority") === BACKGROUND_PRIORITY && ops.every(isPlainDelete)
+        ctx.get("Priority") === PACED_PRIORITY && ops.every(isPlainDelete)
           ? await runBulkBatch(core, ops, { w, timeoutMs, signal, limits, check: authorize })
           : await runBatch(core, ops, parse, { r, w, timeoutMs, signal, limits });
 

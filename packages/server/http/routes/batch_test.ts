@@ -1,5 +1,5 @@
 import { mock } from "node:test";
-import { BACKGROUND_PRIORITY, type WireResult } from "@dnd/api";
+import { PACED_PRIORITY, type WireResult } from "@dnd/api";
 import { expect } from "chai";
 import { Admission } from "../../limits/admission.ts";
 import { useNode } from "../_test_utils.ts";
@@ -26,7 +26,7 @@ describe("POST /batch", () => {
 
     it("rejects a background delete, but not the request as a whole", async () => {
       const { status, body } = await api.request("POST /batch?timeout=300ms", {
-        headers: { Priority: BACKGROUND_PRIORITY },
+        headers: { Priority: PACED_PRIORITY },
         body: JSON.stringify({ ops: [{ op: "delete", key: "hot" }] }),
       });
 
