@@ -101,3 +101,4 @@ export {
   type PeerTransport,
   type TransportRequest,
 } from "./rpc/transport.ts";
+export { supportsWebSockets } from "./rpc/websocket.ts";

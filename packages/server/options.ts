@@ -181,7 +181,7 @@ function checkTlsFiles(
   }
 }
 
-/** On Deno and Bun, an encrypted node would join its cluster, and then fail every peer RPC. */
+/** On Deno and Bun, an encrypted node would start, and then fail every peer RPC. */
 function checkRuntimeSupportsEncryption({ keyFile }: NodeSettings, displayName: DisplayName): void {
   const runtime = ["Deno", "Bun"].find((name) => name.toLowerCase() in process.versions);
 

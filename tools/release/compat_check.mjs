@@ -31,6 +31,16 @@ const BUNDLEABLE = new Set([
   "@dnd/resp",
 ]);
 
+/** Uses the HTTP server where a cluster is not supported. */
+const SINGLE_NODE_PROGRAM = `
+import { createClient } from "@dnd/client";
+import { createNode } from "@dnd/server";
+
+const node = await createNode({ http: { port: 0 } });
+await createClient({ urls: ["http://" + node.httpAddress] }).put("greeting", "hello", { w: "all" });
+await node.close();
+`;
+
 /** Uses the native addons, the gossip worker, peer RPCs and the HTTP server. */
 const CLUSTER_PROGRAM = `
 import { createNode } from "@dnd/server";
@@ -156,7 +166,12 @@ function checkRuntime(project, [name, ...args]) {
 
   for (const [title, script] of project.scripts) {
     report(`${title} on ${name}`, () => {
-      runScript(script, { ...project, runtime });
+      const runProgram = () => void runScript(script, { ...project, runtime });
+      if (name === "bun" && title === "a cluster") {
+        assert.throws(runProgram, /Cannot form a cluster with .* on Bun/);
+        return "refused";
+      }
+      return runProgram();
     });
   }
 
@@ -192,7 +207,7 @@ try {
     name,
     readReadmeExample(pkg.directory),
   ]);
-  programs.push(["a cluster", CLUSTER_PROGRAM]);
+  programs.push(["a single node", SINGLE_NODE_PROGRAM], ["a cluster", CLUSTER_PROGRAM]);
   const paths = compilePrograms(
     programs.map(([, source]) => source),
     project,

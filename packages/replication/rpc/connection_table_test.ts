@@ -1,16 +1,19 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
+import http, { type IncomingMessage } from "node:http";
+import https from "node:https";
 import { connect, type Socket } from "node:net";
+import { buffer } from "node:stream/consumers";
 import { decode, Keyring, type Psk, rpcPath } from "@dnd/protocol";
 import { expect } from "chai";
 import { blackhole, patiently, until } from "../_test_utils.ts";
 import type { RejectionReason } from "../events.ts";
 import type { ConnectionLimits } from "./connection_table.ts";
-import { HttpPool } from "./http_client.ts";
 import { PeerClient } from "./peer_client.ts";
 import { PeerServer } from "./peer_server.ts";
 import type { RpcHandler } from "./transport.ts";
+import { clientTlsOptions } from "./websocket_client.ts";
 
 const HOST = "127.0.0.1";
 const MIB = 1024 * 1024;
@@ -28,7 +31,7 @@ function requestHead(contentLength: number): string {
 describe("the limits of the peer port", () => {
   let server: PeerServer;
   let client: PeerClient;
-  let httpPool: HttpPool;
+  let key: Psk | undefined;
   let port: number;
   let rejections: RejectionReason[];
   const sockets: Socket[] = [];
@@ -40,13 +43,12 @@ describe("the limits of the peer port", () => {
     const onRejection = (reason: RejectionReason) => rejections.push(reason);
     server = new PeerServer(identity, handler, { limits, onRejection });
     client = new PeerClient(identity);
-    httpPool = new HttpPool(psks[0]);
+    key = psks[0];
     port = await server.listen(0, HOST);
   }
 
   afterEach(async () => {
     client.close();
-    httpPool.close();
     await server.close();
     for (const socket of sockets.splice(0)) {
       socket.destroy();
@@ -69,10 +71,16 @@ describe("the limits of the peer port", () => {
 
   /** Like `send`, but without a WebSocket. Resolves to "ok" or the code of the refusal. */
   async function post(bytes = 0): Promise<string> {
-    const peer = { id: "a", address: `${HOST}:${port}`, isAlive: true };
-    const request = { name: "Repair", body: Buffer.alloc(bytes), ...patiently() } as const;
-    const reply = await httpPool.call(peer, request, { "Dnd-Cluster": "dnd", "Dnd-To": "a" });
-    return reply.isError ? decode("RpcError", reply.body).code : "ok";
+    const headers = { "Dnd-Cluster": "dnd", "Dnd-To": "a" };
+    const options = { host: HOST, port, method: "POST", path: rpcPath("Repair"), headers };
+    const request =
+      key === undefined
+        ? http.request(options)
+        : https.request({ ...clientTlsOptions(key), ...options });
+    request.end(Buffer.alloc(bytes));
+    const [response] = (await once(request, "response")) as [IncomingMessage];
+    const body = await buffer(response);
+    return response.statusCode === 200 ? "ok" : decode("RpcError", body).code;
   }
 
   const untilRejected = (reason: RejectionReason) =>

@@ -1,8 +1,6 @@
-// The identity, TLS options and response limit of both transports, and the reading of HTTP bodies.
+// What both ends of a peer connection share: the identity, the TLS options and HTTP bodies.
 import type { IncomingMessage } from "node:http";
 import type { Psk } from "@dnd/protocol";
-
-export const MAX_RESPONSE_BYTES: number = 64 * 1024 * 1024;
 
 /** How a node identifies itself to its peers. */
 export interface PeerIdentity {
@@ -49,15 +47,5 @@ export function readBody(
         reject(error instanceof Error ? error : new Error(String(error)));
       }
     });
-  });
-}
-
-/** Reads the body of a response. */
-export function readResponseBody(response: IncomingMessage): Promise<Uint8Array> {
-  return readBody(response, (_bytes, totalBytes) => {
-    if (totalBytes > MAX_RESPONSE_BYTES) {
-      response.destroy();
-      throw new Error(`The response exceeds ${MAX_RESPONSE_BYTES} bytes`);
-    }
   });
 }

@@ -1,24 +1,16 @@
 import { DndError, hasCode } from "@dnd/api";
 import { decode, type Psk, RPC_ERROR_STATUS, RPC_HEADERS, type RpcErrorCode } from "@dnd/protocol";
 import { displayName, type Peer } from "../peer.ts";
-import { StaleConnectionError } from "./dial.ts";
 import type { PeerIdentity } from "./http.ts";
-import { HttpPool } from "./http_client.ts";
 import { notDeliveredError, type PeerTransport } from "./transport.ts";
-import { MAX_BODY_BYTES, SUPPORTS_WEBSOCKETS } from "./websocket.ts";
-import { WebSocketPool } from "./websocket_client.ts";
+import { MAX_BODY_BYTES, supportsWebSockets, unsupportedRuntimeError } from "./websocket.ts";
+import { StaleConnectionError, WebSocketPool } from "./websocket_client.ts";
 
-/** The connections that use one key. */
-interface Pools {
-  http: HttpPool;
-  webSockets: Map<string, WebSocketPool>;
-}
-
-/** Sends peer RPCs over WebSockets, or as HTTP requests to a peer that refuses the upgrade. */
+/** Sends peer RPCs over WebSockets. */
 export class PeerClient {
   readonly #identity: PeerIdentity;
   /** The pools of each key that has been active, by the key's identity. */
-  readonly #pools = new Map<string | undefined, Pools>();
+  readonly #pools = new Map<string | undefined, Map<string, WebSocketPool>>();
   #activeKey: Psk | undefined;
   #isClosed = false;
 
@@ -30,17 +22,18 @@ export class PeerClient {
   /**
    * The {@linkcode PeerTransport} for a `Replicator`.
    *
-   * @throws {DndError} if a dnd node refused the request; other errors come from the network
+   * @throws {DndError} if a dnd node refused the request, if it is too large, or on Bun; other
+   *   errors come from the network
    */
   readonly send: PeerTransport = async (peer, request) => {
-    try {
-      // An oversized message would only close the connection, whereas HTTP gives the reason.
-      const canUpgrade = SUPPORTS_WEBSOCKETS && request.body.length <= MAX_BODY_BYTES;
-      let reply = canUpgrade ? await this.#webSocketsTo(peer).call(request) : undefined;
-      if (reply === undefined || reply === "upgrade-refused") {
-        reply = await this.#activePools().http.call(peer, request, this.#headersFor(peer));
-      }
+    // The peer would close the connection without giving a reason.
+    if (request.body.length > MAX_BODY_BYTES) {
+      const size = `${request.body.length} bytes, but the limit is ${MAX_BODY_BYTES}`;
+      throw new DndError("invalid-request", `The ${request.name} request has ${size}: split it`);
+    }
 
+    try {
+      const reply = await this.#poolFor(peer).call(request);
       if (reply.isError) {
         throw decodeError(peer, reply.body);
       }
@@ -87,41 +80,33 @@ export class PeerClient {
     this.#pools.forEach(closePools);
   }
 
-  #activePools(): Pools {
+  #poolFor(peer: Peer): WebSocketPool {
     if (this.#isClosed) {
       throw new Error("Cannot send an RPC: this node is shutting down");
     }
+    if (!supportsWebSockets()) {
+      throw unsupportedRuntimeError();
+    }
 
     const key = this.#activeKey;
-    const pools = this.#pools.get(key?.identity) ?? {
-      http: new HttpPool(key),
-      webSockets: new Map(),
-    };
+    const pools = this.#pools.get(key?.identity) ?? new Map<string, WebSocketPool>();
     this.#pools.set(key?.identity, pools);
-    return pools;
-  }
 
-  #webSocketsTo(peer: Peer): WebSocketPool {
-    const { webSockets } = this.#activePools();
     const { address, id } = peer;
     // Both ids are stated in the handshake, so a change of either needs new connections.
     const poolId = `${address} ${id} ${this.#identity.clusterId?.()}`;
-    const existing = webSockets.get(poolId);
+    const existing = pools.get(poolId);
     if (existing !== undefined) {
       return existing;
     }
 
-    for (const [otherId, other] of webSockets) {
+    for (const [otherId, other] of pools) {
       if (other.isUnused) {
-        webSockets.delete(otherId);
+        pools.delete(otherId);
       }
     }
-    const pool = new WebSocketPool({
-      address,
-      headers: this.#headersFor(peer),
-      key: this.#activeKey,
-    });
-    webSockets.set(poolId, pool);
+    const pool = new WebSocketPool({ address, headers: this.#headersFor(peer), key });
+    pools.set(poolId, pool);
     return pool;
   }
 
@@ -136,9 +121,8 @@ export class PeerClient {
   }
 }
 
-function closePools({ http, webSockets }: Pools): void {
-  http.close();
-  webSockets.forEach((pool) => pool.close());
+function closePools(pools: Map<string, WebSocketPool>): void {
+  pools.forEach((pool) => pool.close());
 }
 
 function decodeError(peer: Peer, body: Uint8Array): Error {

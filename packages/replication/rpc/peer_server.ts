@@ -3,7 +3,6 @@ import { once } from "node:events";
 import http, { type IncomingMessage, type ServerResponse } from "node:http";
 import https from "node:https";
 import type { AddressInfo, Socket } from "node:net";
-import { finished } from "node:stream/promises";
 import { DndError } from "@dnd/api";
 import {
   encode,
@@ -29,7 +28,7 @@ import {
 } from "./connection_table.ts";
 import { type PeerIdentity, readBody, TLS_OPTIONS } from "./http.ts";
 import { isRpcError, MAX_REQUEST_BYTES, publicReason, type RpcHandler } from "./transport.ts";
-import { decodeCall, SUPPORTS_WEBSOCKETS } from "./websocket.ts";
+import { decodeCall, supportsWebSockets, unsupportedRuntimeError } from "./websocket.ts";
 import { acceptWebSocket, UpgradableRequest } from "./websocket_server.ts";
 
 /** A small request for one of these can take megabytes to answer, so only a few of each run. */
@@ -56,7 +55,7 @@ export interface PeerServerOptions {
   limits?: Partial<ConnectionLimits>;
 }
 
-/** Serves peer RPCs over WebSockets and as HTTP requests, with the same checks and limits. */
+/** Serves RPCs to nodes over WebSockets, and to tools over HTTP, with the same limits. */
 export class PeerServer {
   readonly #identity: PeerIdentity;
   readonly #handler: RpcHandler;
@@ -81,7 +80,7 @@ export class PeerServer {
     this.#handler = handler;
     this.#psks = identity.psks;
 
-    const httpOptions: http.ServerOptions = SUPPORTS_WEBSOCKETS
+    const httpOptions: http.ServerOptions = supportsWebSockets()
       ? { IncomingMessage: UpgradableRequest }
       : {};
     const isEncrypted = identity.psks.length > 0;
@@ -105,7 +104,7 @@ export class PeerServer {
     this.#server.on("request", (request: IncomingMessage, response: ServerResponse) => {
       void this.#serve(request, response);
     });
-    if (SUPPORTS_WEBSOCKETS) {
+    if (supportsWebSockets()) {
       this.#server.on("upgrade", (request: IncomingMessage, _socket: Socket, head: Buffer) => {
         this.#upgrade(request, head);
       });
@@ -167,13 +166,7 @@ export class PeerServer {
     } catch (error) {
       const { code, body } = this.#refuse(request, error);
 
-      // A newer node must learn that this one lacks the RPC. If the connection closed while it was
-      // still sending a large body, it would see only EPIPE, and take this node for unreachable.
-      if (code === "unknown-rpc") {
-        // A request that breaks off has no caller left to read the response.
-        await finished(request.resume()).catch(() => undefined);
-      }
-      // Closing the connection saves reading the rest of any other refused request.
+      // Closing the connection saves reading the rest of a refused request.
       if (!request.readableEnded) {
         response.setHeader("Connection", "close");
       }
@@ -328,7 +321,8 @@ function parseRpcName({ method, url = "" }: IncomingMessage): RpcName {
   if (method === "POST" && name !== undefined) {
     return name;
   }
-  throw unknownPathError(url);
+  const isUnservedHandshake = url === RPC_WEBSOCKET_PATH && !supportsWebSockets();
+  throw isUnservedHandshake ? unsupportedRuntimeError() : unknownPathError(url);
 }
 
 function unknownPathError(url: string): DndError {

@@ -2,12 +2,13 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
+import { buffer } from "node:stream/consumers";
 import { connect } from "node:tls";
 import type { DndError } from "@dnd/api";
 import { decode, Keyring, type Psk, type RpcName, rpcPath } from "@dnd/protocol";
 import { expect } from "chai";
 import { patiently } from "../_test_utils.ts";
-import { readResponseBody, TLS_OPTIONS } from "./http.ts";
+import { TLS_OPTIONS } from "./http.ts";
 import { PeerClient } from "./peer_client.ts";
 import { PeerServer } from "./peer_server.ts";
 
@@ -79,7 +80,7 @@ describe("PeerServer", () => {
         throw Object.assign(new Error("Cannot open /secret"), { code: "ENOSPC" });
       };
 
-      const { message } = decode("RpcError", await readResponseBody(await post({})));
+      const { message } = decode("RpcError", await buffer(await post({})));
 
       expect(message).to.include("ENOSPC").and.not.to.include("secret");
     });
@@ -96,7 +97,7 @@ describe("PeerServer", () => {
       it(`refuses a request with ${code}`, async () => {
         const response = await post(options);
         expect(response.statusCode).to.equal(status);
-        expect(decode("RpcError", await readResponseBody(response))).to.include({
+        expect(decode("RpcError", await buffer(response))).to.include({
           code,
           nodeId: "a",
         });
@@ -123,13 +124,6 @@ describe("PeerServer", () => {
 
       await assert.rejects(sent, { code: "unknown-rpc" }).finally(() => client.close());
       expect(errors).to.deep.equal([]);
-    });
-
-    it("does not hang up on a caller that is still sending an unknown RPC", async () => {
-      const response = await post({ path: rpcPath("FutureRpc" as RpcName), bytes: 2 ** 24 });
-
-      expect(response.resume().statusCode).to.equal(404);
-      expect(response.headers.connection).to.equal("keep-alive");
     });
   });
 

@@ -8,7 +8,16 @@ import { DndError } from "@dnd/api";
 import { MAX_REQUEST_BYTES } from "./transport.ts";
 
 /** Bun replaces `ws` with its own module, which hides the bytes that the port's limits count. */
-export const SUPPORTS_WEBSOCKETS: boolean = !("bun" in process.versions);
+export function supportsWebSockets(): boolean {
+  return !("bun" in process.versions);
+}
+
+export function unsupportedRuntimeError(): DndError {
+  return new DndError(
+    "unavailable",
+    "Bun cannot carry RPCs between nodes: run all nodes of a cluster, and dnd doctor, on Node.js",
+  );
+}
 
 export const WEBSOCKET_OPTIONS = {
   perMessageDeflate: false,

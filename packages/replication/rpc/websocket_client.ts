@@ -1,18 +1,13 @@
 // Sends RPCs to one peer over a few WebSockets. The peer closes those that stay idle.
+// A cluster with keys uses TLS 1.3 with a pre-shared key: knowing it is what makes a node a member.
+import type { IncomingMessage } from "node:http";
 import net, { type Socket } from "node:net";
-import tls from "node:tls";
+import tls, { type ConnectionOptions } from "node:tls";
 import { offAbort, onAbort, Semaphore } from "@dnd/async";
-import { type Psk, RPC_WEBSOCKET_PATH } from "@dnd/protocol";
+import { type Psk, RPC_CONTENT_TYPE, RPC_WEBSOCKET_PATH } from "@dnd/protocol";
 import { WebSocket } from "ws";
-import {
-  clientTlsOptions,
-  MAX_CONNECTIONS_PER_PEER,
-  poolClosedError,
-  splitAddress,
-  StaleConnectionError,
-} from "./dial.ts";
-import { MAX_RESPONSE_BYTES } from "./http.ts";
-import type { TransportRequest } from "./transport.ts";
+import { readBody, TLS_OPTIONS } from "./http.ts";
+import { notDeliveredError, type TransportRequest } from "./transport.ts";
 import {
   decodeReply,
   encodeCall,
@@ -21,8 +16,9 @@ import {
   WEBSOCKET_OPTIONS,
 } from "./websocket.ts";
 
-/** A peer that has refused may be replaced by a newer release, so it is asked again. */
-export const UPGRADE_RETRY_MS = 10_000;
+export const MAX_CONNECTIONS_PER_PEER = 8;
+const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
+const MAX_REFUSAL_BYTES = 64 * 1024;
 /** As in `http.Agent`. It finds the idle connections to a host that has vanished. */
 const TCP_KEEP_ALIVE_MS = 1_000;
 
@@ -33,7 +29,12 @@ interface Destination {
   key: Psk | undefined;
 }
 
-type CallResult = Reply | "upgrade-refused";
+/** A reused connection ended without a response. The peer has probably closed it as idle. */
+export class StaleConnectionError extends Error {
+  constructor(cause: unknown) {
+    super("The peer closed the connection", { cause });
+  }
+}
 
 export class WebSocketPool {
   readonly #destination: Destination;
@@ -41,21 +42,19 @@ export class WebSocketPool {
   /** The first idle connection is used, so that the others expire after a burst. */
   #connections: Connection[] = [];
   #callCount = 0;
-  #refusedUntil = -Infinity;
   #isClosed = false;
 
   constructor(destination: Destination) {
     this.#destination = destination;
   }
 
-  /** Whether the pool can be dropped: it has no call, connection or recent refusal. */
+  /** Whether the pool can be dropped: it has no call and no connection. */
   get isUnused(): boolean {
-    const hasConnections = this.#connections.some(({ isClosed }) => !isClosed);
-    return this.#callCount === 0 && !hasConnections && performance.now() >= this.#refusedUntil;
+    return this.#callCount === 0 && this.#connections.every(({ isClosed }) => isClosed);
   }
 
-  /** Sends a request, unless the peer refuses the upgrade or has recently done so. */
-  async call(request: TransportRequest): Promise<CallResult> {
+  /** Sends a request. If the peer refuses the handshake, its error is the reply. */
+  async call(request: TransportRequest): Promise<Reply> {
     this.#callCount++;
     try {
       return await this.#slots.run(1, () => this.#callNow(request), request.signal);
@@ -72,24 +71,17 @@ export class WebSocketPool {
     }
   }
 
-  async #callNow({ name, body, signal }: TransportRequest): Promise<CallResult> {
+  async #callNow({ name, body, signal }: TransportRequest): Promise<Reply> {
     signal.throwIfAborted();
     if (this.#isClosed) {
-      throw poolClosedError();
-    }
-    if (performance.now() < this.#refusedUntil) {
-      return "upgrade-refused";
+      throw notDeliveredError("Cannot send an RPC: its connection pool was closed");
     }
 
     const connection = this.#connections.find(({ isIdle }) => isIdle) ?? this.#connect();
     const cancel = () => connection.close(signal.reason as Error);
     onAbort(signal, cancel);
     try {
-      const result = await connection.call(encodeCall(name, body));
-      if (result === "upgrade-refused") {
-        this.#refusedUntil = performance.now() + UPGRADE_RETRY_MS;
-      }
-      return result;
+      return await connection.call(encodeCall(name, body));
     } finally {
       offAbort(signal, cancel);
     }
@@ -106,7 +98,7 @@ export class WebSocketPool {
 class Connection {
   readonly #webSocket: WebSocket;
   #socket: Socket | undefined;
-  #pending: { resolve(result: CallResult): void; reject(error: Error): void } | undefined;
+  #pending: { resolve(reply: Reply): void; reject(error: Error): void } | undefined;
   #isReused = false;
 
   constructor({ address, headers, key }: Destination) {
@@ -130,9 +122,14 @@ class Connection {
     });
 
     this.#webSocket.on("message", (message: Buffer) => this.#resolve(decodeReply(message)));
-    this.#webSocket.on("unexpected-response", () => {
-      this.#resolve("upgrade-refused");
-      this.#webSocket.terminate();
+    this.#webSocket.on("unexpected-response", (_request, response) => {
+      readRefusal(response, address).then(
+        (body) => {
+          this.#resolve({ isError: true, body });
+          this.#webSocket.terminate();
+        },
+        (error: Error) => this.close(error),
+      );
     });
     this.#webSocket.on("error", (error) => this.close(error));
     this.#webSocket.on("close", () => {
@@ -151,7 +148,7 @@ class Connection {
     return this.#webSocket.readyState === WebSocket.CLOSED;
   }
 
-  call(message: Buffer): Promise<CallResult> {
+  call(message: Buffer): Promise<Reply> {
     this.#isReused = this.isIdle;
     if (this.#isReused) {
       this.#socket?.ref();
@@ -172,15 +169,47 @@ class Connection {
     this.#webSocket.terminate();
   }
 
-  #resolve(result: CallResult): void {
+  #resolve(reply: Reply): void {
     if (this.#pending === undefined) {
       // After a message that answers no call, replies can no longer be matched by their order.
       this.#webSocket.terminate();
       return;
     }
 
-    this.#pending.resolve(result);
+    this.#pending.resolve(reply);
     this.#pending = undefined;
     this.#socket?.unref();
   }
+}
+
+/** Reads the encoded `RpcError` with which a node has refused a handshake. */
+async function readRefusal(response: IncomingMessage, address: string): Promise<Uint8Array> {
+  const message = `${address} is not a dnd peer port: it returned HTTP ${response.statusCode}`;
+  if (response.headers["content-type"] !== RPC_CONTENT_TYPE) {
+    throw new Error(message);
+  }
+
+  return readBody(response, (_bytes, totalBytes) => {
+    if (totalBytes > MAX_REFUSAL_BYTES) {
+      throw new Error(`${message} with more than ${MAX_REFUSAL_BYTES} bytes`);
+    }
+  });
+}
+
+function splitAddress(address: string): { host: string; port: number } {
+  const colon = address.lastIndexOf(":");
+  // An address has its IPv6 host in brackets, but a socket does not.
+  const host = address.startsWith("[") ? address.slice(1, colon - 1) : address.slice(0, colon);
+  return { host, port: Number(address.slice(colon + 1)) };
+}
+
+export function clientTlsOptions(key: Psk): ConnectionOptions {
+  return {
+    ...TLS_OPTIONS,
+    pskCallback: () => key,
+    // A server without the key can ignore it and present a certificate instead, so no certificate
+    // is trusted, whatever the environment says. A handshake with the key involves none.
+    ca: [],
+    rejectUnauthorized: true,
+  };
 }

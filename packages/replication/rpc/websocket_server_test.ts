@@ -4,17 +4,17 @@ import { once } from "node:events";
 import http, { type IncomingMessage } from "node:http";
 import https from "node:https";
 import type { Socket } from "node:net";
+import { buffer } from "node:stream/consumers";
 import { decode, Keyring, RPC_WEBSOCKET_PATH, type RpcName } from "@dnd/protocol";
 import { expect } from "chai";
 import { blackhole, patiently, until } from "../_test_utils.ts";
 import type { RejectionReason } from "../events.ts";
 import type { ConnectionLimits } from "./connection_table.ts";
-import { clientTlsOptions } from "./dial.ts";
-import { readResponseBody } from "./http.ts";
 import { PeerClient } from "./peer_client.ts";
 import { PeerServer } from "./peer_server.ts";
 import type { RpcHandler } from "./transport.ts";
 import { encodeCall } from "./websocket.ts";
+import { clientTlsOptions } from "./websocket_client.ts";
 
 const HOST = "127.0.0.1";
 const MIB = 1024 * 1024;
@@ -126,7 +126,7 @@ for (const [mode, psks] of Object.entries({ "with keys": generateKeys(), "withou
       it(`refuses an upgrade with ${code}`, async () => {
         await start();
         const [response] = (await once(handshake(options), "response")) as [IncomingMessage];
-        expect(decode("RpcError", await readResponseBody(response))).to.include({ code });
+        expect(decode("RpcError", await buffer(response))).to.include({ code });
       });
     }
 
@@ -199,6 +199,7 @@ for (const [mode, psks] of Object.entries({ "with keys": generateKeys(), "withou
       await start();
       await send(MIB, "Read");
       await assert.rejects(send(MIB + 1, "Read"), { code: "invalid-request" });
+      await assert.rejects(send(25 * MIB), { code: "invalid-request" });
     });
 
     it("closes a connection that sends during a call", async () => {

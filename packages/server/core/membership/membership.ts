@@ -1,6 +1,6 @@
 // Adapts gossip's view of the cluster to what replication needs.
 import { isDeepStrictEqual } from "node:util";
-import type { Issue } from "@dnd/api";
+import { invalidArgument, type Issue } from "@dnd/api";
 import {
   type DepartedMember,
   type GossipMember,
@@ -8,7 +8,7 @@ import {
   type MembershipSnapshot,
   memberStates,
 } from "@dnd/gossip";
-import type { Peer, Replicator } from "@dnd/replication";
+import { type Peer, type Replicator, supportsWebSockets } from "@dnd/replication";
 import type { VersionedMap } from "@dnd/store";
 import type { Logger } from "../../options.ts";
 import { foreignClusterIssue } from "./cluster_id.ts";
@@ -141,6 +141,23 @@ export function createLastReplicaGuard(
     }
     return atRisk.length === 0;
   };
+}
+
+/** @throws {DndError} `invalid-argument` if a node on Bun has seeds or peers, given or saved */
+export function checkRuntimeSupportsPeers(
+  seeds: readonly string[],
+  saved: MembershipSnapshot | undefined,
+): void {
+  const departedIds = saved && departedIdsOf(saved);
+  const peer = saved?.members.find(({ update }) => departedIds?.has(update.id) !== true);
+  const address = seeds[0] ?? saved?.seeds[0] ?? peer?.update.address;
+
+  if (address !== undefined && !supportsWebSockets()) {
+    throw invalidArgument(
+      `Cannot form a cluster with ${address} on Bun, which supports only a single node without ` +
+        "seeds. Run this node on Node.js",
+    );
+  }
 }
 
 function isPeer({ self, state, ephemeral }: GossipMember | DepartedMember): boolean {

@@ -16,6 +16,7 @@ import { recordReplicationEvents } from "../event_log.ts";
 import { FailureLog } from "../failure_log.ts";
 import { moveToCluster } from "../membership/cluster_id.ts";
 import { decommission } from "../membership/decommission.ts";
+import { checkRuntimeSupportsPeers } from "../membership/membership.ts";
 import { assertUniqueNodeId } from "../membership/peer_port.ts";
 import { newNodeState } from "../node_state.ts";
 import { checkReadiness, logReadiness } from "../readiness.ts";
@@ -45,6 +46,7 @@ export async function startCore(
 
   try {
     const savedState = (await directory?.readNodeState(cluster)) ?? newNodeState(cluster);
+    checkRuntimeSupportsPeers(settings.seeds, savedState.membership);
     const state = await moveToCluster(savedState, { settings, directory, credentials, logger });
     const work = { pacer: new Pacer(), tasks: new TaskList() };
     const context = { settings, logger, failures, lifecycle, directory, credentials, work, state };

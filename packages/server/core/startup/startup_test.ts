@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import process from "node:process";
+import { useTemporaryDirectory } from "../../cli/_test_utils.ts";
 import { createNode } from "../../node/create_node.ts";
 import type { DndNode } from "../../node/dnd_node.ts";
 import { createTestCluster } from "../../testing.ts";
@@ -83,5 +85,28 @@ describe("requests during startup", () => {
 
       await Promise.all([assert.rejects(get, { code: "closed" }), node.close()]);
     });
+  });
+});
+
+describe("a node on Bun", () => {
+  const directory = useTemporaryDirectory();
+  const refusal = { code: "invalid-argument", message: /on Bun/ };
+  afterEach(() => void Reflect.deleteProperty(process.versions, "bun"));
+
+  it("starts only without seeds", async () => {
+    process.versions["bun"] = "1.0.0";
+    await using node = await createNode();
+
+    await assert.rejects(createNode({ seeds: [node.gossipAddress] }), refusal);
+  });
+
+  it("refuses a data directory that has peers", async () => {
+    await using founder = await createNode({ profile: "local", dataDir: directory() });
+    await using peer = await createNode({ profile: "local", seeds: [founder.gossipAddress] });
+    await peer.ready();
+    await founder.close();
+    process.versions["bun"] = "1.0.0";
+
+    await assert.rejects(createNode({ dataDir: directory() }), refusal);
   });
 });
