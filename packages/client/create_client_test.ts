@@ -74,17 +74,6 @@ describe("Client", () => {
     expect(error).to.include({ code: "not-ready", outcome: "unknown" });
   });
 
-  it("lists without a level for a prefix delete at one, which older nodes require", async () => {
-    const { node, client } = fixture;
-    for (const w of ["one", 1] as const) {
-      node.respond((_, response) => sendJson(response, { items: [] }));
-
-      await client.deletePrefix("k", { w });
-    }
-
-    expect(node.requests.join()).not.to.match(/[?&]r=/);
-  });
-
   it("does not mistake another server's 404 for an absent key", async () => {
     const { node, client } = fixture;
     node.respond((_, response) => response.writeHead(404).end("<h1>Not Found</h1>"));

@@ -102,8 +102,14 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
   },
   {
     name: "ReplicateResponse",
-    message: { status, drainingPartitions: [0, 1023], refusedEntries: [2], unreadableEntries: [] },
-    hex: "0a0c0a02018010ffffffffffff3f120300ff071a0102",
+    message: {
+      status,
+      drainingPartitions: [0, 1023],
+      refusedEntries: [2],
+      unreadableEntries: [],
+      backgroundShare: 1,
+    },
+    hex: "0a0c0a02018010ffffffffffff3f120300ff071a010221000000000000f03f",
   },
   {
     name: "RepairRequest",
@@ -212,8 +218,15 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
   },
   {
     name: "GetDigestsResponse",
-    message: { digests: Uint8Array.of(1, 2), status, drainingPartitions: [7], table },
-    hex: "0a020102120c0a02018010ffffffffffff3f1a010722100a090a016110021a02018010031a0176",
+    message: {
+      digests: Uint8Array.of(1, 2),
+      status,
+      drainingPartitions: [7],
+      table,
+      keyCount: 9,
+      isSweeping: true,
+    },
+    hex: "0a020102120c0a02018010ffffffffffff3f1a010722100a090a016110021a02018010031a017628093001",
   },
   {
     name: "CountRequest",

@@ -8,7 +8,6 @@ import {
   invalidArgument,
   type Readiness,
   type RemovalResult,
-  type Ring,
 } from "@dnd/api";
 import { MAX_TIMEOUT_MS } from "@dnd/async";
 import { exportEntries, importEntries } from "./backup.ts";
@@ -47,15 +46,7 @@ export function createAdminApi(transport: Transport): AdminApi {
     init: (options) => initCluster(transport, options),
     export: (options = {}) => exportEntries(transport, options),
     import: (lines, options) => importEntries(transport, lines, options),
-
-    async ring(options) {
-      const ring = await getJson<Ring>(transport, { path: "/ring", fields: ["members"] }, options);
-      for (const member of ring.members) {
-        // A node with an older release reports no tasks.
-        member.tasks ??= [];
-      }
-      return ring;
-    },
+    ring: (options) => getJson(transport, { path: "/ring", fields: ["members"] }, options),
 
     async explain(key, options) {
       const path = isUnsafeInPath(key) ? withQuery("/explain", { key }) : keyPath("/explain", key);

@@ -26,9 +26,7 @@ export async function listPage<T>(
   transport: Transport,
   options: ListOptions & BulkOptions,
 ): Promise<Page<T>> {
-  const { prefix, limit, cursor, values, delimiter, watch, signal, timeoutMs } = options;
-  // Older nodes reject `r` on a list, so the default level is not sent.
-  const r = options.r === "one" || options.r === 1 ? undefined : options.r;
+  const { prefix, limit, cursor, values, delimiter, watch, r, signal, timeoutMs } = options;
   checkPrefix(prefix);
   const { timeout } = consistencyQuery({ r, timeoutMs }, transport.defaultTimeoutMs);
 

@@ -3445,7 +3445,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReplicateResponse.prototype.status = null;
             ReplicateResponse.prototype.drainingPartitions = $util.emptyArray;
             ReplicateResponse.prototype.refusedEntries = $util.emptyArray;
-            ReplicateResponse.prototype.backgroundShare = null;
+            ReplicateResponse.prototype.backgroundShare = 0;
             ReplicateResponse.prototype.unreadableEntries = $util.emptyArray;
 
             let $oneOfFields;
@@ -3453,12 +3453,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(ReplicateResponse.prototype, "_status", {
                 get: $util.oneOfGetter($oneOfFields = ["status"]),
-                set: $util.oneOfSetter($oneOfFields)
-            });
-
-            // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(ReplicateResponse.prototype, "_backgroundShare", {
-                get: $util.oneOfGetter($oneOfFields = ["backgroundShare"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -3475,7 +3469,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(18).uint32s(message.drainingPartitions);
                 if (message.refusedEntries != null && message.refusedEntries.length)
                     writer.uint32(26).uint32s(message.refusedEntries);
-                if (message.backgroundShare != null && $Object.hasOwnProperty.call(message, "backgroundShare"))
+                if (message.backgroundShare != null && $Object.hasOwnProperty.call(message, "backgroundShare") && !$Object.is(message.backgroundShare, 0))
                     writer.uint32(33).double(message.backgroundShare);
                 if (message.unreadableEntries != null && message.unreadableEntries.length)
                     writer.uint32(42).uint32s(message.unreadableEntries);
@@ -3492,7 +3486,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     _depth = 0;
                 if (_depth > $Reader.recursionLimit)
                     throw $Error("max depth exceeded");
-                let end, message;
+                let end, message, value;
                 if (length === $undefined)
                     end = reader.len;
                 else {
@@ -3550,8 +3544,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     case 4: {
                             if (wireType !== 1)
                                 break;
-                            message.backgroundShare = reader.double();
-                            message._backgroundShare = "backgroundShare";
+                            if (!$Object.is(value = reader.double(), 0))
+                                message.backgroundShare = value;
+                            else
+                                delete message.backgroundShare;
                             continue;
                         }
                     case 5: {
@@ -3615,7 +3611,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.refusedEntries[i] = object.refusedEntries[i] >>> 0;
                 }
                 if (object.backgroundShare != null)
-                    message.backgroundShare = $Number(object.backgroundShare);
+                    if (!$Object.is($Number(object.backgroundShare), 0))
+                        message.backgroundShare = $Number(object.backgroundShare);
                 if (object.unreadableEntries) {
                     if (!$Array.isArray(object.unreadableEntries))
                         throw $TypeError(".dnd.v1.ReplicateResponse.unreadableEntries: array expected");
@@ -3639,6 +3636,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.refusedEntries = [];
                     object.unreadableEntries = [];
                 }
+                if (options.defaults)
+                    object.backgroundShare = 0;
                 if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
                     object.status = $root.dnd.v1.ReplicaStatus.toObject(message.status, options, _depth + 1);
                 if (message.drainingPartitions && message.drainingPartitions.length) {
@@ -8355,8 +8354,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             GetDigestsResponse.prototype.status = null;
             GetDigestsResponse.prototype.drainingPartitions = $util.emptyArray;
             GetDigestsResponse.prototype.table = null;
-            GetDigestsResponse.prototype.keyCount = null;
-            GetDigestsResponse.prototype.isSweeping = null;
+            GetDigestsResponse.prototype.keyCount = 0;
+            GetDigestsResponse.prototype.isSweeping = false;
 
             let $oneOfFields;
 
@@ -8369,18 +8368,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(GetDigestsResponse.prototype, "_table", {
                 get: $util.oneOfGetter($oneOfFields = ["table"]),
-                set: $util.oneOfSetter($oneOfFields)
-            });
-
-            // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(GetDigestsResponse.prototype, "_keyCount", {
-                get: $util.oneOfGetter($oneOfFields = ["keyCount"]),
-                set: $util.oneOfSetter($oneOfFields)
-            });
-
-            // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(GetDigestsResponse.prototype, "_isSweeping", {
-                get: $util.oneOfGetter($oneOfFields = ["isSweeping"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -8399,9 +8386,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(26).uint32s(message.drainingPartitions);
                 if (message.table != null && $Object.hasOwnProperty.call(message, "table"))
                     $root.dnd.v1.RoutingTable.encode(message.table, writer.uint32(34).fork(), _depth + 1).ldelim();
-                if (message.keyCount != null && $Object.hasOwnProperty.call(message, "keyCount"))
+                if (message.keyCount != null && $Object.hasOwnProperty.call(message, "keyCount") && message.keyCount !== 0)
                     writer.uint32(40).uint32(message.keyCount);
-                if (message.isSweeping != null && $Object.hasOwnProperty.call(message, "isSweeping"))
+                if (message.isSweeping != null && $Object.hasOwnProperty.call(message, "isSweeping") && message.isSweeping !== false)
                     writer.uint32(48).bool(message.isSweeping);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
@@ -8476,15 +8463,19 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     case 5: {
                             if (wireType !== 0)
                                 break;
-                            message.keyCount = reader.uint32();
-                            message._keyCount = "keyCount";
+                            if (value = reader.uint32())
+                                message.keyCount = value;
+                            else
+                                delete message.keyCount;
                             continue;
                         }
                     case 6: {
                             if (wireType !== 0)
                                 break;
-                            message.isSweeping = reader.bool();
-                            message._isSweeping = "isSweeping";
+                            if (value = reader.bool())
+                                message.isSweeping = value;
+                            else
+                                delete message.isSweeping;
                             continue;
                         }
                     }
@@ -8538,9 +8529,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     message.table = $root.dnd.v1.RoutingTable.fromObject(object.table, _depth + 1);
                 }
                 if (object.keyCount != null)
-                    message.keyCount = object.keyCount >>> 0;
+                    if ($Number(object.keyCount) !== 0)
+                        message.keyCount = object.keyCount >>> 0;
                 if (object.isSweeping != null)
-                    message.isSweeping = $Boolean(object.isSweeping);
+                    if (object.isSweeping)
+                        message.isSweeping = $Boolean(object.isSweeping);
                 return message;
             };
 
@@ -8554,7 +8547,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 let object = {};
                 if (options.arrays || options.defaults)
                     object.drainingPartitions = [];
-                if (options.defaults)
+                if (options.defaults) {
                     if (options.bytes === $String)
                         object.digests = "";
                     else {
@@ -8562,6 +8555,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         if (options.bytes !== $Array)
                             object.digests = $util.newBuffer(object.digests);
                     }
+                    object.keyCount = 0;
+                    object.isSweeping = false;
+                }
                 if (message.digests != null && $Object.hasOwnProperty.call(message, "digests"))
                     object.digests = options.bytes === $String ? $util.base64.encode(message.digests, 0, message.digests.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.digests) : message.digests;
                 if (message.status != null && $Object.hasOwnProperty.call(message, "status"))

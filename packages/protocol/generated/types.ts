@@ -1246,8 +1246,8 @@ export declare namespace dnd {
             /** The positions in the request, from 0, of the entries that the receiver's disk has refused. */
             refusedEntries: number[];
 
-            /** The fraction of the time that the receiver gives to long work, from 0.1 to 1. Absent means 1. */
-            backgroundShare: (number|null);
+            /** The fraction of the time that the receiver gives to long work, from 0.1 to 1. */
+            backgroundShare: number;
 
             /** Those of `refused_entries` whose keys the receiver cannot read. The others found its disk full. */
             unreadableEntries: number[];
@@ -1270,8 +1270,8 @@ export declare namespace dnd {
                 /** The positions in the request, from 0, of the entries that the receiver's disk has refused. */
                 refusedEntries?: number[];
 
-                /** The fraction of the time that the receiver gives to long work, from 0.1 to 1. Absent means 1. */
-                backgroundShare?: (number|null);
+                /** The fraction of the time that the receiver gives to long work, from 0.1 to 1. */
+                backgroundShare?: number;
 
                 /** Those of `refused_entries` whose keys the receiver cannot read. The others found its disk full. */
                 unreadableEntries?: number[];
@@ -2791,10 +2791,10 @@ export declare namespace dnd {
             table: (dnd.v1.RoutingTable|null);
 
             /** About how many keys have a value in the receiver's in-sync partitions. */
-            keyCount: (number|null);
+            keyCount: number;
 
             /** Whether the digests may differ only because the receiver is removing obsolete registers. */
-            isSweeping: (boolean|null);
+            isSweeping: boolean;
         }
 
         namespace GetDigestsResponse {
@@ -2815,10 +2815,10 @@ export declare namespace dnd {
                 table?: (dnd.v1.RoutingTable.$Properties|null);
 
                 /** About how many keys have a value in the receiver's in-sync partitions. */
-                keyCount?: (number|null);
+                keyCount?: number;
 
                 /** Whether the digests may differ only because the receiver is removing obsolete registers. */
-                isSweeping?: (boolean|null);
+                isSweeping?: boolean;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

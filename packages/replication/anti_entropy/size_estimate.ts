@@ -18,12 +18,8 @@ export interface SizeEstimate {
 export function estimateSize(
   { map, placement: { states } }: ReplicaContext,
   response: RpcResponse<"GetDigests">,
-): SizeEstimate | undefined {
+): SizeEstimate {
   const peerKeys = response.keyCount;
-  if (peerKeys === undefined) {
-    return undefined;
-  }
-
   const registeredCount = states.registered.size;
   const bootstrapping = states.registered
     .toArray()

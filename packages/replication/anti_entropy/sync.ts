@@ -117,8 +117,7 @@ export interface SyncResult {
   epoch: number;
   /** Indexed by partition. */
   outcomes: readonly PartitionOutcome[];
-  /** Absent if the peer is too old to tell its size, or to be the source of a bulk copy. */
-  size?: SizeEstimate | undefined;
+  size: SizeEstimate;
 }
 
 /** Whether a session has left no difference that it could have repaired. */
@@ -153,7 +152,7 @@ interface Session extends NodeContext, SessionPlan {
   unreadable: Set<number>;
   isPeerFull: boolean;
   isEitherSweeping: boolean;
-  size: SizeEstimate | undefined;
+  size: SizeEstimate;
   outcomeOf: (partition: number) => PartitionOutcome;
 }
 
@@ -196,7 +195,7 @@ export async function syncWithPeer(
     stillInSync: peerInSync,
     unreadable: new Set(),
     isPeerFull: false,
-    isEitherSweeping: response.isSweeping === true || isSweeping(context.tasks),
+    isEitherSweeping: response.isSweeping || isSweeping(context.tasks),
     size: estimateSize(context, response),
     outcomeOf: (partition) => outcomes[partition] as PartitionOutcome,
   };
@@ -254,7 +253,7 @@ function admit({ shared, size, placement }: Session, partition: number): boolean
   }
 
   const isBootstrapping = placement.states.stateOf(partition) === "bootstrapping";
-  const missingKeys = isBootstrapping ? (size?.missingKeysPerPartition ?? 0) : 0;
+  const missingKeys = isBootstrapping ? size.missingKeysPerPartition : 0;
   shared.cost += 1 + Math.floor(missingKeys / MISSING_KEYS_PER_PARTITION);
   shared.admitted.add(partition);
   return true;

@@ -110,7 +110,7 @@ export class HintDelivery {
     const { placement, rpc } = this.#context;
     const memberIds = [placement.self.id, peer.id];
 
-    // A member that fails, or does not know this RPC, is not waited for.
+    // A member that fails is not waited for.
     const askMember = async (member: Peer) => {
       const call = rpc.to(member).call("AwaitHints", { memberIds }, signal);
       const response = await resultWithin(call, 2 * LONG_POLL_MS);

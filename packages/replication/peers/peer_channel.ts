@@ -337,7 +337,7 @@ export class PeerChannel {
       writes.forEach((write) => this.#forget(write));
     }
 
-    this.backgroundShare = response.backgroundShare ?? 1;
+    this.backgroundShare = response.backgroundShare;
     const inSync = inSyncPartitionsOf(response);
     const draining = new Set(response.drainingPartitions);
     const refused = new Set(response.refusedEntries);

@@ -117,7 +117,7 @@ export class BulkCopy {
     for (const [id, { outcomes, size }] of sessions) {
       const source = this.#context.placement.findPeer(id);
       const available = eligible.filter((partition) => outcomes[partition]?.isPeerInSync);
-      if (source === undefined || size === undefined) {
+      if (source === undefined) {
         continue;
       }
 

@@ -15,8 +15,6 @@ import { Redis } from "ioredis";
 export interface Stage {
   cluster: Cluster;
   replaced: NodeProcess;
-  /** The nodes that run this checkout, for the check of a feature that the baseline lacks. */
-  upgraded: readonly NodeProcess[];
 }
 
 const PREFIX = "fixture/";
@@ -26,7 +24,7 @@ const KEYS = Array.from({ length: 200 }, (_, index) => `${PREFIX}${index}`).sort
 /** Writes the keys that the checks expect, before the first node is replaced. */
 export async function writeFixture({ nodes }: Cluster): Promise<void> {
   await Promise.all(KEYS.map((key) => sample(nodes).client.put(key, key, { w: "all" })));
-  // With this many keys, an upgraded node that joins makes a bulk copy.
+  // With this many keys, a node that joins makes a bulk copy.
   const ballast = Array.from(
     { length: 3_000 },
     (_, index) => `{"key":"ballast/${index}","value":1}`,
@@ -48,8 +46,8 @@ export const CHECKS: Record<string, (stage: Stage) => Promise<void>> = {
     await Promise.all(cluster.nodes.map(assertFixtureOnAllReplicas));
   },
 
-  async "every upgraded node exports at quorum"({ upgraded }) {
-    for (const { client } of upgraded) {
+  async "every node exports at quorum"({ cluster }) {
+    for (const { client } of cluster.nodes) {
       const keys: string[] = [];
       for await (const line of client.export({ prefix: PREFIX, r: "quorum" })) {
         if ("key" in line) {
@@ -70,8 +68,7 @@ export const CHECKS: Record<string, (stage: Stage) => Promise<void>> = {
       const redis = new Redis(redisUrl);
       try {
         assert.equal((await client.import(lines)).imported, lines.length);
-        // The baseline imports at the level `one`.
-        await eventually(async () => assert.equal((await redis.keys("*")).length, lines.length));
+        assert.equal((await redis.keys("*")).length, lines.length);
         assert.equal(await redis.del("key0"), 1);
         assert.equal(await redis.dbsize(), lines.length - 1);
         assert.deepEqual(await redis.keys("*y777"), ["key777"]);

@@ -54,9 +54,8 @@ async function replaceNodes(cluster: Cluster, bin: string, history: History): Pr
     await waitUntilSettled(cluster.nodes);
     await awaitWrites(cluster.nodes, history);
 
-    const upgraded = cluster.nodes.filter((other) => other.bin === DND_BIN);
     for (const [title, check] of Object.entries(CHECKS)) {
-      await check({ cluster, replaced: node, upgraded }).catch((cause: unknown) => {
+      await check({ cluster, replaced: node }).catch((cause: unknown) => {
         throw new Error(`Failed check: ${title}`, { cause });
       });
     }

@@ -130,7 +130,7 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
   },
   "routine repair ignores the peer's sweep": {
     file: "replication/anti_entropy/sync.ts",
-    original: "response.isSweeping === true ||",
+    original: "response.isSweeping ||",
     replacement: "",
     caughtBy: "repair-during-sweep",
   },

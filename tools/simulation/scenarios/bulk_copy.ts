@@ -108,16 +108,6 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
       }),
   },
   {
-    id: "no-copy-from-older-nodes",
-    title: "bootstraps by sessions from replicas that lack the Copy RPC",
-    size: 2,
-    run: (cluster, sources) =>
-      assertNoCopy(cluster, async () => {
-        sources.forEach((source) => reportKeyCount(source, undefined));
-        await cluster.addNode().start();
-      }),
-  },
-  {
     id: "no-copy-without-quorum",
     title: "bootstraps partition by partition when one node becomes two",
     size: 1,
@@ -362,8 +352,8 @@ async function assertNoCopy(
   invariant(pages.length === 0, `${pages.length} pages were copied`);
 }
 
-/** Makes a node appear larger than a simulation can afford or, without a count, older. */
-function reportKeyCount({ replicator }: SimulatedNode, keyCount: number | undefined): void {
+/** Makes a node appear larger than a simulation can afford. */
+function reportKeyCount({ replicator }: SimulatedNode, keyCount: number): void {
   const original = replicator.handleRpc;
   const handleRpc: typeof original = async (name, ...rest) => {
     const response = await original(name, ...rest);
