@@ -30,6 +30,7 @@ jobs:
             args: --rounds 5
           - target: chaos:availability
           - target: chaos:upgrade
+          - target: bench:soak
           - target: e2e:openapi-check
     steps:
       - uses: actions/checkout@v4

@@ -1,5 +1,5 @@
-// The store that the scale benchmarks start from. Seeding takes minutes, so the store is kept in
-// the temporary directory between runs, and each benchmark works on copies.
+// The keys of the scale benchmarks. Seeding a store with them takes minutes, so it is kept in the
+// temporary directory between runs, and each run works on a copy.
 import { hash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { cp, rename, rm } from "node:fs/promises";

@@ -1,10 +1,9 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
-import { type Cluster, startCluster } from "@dnd/harness";
+import { anonymousMegabytes, becomesTrue, type Cluster, startCluster } from "@dnd/harness";
 import { TOMBSTONE_GRACE_MS } from "@dnd/store/replica";
 import { copyDataSet } from "./data_set.ts";
-import { Measurement, waitForNode } from "./measurement.ts";
 
 /** Measures how long a node that returns after the tombstone grace period takes to rejoin. */
 export async function measureQuarantine(cluster: Cluster, keyCount: number): Promise<void> {
@@ -17,11 +16,23 @@ export async function measureQuarantine(cluster: Cluster, keyCount: number): Pro
   await copyDataSet(keyCount, returning);
   await backdateAbsence(returning.dataDir);
 
-  const measurement = new Measurement("quarantine");
+  const startedAt = performance.now();
   await returning.start([seed]);
-  measurement.watch(returning);
-  await waitForNode(returning, 0);
-  measurement.report();
+
+  let peakMegabytes = 0;
+  const hasRejoined = async () => {
+    returning.assertRunning();
+    peakMegabytes = Math.max(peakMegabytes, anonymousMegabytes(returning.pid));
+    const { ready, keys } = await returning.client.cluster();
+    return ready && keys === 0;
+  };
+  await becomesTrue(hasRejoined, { timeoutMs: Infinity });
+
+  const seconds = (performance.now() - startedAt) / 1000;
+  console.log(
+    `quarantine: ${seconds.toFixed(1)} s, peak memory ${peakMegabytes.toFixed()} MB, ` +
+      `longest stall ${returning.longestStallMs.toFixed()} ms`,
+  );
 }
 
 async function backdateAbsence(dataDir: string): Promise<void> {
