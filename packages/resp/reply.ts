@@ -117,3 +117,6 @@ export function toText(bytes: Uint8Array): string {
  * the command's key are discarded.
  */
 export class LimitError extends ReplyError {}
+
+/** The result of a script that has changed nothing and must run again. No client receives it. */
+export const INTERRUPTED: ReplyError = new ReplyError("ERR the script was interrupted");

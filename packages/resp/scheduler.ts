@@ -15,7 +15,8 @@ import pLimit from "p-limit";
 import { type Step, tryChange } from "./commands/command.ts";
 import { awaitTurn, needsTurn } from "./hash_turns.ts";
 import type { Changed, Keyspace, Reserve, StoredValue } from "./host.ts";
-import { LimitError, type Reply, sizeOf } from "./reply.ts";
+import { INTERRUPTED, LimitError, type Reply, sizeOf } from "./reply.ts";
+import { startStopwatch } from "./stopwatch.ts";
 
 /**
  * Limits the concurrent operations of one connection, so that a command with thousands of keys
@@ -237,6 +238,9 @@ function compose(
     }
 
     const changed = applyTransaction(transaction, stateAfter(initial, next), now);
+    if (changed === "interrupted") {
+      break;
+    }
     if (changed.result === undefined) {
       return changed;
     }
@@ -251,16 +255,20 @@ function applyTransaction(
   steps: readonly Submitted[],
   initial: StoredValue | undefined,
   now: number,
-): Changed<Reply[] | undefined> {
-  const startedAt = performance.now();
+): Changed<Reply[] | undefined> | "interrupted" {
+  // A single command cannot be late, which saves it the system call.
+  const readCpuMs = steps.length > 1 ? startStopwatch() : () => 0;
   const replies: Reply[] = [];
   let next: Changed<unknown>["next"];
 
   for (const submitted of steps) {
     const { step, transaction, reservedBytes } = submitted;
     const current = stateAfter(initial, next);
-    const isLate = replies.length > 0 && performance.now() - startedAt > TRANSACTION_TIMEOUT_MS;
+    const isLate = replies.length > 0 && readCpuMs() > TRANSACTION_TIMEOUT_MS;
     const changed = isLate ? { result: TRANSACTION_TIMEOUT } : tryChange(step, current, now);
+    if (changed.result === INTERRUPTED) {
+      return "interrupted";
+    }
     if (changed.result instanceof LimitError) {
       const limitError = changed.result;
       steps.forEach((each) => (each.limitError = limitError));

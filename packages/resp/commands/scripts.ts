@@ -1,6 +1,6 @@
 // EVAL and SCRIPT. The folder scripting/ has what runs and stores the scripts.
 import { isUnderAny } from "../permissions.ts";
-import { OK, ReplyError, UnsupportedError } from "../reply.ts";
+import { INTERRUPTED, OK, type Reply, ReplyError, UnsupportedError } from "../reply.ts";
 import { type EvalRequest, Evaluation, READ_ONLY_SCRIPT } from "../scripting/evaluation.ts";
 import { noScriptError } from "../scripting/script_client.ts";
 import { type Script, SCRIPTS_PREFIX, sha1Hex } from "../scripting/script_store.ts";
@@ -80,10 +80,14 @@ function planEval(
   if (key === undefined) {
     return task(async () => {
       evaluation.prepare();
-      while (!evaluation.tryEnter()) {
-        await evaluation.wait();
-      }
-      return evaluation.change(undefined, client.host.keyspace.now()).result;
+      let reply: Reply;
+      do {
+        while (!evaluation.tryEnter()) {
+          await evaluation.wait();
+        }
+        reply = evaluation.change(undefined, client.host.keyspace.now()).result;
+      } while (reply === INTERRUPTED);
+      return reply;
     });
   }
   return onKey({

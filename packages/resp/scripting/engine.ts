@@ -5,7 +5,7 @@
 // catch nothing, and everything that allocates must run inside `lua_pcall`.
 import { createContext, Script as VmScript } from "node:vm";
 import { LUA_REGISTRYINDEX, LuaApi, LuaType } from "wasmoon-lua5.1";
-import { OK, type Reply, ReplyError, toText } from "../reply.ts";
+import { INTERRUPTED, OK, type Reply, ReplyError, toText } from "../reply.ts";
 import { LuaHeap, MAX_HEAP_BYTES, type WasmMemory } from "./heap.ts";
 import { type Invocation, SCRIPT_TIMEOUT_MS, stoppedScriptError } from "./invocation.ts";
 import { PRELUDE } from "./prelude.ts";
@@ -77,7 +77,8 @@ export class LuaEngine {
 
   /**
    * Runs a script in a fresh state, and returns its reply, which may be an error. Without an
-   * invocation, it only compiles the script.
+   * invocation, it only compiles the script. It returns `INTERRUPTED` once the time limit has
+   * elapsed, even if the process was paused meanwhile.
    *
    * @throws {LimitError}
    */
@@ -90,6 +91,9 @@ export class LuaEngine {
       this.#entry.runInContext(this.#context, { timeout: SCRIPT_TIMEOUT_MS });
     } catch (error) {
       this.isUsable = false;
+      if ((error as NodeJS.ErrnoException).code === "ERR_SCRIPT_EXECUTION_TIMEOUT") {
+        return INTERRUPTED;
+      }
       throw toLimitError(error);
     } finally {
       this.#task = undefined;
@@ -363,10 +367,7 @@ export class LuaEngine {
 }
 
 function toLimitError(error: unknown): unknown {
-  const { code, name } = error as NodeJS.ErrnoException;
-  if (code === "ERR_SCRIPT_EXECUTION_TIMEOUT") {
-    return stoppedScriptError("time");
-  }
+  const { name } = error as Error;
   // A pattern recurses for each repetition, until the native stack overflows or WebAssembly traps.
   return name === "RangeError" || name === "RuntimeError" ? stoppedScriptError("memory") : error;
 }

@@ -12,7 +12,7 @@ import {
   tryChange,
 } from "../commands/command.ts";
 import type { Changed, StoredValue } from "../host.ts";
-import { type Reply, ReplyError, toText, UnsupportedError } from "../reply.ts";
+import { INTERRUPTED, type Reply, ReplyError, toText, UnsupportedError } from "../reply.ts";
 import type { Script } from "./script_store.ts";
 
 /** The commands that a script may call although they name no key. */
@@ -51,6 +51,7 @@ interface Effects {
 
 export class Evaluation implements Gate {
   readonly #request: EvalRequest;
+  readonly #usage = { interruptedMs: 0 };
   #finding: Promise<void> | undefined;
   #script: Script | undefined;
   /** Why the script cannot run. */
@@ -95,7 +96,7 @@ export class Evaluation implements Gate {
     );
   }
 
-  /** Call it only after `tryEnter` has succeeded. */
+  /** Call it only after `tryEnter` has succeeded. The result may be `INTERRUPTED`. */
   change(current: StoredValue | undefined, now: number): Changed<Reply> {
     const { client, keys, args } = this.#request;
     if (this.#failure !== undefined) {
@@ -105,7 +106,12 @@ export class Evaluation implements Gate {
     const effects: Effects = { now: Math.floor(now), current };
     const call = (request: Buffer[]) => this.#call(request, effects);
     this.#hasRun = true;
-    const reply = client.scripts.runner.run(this.#script as Script, { keys, args, call });
+    const invocation = { keys, args, call };
+    const reply = client.scripts.runner.run(this.#script as Script, this.#usage, invocation);
+    if (reply === INTERRUPTED) {
+      this.#hasRun = false;
+      return { result: reply };
+    }
 
     if (effects.violation !== undefined) {
       throw effects.violation;

@@ -151,7 +151,7 @@ describe("A script", function () {
         function (this: LuaEngine, ...args: Parameters<typeof run>) {
           const startedAt = realNow();
           const reply = run.apply(this, args);
-          excusedMs += realNow() - startedAt;
+          excusedMs += this.isUsable ? realNow() - startedAt : 0;
           return reply;
         },
       );

@@ -7,13 +7,20 @@
 // cooldown exceeds a limit. It is lower for a connection that has just run a slow script, and for
 // that script on any connection, because a client may have a pool of them. After each slow script,
 // the others therefore have the engine to themselves for a while.
+//
+// A script is judged by its CPU time, because the process may be paused in the middle of it. The
+// engine can only interrupt it by the elapsed time, so a script that had barely run starts again.
 import { setTimeout } from "node:timers/promises";
-import { LimitError, type Reply } from "../reply.ts";
+import { INTERRUPTED, LimitError, type Reply } from "../reply.ts";
+import { startStopwatch } from "../stopwatch.ts";
 import type { LuaEngine } from "./engine.ts";
 import { type Invocation, SCRIPT_TIMEOUT_MS, stoppedScriptError } from "./invocation.ts";
 import type { Script } from "./script_store.ts";
 
 const SLOW_SCRIPT_MS = 10;
+
+/** Less than the time limit, or an endless script that shares its core would always run twice. */
+const MAX_INTERRUPTED_MS = SCRIPT_TIMEOUT_MS / 2;
 
 /**
  * How long the lower limit applies to a connection after a slow script. If the penalty never
@@ -43,6 +50,11 @@ let cooldownEndsAt = 0;
 let reservedUntil = 0;
 /** When the penalty ends for each script whose last run was slow, by its SHA. */
 const slowScripts = new Map<string, number>();
+
+/** The CPU time of one command's interrupted runs. Its limit ends the retries on a busy machine. */
+export interface ScriptUsage {
+  interruptedMs: number;
+}
 
 /** One connection's access to the engine. */
 export class ScriptRunner {
@@ -79,11 +91,12 @@ export class ScriptRunner {
   }
 
   /**
-   * Runs a script, or only compiles it if there is no invocation.
+   * Runs a script, or only compiles it if there is no invocation. After `INTERRUPTED`, the caller
+   * waits for the engine, and calls this again with the same `usage`.
    *
    * @throws {LimitError} also if an earlier script of the transaction has used up the engine
    */
-  run(script: Script, invocation?: Invocation): Reply {
+  run(script: Script, usage: ScriptUsage, invocation?: Invocation): Reply {
     if (this.#budgetMs <= 0) {
       throw new LimitError("ERR the client has disconnected, and the script has changed nothing");
     }
@@ -92,15 +105,28 @@ export class ScriptRunner {
     }
 
     const startedAt = performance.now();
+    const readCpuMs = startStopwatch();
+    let reply: Reply = null;
+    let chargedMs: number | undefined;
     try {
-      return engine.run(script, invocation);
+      reply = engine.run(script, invocation);
+      if (reply === INTERRUPTED) {
+        usage.interruptedMs += readCpuMs();
+        if (usage.interruptedMs >= MAX_INTERRUPTED_MS) {
+          chargedMs = SCRIPT_TIMEOUT_MS;
+          throw stoppedScriptError("time");
+        }
+      }
+      return reply;
     } finally {
-      const durationMs = performance.now() - startedAt;
-      this.#budgetMs -= durationMs;
-      cooldownEndsAt = Math.max(cooldownEndsAt, startedAt) + durationMs * (1 + COOLDOWN_PER_MS);
-      if (durationMs > SLOW_SCRIPT_MS || !this.hasEngine) {
+      chargedMs ??= readCpuMs();
+      this.#budgetMs -= chargedMs;
+      extendCooldown(performance.now() - startedAt);
+
+      const hasBrokenEngine = !this.hasEngine && reply !== INTERRUPTED;
+      if (chargedMs > SLOW_SCRIPT_MS || hasBrokenEngine) {
         this.#penalize(script);
-      } else if (invocation !== undefined) {
+      } else if (invocation !== undefined && reply !== INTERRUPTED) {
         slowScripts.delete(script.sha);
       }
     }
@@ -137,6 +163,13 @@ export class ScriptRunner {
       : cooldownEndsAt - MAX_COOLDOWN_MS.normal;
     return readyAt - performance.now();
   }
+}
+
+/** Other work has waited for all the elapsed time, but only a pause exceeds the time limit. */
+function extendCooldown(elapsedMs: number): void {
+  const durationMs = Math.min(elapsedMs, SCRIPT_TIMEOUT_MS);
+  const startsAt = Math.max(cooldownEndsAt + durationMs, performance.now());
+  cooldownEndsAt = startsAt + durationMs * COOLDOWN_PER_MS;
 }
 
 async function loadEngine(): Promise<void> {

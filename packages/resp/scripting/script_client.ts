@@ -1,6 +1,6 @@
 import pLimit from "p-limit";
 import type { Keyspace } from "../host.ts";
-import { ReplyError } from "../reply.ts";
+import { INTERRUPTED, type Reply, ReplyError } from "../reply.ts";
 import { ScriptRunner } from "./runner.ts";
 import { type Script, ScriptStore } from "./script_store.ts";
 
@@ -75,11 +75,15 @@ export class ScriptClient {
 
   /** @throws {ReplyError} if the script is not valid Lua */
   async #compile(script: Script): Promise<void> {
-    while (!this.runner.isReady(script)) {
-      await this.runner.whenReady(script);
-    }
+    const usage = { interruptedMs: 0 };
+    let reply: Reply;
+    do {
+      while (!this.runner.isReady(script)) {
+        await this.runner.whenReady(script);
+      }
+      reply = this.runner.run(script, usage);
+    } while (reply === INTERRUPTED);
 
-    const reply = this.runner.run(script);
     if (reply instanceof ReplyError) {
       throw reply;
     }

@@ -1,0 +1,61 @@
+import process from "node:process";
+import { mock } from "node:test";
+import { expect } from "chai";
+import { connect, MemoryHost } from "../_test_host.ts";
+import { LuaEngine } from "./engine.ts";
+import { LuaHeap } from "./heap.ts";
+import { ScriptRunner } from "./runner.ts";
+
+const INCREMENT = ["eval", "return redis.call('incr', KEYS[1])", "1", "key"];
+
+/** Blocks the thread in the next call of a method of the heap, without using any CPU time. */
+function pauseIn(method: "reallocate" | "restore", durationMs: number): void {
+  const paused = mock.method(
+    LuaHeap.prototype,
+    method,
+    function (this: LuaHeap, ...args: [number, number, number]) {
+      paused.mock.restore();
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, durationMs);
+      return this[method](...args);
+    },
+  );
+}
+
+describe("A pause of the process", function () {
+  this.timeout(30_000);
+
+  // Unlike in a real pause, the other threads keep running, and their time must not count.
+  beforeEach(() => void mock.method(process, "cpuUsage", () => ({ user: 0, system: 0 })));
+  afterEach(() => mock.reset());
+
+  const transaction = ["multi", "incr key", INCREMENT, "incr key", "exec"];
+  const keyless = ["eval", "return 7", "0"];
+  for (const [title, method, commands, reply] of [
+    ["a script in a pipeline", "reallocate", ["incr key", INCREMENT, "incr key"], ":4"],
+    ["a script without a key", "reallocate", [keyless], ":7"],
+    ["the compilation of a script", "reallocate", [["eval", "return 8", "0"]], ":8"],
+    ["a script in a transaction", "reallocate", transaction, "*3 :2 :3 :4"],
+    ["a transaction between its commands", "restore", transaction, "*3 :2 :3 :4"],
+  ] satisfies [string, keyof LuaHeap, (string | string[])[], string][]) {
+    it(`does not fail ${title}`, async () => {
+      const send = connect(new MemoryHost());
+      await send(INCREMENT, keyless);
+      pauseIn(method, 550);
+
+      expect((await send(...commands)).at(-1)).to.equal(reply);
+    });
+  }
+
+  it("does not lower the priority of a script", async () => {
+    const runner = new ScriptRunner();
+    const script = { source: Buffer.from("return 1"), sha: "paused" };
+    await runner.whenReady();
+    let now = performance.now() + 500;
+    mock.method(performance, "now", () => now);
+    mock.method(LuaEngine.prototype, "run", () => (now += 60));
+
+    runner.run(script, { interruptedMs: 0 });
+
+    expect(runner.isReady(script)).to.equal(true);
+  });
+});
