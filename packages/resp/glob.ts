@@ -1,8 +1,8 @@
 // The patterns of KEYS and SCAN: `*`, `?`, `[a-z]`, `[^a-z]` and `\` to escape. They match bytes,
 // and `/` and `.` are not special, which rules out the libraries for file names. A regular
-// expression would take exponential time for `*a*a*a*b`. Here only the last `*` is ever revisited,
-// so a match takes at most the product of the two lengths (Cox, "Glob Matching Can Be Simple And
-// Fast Too", 2017).
+// expression would take exponential time for `*a*a*a*b`. Here each byte of a key is read once, and
+// advances all partial matches together, 32 at a time (the Shift-And algorithm of Baeza-Yates and
+// Gonnet, "A New Approach to Text Searching", 1992).
 
 /** `*`, one particular byte, or a table that has a 1 for each byte of a set. */
 type Token = "*" | number | Uint8Array;
@@ -39,12 +39,13 @@ export function compileGlob(pattern: string, maxSubjectBytes: number): Glob {
 
   const firstWildcard = tokens.findIndex((token) => typeof token !== "number");
   const literals = tokens.slice(0, firstWildcard === -1 ? tokens.length : firstWildcard);
+  const matches = createMatcher(tokens, minSubjectBytes);
   return {
     prefix: Buffer.from(literals as number[]),
     substring: longestAsciiRun(tokens.slice(literals.length)),
     // Redis does not match the empty key with `**`.
     matches: (subject) =>
-      subject.length === 0 ? pattern === "" || pattern === "*" : matches(tokens, subject),
+      subject.length === 0 ? pattern === "" || pattern === "*" : matches(subject),
   };
 }
 
@@ -108,27 +109,43 @@ function isEscape(pattern: string, at: number): boolean {
   return pattern[at] === "\\" && at + 1 < pattern.length;
 }
 
-function matches(tokens: readonly Token[], subject: Uint8Array): boolean {
-  let next = 0;
-  let at = 0;
-  /** The token after the last `*`, and the position up to which that `*` has matched. */
-  let star: { next: number; at: number } | undefined;
+/** State `n` means that `n` tokens other than `*` have matched. A set has a bit for each state. */
+function createMatcher(tokens: readonly Token[], finalState: number): Glob["matches"] {
+  const words = (finalState >> 5) + 1;
+  /** For each byte, the states that it can enter from the previous one. */
+  const entered = new Int32Array(256 * words);
+  /** The states that a `*` follows, which any byte keeps. */
+  const kept = new Int32Array(words);
+  const active = new Int32Array(words);
 
-  while (at < subject.length) {
-    const token = tokens[next];
-    const byte = subject[at] as number;
-
+  let state = 0;
+  const addState = (sets: Int32Array, set: number) => {
+    const word = set * words + (state >> 5);
+    sets[word] = (sets[word] as number) | (1 << (state % 32));
+  };
+  for (const token of tokens) {
+    state += token === "*" ? 0 : 1;
     if (token === "*") {
-      star = { next: ++next, at };
-    } else if (token === byte || (typeof token === "object" && token[byte] === 1)) {
-      next++;
-      at++;
-    } else if (star !== undefined) {
-      next = star.next;
-      at = ++star.at;
+      addState(kept, 0);
+    } else if (typeof token === "number") {
+      addState(entered, token);
     } else {
-      return false;
+      token.forEach((isMember, byte) => isMember === 1 && addState(entered, byte));
     }
   }
-  return tokens.slice(next).every((token) => token === "*");
+
+  return (subject) => {
+    active.fill(0);
+    active[0] = 1;
+    for (const byte of subject) {
+      let carry = 0;
+      for (let word = 0; word < words; word++) {
+        const states = active[word] as number;
+        const advanced = ((states << 1) | carry) & (entered[byte * words + word] as number);
+        active[word] = advanced | (states & (kept[word] as number));
+        carry = states >>> 31;
+      }
+    }
+    return (active[words - 1] as number) >>> (finalState % 32) === 1;
+  };
 }

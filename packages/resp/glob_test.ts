@@ -35,4 +35,12 @@ describe("compileGlob", () => {
   it("finds the literal prefix", () => {
     expect(compileGlob("sess\\*:?a*", 2048).prefix.toString()).to.equal("sess*:");
   });
+
+  it("matches patterns of any length", () => {
+    for (let length = 1; length < 100; length++) {
+      const pattern = `*${"a".repeat(length)}*b`;
+      expect(matches(pattern, `b${"a".repeat(length)}cb`)).to.equal(true);
+      expect(matches(pattern, `ab${"a".repeat(length - 1)}cb`)).to.equal(length === 1);
+    }
+  });
 });

@@ -13,6 +13,7 @@ import { DndError } from "@dnd/api";
 import { InFlightMap } from "@dnd/async";
 import pLimit from "p-limit";
 import { type Step, tryChange } from "./commands/command.ts";
+import { contentOf, Draft } from "./commands/types.ts";
 import { awaitTurn, needsTurn } from "./hash_turns.ts";
 import type { Changed, Keyspace, Reserve, StoredValue } from "./host.ts";
 import { INTERRUPTED, LimitError, type Reply, sizeOf } from "./reply.ts";
@@ -29,7 +30,7 @@ const TIME_SLICE_MS = 50;
 
 /**
  * Limits how long a transaction may block the event loop. Its steps on one key run without
- * yielding, and each of them may rewrite a large hash.
+ * yielding, and each of them may run a script or return a large hash.
  */
 const TRANSACTION_TIMEOUT_MS = 500;
 
@@ -81,6 +82,8 @@ export class Scheduler {
   readonly #limit = pLimit(MAX_CONCURRENT_KEYS);
   /** The newest unfinished batch of each key, since the last barrier. */
   readonly #batches = new InFlightMap<string, Batch>();
+  /** The number of unfinished batches, including those before a barrier. */
+  #batchCount = 0;
   #barrier: Promise<unknown> = Promise.resolve();
 
   constructor(keyspace: Keyspace) {
@@ -135,10 +138,12 @@ export class Scheduler {
       batch.isOpen = false;
       await runBatch(this.#keyspace, key, batch.steps);
       this.#forget(key, batch);
+      this.#batchCount--;
     };
+    this.#batchCount++;
 
     // Bypass the concurrency limiter while few keys are in progress, which saves its overhead.
-    const start = () => (this.#batches.size > MAX_CONCURRENT_KEYS ? this.#limit(run) : run());
+    const start = () => (this.#batchCount > MAX_CONCURRENT_KEYS ? this.#limit(run) : run());
     const ended = (previous?.ended ?? this.#barrier).then(start);
     const batch: Batch = { steps: [], isOpen: true, ended };
     this.#batches.set(key, batch);
@@ -248,6 +253,9 @@ function compose(
     next = changed.next === undefined ? next : changed.next;
   } while (replies.length < steps.length && performance.now() - startedAt < TIME_SLICE_MS);
 
+  if (next instanceof Draft) {
+    next = { value: next.value, contentType: next.contentType, expiresAt: next.expiresAt };
+  }
   return { next, result: replies };
 }
 
@@ -275,8 +283,7 @@ function applyTransaction(
       return { result: steps.map(() => limitError) };
     }
 
-    const isComputed = step.kind === "modify" && changed.next?.value !== current?.value;
-    const computedBytes = isComputed ? (changed.next?.value.length ?? 0) : 0;
+    const computedBytes = step.kind === "modify" ? addedBytes(current, changed.next) : 0;
     const neededBytes = computedBytes + sizeOf(changed.result);
     if (neededBytes > reservedBytes && !transaction.reserve(neededBytes - reservedBytes)) {
       return { result: undefined };
@@ -287,6 +294,13 @@ function applyTransaction(
     next = changed.next === undefined ? next : changed.next;
   }
   return { next, result: replies };
+}
+
+/** The memory that a change takes. A draft has been charged already, so only its growth counts. */
+function addedBytes(current: StoredValue | undefined, next: Changed<unknown>["next"]): number {
+  const [before, after] = [contentOf(current), contentOf(next)];
+  const isCharged = current instanceof Draft || after === before;
+  return Math.max(0, after.length - (isCharged ? before.length : 0));
 }
 
 /** `next` is undefined while no step has changed the key, and null after a delete. */

@@ -95,6 +95,10 @@ function serialize(node: Node): string {
     return node;
   }
 
-  const members = [...node].map(([name, value]) => `${JSON.stringify(name)}:${serialize(value)}`);
-  return `{${members.join(",")}}`;
+  // `join` would copy a nested value once for each level around it. Concatenation copies nothing.
+  let members = "";
+  for (const [name, value] of node) {
+    members += `${members === "" ? "" : ","}${JSON.stringify(name)}:${serialize(value)}`;
+  }
+  return `{${members}}`;
 }

@@ -1,10 +1,9 @@
 // Reading the arguments of a command, with the error texts of Redis 7.
-import { isUtf8 } from "node:buffer";
-import { BINARY_TYPE, TEXT_TYPE } from "@dnd/api";
 import type { StoredValue } from "../host.ts";
 import { databasePrefix, escapeKey } from "../keys.ts";
 import { ReplyError, toText } from "../reply.ts";
 import type { ClientState } from "./command.ts";
+import { stringTypeOf } from "./types.ts";
 
 const INTEGER = /^(0|-?[1-9]\d*)$/;
 const MAX_INTEGER_LENGTH = "-9223372036854775808".length;
@@ -69,8 +68,6 @@ export function checkStringLength(bytes: number, { host }: ClientState): void {
   }
 }
 
-/** Gives a value the media type under which HTTP clients and the dashboard can show it. */
 export function toStoredValue(value: Uint8Array, expiresAt: number | undefined): StoredValue {
-  const contentType = isUtf8(value) ? TEXT_TYPE : BINARY_TYPE;
-  return { value, contentType, expiresAt };
+  return { value, contentType: stringTypeOf(value), expiresAt };
 }

@@ -3,6 +3,7 @@ import type { StoredValue } from "../host.ts";
 import { ReplyError } from "../reply.ts";
 import { isInt64, quote, toInteger, toKey, toKeyword } from "./arguments.ts";
 import { type Command, FIRST_KEY, modify, onKey, readStep } from "./command.ts";
+import { Draft } from "./types.ts";
 
 /** The longest time to live that the store accepts. */
 const MAX_TTL_MS = 10n ** 13n;
@@ -51,11 +52,16 @@ export function toExpiry(
 
 /** Returns a value with another expiry time, or null if that time has come. */
 export function withExpiry(
-  { value, contentType }: StoredValue,
+  stored: StoredValue,
   expiresAt: number | undefined,
   now: number,
 ): StoredValue | null {
-  return expiresAt !== undefined && expiresAt <= now ? null : { value, contentType, expiresAt };
+  if (expiresAt !== undefined && expiresAt <= now) {
+    return null;
+  }
+  return stored instanceof Draft
+    ? new Draft(stored.content, expiresAt)
+    : { value: stored.value, contentType: stored.contentType, expiresAt };
 }
 
 function toConditions(options: Buffer[]): Condition[] {

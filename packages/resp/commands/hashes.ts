@@ -1,4 +1,4 @@
-// Hashes. A hash is one value, so every command reads all of it, and every change rewrites it.
+// Hashes. A hash is one value, so each operation on the store reads or rewrites all of it.
 import { OK, type Reply, ReplyError, toText } from "../reply.ts";
 import { arityError, toInteger, toKey } from "./arguments.ts";
 import {
@@ -11,43 +11,41 @@ import {
   readStep,
 } from "./command.ts";
 import { addFloats, addIntegers, toFloat } from "./counters.ts";
-import { encodeHash, type Fields, fieldsOf, fromField, HASH_TYPE, toField } from "./types.ts";
+import { type Changes, EditedHash, type Fields } from "./edited_hash.ts";
+import { contentOf, Draft, fieldsOf, fromField, toField } from "./types.ts";
 
 function readHash(key: Buffer, client: ClientState, replyOf: (fields: Fields) => Reply): Plan {
   return onKey(readStep(toKey(key, client), (current) => replyOf(fieldsOf(current))));
 }
 
-/** The new value of each field that changes, with null for one that is deleted. */
-type Edit = (fields: Fields) => { changes: Map<string, string | null>; result: Reply };
+type Edit = (fields: Fields) => { changes: Changes; result: Reply };
 
 function editHash(key: Buffer, client: ClientState, edit: Edit): Plan {
   return onKey(
     modify(toKey(key, client), (current) => {
-      const previous = fieldsOf(current);
-      const { changes, result } = edit(previous);
+      const fields = fieldsOf(current);
+      const { changes, result } = edit(fields);
       if (changes.size === 0) {
         return { result };
       }
 
-      const fields = new Map(previous);
-      changes.forEach((value, name) =>
-        value === null ? fields.delete(name) : fields.set(name, value),
-      );
-      if (fields.size === 0) {
-        return { next: null, result };
-      }
-
-      const value = encodeHash(fields);
-      const { maxValueBytes } = client.host.keyspace;
-      if (value.length > maxValueBytes) {
-        throw new ReplyError(
-          `ERR hash exceeds maximum allowed size: it takes ${value.length} bytes as JSON, and the ` +
-            `limit is ${maxValueBytes} (--max-value-bytes)`,
-        );
-      }
-      return { next: { value, contentType: HASH_TYPE, expiresAt: current?.expiresAt }, result };
+      const content = contentOf(current);
+      const previous = content instanceof EditedHash ? content : { fields, length: content.length };
+      const hash = new EditedHash(previous, changes);
+      checkHashLength(hash.length, client);
+      return { next: hash.fields.size === 0 ? null : new Draft(hash, current?.expiresAt), result };
     }),
   );
+}
+
+function checkHashLength(bytes: number, { host }: ClientState): void {
+  const { maxValueBytes } = host.keyspace;
+  if (bytes > maxValueBytes) {
+    throw new ReplyError(
+      `ERR hash exceeds maximum allowed size: it takes ${bytes} bytes or more as JSON, and the ` +
+        `limit is ${maxValueBytes} (--max-value-bytes)`,
+    );
+  }
 }
 
 function valueOf(fields: Fields, name: Buffer): Buffer | null {
@@ -68,8 +66,14 @@ function setCommand(name: string, summary: string, replyOf: (added: number) => R
 
       return editHash(key, client, (fields) => {
         const changes = new Map<string, string>();
+        let nameBytes = 0;
         for (let index = 0; index < pairs.length; index += 2) {
-          changes.set(toField(pairs[index] as Buffer), toField(pairs[index + 1] as Buffer));
+          // V8 hashes a string above 16 KiB by its length alone, so a map of many such names takes
+          // quadratic time to fill. Stop as soon as they cannot fit.
+          const field = toField(pairs[index] as Buffer);
+          nameBytes += changes.has(field) ? 0 : field.length;
+          checkHashLength(nameBytes, client);
+          changes.set(field, toField(pairs[index + 1] as Buffer));
         }
         const added = [...changes.keys()].filter((field) => !fields.has(field));
         return { changes, result: replyOf(added.length) };
@@ -156,7 +160,8 @@ export const HASH_COMMANDS: Command[] = [
         // A request can name one large field many times, and the memory for a reply is reserved
         // only after it is built. Each field is therefore decoded once, and its repeats share that
         // buffer.
-        const distinct = new Map(names.map((name) => [toText(name), name]));
+        const existing = names.filter((name) => fields.has(toField(name)));
+        const distinct = new Map(existing.map((name) => [toText(name), name]));
         const values = new Map([...distinct].map(([text, name]) => [text, valueOf(fields, name)]));
         return names.map((name) => values.get(toText(name)) ?? null);
       }),

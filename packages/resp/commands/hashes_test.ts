@@ -70,9 +70,8 @@ describe("A hash", () => {
     Object.assign(host.keyspace, { maxValueBytes: 2 ** 20 });
     store(`{${names.join(",")}}`);
 
-    const replies = await send(...Array.from({ length: 40 }, () => "hincrby h count 1"));
+    await send("hincrby h count 1", ...Array<string>(20).fill("hkeys h"));
 
-    expect(replies).to.deep.equal(replies.map((_, index) => `:${index + 1}`));
     expect(host.keyspace.operations).to.have.length.above(1);
   }).timeout(30_000);
 
@@ -82,5 +81,34 @@ describe("A hash", () => {
     const [reply] = await connect(host, (bytes) => bytes < 100_000)(`hmget h${" a".repeat(100)}`);
 
     expect(reply).to.match(/^-OOM/);
+  });
+
+  it("can fill the size limit exactly", async () => {
+    const value = "x".repeat(host.keyspace.maxValueBytes - '{"a":"","b":"1"}'.length);
+
+    const replies = await send(
+      'hset h a " b 1 c 2',
+      "hdel h c",
+      `hset h a ${value}`,
+      "hset h b 12",
+    );
+
+    expect(replies.join()).to.match(/^:3,:1,:0,-ERR hash exceeds/);
+  });
+
+  it("keeps the edits around a script whose own edits are discarded", async () => {
+    const script =
+      "redis.call('hdel', 'h', 'a') redis.call('hset', 'h', 'b', 9) redis.call('get', 'x')";
+
+    await send(
+      "multi",
+      "hset h a 1",
+      "hset h b 2",
+      ["eval", script, "1", "h"],
+      "hset h c 3",
+      "exec",
+    );
+
+    expect(await send("hvals h")).to.deep.equal(["*3 $1 1 $1 2 $1 3"]);
   });
 });

@@ -1,6 +1,6 @@
 // Reading and writing values.
 import type { StoredValue } from "../host.ts";
-import { OK, UnsupportedError } from "../reply.ts";
+import { OK, toText, UnsupportedError } from "../reply.ts";
 import {
   arityError,
   checkStringLength,
@@ -22,7 +22,7 @@ import {
   type Step,
 } from "./command.ts";
 import { type Expiry, TIME_FORMATS, toExpiry, withExpiry } from "./expiry.ts";
-import { stringOf, typeOf } from "./types.ts";
+import { Draft, stringContentOf, stringOf, typeOf } from "./types.ts";
 
 /** The options of SET and GETEX. Two different ones for the same field are a syntax error. */
 interface Options {
@@ -143,7 +143,7 @@ export const STRING_COMMANDS: Command[] = [
     summary: "Returns the length of a value.",
     arity: 2,
     plan: ([key], client) =>
-      onKey(readStep(toKey(key, client), (current) => stringOf(current)?.length ?? 0)),
+      onKey(readStep(toKey(key, client), (current) => stringContentOf(current).length)),
   },
   {
     ...READS_KEY,
@@ -289,9 +289,10 @@ export const STRING_COMMANDS: Command[] = [
     plan: ([key, suffix], client) =>
       onKey(
         modify(toKey(key, client), (current) => {
-          checkStringLength((stringOf(current)?.length ?? 0) + suffix.length, client);
-          const value = current === undefined ? suffix : Buffer.concat([current.value, suffix]);
-          return { next: toStoredValue(value, current?.expiresAt), result: value.length };
+          const content = stringContentOf(current);
+          checkStringLength(content.length + suffix.length, client);
+          const text = (typeof content === "string" ? content : toText(content)) + toText(suffix);
+          return { next: new Draft(text, current?.expiresAt), result: text.length };
         }),
       ),
   },

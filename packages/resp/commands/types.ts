@@ -1,9 +1,11 @@
 // The two types of a key. A hash is a JSON object of strings with a media type of its own, so HTTP
 // clients and the dashboard can read it. Any other value is a string.
 import { isUtf8 } from "node:buffer";
+import { BINARY_TYPE, TEXT_TYPE } from "@dnd/api";
 import type { StoredValue } from "../host.ts";
 import { escapeBytes, unescapeBytes } from "../keys.ts";
 import { ReplyError } from "../reply.ts";
+import { EditedHash, type Fields } from "./edited_hash.ts";
 
 export const HASH_TYPE = "application/vnd.dnd.redis-hash+json";
 
@@ -12,16 +14,49 @@ const JSON_STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/g;
 const NON_ASCII_JSON_ESCAPE = /\\u(?!00[0-7])[0-9a-fA-F]{4}/;
 
 /**
- * The fields of a hash in the order of their creation. Names and values are escaped like keys, and
- * have one character for each byte of their UTF-8, which is slow to decode for binary data.
- */
-export type Fields = ReadonlyMap<string, string>;
-
-/**
  * The hash that was last decoded or encoded. Without this cache, each command of a transaction or a
  * script, and each read of a hot key, would parse the same hash again.
  */
 let latestHash: { value: Uint8Array; fields: Fields } | undefined;
+
+/**
+ * A value that commands have changed, and that is encoded only when its bytes are needed. If each
+ * HSET or APPEND of a transaction or a script encoded it, their cost would be quadratic.
+ */
+export class Draft implements StoredValue {
+  /** A string has one character per byte. V8 appends to a string without copying it. */
+  readonly content: string | EditedHash;
+  readonly expiresAt: number | undefined;
+  #value: Uint8Array | undefined;
+
+  constructor(content: string | EditedHash, expiresAt: number | undefined) {
+    this.content = content;
+    this.expiresAt = expiresAt;
+  }
+
+  get value(): Uint8Array {
+    const { content } = this;
+    this.#value ??=
+      typeof content === "string"
+        ? Buffer.from(content, "latin1")
+        : encodeHash(content.takeFields());
+    return this.#value;
+  }
+
+  get contentType(): string {
+    return typeof this.content === "string" ? stringTypeOf(this.value) : HASH_TYPE;
+  }
+}
+
+/** Returns the media type under which HTTP clients and the dashboard can show a string. */
+export function stringTypeOf(value: Uint8Array): string {
+  return isUtf8(value) ? TEXT_TYPE : BINARY_TYPE;
+}
+
+/** Returns what a value consists of, without encoding a draft. Its `length` is in bytes. */
+export function contentOf(stored: StoredValue | null | undefined): Draft["content"] | Uint8Array {
+  return stored instanceof Draft ? stored.content : (stored?.value ?? "");
+}
 
 export function toField(bytes: Buffer): string {
   return escapeBytes(bytes).toString("latin1");
@@ -31,8 +66,11 @@ export function fromField(field: string): Buffer {
   return unescapeBytes(Buffer.from(field, "latin1"));
 }
 
-export function typeOf({ contentType }: StoredValue): "string" | "hash" {
-  return contentType?.split(";")[0] === HASH_TYPE ? "hash" : "string";
+export function typeOf(stored: StoredValue): "string" | "hash" {
+  if (stored instanceof Draft) {
+    return typeof stored.content === "string" ? "string" : "hash";
+  }
+  return stored.contentType?.split(";")[0] === HASH_TYPE ? "hash" : "string";
 }
 
 /** @throws {ReplyError} WRONGTYPE */
@@ -41,11 +79,21 @@ export function stringOf(current: StoredValue | undefined): Uint8Array | undefin
   return current?.value;
 }
 
+/** Like `stringOf`, but does not encode a draft, and takes an absent key for an empty string. */
+export function stringContentOf(current: StoredValue | undefined): string | Uint8Array {
+  checkType(current, "string");
+  return contentOf(current) as string | Uint8Array;
+}
+
 /** @throws {ReplyError} WRONGTYPE, or an error if an HTTP client has stored a malformed hash */
 export function fieldsOf(current: StoredValue | undefined): Fields {
   checkType(current, "hash");
   if (current === undefined) {
     return new Map();
+  }
+  const content = contentOf(current);
+  if (content instanceof EditedHash) {
+    return content.fields;
   }
   if (latestHash?.value !== current.value) {
     const { value } = current;
@@ -56,7 +104,7 @@ export function fieldsOf(current: StoredValue | undefined): Fields {
   return latestHash.fields;
 }
 
-export function encodeHash(fields: Fields): Uint8Array {
+function encodeHash(fields: Fields): Uint8Array {
   const members: string[] = [];
   fields.forEach((value, name) => members.push(`${JSON.stringify(name)}:${JSON.stringify(value)}`));
   latestHash = { value: Buffer.from(`{${members.join(",")}}`, "latin1"), fields };

@@ -6,6 +6,7 @@ import {
   encodeValue,
   isJsonType,
   kindOf,
+  MAX_KEY_BYTES,
   type OperationName,
   PACED_PRIORITY,
   type StoredValue,
@@ -211,7 +212,8 @@ export function batchRoute({ core, access, limits: resources }: ApiContext): Rou
       };
       const { signal } = ctx.state.revocation;
 
-      const keyCount = new Set(ops.map(({ key }) => key)).size;
+      // The keys have not been validated, and very long ones would all collide in the set.
+      const keyCount = new Set(ops.map(({ key }) => key.slice(0, MAX_KEY_BYTES))).size;
       if (!tryReserve(keyCount * WAITING_KEY_BYTES + ops.length * WAITING_OPERATION_BYTES)) {
         throw REJECTIONS.memory;
       }
