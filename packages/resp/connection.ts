@@ -11,6 +11,10 @@
 //
 // Clients resend the commands that a closed connection has left unanswered. Whenever possible, a
 // connection therefore ends by answering every command that it has started, and starting no other.
+//
+// A long read must stop when its client has gone. But a client that has exited and one that has
+// finished sending, as netcat does, both send a FIN. Only data tells them apart, which the former
+// answers with a reset. So after a FIN, the first byte of a slow reply is sent ahead as a *probe*.
 import type { Duplex } from "node:stream";
 import type { Reserve } from "./host.ts";
 import { type Parsed, RequestParser } from "./parser.ts";
@@ -66,6 +70,8 @@ const READ_AHEAD_DELAY_MS = 250;
  */
 const LINGER_MS = 1_000;
 
+const PROBE_INTERVAL_MS = 100;
+
 const OUT_OF_MEMORY = "OOM the server has no memory to spare for this request";
 const INTERRUPTED =
   "ERR outcome unknown, the command may have been applied: the server is stopping";
@@ -95,6 +101,9 @@ export interface ConnectionOptions {
 interface Pending {
   heldBytes: number;
   reply: Uint8Array[] | undefined;
+  /** For a long read: the first byte of its reply, unless it fails. */
+  replyType?: string;
+  hasSentReplyType?: boolean;
 }
 
 /** Serves a socket until it closes. The socket must allow half-open connections. */
@@ -114,6 +123,7 @@ export class Connection {
   /** Once `stopped`, no command starts, and input is discarded. */
   #input: "open" | "ended" | "stopped" = "open";
   #readAheadTimer: NodeJS.Timeout | undefined;
+  #probeTimer: NodeJS.Timeout | undefined;
   #isScheduled = false;
   #startedCount = 0;
 
@@ -134,8 +144,8 @@ export class Connection {
     socket.on("end", () => {
       if (this.#input === "open") {
         this.#input = "ended";
-        this.#schedule();
       }
+      this.#schedule();
     });
     // A reset by the client is routine, and the socket closes after any error.
     socket.on("error", () => undefined);
@@ -232,6 +242,27 @@ export class Connection {
     this.#chargeBuffers(needsInput);
     if (this.#input === "stopped" && this.#pending.length === 0) {
       this.#end();
+    } else if (this.#pending[0]?.replyType !== undefined && this.#socket.writable) {
+      this.#probeTimer ??= setTimeout(() => this.#probe(), PROBE_INTERVAL_MS).unref();
+    }
+  }
+
+  #probe(): void {
+    const socket = this.#socket;
+    const [first] = this.#pending;
+    this.#probeTimer = undefined;
+    this.#schedule();
+    if (first?.replyType === undefined || first.reply !== undefined || !socket.writable) {
+      return;
+    }
+
+    if (socket.readableEnded && first.hasSentReplyType !== true) {
+      first.hasSentReplyType = true;
+      socket.write(first.replyType);
+    }
+    // A socket that has ended or is paused notices a reset only when it writes.
+    if (socket.writableLength === 0) {
+      socket.write("");
     }
   }
 
@@ -308,7 +339,8 @@ export class Connection {
 
     const queuedBefore = this.#session.queuedBytes;
     this.#pending.push(pending);
-    void this.#session.execute(request, reserve).then((reply) => {
+    const onLongRead = (replyType: string) => void (pending.replyType = replyType);
+    void this.#session.execute(request, reserve, onLongRead).then((reply) => {
       pending.reply ??= reply;
       if (pending === this.#pending[0]) {
         this.#schedule();
@@ -339,9 +371,17 @@ export class Connection {
   #writeReplies(): void {
     const chunks: Uint8Array[] = [];
     while (this.#pending[0]?.reply !== undefined) {
-      const { reply, heldBytes } = this.#pending[0];
+      const { reply, heldBytes, replyType, hasSentReplyType } = this.#pending[0];
       this.#pending.shift();
       this.#work.tryResize(this.#work.bytes - heldBytes);
+
+      if (hasSentReplyType === true && reply[0] !== undefined) {
+        // An error cannot follow the probe, so the client learns of it from the truncated reply.
+        if (reply[0][0] !== replyType?.charCodeAt(0)) {
+          this.#socket.destroy();
+        }
+        reply[0] = reply[0].subarray(1);
+      }
 
       let replyBytes = 0;
       for (const chunk of reply) {

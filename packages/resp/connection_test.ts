@@ -1,5 +1,5 @@
 import { Duplex } from "node:stream";
-import { setImmediate } from "node:timers/promises";
+import { setImmediate, setTimeout } from "node:timers/promises";
 import { expect } from "chai";
 import { Connection, type MemoryLease } from "./connection.ts";
 import type { Keyspace } from "./host.ts";
@@ -190,5 +190,19 @@ describe("Connection", () => {
 
     expect(fixture.writes.join("")).to.match(/^-OOM .*\r\n$/);
     expect(fixture.socket.writableEnded).to.equal(true);
+  });
+
+  it("closes if a read fails after the first byte of its reply has been sent", async () => {
+    await fixture.send(`MGET${" a".repeat(100)}\r\n`);
+    fixture.socket.push(null);
+    for (let attempt = 0; attempt < 500 && fixture.writes.length === 0; attempt++) {
+      await setTimeout(10);
+    }
+
+    fixture.connection.interrupt();
+    await settle();
+
+    expect(fixture.writes.join("")).to.equal("*");
+    expect(fixture.socket.destroyed).to.equal(true);
   });
 });

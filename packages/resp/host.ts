@@ -33,7 +33,10 @@ export interface KeyCount {
   expiringCount: number;
 }
 
-/** The store behind a connection. Methods reject with a `DndError`, whose `outcome` is reported. */
+/**
+ * The store behind a connection. Methods reject with a `DndError`, whose `outcome` is reported.
+ * Once a `signal` has aborted, they read no further page, and reject with its reason.
+ */
 export interface Keyspace {
   /** The longest key, in UTF-8 bytes. */
   readonly maxKeyBytes: number;
@@ -53,13 +56,13 @@ export interface Keyspace {
    */
   modify<T>(key: string, change: ChangeFunction<T>): Promise<T>;
   /** Lists a page of keys. A key that exists throughout a scan is on one of its pages. */
-  scan(request: KeyScan): Promise<ScanPage>;
+  scan(request: KeyScan, signal?: AbortSignal): Promise<ScanPage>;
   /** Lists all pages of keys. Like `deleteAll` and `count`, it is long work, and may be paced. */
-  scanAll(request: FullScan): AsyncIterable<string[]>;
+  scanAll(request: FullScan, signal?: AbortSignal): AsyncIterable<string[]>;
   /** Deletes a page of keys. Even after a failure, it settles only once no delete is running. */
   deleteAll(keys: string[]): Promise<void>;
   /** Counts the keys with a prefix, other than those in `except`. */
-  count(prefix: string, except: ReadonlySet<string>): Promise<KeyCount>;
+  count(prefix: string, except: ReadonlySet<string>, signal?: AbortSignal): Promise<KeyCount>;
 }
 
 /**

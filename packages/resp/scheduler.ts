@@ -23,7 +23,7 @@ import { startStopwatch } from "./stopwatch.ts";
  * Limits the concurrent operations of one connection, so that a command with thousands of keys
  * cannot crowd out the other connections.
  */
-const MAX_CONCURRENT_KEYS = 64;
+export const MAX_CONCURRENT_KEYS = 64;
 
 /** An operation that has computed for this long takes on no further transaction. */
 const TIME_SLICE_MS = 50;
@@ -79,6 +79,7 @@ interface Batch {
 
 export class Scheduler {
   readonly #keyspace: Keyspace;
+  readonly #signal: AbortSignal;
   readonly #limit = pLimit(MAX_CONCURRENT_KEYS);
   /** The newest unfinished batch of each key, since the last barrier. */
   readonly #batches = new InFlightMap<string, Batch>();
@@ -86,7 +87,9 @@ export class Scheduler {
   #batchCount = 0;
   #barrier: Promise<unknown> = Promise.resolve();
 
-  constructor(keyspace: Keyspace) {
+  /** @param signal skips the remaining reads. Writes go on, so that no command is half applied. */
+  constructor(keyspace: Keyspace, signal: AbortSignal) {
+    this.#signal = signal;
     this.#keyspace = keyspace;
   }
 
@@ -126,6 +129,7 @@ export class Scheduler {
   /** Reads keys on behalf of an exclusive task, and returns those whose values pass. */
   async filter(keys: string[], passes: (value: StoredValue) => boolean): Promise<string[]> {
     const check = async (key: string) => {
+      this.#signal.throwIfAborted();
       const value = await this.#keyspace.get(key);
       return value !== undefined && passes(value);
     };
@@ -136,7 +140,7 @@ export class Scheduler {
   #openBatch(key: string, previous: Batch | undefined): Batch {
     const run = async () => {
       batch.isOpen = false;
-      await runBatch(this.#keyspace, key, batch.steps);
+      await runBatch(this.#keyspace, key, batch.steps, this.#signal);
       this.#forget(key, batch);
       this.#batchCount--;
     };
@@ -160,7 +164,12 @@ export class Scheduler {
 function ignore(): void {}
 
 /** Settles every step. After a failure of the store, the remaining steps fail with it. */
-async function runBatch(keyspace: Keyspace, key: string, steps: Submitted[]): Promise<void> {
+async function runBatch(
+  keyspace: Keyspace,
+  key: string,
+  steps: Submitted[],
+  signal: AbortSignal,
+): Promise<void> {
   try {
     while (steps.length > 0) {
       for (const { step } of transactionAt(steps, 0)) {
@@ -168,7 +177,7 @@ async function runBatch(keyspace: Keyspace, key: string, steps: Submitted[]): Pr
           await step.gate.wait();
         }
       }
-      const replies = await runSteps(keyspace, key, steps);
+      const replies = await runSteps(keyspace, key, steps, signal);
       replies.forEach((reply, index) => steps[index]?.resolve(reply));
       steps = steps.slice(replies.length);
     }
@@ -187,17 +196,24 @@ function transactionAt(steps: readonly Submitted[], start: number): Submitted[] 
 }
 
 /** Runs as many of the steps as it can, as the cheapest single operation that can do it. */
-async function runSteps(keyspace: Keyspace, key: string, steps: Submitted[]): Promise<Reply[]> {
+async function runSteps(
+  keyspace: Keyspace,
+  key: string,
+  steps: Submitted[],
+  signal: AbortSignal,
+): Promise<Reply[]> {
   const change = (current: StoredValue | undefined, now: number) => compose(steps, current, now);
   let replies: Reply[] | undefined;
 
   if (steps.every(({ step }) => step.kind === "read")) {
-    const isNeeded = () => steps.some(({ transaction }) => transaction.isOutOfMemory !== true);
+    const isNeeded = () =>
+      !signal.aborted && steps.some(({ transaction }) => transaction.isOutOfMemory !== true);
     const current = isNeeded() ? await keyspace.get(key, isNeeded) : undefined;
     const readAt = keyspace.now();
     if (current !== undefined && needsTurn(current)) {
       await awaitTurn(current);
     }
+    signal.throwIfAborted();
     replies = isNeeded() ? change(current, readAt).result : undefined;
   } else if (steps.every(({ step }) => step.kind === "write")) {
     // `put` takes a time to live. These steps have only relative expiry times, so evaluating them

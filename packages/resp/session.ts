@@ -1,4 +1,4 @@
-import { DndError, hasCode } from "@dnd/api";
+import { DndError, hasCode, invalidArgument } from "@dnd/api";
 import { arityError } from "./commands/arguments.ts";
 import {
   type Args,
@@ -8,13 +8,14 @@ import {
   type CommandSpec,
   hasArity,
   type Plan,
+  type ReplyType,
   replyWith,
 } from "./commands/command.ts";
 import { lookUp, unsupportedError } from "./commands/table.ts";
 import type { CommandStatus, Host, Reserve } from "./host.ts";
 import { confine, isUnderAny } from "./permissions.ts";
 import { encodeReply, OK, type Reply, ReplyError, toText, UnsupportedError } from "./reply.ts";
-import { OUT_OF_MEMORY, Scheduler } from "./scheduler.ts";
+import { MAX_CONCURRENT_KEYS, OUT_OF_MEMORY, Scheduler } from "./scheduler.ts";
 import { ScriptClient } from "./scripting/script_client.ts";
 import { runTransaction, StoreFailure } from "./transaction.ts";
 
@@ -29,6 +30,8 @@ const MAX_COSTLY_COMMANDS = 8;
 
 /** The HTTP statuses of transient failures, after which a client may retry automatically. */
 const TRANSIENT_STATUSES = [429, 503, 504];
+
+const CLIENT_GONE = invalidArgument("The client has disconnected");
 
 /** The commands since MULTI. */
 interface Queue {
@@ -63,6 +66,7 @@ let lastClientId = 0;
 export class Session {
   readonly #host: Host;
   readonly #scheduler: Scheduler;
+  readonly #closed = new AbortController();
   #client: ClientState;
   #queue: Queue | undefined;
   #isClosing = false;
@@ -71,11 +75,11 @@ export class Session {
 
   constructor(host: Host) {
     this.#host = host;
-    this.#scheduler = new Scheduler(host.keyspace);
+    this.#scheduler = new Scheduler(host.keyspace, this.#closed.signal);
     this.#client = createClient({
       id: ++lastClientId,
       host,
-      scripts: new ScriptClient(host.keyspace),
+      scripts: new ScriptClient(host.keyspace, this.#closed.signal),
     });
   }
 
@@ -99,16 +103,23 @@ export class Session {
     return this.#queue?.bytes ?? 0;
   }
 
-  /** Call this once the client has gone, so that its slow scripts stop running. */
+  /** Call this once the client has gone, so that its reads and its slow scripts stop. */
   close(): void {
+    this.#closed.abort(CLIENT_GONE);
     this.#client.scripts.runner.close();
   }
 
   /**
    * Runs a request, and resolves to its encoded reply. It never rejects. Call it for the requests
    * of a pipeline in their order, without waiting: those on one key take effect in that order.
+   *
+   * @param onLongRead is told at once how the reply will begin, if the request can read for long
    */
-  async execute(request: readonly Buffer[], reserve: Reserve): Promise<Uint8Array[]> {
+  async execute(
+    request: readonly Buffer[],
+    reserve: Reserve,
+    onLongRead?: (replyType: ReplyType) => void,
+  ): Promise<Uint8Array[]> {
     const startedAt = performance.now();
     const lookup = lookUp(request);
     // Unsupported commands are logged by name. Those of unauthenticated clients are not reported,
@@ -123,8 +134,18 @@ export class Session {
     try {
       const work = this.#accept(request, lookup);
       protocol = this.#client.protocol;
+      const replyType = replyTypeOf(work);
+      if (replyType !== undefined) {
+        onLongRead?.(replyType);
+      }
 
-      const context = { keyspace: this.#host.keyspace, scheduler: this.#scheduler, reserve };
+      const { signal } = this.#closed;
+      const context = {
+        keyspace: this.#host.keyspace,
+        scheduler: this.#scheduler,
+        reserve,
+        signal,
+      };
       const replies = await runTransaction(Array.isArray(work) ? work : [work], context);
       reply = Array.isArray(work) ? replies : (replies[0] ?? null);
       unsupported = replies.find((each) => each instanceof UnsupportedError)?.feature;
@@ -312,6 +333,22 @@ export class Session {
     }
     return confine(plan, this.#permitted(command));
   }
+}
+
+/** Returns the first byte of the reply, if the work is worth stopping once its client has gone. */
+function replyTypeOf(work: Work): ReplyType | undefined {
+  if (!Array.isArray(work)) {
+    const isShort = work.type === "keys" && work.steps.length <= MAX_CONCURRENT_KEYS;
+    return isShort ? undefined : work.replyType;
+  }
+
+  // Closing the session limits its scripts, but after a FIN, those that write must run to the end.
+  const steps = work.flatMap((plan) => (plan.type === "keys" ? plan.steps : []));
+  if (steps.some(({ kind, gate }) => kind !== "read" && gate !== undefined)) {
+    return undefined;
+  }
+  const readCount = steps.filter(({ kind }) => kind === "read").length;
+  return readCount > MAX_CONCURRENT_KEYS || work.some(replyTypeOf) ? "*" : undefined;
 }
 
 function createClient({

@@ -19,6 +19,8 @@ interface Context {
   keyspace: Keyspace;
   scheduler: Scheduler;
   reserve: Reserve;
+  /** Aborts when the client has gone. */
+  signal: AbortSignal;
 }
 
 /** A key of the transaction that exists, as the reply of a step. */
@@ -142,7 +144,7 @@ function stepsOnOwnKeys(
  */
 function runOnDatabases(
   plan: DatabasePlan,
-  { keyspace, scheduler, reserve }: Context,
+  { keyspace, scheduler, reserve, signal }: Context,
   options: { ownKeys: Set<string>; existing: OwnKey[]; onWrite: () => void },
 ): Promise<Reply> {
   const { ownKeys, existing, onWrite } = options;
@@ -151,20 +153,21 @@ function runOnDatabases(
   return plan.run({
     reserve,
     async scan(prefix, position, count) {
-      const { keys, next } = await keyspace.scan({ prefix, position, count });
+      const { keys, next } = await keyspace.scan({ prefix, position, count }, signal);
       const others = keys.filter((key) => !ownKeys.has(key));
       const passing = plan.filter ? await scheduler.filter(others, plan.filter) : others;
       return { keys: [...takeExisting(), ...passing], next };
     },
     async *scanAll(prefix, substring = "") {
       const purpose = plan.deletesKeys ? "flush" : "scan";
-      for await (const keys of keyspace.scanAll({ prefix, substring, purpose })) {
+      const request = { prefix, substring, purpose } as const;
+      for await (const keys of keyspace.scanAll(request, plan.deletesKeys ? undefined : signal)) {
         yield [...takeExisting(), ...keys.filter((key) => !ownKeys.has(key))];
       }
     },
     async count(prefix) {
       const own = existing.filter(([key]) => key.startsWith(prefix));
-      const others = await keyspace.count(prefix, ownKeys);
+      const others = await keyspace.count(prefix, ownKeys, signal);
       return {
         keyCount: others.keyCount + own.length,
         expiringCount: own.reduce((sum, [, hasExpiry]) => sum + hasExpiry, others.expiringCount),

@@ -30,6 +30,8 @@ const MAX_STALL_MS = 10_000;
 export interface CountRequest {
   /** Only keys with this prefix. */
   prefix: string;
+  /** Stops the count, which then rejects with the reason. Default: none. */
+  signal?: AbortSignal;
   /** Keys to leave out. Default: none. */
   except?: ReadonlySet<string>;
   /** How many replicas of each partition must respond. */
@@ -78,6 +80,7 @@ class Count {
     // One paced round can outlast the limit, so the stall is measured from the end of the first.
     let stalledSince = Infinity;
     while (performance.now() - stalledSince < MAX_STALL_MS) {
+      this.#request.signal?.throwIfAborted();
       if (this.#context.rpc.isClosed) {
         throw new DndError("closed", "The node is closed", { outcome: "not-applied" });
       }
@@ -107,6 +110,7 @@ class Count {
     const limit = pLimit(CONCURRENT_CHUNKS);
 
     const attempt = async (chunk: Chunk) => {
+      this.#request.signal?.throwIfAborted();
       // Each chunk of a member that hangs would otherwise wait for its own timeout.
       if (
         this.#context.rpc.isClosed ||

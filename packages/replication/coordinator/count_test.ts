@@ -37,6 +37,19 @@ describe("count", () => {
     expect(await countKeys({ prefix: "", except })).to.include({ keyCount: 900 });
   });
 
+  it("reads no further chunks once its signal has aborted", async () => {
+    cluster = await StaticCluster.create(1);
+    const { map } = cluster.node(0);
+    await fill(map, 10);
+    const controller = new AbortController();
+    const reason = new Error("The client has gone");
+
+    const counting = countKeys({ prefix: "", signal: controller.signal });
+    controller.abort(reason);
+
+    expect(await counting.catch((error: unknown) => error)).to.equal(reason);
+  });
+
   it("retries after a round that has outlasted the limit for a stall", async () => {
     cluster = await StaticCluster.create(1);
     const { map } = cluster.node(0);

@@ -101,7 +101,7 @@ function hello([version, ...options]: readonly Buffer[], client: ClientState): R
  * To a client, every node looks like a primary without replicas. A field that dnd does not measure,
  * such as `avg_ttl`, is left out, because tools would take a zero for a fact.
  */
-function info(requested: string[], { host }: ClientState): Plan {
+function info(requested: string[], { host, protocol }: ClientState): Plan {
   const sections = {
     Server: {
       redis_version: REDIS_VERSION,
@@ -135,6 +135,7 @@ function info(requested: string[], { host }: ClientState): Plan {
     type: "databases",
     prefixes,
     deletesKeys: false,
+    replyType: protocol === 3 ? "=" : "$",
     async run(databases) {
       const counts: Record<string, string> = {};
       for (const [index, prefix] of prefixes.entries()) {

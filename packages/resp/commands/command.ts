@@ -80,7 +80,13 @@ export interface TaskPlan {
   run(onWrite: () => void): Promise<Reply>;
 }
 
-export type Plan = KeyPlan | DatabasePlan | TaskPlan;
+export type Plan = (KeyPlan | DatabasePlan | TaskPlan) & {
+  /** For a read that can take long: the first byte of its reply, unless it fails. */
+  replyType?: ReplyType | undefined;
+};
+
+/** An array, an integer, a bulk string or a verbatim string. */
+export type ReplyType = "*" | ":" | "$" | "=";
 
 /** The settings of one connection. */
 export interface ClientState {

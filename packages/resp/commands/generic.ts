@@ -15,6 +15,7 @@ import {
   onKey,
   type Plan,
   readStep,
+  type ReplyType,
 } from "./command.ts";
 import { typeOf } from "./types.ts";
 
@@ -38,15 +39,16 @@ interface Selection {
 /** The plan of a command that lists the matching keys of the client's database. */
 function listing(
   client: ClientState,
-  pattern: string,
+  { pattern, replyType }: { pattern: string; replyType: ReplyType },
   run: (selection: Selection, databases: Databases) => Promise<Reply>,
-): DatabasePlan {
+): Plan & DatabasePlan {
   const database = databasePrefix(client.database);
 
   return {
     type: "databases",
     prefixes: [database],
     deletesKeys: false,
+    replyType,
     run(databases) {
       // A compiled glob takes far more memory than its pattern. It is compiled only when the
       // command runs, so that the commands that wait in a pipeline do not each hold one.
@@ -179,6 +181,7 @@ export const GENERIC_COMMANDS: Command[] = [
     plan: (keys, client) => ({
       type: "keys",
       steps: keys.map((key) => readStep(toKey(key, client), (current) => (current ? 1 : 0))),
+      replyType: ":",
       combine: countOnes,
     }),
   },
@@ -204,10 +207,14 @@ export const GENERIC_COMMANDS: Command[] = [
       const position = toPosition(cursor);
       const { pattern, count, type } = parseScanOptions(options);
 
-      const plan = listing(client, pattern, async ({ prefix, select }, databases) => {
-        const { keys, next } = await databases.scan(prefix, position, count);
-        return [String(next ?? 0), await select(keys)];
-      });
+      const plan = listing(
+        client,
+        { pattern, replyType: "*" },
+        async ({ prefix, select }, databases) => {
+          const { keys, next } = await databases.scan(prefix, position, count);
+          return [String(next ?? 0), await select(keys)];
+        },
+      );
       return type === undefined ? plan : { ...plan, filter: (value) => typeOf(value) === type };
     },
   },
@@ -218,13 +225,17 @@ export const GENERIC_COMMANDS: Command[] = [
     arity: 2,
     access: "read",
     plan: ([pattern], client) =>
-      listing(client, toText(pattern), async ({ prefix, substring, select }, databases) => {
-        const pages: string[][] = [];
-        for await (const keys of databases.scanAll(prefix, substring)) {
-          pages.push(await select(keys));
-        }
-        return pages.flat();
-      }),
+      listing(
+        client,
+        { pattern: toText(pattern), replyType: "*" },
+        async ({ prefix, substring, select }, databases) => {
+          const pages: string[][] = [];
+          for await (const keys of databases.scanAll(prefix, substring)) {
+            pages.push(await select(keys));
+          }
+          return pages.flat();
+        },
+      ),
   },
   {
     name: "dbsize",
@@ -235,7 +246,7 @@ export const GENERIC_COMMANDS: Command[] = [
     plan: (_args, client) =>
       listing(
         client,
-        "*",
+        { pattern: "*", replyType: ":" },
         async ({ prefix }, databases) => (await databases.count(prefix)).keyCount,
       ),
   },

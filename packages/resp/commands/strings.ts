@@ -173,6 +173,7 @@ export const STRING_COMMANDS: Command[] = [
           current && typeOf(current) === "string" ? current.value : null,
         ),
       ),
+      replyType: "*",
       combine: (values) => values,
     }),
   },

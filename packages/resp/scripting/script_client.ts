@@ -11,9 +11,12 @@ import { type Script, ScriptStore } from "./script_store.ts";
 export class ScriptClient {
   readonly runner: ScriptRunner = new ScriptRunner();
   readonly #store: ScriptStore;
+  readonly #signal: AbortSignal;
   readonly #inOrder = pLimit(1);
 
-  constructor(keyspace: Keyspace) {
+  /** @param signal aborts when the client has gone */
+  constructor(keyspace: Keyspace, signal: AbortSignal) {
+    this.#signal = signal;
     this.#store = ScriptStore.of(keyspace);
   }
 
@@ -42,6 +45,7 @@ export class ScriptClient {
     return this.#inOrder(async () => {
       const results: boolean[] = [];
       for (const sha of shas) {
+        this.#signal.throwIfAborted();
         results.push((await this.#store.get(sha)) !== undefined);
       }
       return results;

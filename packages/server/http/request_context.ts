@@ -1,3 +1,4 @@
+import { invalidArgument } from "@dnd/api";
 import type { RouterContext, RouterMiddleware } from "@koa/router";
 import type { Grants, Role } from "../access/grants.ts";
 import type { RouteOperation } from "./operations.ts";
@@ -23,3 +24,10 @@ export interface RequestState {
 
 export type RequestContext = RouterContext<RequestState>;
 export type Middleware = RouterMiddleware<RequestState>;
+
+/** @throws {DndError} if the client can no longer receive the response */
+export function checkConnected({ response }: RequestContext): void {
+  if (!response.writable) {
+    throw invalidArgument("The client has disconnected");
+  }
+}

@@ -16,7 +16,7 @@ import {
   PACED_TIMEOUT_MS,
   type StoredValue,
 } from "@dnd/api";
-import { Semaphore } from "@dnd/async";
+import { Semaphore, withTimeout } from "@dnd/async";
 import { PARTITION_COUNT } from "@dnd/protocol";
 import { type Operation, partitionAt, type ResultOf, valueBytesOf } from "@dnd/replication";
 import type { FullScan, KeyCount, Keyspace, KeyScan, ScanPage } from "@dnd/resp";
@@ -31,6 +31,12 @@ const PAGE_KEYS = 1000;
 /** Bounds the memory of long work, which an idle node's pacer does not. */
 const MAX_CONCURRENT_PAGES = 4;
 
+interface SharedCount {
+  result: Promise<KeyCount>;
+  controller: AbortController;
+  clientCount: number;
+}
+
 /** The keyspace that all connections of a node share. */
 export class ReplicatedKeyspace implements Keyspace {
   readonly maxKeyBytes: number = MAX_KEY_BYTES;
@@ -40,7 +46,7 @@ export class ReplicatedKeyspace implements Keyspace {
   readonly #pages = new Semaphore(MAX_CONCURRENT_PAGES);
   /** One count already keeps every replica busy. */
   readonly #counts = new Semaphore(1);
-  readonly #waitingCounts = new Map<string, Promise<KeyCount>>();
+  readonly #waitingCounts = new Map<string, SharedCount>();
 
   constructor(context: RedisContext) {
     const { core } = context;
@@ -75,14 +81,20 @@ export class ReplicatedKeyspace implements Keyspace {
     return this.#execute({ op: "modify", key, change });
   }
 
-  scan(request: KeyScan): Promise<ScanPage> {
+  scan(request: KeyScan, clientSignal?: AbortSignal): Promise<ScanPage> {
     const { replicator } = this.#context.core;
-    return this.#admit("list", (timeoutMs) =>
-      withDeadline((signal) => replicator.scan(request, { r: this.#level, signal }), { timeoutMs }),
-    );
+    return this.#admit("list", (timeoutMs) => {
+      clientSignal?.throwIfAborted();
+      return withDeadline((signal) => replicator.scan(request, { r: this.#level, signal }), {
+        timeoutMs,
+      });
+    });
   }
 
-  async *scanAll({ prefix, substring, purpose }: FullScan): AsyncGenerator<string[], void> {
+  async *scanAll(
+    { prefix, substring, purpose }: FullScan,
+    clientSignal?: AbortSignal,
+  ): AsyncGenerator<string[], void> {
     const { tasks, replicator } = this.#context.core;
     const request = {
       prefix,
@@ -96,7 +108,7 @@ export class ReplicatedKeyspace implements Keyspace {
 
     try {
       while (true) {
-        const { keys, next } = await this.#readPage((signal) =>
+        const { keys, next } = await this.#readPage(clientSignal, (signal) =>
           replicator.scan(request, { r: this.#level, signal }),
         );
         yield keys;
@@ -122,7 +134,11 @@ export class ReplicatedKeyspace implements Keyspace {
     }
   }
 
-  async count(prefix: string, except: ReadonlySet<string>): Promise<KeyCount> {
+  async count(
+    prefix: string,
+    except: ReadonlySet<string>,
+    clientSignal?: AbortSignal,
+  ): Promise<KeyCount> {
     const { replicator } = this.#context.core;
     const r = this.#level;
 
@@ -135,11 +151,11 @@ export class ReplicatedKeyspace implements Keyspace {
       r,
       priority: "paced" as const,
     };
-    const { entries, nextCursor } = await this.#readPage((signal) =>
+    const { entries, nextCursor } = await this.#readPage(clientSignal, (signal) =>
       replicator.list(request, signal),
     );
     if (nextCursor !== undefined) {
-      return this.#countInTurn(prefix, except).catch(this.#report);
+      return this.#countInTurn(prefix, except, clientSignal).catch(this.#report);
     }
 
     const counted = entries.filter(({ key }) => !except.has(key));
@@ -149,23 +165,49 @@ export class ReplicatedKeyspace implements Keyspace {
 
   /**
    * Callers share a count that has not started, and so will see their earlier writes. A monitor
-   * that times out and retries would otherwise queue counts faster than they end.
+   * that times out and retries would otherwise queue counts faster than they end. The count stops
+   * when its last caller has gone.
    */
-  #countInTurn(prefix: string, except: ReadonlySet<string>): Promise<KeyCount> {
+  async #countInTurn(
+    prefix: string,
+    except: ReadonlySet<string>,
+    clientSignal: AbortSignal | undefined,
+  ): Promise<KeyCount> {
     const id = JSON.stringify([prefix, ...except]);
-    const start = () => {
-      this.#waitingCounts.delete(id);
-      return this.#context.core.replicator.count({ prefix, except, r: this.#level });
-    };
-    const count =
-      this.#waitingCounts.get(id) ?? Promise.resolve().then(() => this.#counts.run(1, start));
-    this.#waitingCounts.set(id, count);
-    return count;
+    let count = this.#waitingCounts.get(id);
+    if (count === undefined) {
+      const controller = new AbortController();
+      const { signal } = controller;
+      const start = () => {
+        signal.throwIfAborted();
+        this.#waitingCounts.delete(id);
+        return this.#context.core.replicator.count({ prefix, except, r: this.#level, signal });
+      };
+      const result = Promise.resolve().then(() => this.#counts.run(1, start, signal));
+      count = { result, controller, clientCount: 0 };
+      this.#waitingCounts.set(id, count);
+    }
+
+    count.clientCount++;
+    try {
+      return await withTimeout(count.result, { signal: clientSignal });
+    } finally {
+      if (--count.clientCount === 0) {
+        count.controller.abort();
+        if (this.#waitingCounts.get(id) === count) {
+          this.#waitingCounts.delete(id);
+        }
+      }
+    }
   }
 
-  #readPage<T>(read: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  /** A page that has started keeps its place even if its client goes, because it holds memory. */
+  #readPage<T>(
+    clientSignal: AbortSignal | undefined,
+    read: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
     return this.#pages
-      .run(1, () => withDeadline(read, { timeoutMs: PACED_TIMEOUT_MS }))
+      .run(1, () => withDeadline(read, { timeoutMs: PACED_TIMEOUT_MS }), clientSignal)
       .catch(this.#report);
   }
 
@@ -185,7 +227,7 @@ export class ReplicatedKeyspace implements Keyspace {
     updates?: Operation[],
   ): Promise<T> {
     const { admission, core } = this.#context;
-    // A command is completed even if its client has gone, so that a disconnection cannot interrupt
+    // A write is completed even if its client has gone, so that a disconnection cannot interrupt
     // it between two keys.
     const isAbandoned = () => core.isClosed();
     return admission

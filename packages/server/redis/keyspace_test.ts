@@ -1,4 +1,5 @@
 import { setImmediate } from "node:timers/promises";
+import { invalidArgument } from "@dnd/api";
 import { expect } from "chai";
 import type { RedisContext } from "./context.ts";
 import { ReplicatedKeyspace } from "./keyspace.ts";
@@ -29,5 +30,28 @@ describe("ReplicatedKeyspace", () => {
 
     const results = await Promise.all([running, ...waiting]);
     expect(results.map(({ keyCount }) => keyCount)).to.deep.equal([1, 2, 2, 3, 4]);
+  });
+
+  it("stops a shared count only when its last client has gone", async () => {
+    const signals: AbortSignal[] = [];
+    const replicator = {
+      list: async () => ({ entries: [], nextCursor: "more" }),
+      count: ({ signal }: { signal: AbortSignal }) => new Promise(() => void signals.push(signal)),
+    };
+    const context = { core: { replicator, settings: {} } } as unknown as RedisContext;
+    const keyspace = new ReplicatedKeyspace(context);
+    const clients = [new AbortController(), new AbortController()];
+    const counts = Promise.allSettled(
+      clients.map(({ signal }) => keyspace.count("a/", new Set(), signal)),
+    );
+
+    for (const client of clients) {
+      await setImmediate();
+      expect(signals.map(({ aborted }) => aborted)).to.deep.equal([false]);
+      client.abort(invalidArgument("The client has disconnected"));
+    }
+    await counts;
+
+    expect(signals[0]?.aborted).to.equal(true);
   });
 });

@@ -25,7 +25,7 @@ import { toDndError } from "./errors.ts";
 import { requireCluster } from "./execute.ts";
 import { exportEntrySchema, parseImportLine } from "./import_line.ts";
 import { toItem } from "./item.ts";
-import { scanAsTask } from "./list.ts";
+import { type ClientCheck, scanAsTask } from "./list.ts";
 
 /** A batch of large values ends at this size, before it has the lines of a whole slice. */
 const MAX_BATCH_CHARACTERS = 4 * 1024 * 1024;
@@ -47,7 +47,7 @@ export const exportLineSchema = z.union([
  */
 export async function* exportLines(
   core: Core,
-  { prefix = "", r = "quorum", ...options }: ExportOptions,
+  { prefix = "", r = "quorum", ...options }: ExportOptions & ClientCheck,
 ): AsyncGenerator<ExportLine, void> {
   checkLevel(r);
 

@@ -38,6 +38,15 @@ const MIN_FETCH_SIZE = 32;
 /** Sorts after the rest of any key: the greatest code point, repeated beyond the size limit. */
 const MAX_KEY_SUFFIX = "\u{10ffff}".repeat(MAX_KEY_BYTES / 4 + 1);
 
+/** For a read of several pages on behalf of a network client. */
+export interface ClientCheck {
+  /**
+   * Called before each page, and throws if the client has gone. Unlike a signal, it lets a running
+   * page finish within its admission slots, which bound the memory.
+   */
+  checkClient?: () => void;
+}
+
 export interface EntryPage {
   entries: ListedEntry[];
   /** The common prefixes, each ending with the delimiter. */
@@ -55,7 +64,7 @@ export interface EntryPage {
 export async function listPage(
   { replicator }: Core,
   changes: ChangeLog,
-  query: ListOptions,
+  query: ListOptions & ClientCheck,
 ): Promise<EntryPage> {
   const { prefix = "", delimiter = "", limit = DEFAULT_PAGE_SIZE, values = false, signal } = query;
   checkPrefix(prefix);
@@ -84,6 +93,8 @@ export async function listPage(
   let fetchSize = delimiter === "" ? limit + 1 : MIN_FETCH_SIZE;
 
   while (true) {
+    signal?.throwIfAborted();
+    query.checkClient?.();
     const isAtCommonPrefix = commonPrefixOf(position) === position;
     const after = isAtCommonPrefix ? position + MAX_KEY_SUFFIX : position;
     const range = { prefix, after, limit: fetchSize };
@@ -149,7 +160,7 @@ function decodeCursor(cursor: string, prefix: string): string {
   return cursor === "" ? "" : prefix + suffix.toString();
 }
 
-interface ScanOptions extends CallOptions {
+interface ScanOptions extends CallOptions, ClientCheck {
   values?: boolean;
   r?: ConsistencyLevel;
   repairsDeletes?: boolean;
@@ -169,6 +180,7 @@ export async function* scanEntries(
   let after = "";
 
   while (true) {
+    callOptions.checkClient?.();
     const range = { prefix, after, limit: MAX_PAGE_SIZE };
     const request = { ...range, includeValues: values, r, repairsDeletes, priority };
     const { entries, nextCursor } = await withDeadline(

@@ -4,6 +4,7 @@ import { z } from "zod";
 import type { Core } from "../../core/core.ts";
 import { exportLines, exportLineSchema, importLines } from "../../services/backup.ts";
 import type { ApiContext } from "../api_context.ts";
+import { checkConnected } from "../request_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   consistencyLevel,
@@ -72,7 +73,8 @@ function exportRoute(core: Core): Route {
     },
     async *handle(ctx, { query }) {
       ctx.type = ctx.accepts(NDJSON, BINARY_TYPE) || NDJSON;
-      yield* serializeExport(exportLines(core, query));
+      const checkClient = () => checkConnected(ctx);
+      yield* serializeExport(exportLines(core, { ...query, checkClient }));
     },
   });
 }

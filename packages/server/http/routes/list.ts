@@ -5,6 +5,7 @@ import { withDeadline } from "../../services/execute.ts";
 import { toItem, toWireItem } from "../../services/item.ts";
 import { deletePrefix, listPage } from "../../services/list.ts";
 import type { ApiContext } from "../api_context.ts";
+import { checkConnected } from "../request_context.ts";
 import { defineRoute, jsonResponse, type Route } from "../route.ts";
 import {
   booleanParam,
@@ -89,7 +90,8 @@ function listRoute({ core, changes }: ApiContext): Route {
       },
     },
     async handle(ctx, { query, timeoutMs }) {
-      const page = await withDeadline((signal) => listPage(core, changes, { ...query, signal }), {
+      const options = { ...query, checkClient: () => checkConnected(ctx) };
+      const page = await withDeadline((signal) => listPage(core, changes, { ...options, signal }), {
         timeoutMs,
       });
       if (page.watchCursor !== undefined) {
