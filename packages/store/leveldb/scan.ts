@@ -5,10 +5,13 @@
 // reaches its end. A caller that stops early, or acts on each page, would never learn of it. A page
 // is therefore yielded only after its iterator has reported an end, in one of two ways:
 //
-// - `scanPages` finds where a page ends, and then reads it with an iterator whose range ends there.
-//   A `limit` would not do, because abstract-level applies it without asking LevelDB.
+// - `scanPages` reads a page to find where it ends, and then again with an iterator whose range
+//   ends there. A `limit` would not do, because abstract-level applies it without asking LevelDB.
 // - `scanSnapshot` keeps one iterator, and moves it to the end and back after each page. Seeks are
 //   synchronous, so it may block the event loop as `getSync` does.
+//
+// A page ends with the row that reaches its limit of rows or bytes. Nothing is predicted from the
+// sizes of earlier rows, so a row is read twice whatever its size, or three times if it starts a page.
 import {
   type Row,
   type RowRange,
@@ -20,21 +23,19 @@ import {
 import { type Level, ROW_ENCODING } from "./level.ts";
 import { openIterator } from "./open_iterator.ts";
 
-/** Many scans stop after a few rows, so the first page is small. */
-const FIRST_PAGE_ROWS = 100;
 const PAGE_ROWS = 1_000;
-const MAX_PAGE_BYTES = 512 * 1024;
 
-/** On a busy node each trip waits for the event loop, so a long scan takes few and large ones. */
-const MAX_LONG_PAGE_BYTES = 2 * 1024 * 1024;
-const SAMPLE_ROWS = 32;
+/** The limits of the first page, by the `extent` of the scan. */
+const FIRST_PAGE = {
+  // Many scans stop after a few rows.
+  unknown: { maxRows: 100, maxBytes: 256 * 1024 },
+  // A range that fits on one page is read only once.
+  short: { maxRows: 2 * PAGE_ROWS, maxBytes: 512 * 1024 },
+  // On a busy node each page waits for the event loop, so a long scan takes few and large ones.
+  long: { maxRows: PAGE_ROWS, maxBytes: 1024 * 1024 },
+};
 
-/**
- * An iterator keeps the memory of its last trip to the thread pool until a full garbage collection.
- * A page with a known number of rows can take one large trip, because an empty one follows it.
- */
-const TRIP_ROWS = 250;
-const TRIP_BYTES = 64 * 1024;
+const READ_AHEAD_BYTES = 512 * 1024;
 
 /**
  * Works around memory growth when scans over large values end early. classic-level keeps a native
@@ -48,16 +49,15 @@ type RowIterator = ReturnType<Level["iterator"]>;
 
 interface Page {
   rows: Row[];
-  bytes: number;
-  /** Whether the iterator has reported its end, and so has met no error. */
-  hasEnded: boolean;
+  /** The rows that were read beyond the limits. If there are none, the iterator has ended. */
+  excess: Row[];
 }
 
 interface PageLimits {
   maxRows: number;
-  maxBytes?: number;
-  /** How many rows the page is expected to have. */
-  knownRows?: number | undefined;
+  maxBytes: number;
+  /** How many rows to request in one trip to the thread pool. Default: `maxRows`. */
+  tripRows?: number;
 }
 
 /** Yields the rows of a range. Each page has its own snapshot, and none stays open in between. */
@@ -65,50 +65,40 @@ export async function* scanPages(
   level: Level,
   { gte, lt, limit = Infinity, values = true, extent }: ScanRange,
 ): AsyncGenerator<Row[]> {
-  const maxBytes = extent === "long" ? MAX_LONG_PAGE_BYTES : MAX_PAGE_BYTES;
+  const firstPage = FIRST_PAGE[extent ?? "unknown"];
+  let maxRows = firstPage.maxRows;
   let remaining = limit;
-  let pageEnd = lt;
-  // A range that fits on the first page is read only once.
-  let maxRows = Math.min(extent === undefined ? FIRST_PAGE_ROWS : Infinity, limit + 1);
-  let knownRows: number | undefined;
 
-  const findPageEnd = async ({ rows, bytes }: Page, wantedRows: number) => {
-    // Aim at half of the byte limit, so that rows of varying sizes rarely exceed it.
-    const expectedToFit = Math.ceil((rows.length * maxBytes) / (2 * bytes + 1));
-    const count = Math.min(expectedToFit, wantedRows, PAGE_ROWS, remaining) + 1;
-    const limits = { maxRows: count, knownRows: extent === "long" ? count : undefined };
-    const names = await readRange(level, { gte, lt, values: false }, limits);
-    pageEnd = names.hasEnded ? lt : lastNameOf(names.rows, { gte, lt });
-    knownRows = names.hasEnded ? names.rows.length : names.rows.length - 1;
-  };
-
-  if (extent === "long") {
-    const sample = await readRange(level, { gte, lt, values }, { maxRows: SAMPLE_ROWS });
-    await findPageEnd(sample, PAGE_ROWS);
-  }
-
-  while (remaining > 0) {
-    const range = { gte, lt: pageEnd, values };
-    const page = await readRange(level, range, { maxRows, maxBytes, knownRows });
-    const { rows, hasEnded } = page;
-    maxRows = 2 * PAGE_ROWS;
-    if (!hasEnded) {
-      pageEnd = lastNameOf(rows, range);
-      knownRows = rows.length - 1;
-      continue;
-    }
-
+  while (remaining > 0 && gte !== lt) {
+    const limits = { ...firstPage, maxRows: Math.min(maxRows, remaining) };
+    const { rows, end } = await readCheckedPage(level, { gte, lt, values }, limits);
     if (rows.length > 0) {
       yield rows.slice(0, remaining);
+      maxRows = Math.min(4 * rows.length, PAGE_ROWS);
     }
     remaining -= rows.length;
-    if (pageEnd === lt || remaining <= 0) {
-      return;
-    }
-
-    gte = pageEnd;
-    await findPageEnd(page, 4 * rows.length);
+    gte = end;
   }
+}
+
+/** Returns all rows of a range that precede `end`, from an iterator that has ended there. */
+async function readCheckedPage(
+  level: Level,
+  range: ScanRange,
+  limits: PageLimits,
+): Promise<{ rows: Row[]; end: string }> {
+  let page = await readRange(level, range, limits);
+
+  // The second read has room for concurrent writes, so a third follows only a whole page of them.
+  while (page.excess[0] !== undefined) {
+    range = { ...range, lt: boundaryAt(page.excess[0], range) };
+    page = await readRange(level, range, {
+      maxRows: 2 * limits.maxRows,
+      maxBytes: 2 * limits.maxBytes,
+      tripRows: page.rows.length,
+    });
+  }
+  return { rows: page.rows, end: range.lt };
 }
 
 /** Yields the rows of a range from one snapshot. The end of the range must be an unused name. */
@@ -122,27 +112,30 @@ export async function* scanSnapshot(
     return;
   }
 
+  const { maxBytes } = FIRST_PAGE.unknown;
   // The end is inclusive, because a seek beyond the range would read the end of the whole database.
   const iterator = openIterator(level, {
     gte,
     lt: successorOf(lt),
-    highWaterMarkBytes: TRIP_BYTES,
+    highWaterMarkBytes: maxBytes,
     ...ROW_ENCODING,
   });
   try {
-    for (let pageRows = FIRST_PAGE_ROWS; ; pageRows = PAGE_ROWS) {
-      const { rows, hasEnded } = await readPage(iterator, { maxRows: pageRows });
-      if (!hasEnded && iterator.seek !== undefined) {
-        gte = successorOf(lastNameOf(rows, { gte, lt }));
+    for (let { maxRows } = FIRST_PAGE.unknown; ; maxRows = PAGE_ROWS) {
+      const { rows, excess } = await readPage(iterator, { maxRows, maxBytes });
+      const lastRow = excess.at(-1);
+      if (lastRow === undefined) {
+        yield rows;
+        return;
+      }
+
+      if (iterator.seek !== undefined) {
+        gte = successorOf(boundaryAt(lastRow, { gte, lt }));
         iterator.seek(lt);
         await iterator.nextv(1);
         iterator.seek(gte);
       }
-
-      yield rows;
-      if (hasEnded) {
-        return;
-      }
+      yield [...rows, ...excess];
     }
   } finally {
     await iterator.close();
@@ -154,7 +147,7 @@ async function* scanAhead(level: Level, { gte, lt }: RowRange): AsyncGenerator<R
   const iterator = openIterator(level, {
     gte,
     lt,
-    highWaterMarkBytes: MAX_PAGE_BYTES,
+    highWaterMarkBytes: READ_AHEAD_BYTES,
     ...ROW_ENCODING,
   });
   try {
@@ -172,8 +165,7 @@ async function* scanAhead(level: Level, { gte, lt }: RowRange): AsyncGenerator<R
 }
 
 async function readRange(level: Level, range: object, limits: PageLimits): Promise<Page> {
-  const { knownRows, maxBytes = MAX_PAGE_BYTES } = limits;
-  const highWaterMarkBytes = knownRows === undefined ? TRIP_BYTES : maxBytes;
+  const highWaterMarkBytes = limits.maxBytes;
   const iterator = openIterator(level, { ...range, ...ROW_ENCODING, highWaterMarkBytes });
   try {
     return await readPage(iterator, limits);
@@ -182,42 +174,42 @@ async function readRange(level: Level, range: object, limits: PageLimits): Promi
   }
 }
 
-/** Reads at least two rows, so that a page which ends before the last of them is not empty. */
+/** Reads until a limit is reached, and then one more row, to learn whether the range has ended. */
 async function readPage(
   iterator: RowIterator,
-  { maxRows, maxBytes = MAX_PAGE_BYTES, knownRows }: PageLimits,
+  { maxRows, maxBytes, tripRows = maxRows }: PageLimits,
 ): Promise<Page> {
   const rows: Row[] = [];
   let bytes = 0;
+  const isFull = () => rows.length >= maxRows || bytes >= maxBytes;
 
-  while (rows.length < 2 || (rows.length < maxRows && bytes < maxBytes)) {
-    const tripRows = Math.max(1, Math.min(maxRows - rows.length, knownRows ?? TRIP_ROWS));
-    const trip = (await iterator.nextv(tripRows)) as Row[];
+  while (true) {
+    const trip = (await iterator.nextv(isFull() ? 1 : tripRows)) as Row[];
     if (trip.length === 0) {
-      return { rows, bytes, hasEnded: true };
+      return { rows, excess: [] };
     }
 
-    // A trip ends as soon as it exceeds its byte limit, so only its last row can be large.
-    retainedRows.register(trip.at(-1) as Row, undefined);
-    for (const row of trip) {
+    for (const [position, row] of trip.entries()) {
+      if (isFull()) {
+        retainedRows.register(trip, undefined);
+        return { rows, excess: trip.slice(position) };
+      }
       rows.push(row);
       // A scan of names has no contents.
       bytes += row[0].length + (row[1]?.length ?? 0);
     }
-  }
 
-  if (knownRows !== undefined && bytes >= maxBytes) {
-    // The rows were larger than expected, so no empty trip has followed the large one.
-    retainedRows.register(rows, undefined);
+    if (trip.length < tripRows && !isFull()) {
+      // This trip has reached the end, so no later one replaces its native copy.
+      retainedRows.register(trip, undefined);
+    }
   }
-  return { rows, bytes, hasEnded: false };
 }
 
-function lastNameOf(rows: Row[], { gte, lt }: RowRange): string {
-  const [lastName] = rows.at(-1) as Row;
-  if (!sortsBefore(gte, lastName) || !sortsBefore(lastName, lt)) {
+function boundaryAt([name]: Row, { gte, lt }: RowRange): string {
+  if (!sortsBefore(gte, name) || !sortsBefore(name, lt)) {
     // With this name as its boundary, a scan would read the same rows forever.
     throw new Error("Corruption: the name of a row is out of order");
   }
-  return lastName;
+  return name;
 }

@@ -2,9 +2,13 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { BUCKET_COUNT } from "@dnd/protocol";
 import { expect } from "chai";
+import fc from "fast-check";
 import { editFile, openRawLevel } from "../_test_damage.ts";
 import { collectKeys, createDirectory, numberedKeys } from "../_test_utils.ts";
+import type { Row } from "../database.ts";
 import { VersionedMap } from "../versioned_map.ts";
+import type { Level } from "./level.ts";
+import { scanPages, scanSnapshot } from "./scan.ts";
 
 /** Opens a map whose keys have all been deleted, in a table of which most blocks are unreadable. */
 async function openWithUnreadableDeletes(): Promise<VersionedMap> {
@@ -57,5 +61,81 @@ describe("A scan", () => {
     expect(copied).to.deep.equal(keys);
     expect(await collectKeys(map.entries({ snapshot: true }))).to.deep.equal(keys);
     expect(await collectKeys(map.entries({ snapshot: false }))).to.deep.equal(keys);
+  });
+});
+
+describe("The cost of a scan", () => {
+  const RANGE = { gte: "a", lt: "b" };
+  const CONTENT = Buffer.alloc(3e6);
+  const bytesOf = (rows: Row[]) =>
+    rows.reduce((sum, [name, content]) => sum + name.length + content.length, 0);
+  const rowAt = (index: number, size: number): Row => [
+    `a${1e6 + index}`,
+    CONTENT.subarray(0, size),
+  ];
+
+  /** Runs of small rows, and of rows around and beyond the size of a page. */
+  const skewedRuns = fc.array(
+    fc.oneof(
+      fc.tuple(fc.nat(1_500), fc.constantFrom(0, 10, 1_000)),
+      fc.tuple(fc.nat(4), fc.oneof(fc.nat(600_000), fc.nat(CONTENT.length))),
+    ),
+  );
+
+  /** Iterates as classic-level does, and records its trips. */
+  function recordingLevel(currentRows: () => Row[]) {
+    const trips: Row[][] = [];
+    const iterator = (options: typeof RANGE & { highWaterMarkBytes: number }) => {
+      const unread = currentRows().filter(([name]) => name >= options.gte && name < options.lt);
+      const nextv = async (size: number) => {
+        let bytes = 0;
+        const last = unread.findIndex(
+          (row) => (bytes += bytesOf([row])) > options.highWaterMarkBytes,
+        );
+        trips.push(unread.splice(0, last < 0 ? size : Math.min(size, last + 1)));
+        return trips.at(-1);
+      };
+      return { nextv, close: async () => {} };
+    };
+    return { level: { iterator } as unknown as Level, trips };
+  }
+
+  const scans: Record<string, (level: Level) => AsyncGenerator<Row[]>> = {
+    default: (level) => scanPages(level, RANGE),
+    short: (level) => scanPages(level, { ...RANGE, extent: "short" }),
+    long: (level) => scanPages(level, { ...RANGE, extent: "long" }),
+    snapshot: (level) => scanSnapshot(level, RANGE, { isReadToEnd: false }),
+  };
+
+  for (const [kind, scan] of Object.entries(scans)) {
+    it(`is linear in its rows and bytes, however skewed their sizes (${kind})`, async () => {
+      const property = fc.asyncProperty(skewedRuns, async (runs) => {
+        const sizes = runs.flatMap(([count, size]) => Array<number>(count).fill(size));
+        const rows = sizes.map((size, index) => rowAt(index, size));
+        const { level, trips } = recordingLevel(() => rows);
+        const scanned: Row[] = [];
+        for await (const page of scan(level)) {
+          scanned.push(...page);
+          // The caller may stop after any page.
+          expect(trips.flat().length).to.be.at.most(3 * scanned.length);
+        }
+
+        expect(scanned.map(([name]) => name).join()).to.equal(rows.map(([name]) => name).join());
+        expect(bytesOf(trips.flat())).to.be.at.most(3 * bytesOf(rows));
+        expect(trips.length).to.be.at.most(20 + rows.length / 100 + bytesOf(rows) / 10_000);
+      });
+      await fc.assert(property, { numRuns: 30, endOnFailure: true });
+    });
+  }
+
+  it("does not grow if a row is inserted into the page before each read", async () => {
+    const rows = Array.from({ length: 200 }, (_, index) => rowAt(1_000 + index, 10));
+    const { level, trips } = recordingLevel(() => {
+      expect(trips.flat().length).to.be.below(200);
+      rows.unshift(rowAt(1_000 - rows.length, 10));
+      return rows;
+    });
+
+    expect((await scanPages(level, RANGE).next()).value).to.have.length(101);
   });
 });

@@ -100,8 +100,8 @@ export const STORAGE_MUTANTS: Record<string, Mutant> = {
   },
   "a page is used before its iterator has ended": {
     file: "store/leveldb/scan.ts",
-    original: "if (!hasEnded) { pageEnd",
-    replacement: "if (!hasEnded) { yield rows; pageEnd",
+    original: "page = await readRange(level, range, {",
+    replacement: "page.excess = []; void ({",
     caughtBy: "list-over-unreadable-rows",
   },
 };
