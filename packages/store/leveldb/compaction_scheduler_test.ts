@@ -8,7 +8,7 @@ import { Pacer, TaskList } from "@dnd/async";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { collectKeys, createDirectory, numberedKeys } from "../_test_utils.ts";
-import type { WriteSizes } from "../database.ts";
+import { counterRowWrite, type WriteSizes } from "../database.ts";
 import { directorySize } from "../directory/directory_size.ts";
 import { type MapEvents, type SetOptions, VersionedMap } from "../mod.ts";
 import { CompactionScheduler } from "./compaction_scheduler.ts";
@@ -48,19 +48,11 @@ async function waitUntilBelow(map: VersionedMap, limit: number): Promise<void> {
 }
 
 describe("Background compaction", () => {
-  let now: () => number;
-
-  // A compaction waits until the writes have subsided, so the clock runs faster.
-  beforeEach(() => {
-    const realNow = performance.now.bind(performance);
-    now = () => 20 * realNow();
-    mock.method(performance, "now", () => now());
-  });
   afterEach(() => mock.restoreAll());
 
   function manualClock() {
     let time = 0;
-    now = () => time;
+    mock.method(performance, "now", () => time);
     return { skip: (ms: number) => (time += ms) };
   }
 
@@ -77,30 +69,30 @@ describe("Background compaction", () => {
     expect(await collectKeys(map.entries())).to.deep.equal(keptKeys);
   });
 
-  it("reclaims expired, overwritten and purged values, also in a temporary map", async () => {
+  it("reclaims expired, shortened and purged values, also in a temporary map", async () => {
     let now = Date.now();
     await using expired = await VersionedMap.open(undefined, { now: () => now });
-    await using overwritten = await VersionedMap.open();
+    await using shortened = await VersionedMap.open();
     await using purged = await VersionedMap.open();
 
     await fill(expired, { ttlMs: 1000 });
     now += 1000;
-    await fill(overwritten);
-    await Promise.all(KEYS.map((key) => overwritten.set(key, Buffer.of(1))));
+    await fill(shortened);
+    await Promise.all(KEYS.map((key) => shortened.set(key, Buffer.of(1))));
     await purged.purge(await fill(purged));
 
-    await Promise.all([expired, overwritten, purged].map((map) => waitUntilReclaimed(map, 0)));
+    await Promise.all([expired, shortened, purged].map((map) => waitUntilReclaimed(map, 0)));
   });
 
   it("does not count the reserve file as part of the database", async () => {
     await using map = await VersionedMap.open(createDirectory());
-    const keys = numberedKeys(450);
+    const keys = numberedKeys(200);
     await Promise.all(keys.map((key) => map.set(key, randomBytes(VALUE_BYTES))));
 
-    await Promise.all(keys.slice(400).map((key) => map.delete(key)));
+    await Promise.all(keys.slice(130).map((key) => map.delete(key)));
 
-    // The reserve covers the remaining 40 MiB of data.
-    await waitUntilBelow(map, MIN_RESERVE_BYTES + 40 * MIB + 410 * VALUE_BYTES);
+    // The reserve covers the remaining 12 MiB of data.
+    await waitUntilBelow(map, MIN_RESERVE_BYTES + 12 * MIB + 140 * VALUE_BYTES);
   });
 
   it("reclaims values that were deleted before a restart", async () => {
@@ -264,17 +256,13 @@ describe("CompactionScheduler", () => {
   const INSERT = { addedBytes: 1e6, obsoleteBytes: 0 };
   const OVERWRITE = { addedBytes: 1e6, obsoleteBytes: 1e6 };
   const DELETE = { addedBytes: 3, obsoleteBytes: 1e6 };
-  const HEARTBEAT = { addedBytes: 100, obsoleteBytes: 0 };
 
   const context = { pacer: new Pacer(), tasks: new TaskList() };
   let database: LevelDatabase;
   let scheduler: CompactionScheduler;
   let compactionCount: number;
-  let now: number;
 
   beforeEach(async () => {
-    now = 0;
-    mock.method(performance, "now", () => now);
     compactionCount = 0;
     database = (await openDatabase(undefined, { sync: false })) as LevelDatabase;
     database.diskUsage = () => Promise.resolve(DATABASE_MEGABYTES * 1e6);
@@ -282,86 +270,42 @@ describe("CompactionScheduler", () => {
     scheduler = new CompactionScheduler(database);
   });
 
-  afterEach(async () => {
-    mock.restoreAll();
-    await database.close();
-  });
+  afterEach(() => database.close());
 
-  /** Commits the changes once in every second. */
-  async function runFor(seconds: number, ...changes: WriteSizes[]): Promise<void> {
-    for (let second = 0; second < seconds; second++) {
+  async function commit(times: number, ...changes: WriteSizes[]): Promise<void> {
+    for (let count = 0; count < times; count++) {
       changes.forEach((sizes) => scheduler.recordWrite(sizes));
-      now += 1000;
       await scheduler.runIfDue(context);
     }
   }
 
-  it("compacts once when a tenth of the database has been deleted", async () => {
-    await runFor(99, DELETE);
-    await runFor(60);
+  it("compacts once when a quarter of the database has been deleted", async () => {
+    await commit(DATABASE_MEGABYTES, INSERT);
+    await commit(250, DELETE);
     expect(compactionCount).to.equal(0);
 
-    await runFor(50, DELETE);
-    await runFor(60);
+    await commit(50, DELETE);
     expect(compactionCount).to.equal(1);
   });
 
-  it("waits for the end of a mass deletion", async () => {
-    await runFor(500, DELETE);
+  it("leaves overwritten and replaced keys to LevelDB", async () => {
+    await commit(2 * DATABASE_MEGABYTES, OVERWRITE, DELETE, INSERT);
     expect(compactionCount).to.equal(0);
-
-    await runFor(20, HEARTBEAT);
-    expect(compactionCount).to.equal(1);
   });
 
-  it("compacts once when a load that replaced the keys has become a trickle", async () => {
-    await runFor(200, DELETE, INSERT);
-    expect(compactionCount).to.equal(0);
-
-    await runFor(20, HEARTBEAT);
-    expect(compactionCount).to.equal(1);
-    await runFor(600, HEARTBEAT);
-    expect(compactionCount).to.equal(1);
-  });
-
-  it("remembers the garbage after a restart, but first observes the load", async () => {
-    await database.write([], { addedBytes: 200e6, obsoleteBytes: 200e6 });
-    scheduler = new CompactionScheduler(database);
+  it("ignores the garbage that an older version has counted", async () => {
+    await database.write([counterRowWrite("c/garbage", 1e12)], INSERT);
     await scheduler.load();
 
-    await runFor(5);
-    await runFor(60, OVERWRITE);
+    await commit(1, DELETE);
     expect(compactionCount).to.equal(0);
-
-    await runFor(20);
-    expect(compactionCount).to.equal(1);
   });
 
-  it("leaves a steady load to LevelDB for an hour at a time", async () => {
-    await runFor(60);
-    await runFor(3500, OVERWRITE);
-    expect(compactionCount).to.equal(0);
-
-    await runFor(3500, OVERWRITE);
-    expect(compactionCount).to.equal(1);
-  });
-
-  it("rewrites at most ten bytes for each byte of a slow load", async () => {
-    const megabytes = 250;
-    for (let count = 0; count < megabytes; count++) {
-      await runFor(1, OVERWRITE);
-      await runFor(30);
-    }
-
-    expect(compactionCount * DATABASE_MEGABYTES).to.be.within(1, 10 * megabytes);
-  });
-
-  it("compacts at once when a steady load has filled the disk", async () => {
-    await runFor(200, OVERWRITE);
-
+  it("compacts a full disk whenever it has new garbage, even without a debt", async () => {
     database.isFull = () => Promise.resolve(true);
-    await scheduler.runIfDue(context);
+    await commit(2, OVERWRITE);
+    await commit(2);
 
-    expect(compactionCount).to.equal(1);
+    expect(compactionCount).to.equal(2);
   });
 });

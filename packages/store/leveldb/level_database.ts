@@ -209,7 +209,7 @@ export class LevelDatabase implements Database {
     if (!this.recovery.isNeeded) {
       await this.#verifyLog();
     }
-    if (!this.recovery.isNeeded && this.#compactions.hasUnsavedCount) {
+    if (!this.recovery.isNeeded && this.#compactions.hasUnsavedDebt) {
       // A failure has been reported, and makes the database reopen below.
       await this.write([], { addedBytes: 0, obsoleteBytes: 0 }).catch(() => undefined);
     }

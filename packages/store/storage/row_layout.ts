@@ -8,7 +8,7 @@
 //     GC       d/<time><key>    empty                      expiry and tombstone purging, by time
 //     size     c/size           number of keys with value  `size` without a scan
 //
-// The engine adds the rows c/garbage, c/id and c/commit/<number>.
+// The engine adds the rows c/debt, c/id and c/commit/<number>.
 //
 // A tombstone has an index row but no value row, so a list never has to skip deleted keys. The
 // index makes comparing versions and accounting for garbage cheap however large the values are.

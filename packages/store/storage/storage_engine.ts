@@ -129,7 +129,7 @@ export class StorageEngine {
       // Each of these can take minutes, so none waits for another.
       this.#startJob("garbage-collection", () => this.#collectGarbage());
       this.#startJob("scrub", () => this.#scrubInBackground());
-      // The scheduler measures the write rate at every call. A failure has been emitted.
+      // The database runs one compaction at a time. A failure has been emitted.
       this.#runTask("compaction", () => this.database.reclaimSpace(this.#work)).catch(
         () => undefined,
       );
