@@ -202,6 +202,25 @@ describe("scan", () => {
     expect(pages.flat()).to.have.members(keys);
   });
 
+  it("does not read all large values of a small prefix for each page", async () => {
+    cluster = await StaticCluster.create(1);
+    const { map } = cluster.node(0);
+    await fill(map, 3_000);
+    const keys = numbered("a/", 40);
+    await Promise.all(keys.map((key) => map.set(key, new Uint8Array(500_000))));
+
+    let valuesRead = 0;
+    const entries = map.entries.bind(map);
+    map.entries = async function* (options) {
+      for await (const entry of entries(options)) {
+        valuesRead++;
+        yield entry;
+      }
+    };
+    expect((await pagesOf({ prefix: "a/", count: 10 }, "one")).flat()).to.have.members(keys);
+    expect(valuesRead).to.be.below(keys.length);
+  });
+
   it("reads few index rows for a small prefix among many keys, and caps a page", async () => {
     cluster = await StaticCluster.create(1);
     const { map } = cluster.node(0);

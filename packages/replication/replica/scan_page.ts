@@ -155,7 +155,7 @@ async function walkIndex(map: VersionedMap, request: ScanRequest): Promise<KeyRa
       const share = matches / rows;
       const rowsToWalk = Math.min(pageLimit(request.count) / share, MAX_SCANNED_ENTRIES);
       const isPrefixCheaper = share * map.size < rowsToWalk;
-      const range = isPrefixCheaper ? await readPrefix(map, request) : undefined;
+      const range = isPrefixCheaper ? await readPrefix(map, request, rowsToWalk) : undefined;
       if (range !== undefined) {
         return range;
       }
@@ -169,7 +169,13 @@ async function walkIndex(map: VersionedMap, request: ScanRequest): Promise<KeyRa
 }
 
 /** Returns undefined if the prefix turns out to be too large to read for one page. */
-async function readPrefix(map: VersionedMap, request: ScanRequest): Promise<KeyRange | undefined> {
+async function readPrefix(
+  map: VersionedMap,
+  request: ScanRequest,
+  rowsToWalk: number,
+): Promise<KeyRange | undefined> {
+  // Every page reads the values again, so they must not cost much more than the walk that they save.
+  const maxBytes = (MAX_SCANNED_BYTES * rowsToWalk) / MAX_SCANNED_ENTRIES;
   const page = new PageBuilder(request);
   let entries = 0;
   let bytes = 0;
@@ -177,7 +183,7 @@ async function readPrefix(map: VersionedMap, request: ScanRequest): Promise<KeyR
   for await (const { key, value } of map.entries({ prefix: request.prefix, snapshot: false })) {
     entries++;
     bytes += value.length;
-    if (entries > MAX_SCANNED_ENTRIES || bytes > MAX_SCANNED_BYTES) {
+    if (entries > MAX_SCANNED_ENTRIES || bytes > maxBytes) {
       return undefined;
     }
     page.add(key);
