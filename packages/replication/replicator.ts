@@ -376,7 +376,7 @@ export class Replicator {
 
   /**
    * Counts keys on their replicas, as long work. It reads the whole index however small the prefix
-   * is. At `quorum` it reflects every write and delete that was acknowledged at `quorum` before.
+   * is. One in-sync replica counts each partition, so even at `quorum` it may miss recent writes.
    *
    * @throws {DndError} `quorum-unavailable`, or `not-ready` at `one`, after 10 s without progress
    */

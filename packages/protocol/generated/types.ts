@@ -2073,7 +2073,7 @@ export declare namespace dnd {
             /** Continues after this key, which must be in the first of the buckets. */
             after: (string|null);
 
-            /** Whether to return the headers, so that the caller can merge replicas that differ. */
+            /** Whether to return the headers, so that the caller can leave some keys out. */
             includeHeaders: boolean;
         }
 
@@ -2091,7 +2091,7 @@ export declare namespace dnd {
                 /** Continues after this key, which must be in the first of the buckets. */
                 after?: (string|null);
 
-                /** Whether to return the headers, so that the caller can merge replicas that differ. */
+                /** Whether to return the headers, so that the caller can leave some keys out. */
                 includeHeaders?: boolean;
 
                 /** Unknown fields preserved while decoding when enabled */

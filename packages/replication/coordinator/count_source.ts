@@ -1,24 +1,20 @@
 // One member as a count sees it (see count.ts), whether it is this node or a peer.
-import { DndError, hasCode } from "@dnd/api";
-import { withTimeout } from "@dnd/async";
+import { DndError } from "@dnd/api";
+import { resultWithin, withTimeout } from "@dnd/async";
 import { bucketOf, BUCKETS_PER_PARTITION, type Messages, type RpcResponse } from "@dnd/protocol";
 import type { NodeContext } from "../peers/context.ts";
 import { inSyncPartitionsOf, type PeerChannel, RPC_TIMEOUT_MS } from "../peers/peer_channel.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
-import { countLive, countLocal, isSelected } from "../replica/count_page.ts";
-import { decodeDigests, handleGetDigests } from "../replica/digests.ts";
-import { trackCoverage } from "../replica/replica.ts";
-import { MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
+import { countLocal } from "../replica/count_page.ts";
 
 type PageRequest = Messages["CountRequest"];
 type Page = RpcResponse<"Count">;
 
 export class CountSource {
   readonly id: string;
-  /** The partitions that the member could serve at the last survey. */
+  /** The partitions that were in sync at the last survey. */
   covered: PartitionSet = PartitionSet.of([]);
-  /** Whether the member lacks the `Count` RPC, and has to send its keys. */
-  isLegacy = false;
+  caughtUp: PartitionSet = PartitionSet.of([]);
   /** When a request has last failed, by the monotonic clock. */
   failedAt = -1;
   readonly #context: NodeContext;
@@ -31,31 +27,21 @@ export class CountSource {
     this.#channel = channel;
   }
 
-  async survey({ requireCaughtUp }: { requireCaughtUp: boolean }): Promise<void> {
-    if (this.#channel === undefined) {
-      this.covered = trackCoverage(this.#context.placement, { requireCaughtUp })();
+  /** Also waits for pending writes: a quorum may have acknowledged them without this member. */
+  async survey(): Promise<void> {
+    const channel = this.#channel;
+    if (channel === undefined) {
+      const { map, placement } = this.#context;
+      await resultWithin(map.writer.flush(), RPC_TIMEOUT_MS);
+      this.covered = placement.states.inSync;
+      this.caughtUp = placement.states.caughtUp;
       return;
     }
 
-    await this.#channel.awaitPendingWrites();
-    const response = await this.#channel.call("Read", { requireCaughtUp, priority: "unpaced" });
-    this.covered = inSyncPartitionsOf(response);
-  }
-
-  /** Returns the bucket digests of partitions, or undefined while they are being rebuilt. */
-  async digests(partitions: number[]): Promise<BigUint64Array | undefined> {
-    try {
-      const response = await (this.#channel?.call("GetDigests", { partitions }) ??
-        handleGetDigests(this.#context, { partitions }));
-      checkInSync(response, partitions);
-      return decodeDigests(response.digests);
-    } catch (error) {
-      if (hasCode(error, "unavailable")) {
-        return undefined;
-      }
-      this.failedAt = performance.now();
-      throw error;
-    }
+    await channel.awaitPendingWrites();
+    const ask = (requireCaughtUp: boolean) =>
+      channel.call("Read", { requireCaughtUp, priority: "unpaced" }).then(inSyncPartitionsOf);
+    [this.covered, this.caughtUp] = await Promise.all([ask(false), ask(true)]);
   }
 
   /** Yields all pages of the requested buckets. */
@@ -63,7 +49,7 @@ export class CountSource {
     try {
       while (request.buckets.length > 0) {
         const page = await this.#page(request);
-        checkInSync(page, partitionsOf(request));
+        checkInSync(page, request);
         yield page;
 
         const { nextCursor } = page;
@@ -87,44 +73,14 @@ export class CountSource {
         withTimeout(countLocal(this.#context, request), { timeoutMs: RPC_TIMEOUT_MS }),
       );
     }
-
-    if (!this.isLegacy) {
-      try {
-        return await this.#channel.call("Count", request);
-      } catch (error) {
-        if (!hasCode(error, "unknown-rpc")) {
-          throw error;
-        }
-        this.isLegacy = true;
-      }
-    }
-    return this.#legacyPage(this.#channel, request);
+    return this.#channel.call("Count", request);
   }
-
-  /** Versions do not tell values from tombstones, so the headers are read as well. */
-  async #legacyPage(channel: PeerChannel, request: PageRequest): Promise<Page> {
-    const { versions, nextCursor, status } = await channel.call("ListVersions", request);
-    const keys = versions.map(({ key }) => key).filter((key) => isSelected(key, request.prefix));
-    const headers: Page["headers"] = [];
-
-    while (keys.length > 0) {
-      const response = await channel.call("Read", {
-        headerKeys: keys.splice(0, MAX_MESSAGE_ENTRIES),
-      });
-      checkInSync(response, partitionsOf(request));
-      headers.push(...response.headers);
-    }
-    return { ...countLive(headers, this.#context.map.clock.now()), headers, nextCursor, status };
-  }
-}
-
-function partitionsOf({ buckets }: PageRequest): number[] {
-  return buckets.map((bucket) => Math.floor(bucket / BUCKETS_PER_PARTITION));
 }
 
 /** A partition that has been handed off or damaged since the survey may have lost its keys. */
-function checkInSync(response: Pick<Page, "status">, partitions: readonly number[]): void {
-  const inSync = inSyncPartitionsOf(response);
+function checkInSync(page: Page, { buckets }: PageRequest): void {
+  const partitions = buckets.map((bucket) => Math.floor(bucket / BUCKETS_PER_PARTITION));
+  const inSync = inSyncPartitionsOf(page);
   const lost = partitions.find((partition) => !inSync.has(partition));
   if (lost !== undefined) {
     throw new DndError("not-ready", `A replica of partition ${lost} is no longer in sync`);

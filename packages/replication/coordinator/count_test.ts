@@ -1,7 +1,5 @@
-import { DndError } from "@dnd/api";
 import { sleep } from "@dnd/async";
 import { decode } from "@dnd/protocol";
-import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import {
   applyOperation,
@@ -93,25 +91,6 @@ describe("count", () => {
       await applyOperation(cluster.node(0), { op: "increment", key: "c", by: 1 }, patiently());
       expect(await countKeys({ prefix: "" })).to.include({ keyCount: 92 });
     });
-
-    for (const [peers, refused, code] of [
-      ["lack the RPC", "Count", "unknown-rpc"],
-      ["have no digests", "GetDigests", "unavailable"],
-    ] as const) {
-      it(`sees deletes that a replica has missed if the peers ${peers}`, async () => {
-        for (const key of KEYS.slice(10, 50)) {
-          const { first, second } = cluster.rolesFor(key);
-          const tombstone = createEntry({ key }, Date.now() + 1_000);
-          await Promise.all([first, second].map(({ map }) => map.merge([tombstone])));
-        }
-        cluster.network.intercept = ({ name }) => {
-          if (name === refused) {
-            throw new DndError(code, "Refused");
-          }
-        };
-        expect(await countKeys()).to.deep.equal({ keyCount: 50, expiringCount: 10 });
-      });
-    }
 
     for (const r of ["one", "quorum"] as const) {
       it(`replaces a replica that hangs midway, at ${r}`, async () => {

@@ -24,6 +24,14 @@ describe("list", () => {
   afterEach(() => cluster[Symbol.asyncDispose]());
 
   it("returns every key of the cluster once, in order, page by page", async () => {
+    // Half of the partitions have no caught-up replica, and need a quorum.
+    for (const { placement } of cluster.nodes) {
+      placement.transition(
+        "markStale",
+        placement.states.inSync.toArray().filter((partition) => partition % 2 === 0),
+      );
+    }
+
     const listed: string[] = [];
     let after: string | undefined = "";
     while (after !== undefined && listed.length <= keys.length) {

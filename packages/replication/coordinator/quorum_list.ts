@@ -12,29 +12,28 @@
 import { DndError } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type ListedEntry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
+import type { Peer } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
+import { inSyncPartitionsOf } from "../peers/peer_channel.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import {
   compareKeys,
   listLocal,
   type ListRequest,
   type ListResult,
+  lowerCursor,
   type PartialList,
 } from "../replica/list_page.ts";
 import { toClientEntry } from "../replica/replica.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
-import { LIST_HEDGE_DELAY_MS, listRemote, lowerCursor } from "./list.ts";
 import { awaitQuorum, isCoveredByQuorum, requiredResponses } from "./quorum.ts";
 import { readDisputed } from "./read.ts";
 
 /** A value may have grown since it was listed, so the size of a page is checked between groups. */
 const KEYS_PER_READ_GROUP = 64;
 
-/**
- * Every replica is asked for every partition. A page that omits a partition declares its replica
- * out of sync, which makes the quorum smaller.
- */
-const EVERY_PARTITION = PartitionSet.of(ALL_PARTITIONS);
+/** How long the coordinator waits for one peer before it also queries the next. */
+export const LIST_HEDGE_DELAY_MS = 1_000;
 
 /** The pages of a quorum of every partition, by member id. All are complete up to `upTo`. */
 interface Listings {
@@ -59,8 +58,9 @@ export async function listQuorum(
   context: NodeContext,
   request: ListRequest,
   signal: AbortSignal,
+  partitions: PartitionSet = PartitionSet.of(ALL_PARTITIONS),
 ): Promise<ListResult> {
-  const listings = await listVersions(context, request, signal);
+  const listings = await listVersions(context, request, signal, partitions);
   const { candidates, nextCursor } = compareListings(listings, request);
   const known = request.includeValues
     ? await fetchValues(context, request, listings, candidates)
@@ -89,11 +89,15 @@ export async function listQuorum(
   };
 }
 
-/** Collects pages until every partition has a quorum. One page counts for many partitions. */
+/**
+ * Collects pages until each of the partitions has a quorum. Every replica is asked for all of them:
+ * a page that omits a partition declares its replica out of sync, which makes the quorum smaller.
+ */
 async function listVersions(
   context: NodeContext,
   request: ListRequest,
   signal: AbortSignal,
+  partitions: PartitionSet,
 ): Promise<Listings> {
   const { placement } = context;
   const { r = "quorum" } = request;
@@ -108,8 +112,8 @@ async function listVersions(
     const limit = Math.ceil((request.limit * placement.states.inSync.size) / PARTITION_COUNT);
     const page =
       peer === undefined
-        ? await listLocal(context, { ...range, limit }, EVERY_PARTITION)
-        : await listRemote(context, peer, { ...range, includeValues: false }, EVERY_PARTITION);
+        ? await listLocal(context, { ...range, limit }, partitions)
+        : await listRemote(context, peer, { ...range, includeValues: false }, partitions);
     pages.set(id, page);
     upTo = lowerCursor(upTo, page.nextCursor);
     return page;
@@ -127,7 +131,7 @@ async function listVersions(
   await resultWithin(requestPage(placement.self.id), LIST_HEDGE_DELAY_MS);
 
   while (true) {
-    const partition = ALL_PARTITIONS.find(lacksQuorum);
+    const partition = partitions.toArray().find(lacksQuorum);
     if (partition === undefined) {
       // The copy keeps out the responses to hedged requests that arrive later.
       return { pages: new Map(pages), upTo };
@@ -235,4 +239,19 @@ async function readNewest(
     size: value.length,
     value: request.includeValues ? value : undefined,
   };
+}
+
+export async function listRemote(
+  { rpc }: NodeContext,
+  peer: Peer,
+  request: ListRequest,
+  partitions: PartitionSet,
+): Promise<PartialList> {
+  await rpc.to(peer).awaitPendingWrites();
+  const response = await rpc
+    .to(peer)
+    .call("List", { ...request, partitions: partitions.toBytes() });
+
+  const { entries, nextCursor } = response;
+  return { entries, nextCursor, covered: inSyncPartitionsOf(response) };
 }

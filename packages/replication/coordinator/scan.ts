@@ -22,7 +22,6 @@ import {
   scanLocal,
   type ScanRequest,
 } from "../replica/scan_page.ts";
-import { LIST_HEDGE_DELAY_MS } from "./list.ts";
 import {
   awaitQuorum,
   isCoveredByQuorum,
@@ -30,6 +29,7 @@ import {
   needsQuorum,
   requiredResponses,
 } from "./quorum.ts";
+import { LIST_HEDGE_DELAY_MS } from "./quorum_list.ts";
 import { type CoordinatorReadOptions, queryQuorum, readDisputed } from "./read.ts";
 
 const POSITIONS_PER_PARTITION = BUCKETS_PER_PARTITION * POSITIONS_PER_BUCKET;

@@ -23,7 +23,7 @@ export interface KeyCount {
   expiringCount: number;
 }
 
-export function isSelected(key: string, prefix: string): boolean {
+function isSelected(key: string, prefix: string): boolean {
   return key.startsWith(prefix) && !isInternalKey(key);
 }
 

@@ -118,3 +118,8 @@ export function compareKeys(a: string, b: string): number {
   }
   return a < b ? -1 : Number(a > b);
 }
+
+/** Returns the cursor of the page that ends first. The last page has none. */
+export function lowerCursor(a: string | undefined, b: string | undefined): string | undefined {
+  return a === undefined || (b !== undefined && compareKeys(b, a) < 0) ? b : a;
+}

@@ -44,9 +44,9 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "full-disk-partial-write",
   },
   "a list from full disks includes deleted keys": {
-    file: "replication/coordinator/list.ts",
-    original: "? [] : [entry]",
-    replacement: "? [entry] : [entry]",
+    file: "replication/coordinator/quorum_list.ts",
+    original: "isUnanimous ? entry : undefined",
+    replacement: "entry",
     caughtBy: "full-disk-missed-delete",
   },
   "a full disk fails an anti-entropy session": {
@@ -313,22 +313,16 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     replacement: "false",
     caughtBy: "scan-after-partial-delete",
   },
-  "count: one replica decides at quorum": {
+  "count: an isolated node answers at quorum": {
     file: "replication/coordinator/count.ts",
-    original: "isCoveredByQuorum(placement, responses, partition, required)",
+    original: "isCoveredByQuorum(placement, surveyed, partition, required)",
     replacement: "true",
     caughtBy: "count-through-stale-replica",
   },
-  "count: the digests are not compared": {
+  "count: a caught-up replica is not preferred": {
     file: "replication/coordinator/count.ts",
-    original: "digests[index] === first?.[index]",
-    replacement: "true",
-    caughtBy: "count-through-stale-replica",
-  },
-  "count: any header of a key decides": {
-    file: "replication/coordinator/count.ts",
-    original: "supersedes(header, newest.get(header.key))",
-    replacement: "true",
+    original: " || rankOf(a) - rankOf(b)",
+    replacement: "",
     caughtBy: "count-through-stale-replica",
   },
   "count: a partition that has been handed off is counted": {

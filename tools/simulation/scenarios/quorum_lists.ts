@@ -141,9 +141,8 @@ export const QUORUM_LIST_SCENARIOS: readonly Scenario[] = [
   },
   {
     id: "count-through-stale-replica",
-    title: "counts at quorum through any node while one replica is stale",
-    size: 4,
-    replicationFactor: 3,
+    title: "refuses a count on an isolated node, and counts on the replicas that are caught up",
+    size: 3,
     async run({ network, nodes }, [stale, writer]) {
       await writeAll(writer, BEFORE, "all");
       network.isolate([stale]);
@@ -152,9 +151,11 @@ export const QUORUM_LIST_SCENARIOS: readonly Scenario[] = [
       await writeAll(writer, swapped, "quorum");
       await assertFails(assertCount(stale, swapped), "quorum-unavailable");
 
+      await stale.stop();
       network.heal();
-      const repairs = ["Replicate", "Repair", "ListVersions", "FetchPartitions"];
+      const repairs = ["Replicate", "Copy", ...ANTI_ENTROPY];
       const release = network.hold(({ name }) => repairs.includes(name));
+      await stale.start();
       for (const node of nodes) {
         await assertCount(node, swapped);
       }
