@@ -1,6 +1,6 @@
 // Counting keys without sending them. One in-sync replica counts each partition, preferably a
 // caught-up one, so the result lacks the writes and deletes that this replica has missed. At
-// `quorum`, a quorum must also be reachable, or an isolated node would report its old count forever.
+// `quorum`, a quorum must also be reachable, or an isolated node would keep its old count forever.
 //
 // A count proceeds in *rounds*. Each surveys the members, and divides the remaining partitions into
 // *chunks* with the same replica. A chunk is counted entirely, or else left for the next round.

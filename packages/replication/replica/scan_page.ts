@@ -174,7 +174,7 @@ async function readPrefix(
   request: ScanRequest,
   rowsToWalk: number,
 ): Promise<KeyRange | undefined> {
-  // Every page reads the values again, so they must not cost much more than the walk that they save.
+  // Every page reads the values again, so they must not cost much more than the walk would.
   const maxBytes = (MAX_SCANNED_BYTES * rowsToWalk) / MAX_SCANNED_ENTRIES;
   const page = new PageBuilder(request);
   let entries = 0;

@@ -11,7 +11,7 @@
 //   synchronous, so it may block the event loop as `getSync` does.
 //
 // A page ends with the row that reaches its limit of rows or bytes. Nothing is predicted from the
-// sizes of earlier rows, so a row is read twice whatever its size, or three times if it starts a page.
+// sizes of earlier rows, so any row is read twice, or three times if it starts a page.
 import {
   type Row,
   type RowRange,
