@@ -70,7 +70,7 @@ export class EwmaRate {
   }
 }
 
-/** Returns the issues that do not depend on a round of anti-entropy. */
+/** Returns the issues that do not depend on a cycle of anti-entropy. */
 export async function localIssues({ map, placement, rpc }: NodeContext): Promise<Issue[]> {
   const issues: Issue[] = [];
 

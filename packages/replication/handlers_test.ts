@@ -57,8 +57,8 @@ describe("RPC handlers", () => {
     expect([refused?.status, accepted?.status]).to.deep.equal(["rejected", "fulfilled"]);
   });
 
-  it("count a stale replica in a quorum read, but not in a plain read", async () => {
-    server.placement.transition("markStale", ALL_PARTITIONS);
+  it("count a lagging replica in a quorum read, but not in a plain read", async () => {
+    server.placement.transition("markLagging", ALL_PARTITIONS);
 
     expect(await channel.read("k", "entry")).to.include({ isInSync: true });
     expect(await channel.read("k", "entry", { requireCaughtUp: true })).to.include({

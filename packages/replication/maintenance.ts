@@ -1,9 +1,9 @@
-// The background loop of a node. Each round runs discovery, anti-entropy and rebalancing in turn:
+// The background loop of a node. Each cycle runs discovery, anti-entropy and rebalancing in turn:
 //
 //     recover a lost routing table -> start bootstraps -> sync with peers -> finish transfers
 //
 // Rebalancing tells anti-entropy which partitions to sync with which peers, and decides from the
-// results which transfers are complete. A round also starts the work that runs beside the loop:
+// results which transfers are complete. A cycle also starts the work that runs beside the loop:
 // hints, the sweep of registers, bulk copies and purges.
 import { setMaxListeners } from "node:events";
 import type { Issue } from "@dnd/api";
@@ -26,7 +26,7 @@ import { waitForDigests } from "./replica/digests.ts";
 import { publicReason } from "./rpc/transport.ts";
 import { TransferProgress } from "./transfer_progress.ts";
 
-const ROUND_INTERVAL_MS = 1_000;
+const CYCLE_INTERVAL_MS = 1_000;
 
 /** The shorter interval while repairs are waiting. */
 const BACKLOG_INTERVAL_MS = 100;
@@ -56,7 +56,7 @@ export class MaintenanceLoop {
   readonly #shutdown = new AbortController();
   readonly #stopPauseDetector: () => void;
   readonly #running: Promise<void>;
-  #lastRoundError: Error | undefined;
+  #lastCycleError: Error | undefined;
   #hasCaughtUp = false;
   #hasWakeUpRequest = false;
   #interruptSleep = (): void => {};
@@ -76,7 +76,7 @@ export class MaintenanceLoop {
     this.#replacement = new ReplacementMonitor(context, heartbeats, replacement);
     this.#sweeper = new RegisterSweeper(context);
     this.#stopPauseDetector = detectPauses(() => {
-      context.placement.transition("markStale", ALL_PARTITIONS);
+      context.placement.transition("markLagging", ALL_PARTITIONS);
       this.restartDiscovery();
       this.#replacement.restartTimers();
     });
@@ -93,7 +93,7 @@ export class MaintenanceLoop {
     const isPending = (partition: number) =>
       needsTransfer(this.#context, partition) ||
       placement.states.isPurging(partition) ||
-      placement.states.stateOf(partition) === "stale";
+      placement.states.stateOf(partition) === "lagging";
     return ALL_PARTITIONS.filter(isPending).length;
   }
 
@@ -114,7 +114,7 @@ export class MaintenanceLoop {
     return this.#hasCaughtUp || this.partitionsBehind === 0;
   }
 
-  /** The unreachable peers, and what kept the last round from finishing its work. */
+  /** The unreachable peers, and what kept the last cycle from finishing its work. */
   get issues(): Issue[] {
     const { placement, rpc } = this.#context;
     const unreachable = placement.peers.filter(
@@ -126,8 +126,8 @@ export class MaintenanceLoop {
 
     const issues = [...peerIds].flatMap((id) => this.#peerIssue(id) ?? []);
     issues.push(...this.#replacement.issues);
-    if (this.#lastRoundError !== undefined) {
-      const message = `Anti-entropy failed: ${publicReason(this.#lastRoundError)}`;
+    if (this.#lastCycleError !== undefined) {
+      const message = `Anti-entropy failed: ${publicReason(this.#lastCycleError)}`;
       issues.unshift({ code: "sync-failed", message });
     }
     return [...issues, ...this.#progress.issues(issues)];
@@ -149,7 +149,7 @@ export class MaintenanceLoop {
     this.#antiEntropy.discardSessionsInFlight();
   }
 
-  /** Starts the next round without delay, because the members or the assignment have changed. */
+  /** Starts the next cycle without delay, because the members or the assignment have changed. */
   wakeUp(): void {
     this.#antiEntropy.membersChanged();
     this.#replacement.membersChanged();
@@ -157,7 +157,7 @@ export class MaintenanceLoop {
     this.#interruptSleep();
   }
 
-  /** Abandons the current round, and stops the loop. */
+  /** Abandons the current cycle, and stops the loop. */
   async close(): Promise<void> {
     this.#stopPauseDetector();
     this.#shutdown.abort();
@@ -170,17 +170,17 @@ export class MaintenanceLoop {
   async #run(): Promise<void> {
     const { signal } = this.#shutdown;
     while (!signal.aborted) {
-      let delayMs = ROUND_INTERVAL_MS;
+      let delayMs = CYCLE_INTERVAL_MS;
       try {
-        delayMs = await this.#runRound(signal);
-        this.#lastRoundError = undefined;
+        delayMs = await this.#runCycle(signal);
+        this.#lastCycleError = undefined;
       } catch (error) {
         if (signal.aborted) {
           return;
         }
-        // The disk may be full or failing. The next round tries again.
-        this.#lastRoundError = error as Error;
-        this.#context.events.emit("syncFailure", { error: this.#lastRoundError });
+        // The disk may be full or failing. The next cycle tries again.
+        this.#lastCycleError = error as Error;
+        this.#context.events.emit("syncFailure", { error: this.#lastCycleError });
       }
 
       this.#hasCaughtUp = this.hasCaughtUp;
@@ -188,8 +188,8 @@ export class MaintenanceLoop {
     }
   }
 
-  /** Returns the delay before the next round, in milliseconds. */
-  async #runRound(signal: AbortSignal): Promise<number> {
+  /** Returns the delay before the next cycle, in milliseconds. */
+  async #runCycle(signal: AbortSignal): Promise<number> {
     const { map, placement } = this.#context;
     this.#hintDelivery.start();
     if (placement.hasUnsavedChanges) {
@@ -198,23 +198,23 @@ export class MaintenanceLoop {
 
     // Until it has met a peer, this node would consider every partition assigned to itself.
     if (placement.peers.length === 0 && !this.#discovery.isComplete) {
-      return ROUND_INTERVAL_MS;
+      return CYCLE_INTERVAL_MS;
     }
     if (!placement.hasJoined) {
       await this.#discovery.recoverRoutingTable(signal);
     }
     if (!placement.hasJoined) {
-      return ROUND_INTERVAL_MS;
+      return CYCLE_INTERVAL_MS;
     }
     await placement.computeAssignment();
-    this.#progress.startRound();
+    this.#progress.startCycle();
     await this.#rebalancer.startBootstraps();
     this.#sweeper.runIfDue(signal);
 
     const canPull = !(await map.disk.isFull());
     await waitForDigests(map);
-    const plan = this.#rebalancer.planRound({ canPull, signal }, this.#hasHeardFromAllPeers);
-    const { sessions, hasBacklog } = await this.#antiEntropy.runRound(plan);
+    const plan = this.#rebalancer.planCycle({ canPull, signal }, this.#hasHeardFromAllPeers);
+    const { sessions, hasBacklog } = await this.#antiEntropy.runCycle(plan);
 
     if (this.#discovery.isComplete) {
       this.#serveIsolatedPartitions({ isDiskFull: !canPull });
@@ -235,7 +235,7 @@ export class MaintenanceLoop {
     if (hasProgressed) {
       return 0;
     }
-    return hasBacklog ? BACKLOG_INTERVAL_MS : ROUND_INTERVAL_MS;
+    return hasBacklog ? BACKLOG_INTERVAL_MS : CYCLE_INTERVAL_MS;
   }
 
   get #hasHeardFromAllPeers(): boolean {
@@ -243,15 +243,15 @@ export class MaintenanceLoop {
   }
 
   /**
-   * Marks a stale replica as caught up if no other replica is alive to catch up from, so that plain
-   * reads stay available. With a full disk, this node may have refused writes for days, so it then
-   * does that only for the partitions of which it is the sole replica.
+   * Marks a lagging replica as caught up if no other replica is alive to catch up from, so that
+   * plain reads stay available. With a full disk, this node may have refused writes for days, so it
+   * then does that only for the partitions of which it is the sole replica.
    */
   #serveIsolatedPartitions({ isDiskFull }: { isDiskFull: boolean }): void {
     const { placement } = this.#context;
     const isolated = ALL_PARTITIONS.filter(
       (partition) =>
-        placement.states.stateOf(partition) === "stale" &&
+        placement.states.stateOf(partition) === "lagging" &&
         placement.liveReplicas(partition).length === 0 &&
         (!isDiskFull || placement.routingTable.replicasOf(partition).length === 1),
     );

@@ -37,7 +37,7 @@ export class TransferProgress {
   readonly #pending = new Map<PartitionKind, { task: Task; partitions: Set<number> }>();
   readonly #timer: NodeJS.Timeout;
   /** What has happened since the last check. */
-  #period = { startedAt: performance.now(), hasNewRound: false, hasRepaired: false };
+  #period = { startedAt: performance.now(), hasNewCycle: false, hasRepaired: false };
   #idleChecks = 0;
   #cause: string | undefined;
 
@@ -52,8 +52,8 @@ export class TransferProgress {
   }
 
   /** Updates the tasks from the states of the partitions. */
-  startRound(): void {
-    this.#period.hasNewRound = true;
+  startCycle(): void {
+    this.#period.hasNewCycle = true;
     const pending = ALL_PARTITIONS.filter((partition) => this.#kindOf(partition) !== undefined);
 
     for (const kind of PARTITION_KINDS) {
@@ -76,8 +76,8 @@ export class TransferProgress {
     }
   }
 
-  /** @param roundIssues those of the maintenance loop, of which the first may be the cause */
-  issues(roundIssues: readonly Issue[]): Issue[] {
+  /** @param cycleIssues those of the maintenance loop, of which the first may be the cause */
+  issues(cycleIssues: readonly Issue[]): Issue[] {
     const tasks = this.#tasks;
     if (this.#idleChecks < IDLE_CHECKS_OF_STALL || tasks.length === 0) {
       return [];
@@ -86,7 +86,7 @@ export class TransferProgress {
     const error = tasks.find((task) => task.error !== undefined)?.error;
     const cause =
       this.#cause ??
-      roundIssues[0]?.message ??
+      cycleIssues[0]?.message ??
       (error === undefined ? "Too few replicas are reachable and in sync" : publicReason(error));
     const kinds = [...new Set(tasks.map(({ kind }) => kind))].join(", ");
     const message = `The transfer (${kinds}) has not advanced for over a minute: ${cause}`;
@@ -107,7 +107,7 @@ export class TransferProgress {
     const { map, placement } = this.#context;
     const state = placement.states.stateOf(partition);
     if (!needsTransfer(this.#context, partition)) {
-      return state === "stale" ? "catch-up" : undefined;
+      return state === "lagging" ? "catch-up" : undefined;
     }
     if (placement.shouldReplicate(partition)) {
       return "bootstrap";
@@ -120,8 +120,8 @@ export class TransferProgress {
 
   async #check(): Promise<void> {
     const { map } = this.#context;
-    const { startedAt, hasNewRound, hasRepaired } = this.#period;
-    this.#period = { startedAt: performance.now(), hasNewRound: false, hasRepaired: false };
+    const { startedAt, hasNewCycle, hasRepaired } = this.#period;
+    this.#period = { startedAt: performance.now(), hasNewCycle: false, hasRepaired: false };
 
     const tasks = this.#tasks;
     const hasAdvanced = tasks.some(({ done, advancedAt }) => done > 0 && advancedAt >= startedAt);
@@ -130,11 +130,11 @@ export class TransferProgress {
       return;
     }
 
-    // Partitions finish only at the end of a round. Its repairs do not count as an advance,
+    // Partitions finish only at the end of a cycle. Its repairs do not count as an advance,
     // because routine anti-entropy would then hide every stall.
-    const isInLongRound = hasRepaired && !hasNewRound;
+    const isInLongCycle = hasRepaired && !hasNewCycle;
     const isRebuildingDigests = map.digests === undefined && map.digestsError === undefined;
-    if (isInLongRound || isRebuildingDigests) {
+    if (isInLongCycle || isRebuildingDigests) {
       return;
     }
 

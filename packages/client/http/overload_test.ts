@@ -24,7 +24,7 @@ function scriptedClient(
 }
 
 describe("a client of an overloaded node", () => {
-  it("retries for more rounds than after a failure", async () => {
+  it("retries for more rotations than after a failure", async () => {
     const stored = new Response(null, { headers: { etag: '"1"' } });
     const { client } = scriptedClient([rejection(), rejection(), rejection(), stored]);
 

@@ -1,7 +1,8 @@
 // Failover and retries. Any node can coordinate any request, so the transport stays with one node
-// until that node fails, then moves to the next URL. It tries the URLs in rounds, with exponential
-// backoff and jitter between rounds, and all attempts of a request share one deadline. Failures end
-// a request after a few rounds. Overload (429) is expected to pass, so only the deadline ends it.
+// until that node fails, then moves to the next URL. It tries the URLs in rotations, with
+// exponential backoff and jitter between rotations, and all attempts of a request share one
+// deadline. Failures end a request after a few rotations. Overload (429) is expected to pass, so
+// only the deadline ends it.
 import { DndError } from "@dnd/api";
 import { Backoff, Deadline, sleep } from "@dnd/async";
 import type { HttpClient, HttpResponse } from "./http_client.ts";
@@ -9,7 +10,7 @@ import type { ApiRequest, ApiResponse } from "./request.ts";
 import { requestError, responseError, unreachableError } from "./request_errors.ts";
 
 /** How many times a request is tried on each URL, unless a node is overloaded. */
-const MAX_ROUNDS = 3;
+const MAX_ROTATIONS = 3;
 
 export interface TransportOptions {
   /** At least one base URL, without a trailing slash. */
@@ -135,8 +136,8 @@ export class Transport {
     const { timeoutMs: totalMs = this.defaultTimeoutMs, overloadTimeoutMs } = request;
     const backoff = new Backoff(Math.max(totalMs, overloadTimeoutMs ?? 0));
     let endsAt = performance.now() + totalMs;
-    let failedRounds = 0;
-    /** The last 429 of the current round. */
+    let failedRotations = 0;
+    /** The last 429 of the current rotation. */
     let rejection: DndError | undefined;
     // A read keeps half of its time for another node, in case this one hangs. A write that timed
     // out cannot be retried, so it gets all the time.
@@ -175,8 +176,8 @@ export class Transport {
         if (error.status === 429) {
           rejection = error;
         }
-        const isEndOfRound = attemptCount % urlCount === 0;
-        if (!isEndOfRound) {
+        const isEndOfRotation = attemptCount % urlCount === 0;
+        if (!isEndOfRotation) {
           continue;
         }
 
@@ -186,8 +187,8 @@ export class Transport {
           throw reason;
         }
         if (rejection === undefined) {
-          failedRounds++;
-          if (failedRounds >= MAX_ROUNDS || performance.now() + delayMs >= endsAt) {
+          failedRotations++;
+          if (failedRotations >= MAX_ROTATIONS || performance.now() + delayMs >= endsAt) {
             throw error;
           }
         } else if (overloadTimeoutMs !== undefined) {

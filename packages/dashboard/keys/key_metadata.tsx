@@ -102,7 +102,7 @@ function ReplicaState(props: {
     return <span class="warning">missing</span>;
   }
   if (etag !== props.latestEtag) {
-    return <span class="warning">stale</span>;
+    return <span class="warning">outdated</span>;
   }
 
   return <span class="ok">up to date</span>;

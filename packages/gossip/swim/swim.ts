@@ -219,7 +219,7 @@ export class Swim {
   }
 
   #reconnectAndReap(): void {
-    this.#reconnector.runRound();
+    this.#reconnector.tick();
     this.#foreignNodes.report();
     reapMembers(this.#context);
   }

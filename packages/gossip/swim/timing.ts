@@ -10,7 +10,7 @@ export interface Timing {
   readonly minProbeTimeoutMs: number;
   readonly maxProbeTimeoutMs: number;
 
-  /** The time between gossip rounds while there are updates to disseminate. */
+  /** The time between gossip ticks while there are updates to disseminate. */
   readonly gossipIntervalMs: number;
 
   /** The minimum suspicion timeout, in probe intervals, in a cluster of up to ten members. */

@@ -5061,7 +5061,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ListRequest.prototype.partitions = $util.newBuffer([]);
             ListRequest.prototype.includeValues = false;
             ListRequest.prototype.upTo = null;
-            ListRequest.prototype.allowStale = null;
+            ListRequest.prototype.allowLagging = null;
             ListRequest.prototype.priority = null;
 
             let $oneOfFields;
@@ -5073,8 +5073,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             });
 
             // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(ListRequest.prototype, "_allowStale", {
-                get: $util.oneOfGetter($oneOfFields = ["allowStale"]),
+            $Object.defineProperty(ListRequest.prototype, "_allowLagging", {
+                get: $util.oneOfGetter($oneOfFields = ["allowLagging"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -5103,8 +5103,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(40).bool(message.includeValues);
                 if (message.upTo != null && $Object.hasOwnProperty.call(message, "upTo"))
                     writer.uint32(50).string(message.upTo);
-                if (message.allowStale != null && $Object.hasOwnProperty.call(message, "allowStale"))
-                    writer.uint32(56).bool(message.allowStale);
+                if (message.allowLagging != null && $Object.hasOwnProperty.call(message, "allowLagging"))
+                    writer.uint32(56).bool(message.allowLagging);
                 if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
                     writer.uint32(74).string(message.priority);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -5195,8 +5195,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     case 7: {
                             if (wireType !== 0)
                                 break;
-                            message.allowStale = reader.bool();
-                            message._allowStale = "allowStale";
+                            message.allowLagging = reader.bool();
+                            message._allowLagging = "allowLagging";
                             continue;
                         }
                     case 9: {
@@ -5253,8 +5253,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.includeValues = $Boolean(object.includeValues);
                 if (object.upTo != null)
                     message.upTo = $String(object.upTo);
-                if (object.allowStale != null)
-                    message.allowStale = $Boolean(object.allowStale);
+                if (object.allowLagging != null)
+                    message.allowLagging = $Boolean(object.allowLagging);
                 if (object.priority != null)
                     message.priority = $String(object.priority);
                 return message;
@@ -5293,8 +5293,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.includeValues = message.includeValues;
                 if (message.upTo != null && $Object.hasOwnProperty.call(message, "upTo"))
                     object.upTo = message.upTo;
-                if (message.allowStale != null && $Object.hasOwnProperty.call(message, "allowStale"))
-                    object.allowStale = message.allowStale;
+                if (message.allowLagging != null && $Object.hasOwnProperty.call(message, "allowLagging"))
+                    object.allowLagging = message.allowLagging;
                 if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
                     object.priority = message.priority;
                 return object;

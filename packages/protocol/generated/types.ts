@@ -1397,8 +1397,8 @@ export declare namespace dnd {
             keys: string[];
 
             /**
-             * Leaves the partitions for which the receiver is stale out of `status.in_sync_partitions`. Set
-             * this when reading for a client, because a stale replica may return an outdated result.
+             * Leaves the partitions for which the receiver is lagging out of `status.in_sync_partitions`. Set
+             * this when reading for a client, because a lagging replica may return an outdated result.
              */
             requireCaughtUp: boolean;
 
@@ -1421,8 +1421,8 @@ export declare namespace dnd {
                 keys?: string[];
 
                 /**
-                 * Leaves the partitions for which the receiver is stale out of `status.in_sync_partitions`. Set
-                 * this when reading for a client, because a stale replica may return an outdated result.
+                 * Leaves the partitions for which the receiver is lagging out of `status.in_sync_partitions`. Set
+                 * this when reading for a client, because a lagging replica may return an outdated result.
                  */
                 requireCaughtUp?: boolean;
 
@@ -1752,8 +1752,8 @@ export declare namespace dnd {
             /** Selects keys less than or equal to this one. */
             upTo: (string|null);
 
-            /** Also covers the partitions for which the receiver is stale. */
-            allowStale: (boolean|null);
+            /** Also covers the partitions for which the receiver is lagging. */
+            allowLagging: (boolean|null);
 
             /** See "Priorities" in SPEC.md. Default: `client`. */
             priority: (string|null);
@@ -1785,8 +1785,8 @@ export declare namespace dnd {
                 /** Selects keys less than or equal to this one. */
                 upTo?: (string|null);
 
-                /** Also covers the partitions for which the receiver is stale. */
-                allowStale?: (boolean|null);
+                /** Also covers the partitions for which the receiver is lagging. */
+                allowLagging?: (boolean|null);
 
                 /** See "Priorities" in SPEC.md. Default: `client`. */
                 priority?: (string|null);

@@ -1,8 +1,8 @@
-// Decides, in each round, which peers to sync with and which partitions to repair.
+// Decides, in each cycle, which peers to sync with and which partitions to repair.
 //
 // Routine anti-entropy takes turns among the peers whose last heartbeat has shown a difference, one
-// per round. A stale partition is synced with all its replicas in every round, and one that is
-// being transferred with the partners that the round's plan names.
+// per cycle. A lagging partition is synced with all its replicas in every cycle, and one that is
+// being transferred with the partners that the cycle's plan names.
 import { hasCode } from "@dnd/api";
 import type { Priority } from "@dnd/async";
 import pLimit from "p-limit";
@@ -23,12 +23,12 @@ import {
 } from "./sync.ts";
 
 /**
- * Sessions run concurrently to keep a round short, because a draining replica refuses writes until
- * the round ends.
+ * Sessions run concurrently to keep a cycle short, because a draining replica refuses writes until
+ * the cycle ends.
  */
 const MAX_CONCURRENT_SESSIONS = 8;
 
-/** A round waits for all its sessions, so this is also how long one peer can hold it up. */
+/** A cycle waits for all its sessions, so this is also how long one peer can hold it up. */
 const MAX_RPC_TIMEOUT_MS = 4 * RPC_TIMEOUT_MS;
 
 /** How long a partition is left alone after a repair found nothing to transfer. */
@@ -68,7 +68,7 @@ interface PeerSyncState {
   readonly unreadable: Set<number>;
 }
 
-/** The sessions that the transfer of one partition needs in a round. */
+/** The sessions that the transfer of one partition needs in a cycle. */
 export interface TransferSessions {
   /** The ids of the peers. */
   readonly syncWith: ReadonlySet<string>;
@@ -78,26 +78,26 @@ export interface TransferSessions {
   readonly awaitsCopy: boolean;
 }
 
-export interface RoundPlan<T extends TransferSessions = TransferSessions> {
+export interface CyclePlan<T extends TransferSessions = TransferSessions> {
   /** All unfinished transfers, including those that have to wait, by partition. */
   transfers: ReadonlyMap<number, T>;
   /** Whether the disk has space for entries from peers. */
   canPull: boolean;
-  /** Abandons the round. */
+  /** Abandons the cycle. */
   signal: AbortSignal;
 }
 
-export interface RoundResult {
+export interface CycleResult {
   /** The results of the sessions that succeeded, by peer id. */
   sessions: Map<string, SyncResult>;
-  /** Whether partitions that are due for repair were left to the next round. */
+  /** Whether partitions that are due for repair were left to the next cycle. */
   hasBacklog: boolean;
 }
 
-interface Round extends RoundPlan, RoundResult {
+interface Cycle extends CyclePlan, CycleResult {
   shared: SharedRepairs;
   /**
-   * `unpaced` if a registered partition refuses writes until the round ends. Such a round
+   * `unpaced` if a registered partition refuses writes until the cycle ends. Such a cycle
    * leaves all other repairs to the next one.
    */
   priority: Priority;
@@ -155,7 +155,7 @@ export class AntiEntropyScheduler {
     this.#generation++;
   }
 
-  async runRound(plan: RoundPlan): Promise<RoundResult> {
+  async runCycle(plan: CyclePlan): Promise<CycleResult> {
     const { map, placement } = this.#context;
     if (map.digests === undefined) {
       return { sessions: new Map(), hasBacklog: map.digestsError === undefined };
@@ -165,7 +165,7 @@ export class AntiEntropyScheduler {
     const isRefusingWrites = placement.states.draining.some(
       (partition) => placement.states.stateOf(partition) !== "absent",
     );
-    const round: Round = {
+    const cycle: Cycle = {
       ...plan,
       sessions: new Map(),
       hasBacklog: false,
@@ -174,7 +174,7 @@ export class AntiEntropyScheduler {
       priority: isRefusingWrites ? "unpaced" : "paced",
     };
     const pending = ALL_PARTITIONS.filter(
-      (partition) => plan.transfers.has(partition) || this.#isStale(partition),
+      (partition) => plan.transfers.has(partition) || this.#isLagging(partition),
     );
 
     const sessions: Promise<void>[] = [];
@@ -186,7 +186,7 @@ export class AntiEntropyScheduler {
         if (transfer?.syncWith.has(peer.id) === true) {
           return true;
         }
-        const isCatchingUp = transfer === undefined && this.#isStale(partition);
+        const isCatchingUp = transfer === undefined && this.#isLagging(partition);
         const isSyncWanted =
           (peer.id === routinePeerId && transfer?.awaitsCopy !== true) || isCatchingUp;
         return (
@@ -197,19 +197,19 @@ export class AntiEntropyScheduler {
       const candidates = peer.id === routinePeerId ? ALL_PARTITIONS : pending;
       const compared = candidates.filter(shouldCompare);
       if (compared.length > 0) {
-        sessions.push(this.#limitSessions(() => this.#runSession(peer, round, compared)));
+        sessions.push(this.#limitSessions(() => this.#runSession(peer, cycle, compared)));
       }
     }
 
     // Wait for every session even if one throws, so that none outlives a shutdown.
     await Promise.allSettled(sessions);
     await Promise.all(sessions);
-    return round;
+    return cycle;
   }
 
-  async #runSession(peer: Peer, round: Round, compared: number[]): Promise<void> {
+  async #runSession(peer: Peer, cycle: Cycle, compared: number[]): Promise<void> {
     const { map, placement, events } = this.#context;
-    const { shared, priority, signal } = round;
+    const { shared, priority, signal } = cycle;
     const startedAt = performance.now();
     const generation = this.#generation;
 
@@ -217,7 +217,7 @@ export class AntiEntropyScheduler {
     state.lastStartedAt = startedAt;
 
     const partitions = new Map(
-      compared.map((partition) => [partition, this.#planPartition(partition, state, round)]),
+      compared.map((partition) => [partition, this.#planPartition(partition, state, cycle)]),
     );
 
     let result: SyncResult;
@@ -246,7 +246,7 @@ export class AntiEntropyScheduler {
     result.outcomes.forEach((outcome, partition) => {
       const hasPulled = isSettled(outcome) && partitions.get(partition)?.mode !== "push";
       // If this node has missed a write since the session began, as when its disk stalls, the
-      // digests that the session compared do not include that write. The partition stays stale.
+      // digests that the session compared do not include that write. The partition keeps lagging.
       if (hasPulled && outcome.isPeerInSync && !placement.hasMissedSince(partition, startedAt)) {
         caughtUp.push(partition);
       } else if (outcome.status === "deferred") {
@@ -262,9 +262,9 @@ export class AntiEntropyScheduler {
     state.hasSynced = true;
     delete state.lastError;
     scheduleRepairs(state, result);
-    round.sessions.set(peer.id, result);
-    round.hasBacklog ||= backlog.length > 0;
-    if (peer.id === round.routinePeerId) {
+    cycle.sessions.set(peer.id, result);
+    cycle.hasBacklog ||= backlog.length > 0;
+    if (peer.id === cycle.routinePeerId) {
       state.mayDiffer = deferred.some((partition) => isDue(state, partition));
     }
     if (result.outcomes.some(({ status }) => status === "unreadable")) {
@@ -274,21 +274,21 @@ export class AntiEntropyScheduler {
     }
   }
 
-  #planPartition(partition: number, state: PeerSyncState, round: Round): PartitionPlan {
-    const transfer = round.transfers.get(partition);
-    const isPulled = round.canPull && this.#context.placement.shouldReplicate(partition);
+  #planPartition(partition: number, state: PeerSyncState, cycle: Cycle): PartitionPlan {
+    const transfer = cycle.transfers.get(partition);
+    const isPulled = cycle.canPull && this.#context.placement.shouldReplicate(partition);
 
     // A handoff that the peer's full disk has refused is routine. Otherwise such handoffs would
-    // take up the round's limit of partitions, and starve the transfers that can finish.
+    // take up the cycle's limit of partitions, and starve the transfers that can finish.
     const isBlocked = state.refused.has(partition) && !isPulled;
     const isAwaited =
       !state.hasSynced ||
       (transfer !== undefined && !isBlocked) ||
-      (this.#isStale(partition) && isPulled);
+      (this.#isLagging(partition) && isPulled);
 
     const pullMode = transfer?.mergesSurvivors === true ? "merge" : "exchange";
     const isPostponed =
-      round.priority === "unpaced" && !this.#context.placement.states.isDraining(partition);
+      cycle.priority === "unpaced" && !this.#context.placement.states.isDraining(partition);
     return {
       mode: isPulled ? pullMode : "push",
       isRepairDue: !isPostponed && (isAwaited || isDue(state, partition)),
@@ -327,8 +327,8 @@ export class AntiEntropyScheduler {
       .sort((a, b) => this.#stateOf(a).lastStartedAt - this.#stateOf(b).lastStartedAt)[0];
   }
 
-  #isStale(partition: number): boolean {
-    return this.#context.placement.states.stateOf(partition) === "stale";
+  #isLagging(partition: number): boolean {
+    return this.#context.placement.states.stateOf(partition) === "lagging";
   }
 
   #stateOf({ id }: Peer): PeerSyncState {

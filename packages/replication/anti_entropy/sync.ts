@@ -43,12 +43,12 @@ const SETTLE_DELAY_MS = 20;
 
 /**
  * The time limit for fetching whole partitions in one session. With large values, even a few
- * partitions could hold up the round for a long time.
+ * partitions could hold up the cycle for a long time.
  */
 const FETCH_BUDGET_MS = 1_000;
 
-/** Short rounds disturb clients less, and let transferred partitions go into service sooner. */
-const MAX_PARTITIONS_PER_ROUND = 128;
+/** Short cycles disturb clients less, and let transferred partitions go into service sooner. */
+const MAX_PARTITIONS_PER_CYCLE = 128;
 
 /** Towards that limit, a partition counts once more for each such number of missing keys. */
 const MISSING_KEYS_PER_PARTITION = 40;
@@ -65,11 +65,11 @@ export interface PartitionPlan {
   wasUnreadable?: boolean;
 }
 
-/** What the concurrent sessions of a round share. */
+/** What the concurrent sessions of a cycle share. */
 export interface SharedRepairs {
-  /** The partitions that the round repairs, with any peer. */
+  /** The partitions that the cycle repairs, with any peer. */
   admitted: Set<number>;
-  /** How much of `MAX_PARTITIONS_PER_ROUND` they take. */
+  /** How much of `MAX_PARTITIONS_PER_CYCLE` they take. */
   cost: number;
   /** Sessions that repaired at the same time would each fetch the same missing entries. */
   lock: LimitFunction;
@@ -248,7 +248,7 @@ function admit({ shared, size, placement }: Session, partition: number): boolean
   if (shared === undefined || shared.admitted.has(partition)) {
     return true;
   }
-  if (shared.cost >= MAX_PARTITIONS_PER_ROUND) {
+  if (shared.cost >= MAX_PARTITIONS_PER_CYCLE) {
     return false;
   }
 

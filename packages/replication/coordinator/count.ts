@@ -2,8 +2,8 @@
 // caught-up one, so the result lacks the writes and deletes that this replica has missed. At
 // `quorum`, a quorum must also be reachable, or an isolated node would keep its old count forever.
 //
-// A count proceeds in *rounds*. Each surveys the members, and divides the remaining partitions into
-// *chunks* with the same replica. A chunk is counted entirely, or else left for the next round.
+// A count proceeds in attempts. Each surveys the members, and divides the remaining partitions into
+// *chunks* with the same replica. A chunk is counted entirely, or else left for the next attempt.
 import { DndError } from "@dnd/api";
 import { sleep, type Task } from "@dnd/async";
 import { bucketOf, BUCKETS_PER_PARTITION, PARTITION_COUNT } from "@dnd/protocol";
@@ -14,7 +14,7 @@ import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { countLive, type KeyCount } from "../replica/count_page.ts";
 import { MAX_BUCKETS_PER_PAGE } from "../replica/version_pages.ts";
 import { CountSource } from "./count_source.ts";
-import { isCoveredByQuorum, MIN_STALE_REPLICAS, requiredResponses } from "./quorum.ts";
+import { isCoveredByQuorum, MIN_LAGGING_REPLICAS, requiredResponses } from "./quorum.ts";
 
 const PARTITIONS_PER_CHUNK = MAX_BUCKETS_PER_PAGE / BUCKETS_PER_PARTITION;
 
@@ -68,14 +68,14 @@ class Count {
   }
 
   async run(): Promise<KeyCount> {
-    // One paced round can outlast the limit, so the stall is measured from the end of the first.
+    // One paced attempt can outlast the limit, so the stall is measured from the end of the first.
     let stalledSince = Infinity;
     while (performance.now() - stalledSince < MAX_STALL_MS) {
       this.#request.signal?.throwIfAborted();
       if (this.#context.rpc.isClosed) {
         throw new DndError("closed", "The node is closed", { outcome: "not-applied" });
       }
-      await this.#runRound();
+      await this.#runAttempt();
       if (this.#remaining.size === 0) {
         return this.#total;
       }
@@ -92,12 +92,12 @@ class Count {
     throw new DndError(code, message, { cause: this.#task.error });
   }
 
-  async #runRound(): Promise<void> {
+  async #runAttempt(): Promise<void> {
     const startedAt = performance.now();
     const chunks = this.#divide(await this.#survey());
     const limit = pLimit(CONCURRENT_CHUNKS);
 
-    const attempt = async (chunk: Chunk) => {
+    const tryChunk = async (chunk: Chunk) => {
       this.#request.signal?.throwIfAborted();
       // Each chunk of a member that hangs would otherwise wait for its own timeout.
       if (this.#context.rpc.isClosed || chunk.source.failedAt >= startedAt) {
@@ -111,7 +111,7 @@ class Count {
         this.#task.error = error as Error;
       }
     };
-    await Promise.all(chunks.map((chunk) => limit(attempt, chunk)));
+    await Promise.all(chunks.map((chunk) => limit(tryChunk, chunk)));
   }
 
   /** Returns the members that have said which partitions they can serve. */
@@ -159,7 +159,7 @@ class Count {
     const { placement } = this.#context;
     const isPlain = this.#request.r === "one";
     const required = isPlain
-      ? MIN_STALE_REPLICAS
+      ? MIN_LAGGING_REPLICAS
       : requiredResponses(placement, "quorum", partition);
     const hasQuorum = isCoveredByQuorum(placement, surveyed, partition, required);
     const eligible = placement.routingTable

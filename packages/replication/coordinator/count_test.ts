@@ -48,7 +48,7 @@ describe("count", () => {
     expect(await counting.catch((error: unknown) => error)).to.equal(reason);
   });
 
-  it("retries after a round that has outlasted the limit for a stall", async () => {
+  it("retries after an attempt that has outlasted the limit for a stall", async () => {
     cluster = await StaticCluster.create(1);
     const { map } = cluster.node(0);
     await fill(map, 10);
@@ -110,9 +110,9 @@ describe("count", () => {
         expect(await countKeys({ r })).to.deep.equal(EXPECTED);
       });
 
-      it(`counts while all replicas are stale, at ${r}`, async () => {
+      it(`counts while all replicas are lagging, at ${r}`, async () => {
         cluster.nodes.forEach(({ placement }) =>
-          placement.transition("markStale", placement.states.inSync.toArray()),
+          placement.transition("markLagging", placement.states.inSync.toArray()),
         );
         expect(await countKeys({ r })).to.deep.equal(EXPECTED);
       });

@@ -14,7 +14,7 @@ import {
   lowerCursor,
   type PartialList,
 } from "../replica/list_page.ts";
-import { hasResponsiveMajority, MIN_STALE_REPLICAS } from "./quorum.ts";
+import { hasResponsiveMajority, MIN_LAGGING_REPLICAS } from "./quorum.ts";
 import { LIST_HEDGE_DELAY_MS, listQuorum, listRemote } from "./quorum_list.ts";
 
 /**
@@ -65,14 +65,14 @@ export async function list(
     // These partitions have no caught-up replica, so a quorum of the others has to answer. Unlike
     // a quorum list, a plain one does not wait for silent replicas, and writes nothing.
     const mayHaveQuorum = (partition: number) =>
-      placement.preferenceList(partition).length >= MIN_STALE_REPLICAS &&
+      placement.preferenceList(partition).length >= MIN_LAGGING_REPLICAS &&
       hasResponsiveMajority(context, partition);
     if (!uncovered.every(mayHaveQuorum)) {
       throw unreachableError(uncovered);
     }
 
     const covered = PartitionSet.of(uncovered);
-    const quorumRequest = { ...request, upTo, r: MIN_STALE_REPLICAS, repairsDeletes: false };
+    const quorumRequest = { ...request, upTo, r: MIN_LAGGING_REPLICAS, repairsDeletes: false };
     try {
       merge({ ...(await listQuorum(context, quorumRequest, signal, covered)), covered });
     } catch (error) {

@@ -27,7 +27,7 @@ describe("list", () => {
     // Half of the partitions have no caught-up replica, and need a quorum.
     for (const { placement } of cluster.nodes) {
       placement.transition(
-        "markStale",
+        "markLagging",
         placement.states.inSync.toArray().filter((partition) => partition % 2 === 0),
       );
     }

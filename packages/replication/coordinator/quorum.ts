@@ -62,11 +62,11 @@ interface QuorumRequest<T = ReplicaResponse> extends QuorumHooks {
 }
 
 /**
- * The fewest stale replicas that may answer a plain read together if none is caught up, as when all
- * disks are full. They must also be a majority. A single stale replica is never enough, even if it
- * is the only one, because a fallback may have accepted writes while it was away.
+ * The fewest lagging replicas that may answer a plain read together if none is caught up, as when
+ * all disks are full. They must also be a majority. A single lagging replica is never enough, even
+ * if it is the only one, because a fallback may have accepted writes while it was away.
  */
-export const MIN_STALE_REPLICAS = 2;
+export const MIN_LAGGING_REPLICAS = 2;
 
 const RETRY_DELAY_MS = 200;
 

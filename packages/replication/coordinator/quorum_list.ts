@@ -107,7 +107,7 @@ async function listVersions(
 
   const fetchPage = async (id: string) => {
     const peer = placement.findPeer(id);
-    const range = { ...request, upTo: upTo ?? request.upTo, allowStale: true };
+    const range = { ...request, upTo: upTo ?? request.upTo, allowLagging: true };
     // This node lists only its share of the page, or most of what the peers list would not fit.
     const limit = Math.ceil((request.limit * placement.states.inSync.size) / PARTITION_COUNT);
     const page =
@@ -208,7 +208,7 @@ async function fetchValues(
     const wanted = missing.filter(({ partition }) => covered.has(partition));
     if (peer !== undefined && wanted.length > 0) {
       missing = missing.filter(({ partition }) => !covered.has(partition));
-      const range = { ...request, upTo: wanted.at(-1)?.key, allowStale: true };
+      const range = { ...request, upTo: wanted.at(-1)?.key, allowLagging: true };
       const partitions = PartitionSet.of(wanted.map(({ partition }) => partition));
       requests.push(listRemote(context, peer, range, partitions));
     }

@@ -13,7 +13,7 @@ import { type ReadResponse, toClientEntry, trackCoverage } from "../replica/repl
 import {
   awaitQuorum,
   countInSync,
-  MIN_STALE_REPLICAS,
+  MIN_LAGGING_REPLICAS,
   needsQuorum,
   requiredResponses,
 } from "./quorum.ts";
@@ -129,11 +129,11 @@ export async function readOne(
     return record;
   }
 
-  // No replica is caught up, so only a quorum of stale ones can confirm that there is no value.
+  // No replica is caught up, so only a quorum of lagging ones can confirm that there is no value.
   const partition = partitionOf(key);
   const responses = new Map<string, ReadResponse<Entry>>();
   const hasQuorum = () =>
-    isQuorum(responses, placement.routingTable.replicasOf(partition), MIN_STALE_REPLICAS);
+    isQuorum(responses, placement.routingTable.replicasOf(partition), MIN_LAGGING_REPLICAS);
   const peers = placement.liveReplicas(partition).filter((peer) => rpc.to(peer).isResponsive);
   const requests = [placement.self, ...peers].map(async (member) => {
     const replica = placement.isPeer(member) ? rpc.to(member) : context.localReplica;
@@ -202,7 +202,7 @@ async function requireOlder<T extends ReadResponse>(
 
 /**
  * Finds a key's record at the consistency level `one`. Peers are consulted only if the local
- * replica is missing, stale or slow. `isInSync` in the result means that a caught-up replica has
+ * replica is missing, lagging or slow. `isInSync` in the result means that a caught-up replica has
  * responded.
  */
 export async function queryOne<F extends RecordForm>(
@@ -253,7 +253,7 @@ export async function queryOne<F extends RecordForm>(
     placement.routingTable.replicasOf(partition).length > 1;
 
   if (local !== undefined && (!isUnverified || options.isBestEffort === true)) {
-    // A replica that was stale when it was read cannot confirm that a key is absent.
+    // A replica that was lagging when it was read cannot confirm that a key is absent.
     responses.push({ record: local.record, isInSync: wasCaughtUp && isCaughtUp() });
   }
   return { record: newestRecord(responses), isInSync: countInSync(responses) > 0 };

@@ -23,10 +23,10 @@ describe("read", () => {
       expect(textOf(await read(second, "k", patiently()))).to.equal("old");
     });
 
-    it("reads from a peer if the local replica is stale", async () => {
+    it("reads from a peer if the local replica is lagging", async () => {
       const { first, second } = roles;
       await first.map.set("k", "new");
-      second.placement.transition("markStale", [partitionOf("k")]);
+      second.placement.transition("markLagging", [partitionOf("k")]);
       cluster.stop(roles.third);
 
       expect(textOf(await read(second, "k", patiently()))).to.equal("new");
@@ -35,7 +35,7 @@ describe("read", () => {
     it("does not confirm an absence with a local read from before it caught up", async () => {
       const { first, second } = roles;
       const entry = await first.map.set("k", "value");
-      second.placement.transition("markStale", [partitionOf("k")]);
+      second.placement.transition("markLagging", [partitionOf("k")]);
       cluster.network.intercept = async () => {
         await sleep(10);
         await second.map.merge([entry]);

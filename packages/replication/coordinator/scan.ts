@@ -25,7 +25,7 @@ import {
 import {
   awaitQuorum,
   isCoveredByQuorum,
-  MIN_STALE_REPLICAS,
+  MIN_LAGGING_REPLICAS,
   needsQuorum,
   requiredResponses,
 } from "./quorum.ts";
@@ -88,9 +88,9 @@ export async function scan(
 
   let coverage = await queryAllNodes(context, query);
   if (coverage.end <= start && !needsQuorum(r)) {
-    // No replica of the first partition is caught up, so a quorum of stale ones has to answer.
-    const staleRequest = { ...request, requireCaughtUp: false };
-    query = { request: staleRequest, r: "quorum", required: MIN_STALE_REPLICAS, signal };
+    // No replica of the first partition is caught up, so a quorum of lagging ones has to answer.
+    const laggingRequest = { ...request, requireCaughtUp: false };
+    query = { request: laggingRequest, r: "quorum", required: MIN_LAGGING_REPLICAS, signal };
     coverage = await queryAllNodes(context, query);
   }
   if (coverage.end <= start) {

@@ -90,7 +90,7 @@ export async function sloppyWrite(
     }
   }
 
-  // Only other replicas have stored the write. If this node is a replica too, it becomes stale, so
+  // Only other replicas have stored the write. If this node is a replica too, it starts to lag, so
   // that the client's next read through it does not return the old value.
   placement.markMissed([entry]);
 }

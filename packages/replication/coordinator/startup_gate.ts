@@ -12,7 +12,7 @@ const DISCOVERY_MS = 2_000;
 
 /**
  * How long the gate keeps retrying requests after this node has caught up. Peers that started at
- * the same time may need another round or two.
+ * the same time may need another cycle or two.
  */
 const SETTLING_MS = 2_000;
 

@@ -77,7 +77,7 @@ describe("write", () => {
       await put(first, entry, patiently());
 
       expect(nodesWithKey()).not.to.have.length(0);
-      expect(first.placement.states.stateOf(partitionOf("k"))).to.equal("stale");
+      expect(first.placement.states.stateOf(partitionOf("k"))).to.equal("lagging");
     });
 
     it("fails with an unknown outcome if no node accepts it", async () => {

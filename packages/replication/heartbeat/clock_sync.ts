@@ -27,8 +27,8 @@ type Components = Pick<NodeContext, "placement" | "rpc">;
 export class ClockSync {
   readonly #clock: Clock;
   readonly #components: Components;
-  readonly #timer = setInterval(() => this.#runRound(), SAMPLE_INTERVAL_MS).unref();
-  readonly #onClockStep = () => this.#runRound();
+  readonly #timer = setInterval(() => this.#samplePeers(), SAMPLE_INTERVAL_MS).unref();
+  readonly #onClockStep = () => this.#samplePeers();
   /** For each live peer, whether the first request for its time has ended, even in failure. */
   readonly #contacts = new Map<string, "first-request" | "known">();
   /**
@@ -119,7 +119,7 @@ export class ClockSync {
     this.#clock.setPeers(expectsPeers ? undefined : peers.map(({ id }) => id));
   }
 
-  #runRound(): void {
+  #samplePeers(): void {
     // This node can become the sole member through its routing table, and no member changes then.
     this.#updateVoters();
 
@@ -163,7 +163,7 @@ export class ClockSync {
       const timeMs = await this.#components.rpc.to(peer).getTime();
       this.#addSample(peer, { timeMs, sentAt });
     } catch {
-      // The peer has no vote until a later round reaches it.
+      // The peer has no vote until a later request reaches it.
     }
   }
 }

@@ -121,12 +121,12 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
   #takeTurn(): void {
     void this.#checkDisk();
 
-    const cycleTurns = Math.ceil(this.#context.placement.peers.length / MAX_PEERS_PER_TURN);
+    const turnsForAllPeers = Math.ceil(this.#context.placement.peers.length / MAX_PEERS_PER_TURN);
     const contacts = [...this.#contacts.values()].filter(({ isInFlight }) => !isInFlight);
     const longestWaiting = contacts
       .filter(({ hasFailed }) => !hasFailed)
       .sort((a, b) => a.sentAt - b.sentAt)
-      .slice(0, Math.ceil(this.#contacts.size / cycleTurns));
+      .slice(0, Math.ceil(this.#contacts.size / turnsForAllPeers));
 
     // A peer whose last heartbeat failed is reported as unreachable until one succeeds, so it is
     // retried in every turn. That is cheap: while its circuit breaker is open, nothing is sent.

@@ -7,9 +7,9 @@
 // asks the members that have reported hints for either of its two replicas to deliver them, and
 // defers the scan for as long as a delivery makes progress.
 //
-// No guarantee depends on hints. A stale replica still catches up only by comparing digests, and a
-// delivery sends what anti-entropy would: an entry that a member stores now, in a `Repair` RPC that
-// is subject to the same quarantine.
+// No guarantee depends on hints. A lagging replica still catches up only by comparing digests, and
+// a delivery sends what anti-entropy would: an entry that a member stores now, in a `Repair` RPC
+// that is subject to the same quarantine.
 import { hasCode } from "@dnd/api";
 import { type Priority, resultWithin, sleep, SLICE_ENTRIES, type Task } from "@dnd/async";
 import { partitionOf } from "@dnd/protocol";
@@ -161,7 +161,7 @@ export class HintDelivery {
       }
     };
 
-    // A peer with a full disk refuses every delivery, and each round retries. Try a single entry
+    // A peer with a full disk refuses every delivery, and each cycle retries. Try a single entry
     // first, so that those retries do not read and send whole batches.
     if (await this.#deliverBatch(peer, 1, task)) {
       await Promise.all(Array.from({ length: CONCURRENCY }, deliverBatches));

@@ -220,7 +220,7 @@ describe("Hinted handoff", () => {
     }
   }
 
-  /** Anti-entropy gets enough rounds to scan whatever the hints have left different. */
+  /** Anti-entropy gets enough cycles to scan whatever the hints have left different. */
   async function expectRepairWithoutScan(): Promise<void> {
     const sizeBefore = absent.map.size;
     await cluster.untilBalanced();

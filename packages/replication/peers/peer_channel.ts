@@ -72,7 +72,7 @@ interface KeyRequest extends Origin {
 }
 
 interface ReplicaReadOptions extends Origin {
-  /** For a read that relies on one replica: a stale one is not reported as in sync. */
+  /** For a read that relies on one replica: a lagging one is not reported as in sync. */
   requireCaughtUp?: boolean;
   /** Drops the read if it aborts while the read is still queued. */
   signal?: AbortSignal | undefined;

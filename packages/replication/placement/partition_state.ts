@@ -3,23 +3,23 @@
 //              startBootstrap                    finishBootstrap
 //     absent -----------------> bootstrapping ------------------> caught-up
 //       ^                             ^                             |   ^
-//       | release                     |                   markStale |   | catchUp
+//       | release                     |                 markLagging |   | catchUp
 //       |                             |                             v   |
-//     any state                       +----------------------------- stale
+//     any state                       +---------------------------- lagging
 //                                  markOutOfSync (also from caught-up)
 //
 //     state           accepts writes   in sync: counts in quorums   serves plain reads alone
 //     absent          no               no                           no
 //     bootstrapping   yes              no                           no
-//     stale           yes              yes                          no
+//     lagging         yes              yes                          no
 //     caught-up       yes              yes                          yes
 //
-// A stale replica was restarted or paused, or its disk has refused a write, so it may have missed
+// A lagging replica was restarted or paused, or its disk has refused a write, so it may have missed
 // recent writes. It still counts in quorums, because it has every write that it acknowledged, and
 // that is all a quorum relies on.
 //
 // In any state a partition can also be *draining*, between `startDraining` and `stopDraining`. It
-// then refuses writes, so that its contents stay fixed during the last round of a handoff, and no
+// then refuses writes, so that its contents stay fixed during the last cycle of a handoff, and no
 // longer counts as caught up. Draining is a flag and not a state, because it is often cancelled,
 // and the replica must then return to the state that it had.
 //
@@ -29,10 +29,10 @@
 // A partition is *damaged* from a loss of its local data until its next bootstrap has finished.
 import { ALL_PARTITIONS, PartitionSet } from "./partition_set.ts";
 
-export type PartitionState = "absent" | "bootstrapping" | "stale" | "caught-up";
+export type PartitionState = "absent" | "bootstrapping" | "lagging" | "caught-up";
 
 export type Transition =
-  "startBootstrap" | "finishBootstrap" | "markStale" | "catchUp" | "markOutOfSync" | "release";
+  "startBootstrap" | "finishBootstrap" | "markLagging" | "catchUp" | "markOutOfSync" | "release";
 
 const TRANSITIONS: Record<Transition, { from: PartitionState[]; to: PartitionState }> = {
   // The partition was assigned to this node.
@@ -40,13 +40,13 @@ const TRANSITIONS: Record<Transition, { from: PartitionState[]; to: PartitionSta
   // This node has synced it with a majority of its replicas, or is its first in-sync replica.
   finishBootstrap: { from: ["bootstrapping"], to: "caught-up" },
   // This process was paused, or has missed a write.
-  markStale: { from: ["caught-up"], to: "stale" },
+  markLagging: { from: ["caught-up"], to: "lagging" },
   // This node has synced it with another replica, or no other replica is alive.
-  catchUp: { from: ["stale"], to: "caught-up" },
+  catchUp: { from: ["lagging"], to: "caught-up" },
   // This node has lost some of its entries.
-  markOutOfSync: { from: ["stale", "caught-up"], to: "bootstrapping" },
+  markOutOfSync: { from: ["lagging", "caught-up"], to: "bootstrapping" },
   // This node has handed it off or withdrawn from it, or was removed.
-  release: { from: ["bootstrapping", "stale", "caught-up"], to: "absent" },
+  release: { from: ["bootstrapping", "lagging", "caught-up"], to: "absent" },
 };
 
 /** The part of the state that survives a restart. */
@@ -84,7 +84,7 @@ export class PartitionStates {
     return [...this.#purging];
   }
 
-  /** The partitions whose handoff is in its last round. */
+  /** The partitions whose handoff is in its last cycle. */
   get draining(): number[] {
     return [...this.#draining];
   }
@@ -103,7 +103,7 @@ export class PartitionStates {
 
   isInSync(partition: number): boolean {
     const state = this.stateOf(partition);
-    return state === "caught-up" || state === "stale";
+    return state === "caught-up" || state === "lagging";
   }
 
   /** Whether this node may serve a plain read without consulting another replica. */
@@ -173,11 +173,11 @@ export class PartitionStates {
     partitions.forEach((partition) => this.#purging.delete(partition));
   }
 
-  /** Replaces all states. In-sync partitions become stale: writes may have been missed since. */
+  /** Replaces all states. In-sync partitions start to lag: writes may have been missed since. */
   restore({ registered, inSync }: PersistedStates): void {
     for (const partition of ALL_PARTITIONS) {
       if (registered.has(partition)) {
-        this.#states[partition] = inSync.has(partition) ? "stale" : "bootstrapping";
+        this.#states[partition] = inSync.has(partition) ? "lagging" : "bootstrapping";
       } else {
         this.#states[partition] = "absent";
       }

@@ -26,8 +26,8 @@ describe("PartitionStates", () => {
     expect(capabilities(after("startBootstrap"))).to.deep.equal(expected);
   });
 
-  it("keeps a stale partition in quorums, but does not serve it alone", () => {
-    const states = after("startBootstrap", "finishBootstrap", "markStale");
+  it("keeps a lagging partition in quorums, but does not serve it alone", () => {
+    const states = after("startBootstrap", "finishBootstrap", "markLagging");
     expect(capabilities(states)).to.deep.equal({
       acceptsWrites: true,
       inSync: true,
@@ -63,11 +63,11 @@ describe("PartitionStates", () => {
     });
   });
 
-  it("restores in-sync partitions as stale", () => {
+  it("restores in-sync partitions as lagging", () => {
     const states = new PartitionStates();
     states.restore({ registered: PartitionSet.of([0, 1]), inSync: PartitionSet.of([0]) });
 
     const restored = [0, 1, 2].map((partition) => states.stateOf(partition));
-    expect(restored).to.deep.equal(["stale", "bootstrapping", "absent"]);
+    expect(restored).to.deep.equal(["lagging", "bootstrapping", "absent"]);
   });
 });

@@ -196,14 +196,14 @@ export class Placement {
 
   /**
    * Records that this node lacks some writes, because its disk refused them or was too slow. It has
-   * not acknowledged them, so it still counts in quorums. Their partitions become stale, unless no
+   * not acknowledged them, so it still counts in quorums. Their partitions start to lag, unless no
    * other replica is alive to answer plain reads.
    */
   markMissed(writes: readonly { key: string }[]): void {
     const partitions = writes
       .map(({ key }) => partitionOf(key))
       .filter((partition) => this.liveReplicas(partition).length > 0);
-    this.#states.apply("markStale", partitions);
+    this.#states.apply("markLagging", partitions);
     partitions.forEach((partition) => this.#lastMissedAt.set(partition, performance.now()));
   }
 

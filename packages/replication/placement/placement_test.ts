@@ -30,7 +30,7 @@ describe("Placement", () => {
       await placement.save();
       const restarted = new Placement({ ...options, snapshot });
 
-      expect(restarted.states.stateOf(0)).to.equal("stale");
+      expect(restarted.states.stateOf(0)).to.equal("lagging");
       expect(restarted.replicationFactor).to.equal(2);
     });
 

@@ -1,11 +1,11 @@
-// One round's attempt at a transfer: what held when it began, and what its sessions have shown.
+// One cycle's attempt at a transfer: what held when it began, and what its sessions have shown.
 import { isSettled, type PartitionOutcome, type SyncResult } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../peers/context.ts";
 import type { Placement } from "../placement/placement.ts";
 import { mayHaveData } from "../replica/digests.ts";
 import type { PartnerState, Transfer } from "./transfer.ts";
 
-/** The state of a partition when a round began. */
+/** The state of a partition when a cycle began. */
 export interface Attempt {
   readonly partition: number;
   /** The local digest, unless the digests were unavailable. */
@@ -14,7 +14,7 @@ export interface Attempt {
   readonly partnerIds: readonly string[];
 }
 
-/** What a round has shown, or is expected to show. */
+/** What a cycle has shown, or is expected to show. */
 export interface Evidence extends Pick<Transfer, "hasHeardFromAllPeers"> {
   stateOf: (partnerId: string, partition: number) => PartnerState;
 }
@@ -50,7 +50,7 @@ export function assess(
   { partition, digest, assigned, partnerIds }: Attempt,
   { stateOf, hasHeardFromAllPeers }: Evidence,
 ): Transfer {
-  // The partners are computed again, because replicas may have been added during the round.
+  // The partners are computed again, because replicas may have been added during the cycle.
   const partners = new Map<string, PartnerState>();
   for (const id of partnersOf(placement, partition)) {
     partners.set(id, partnerIds.includes(id) ? stateOf(id, partition) : "unknown");

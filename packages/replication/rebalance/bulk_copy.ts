@@ -5,7 +5,7 @@
 // The copy proves nothing. It starts only after this node has registered, so it misses no delete,
 // and the bootstrap still ends only on the sessions that follow it. Those also find the tombstones.
 //
-// A copy consists of *passes*, each with one source. The sessions of a round choose the next pass,
+// A copy consists of *passes*, each with one source. The sessions of a cycle choose the next pass,
 // and wait while it runs. The cursor is a key, so after a failure another replica can continue.
 //
 // If a partition loses its majority during a pass, its sessions resume. The pass goes on beside
@@ -53,7 +53,7 @@ export class BulkCopy {
     return this.#waiting.has(partition) && this.#isWanted(partition) && this.#hasQuorum(partition);
   }
 
-  /** Starts the next pass in the background, if the sessions of a round show that it pays. */
+  /** Starts the next pass in the background, if the sessions of a cycle show that it pays. */
   startIfWorthwhile(sessions: ReadonlyMap<string, SyncResult>, signal: AbortSignal): void {
     if (this.#running !== undefined) {
       return;

@@ -9,7 +9,7 @@
 // assigned members, drains the partition, and deletes its copy. This covers both the previous
 // replicas after a membership change and the fallbacks of sloppy writes.
 import { assertInvariant } from "@dnd/store/replica";
-import type { RoundPlan, TransferSessions } from "../anti_entropy/scheduler.ts";
+import type { CyclePlan, TransferSessions } from "../anti_entropy/scheduler.ts";
 import type { SyncResult } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../peers/context.ts";
 import type { ReportTable } from "../peers/report_table.ts";
@@ -28,8 +28,8 @@ import { count, decideTransfer } from "./transfer.ts";
 import { TransferScheduler } from "./transfer_scheduler.ts";
 
 /**
- * How likely a replica is to keep draining after new entries have spoiled its last round. If it
- * always stopped, two replicas that hand off the same partition could drain in alternate rounds:
+ * How likely a replica is to keep draining after new entries have spoiled its last cycle. If it
+ * always stopped, two replicas that hand off the same partition could drain in alternate cycles:
  * each would accept writes and push them to the other, and neither would finish. If it never
  * stopped, it would be missing from write quorums for as long as its handoff is blocked.
  */
@@ -51,7 +51,7 @@ export class Rebalancer {
   readonly #copy: BulkCopy;
   readonly #purger: Purger;
   #blockingPeerIds: ReadonlySet<string> = new Set();
-  /** The partitions for which the last round has decided `merge-survivors`. */
+  /** The partitions for which the last cycle has decided `merge-survivors`. */
   readonly #partitionsToMerge = new Set<number>();
 
   constructor(context: NodeContext, reports: ReportTable, options: RebalancerOptions) {
@@ -62,7 +62,7 @@ export class Rebalancer {
     this.#purger = new Purger(context);
   }
 
-  /** The members whose silence kept a transfer from finishing in the last round. */
+  /** The members whose silence kept a transfer from finishing in the last cycle. */
   get blockingPeerIds(): ReadonlySet<string> {
     return this.#blockingPeerIds;
   }
@@ -84,11 +84,11 @@ export class Rebalancer {
     }
   }
 
-  /** Plans the transfers of the next round. A full disk postpones bootstraps that copy data. */
-  planRound(
-    { canPull, signal }: Omit<RoundPlan, "transfers">,
+  /** Plans the transfers of the next cycle. A full disk postpones bootstraps that copy data. */
+  planCycle(
+    { canPull, signal }: Omit<CyclePlan, "transfers">,
     hasHeardFromAllPeers: boolean,
-  ): RoundPlan<Attempt & TransferSessions> {
+  ): CyclePlan<Attempt & TransferSessions> {
     const context = this.#context;
     const attempts = ALL_PARTITIONS.filter((partition) => needsTransfer(context, partition))
       .map((partition) => beginAttempt(context, partition))
@@ -109,12 +109,12 @@ export class Rebalancer {
   }
 
   /**
-   * Finishes the transfers that a round of anti-entropy has made safe to finish.
+   * Finishes the transfers that a cycle of anti-entropy has made safe to finish.
    *
    * @returns whether any transfer finished
    */
   async finishTransfers(
-    plan: RoundPlan<Attempt & TransferSessions>,
+    plan: CyclePlan<Attempt & TransferSessions>,
     sessions: ReadonlyMap<string, SyncResult>,
     hasHeardFromAllPeers: boolean,
   ): Promise<boolean> {
@@ -129,7 +129,7 @@ export class Rebalancer {
     const evidence = { stateOf: statesIn(this.#context, sessions), hasHeardFromAllPeers };
     const { bootstrapped, initialized, handedOff } = this.#decide(attempts, evidence);
     const damaged = initialized.filter((partition) => placement.states.isDamaged(partition));
-    this.#scheduler.recordRound(plan, sessions);
+    this.#scheduler.recordCycle(plan, sessions);
 
     // Nothing may be awaited between the decisions and this release. A draining replica still
     // accepts `Repair`, so a peer could push an entry in between, count this node as an in-sync
@@ -163,7 +163,7 @@ export class Rebalancer {
     this.#partitionsToMerge.clear();
 
     for (const attempt of attempts) {
-      // If the partition was reassigned during the round, the next round starts over.
+      // If the partition was reassigned during the cycle, the next cycle starts over.
       const { partition, assigned, digest } = attempt;
       if (assigned !== placement.preferenceList(partition)) {
         continue;

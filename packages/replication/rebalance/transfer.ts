@@ -1,4 +1,4 @@
-// When a partition may be transferred to or from this node, as a pure function of what one round
+// When a partition may be transferred to or from this node, as a pure function of what one cycle
 // has shown. attempt.ts collects that, and rebalancer.ts acts on the decision.
 //
 // Quorums depend on these rules. Any two majorities of a partition's replicas have a member in
@@ -6,7 +6,7 @@
 // acknowledged, and an old replica that has synced with a majority takes no such write away.
 
 export type PartnerState =
-  /** Silent, or not reconciled in this round. It may be in sync. */
+  /** Silent, or not reconciled in this cycle. It may be in sync. */
   | "unknown"
   /** In sync, and reconciled with this node. */
   | "synced"
@@ -34,7 +34,7 @@ export interface Transfer {
   partners: ReadonlyMap<string, PartnerState>;
   /** Whether discovery is over and every live peer has responded, so no replica is unknown. */
   hasHeardFromAllPeers: boolean;
-  /** A drain is `spoiled` unless the local digest is known not to have changed in the round. */
+  /** A drain is `spoiled` unless the local digest is known not to have changed in the cycle. */
   drain: "none" | "intact" | "spoiled";
 }
 
@@ -44,7 +44,7 @@ export type TransferDecision =
   /** No replica is in sync. This node will be the first, once it has the entries of all others. */
   | "merge-survivors"
   | "initialize"
-  /** A handoff ends only after a round without a write, so it takes a second round, drained. */
+  /** A handoff ends only after a cycle without a write, so it takes a second cycle, drained. */
   | "drain"
   | "release"
   | "start-over";

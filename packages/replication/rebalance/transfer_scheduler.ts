@@ -1,14 +1,14 @@
-// Decides which transfers to attempt in a round, so that those that must wait cost no RPCs.
+// Decides which transfers to attempt in a cycle, so that those that must wait cost no RPCs.
 //
 // An attempt takes a session with every partner of the partition, and most of the time it cannot
 // succeed: a handoff waits for the new replicas to bootstrap, however long that takes. Asking them
-// in every round would take the most from the machines that are already the slowest.
+// in every cycle would take the most from the machines that are already the slowest.
 //
 // A node therefore applies the rules of transfer.ts first to what it last heard of its partners,
 // in a session or in the reports that heartbeats spread. It attempts only the transfers that would
 // finish. No guarantee depends on that forecast: a transfer finishes only on the sessions of a
-// single round.
-import type { RoundPlan } from "../anti_entropy/scheduler.ts";
+// single cycle.
+import type { CyclePlan } from "../anti_entropy/scheduler.ts";
 import { type SyncResult, trackRefusals } from "../anti_entropy/sync.ts";
 import type { NodeContext } from "../peers/context.ts";
 import type { ReportTable } from "../peers/report_table.ts";
@@ -19,7 +19,7 @@ import { count, decideTransfer, type PartnerState, type Transfer } from "./trans
 /** How long handoffs that could finish wait for others, with which they would share sessions. */
 const HANDOFF_BATCH_DELAY_MS = 10_000;
 
-/** A transfer as it would be after a round in which no partner has changed. */
+/** A transfer as it would be after a cycle in which no partner has changed. */
 type Forecast = Transfer & Attempt;
 
 /** What this node last heard of a live peer. */
@@ -60,7 +60,7 @@ export class TransferScheduler {
   }
 
   /**
-   * Chooses the partners to sync each transfer with in this round.
+   * Chooses the partners to sync each transfer with in this cycle.
    *
    * A transfer that is expected to finish is synced with all the partners that it needs. One that
    * is blocked or postponed is synced only with the partners whose state is unknown.
@@ -103,8 +103,8 @@ export class TransferScheduler {
     return plan;
   }
 
-  /** Records what the sessions of a round have shown, and which of the planned ones have failed. */
-  recordRound({ transfers }: RoundPlan, sessions: ReadonlyMap<string, SyncResult>): void {
+  /** Records what the sessions of a cycle have shown, and which of the planned ones have failed. */
+  recordCycle({ transfers }: CyclePlan, sessions: ReadonlyMap<string, SyncResult>): void {
     const plannedIds = new Set([...transfers.values()].flatMap(({ syncWith }) => [...syncWith]));
 
     for (const [id, partner] of this.#partners) {
@@ -122,7 +122,7 @@ export class TransferScheduler {
 
   #forecast(attempts: Attempt[], hasHeardFromAllPeers: boolean): Forecast[] {
     const evidence = { stateOf: this.#expectedState.bind(this), hasHeardFromAllPeers };
-    // This runs for hundreds of partitions in every round, and spreading two objects is slow.
+    // This runs for hundreds of partitions in every cycle, and spreading two objects is slow.
     return attempts.map((attempt) =>
       Object.assign(assess(this.#context, attempt, evidence), attempt),
     );
@@ -168,7 +168,7 @@ export class TransferScheduler {
   /**
    * Returns the handoffs to postpone because more are about to become possible. New replicas finish
    * their bootstraps a few partitions at a time. Starting the handoffs after each of those steps
-   * would take sessions with all partners in almost every round.
+   * would take sessions with all partners in almost every cycle.
    */
   #handoffsToPostpone(possible: Forecast[], { expectsMore }: { expectsMore: boolean }): Forecast[] {
     const { states } = this.#context.placement;

@@ -54,7 +54,7 @@ export interface PartialList extends ListResult {
 /** Lists the local entries of those of the given partitions that this node can serve. */
 export function listLocal(
   context: ReplicaContext,
-  request: Omit<ListRequest, "priority"> & { allowStale?: boolean | undefined },
+  request: Omit<ListRequest, "priority"> & { allowLagging?: boolean | undefined },
   requested: PartitionSet,
 ): Promise<PartialList> {
   return inTurn(context, () => readPage(context, request, requested));
@@ -62,12 +62,12 @@ export function listLocal(
 
 async function readPage(
   { map, placement }: ReplicaContext,
-  request: ListRequest & { allowStale?: boolean | undefined },
+  request: ListRequest & { allowLagging?: boolean | undefined },
   requested: PartitionSet,
 ): Promise<PartialList> {
   const { prefix, after, includeValues, upTo } = request;
   const { inSync, caughtUp } = placement.states;
-  const partitions = requested.intersection(request.allowStale === true ? inSync : caughtUp);
+  const partitions = requested.intersection(request.allowLagging === true ? inSync : caughtUp);
   // A full page continues after its last entry. Without one, it would pass for the end of the list.
   const maxEntries = Math.min(Math.max(request.limit, 1), MAX_PAGE_ENTRIES);
   const maxBytes = includeValues ? MAX_MESSAGE_BYTES : Infinity;

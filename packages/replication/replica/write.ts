@@ -22,7 +22,7 @@ interface MergeResult {
 
 /**
  * Stores entries from a coordinator or another replica. If the disk refuses some of them, their
- * partitions become stale, because other replicas may have stored them.
+ * partitions start to lag, because other replicas may have stored them.
  *
  * @param origin only a `write` is published, and dropped by a draining partition
  * @throws {DndError} if the entries are invalid, or the store fails

@@ -76,13 +76,13 @@ describe("FailureLog", () => {
   it("warns about a failing peer, but not about one that succeeds in between", () => {
     const flaky = { id: "a", address: "flaky:5000" };
     const broken = { id: "b", address: "broken:5000" };
-    const runRound = () => {
+    const runCycle = () => {
       failures.recordFailure("anti-entropy", ERROR, { peer: flaky });
       failures.recordFailure("anti-entropy", ERROR, { peer: broken });
       failures.recordSuccess("anti-entropy", { peer: flaky });
     };
 
-    repeat(runRound, { times: 30, everyMs: 1_000 });
+    repeat(runCycle, { times: 30, everyMs: 1_000 });
 
     expect(warnings).to.have.length(1);
     expect(warnings[0]).to.match(/anti-entropy.*broken:5000/);

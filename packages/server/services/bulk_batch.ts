@@ -64,7 +64,7 @@ async function runSlice(
   };
 
   while (pending.size > 0) {
-    const roundResults = await core.replicator
+    const attemptResults = await core.replicator
       .paceWrites(
         () => runBatch(core, [...pending.values()], parse, { ...options, priority: "unpaced" }),
         signal,
@@ -72,7 +72,7 @@ async function runSlice(
       .catch(rejectEach);
 
     const indexes = [...pending.keys()];
-    for (const [position, result] of roundResults.entries()) {
+    for (const [position, result] of attemptResults.entries()) {
       const index = indexes[position] as number;
       if (!isRejected(result)) {
         results[index] = result;
@@ -81,7 +81,7 @@ async function runSlice(
       }
     }
 
-    const rejection = roundResults.find(isRejected);
+    const rejection = attemptResults.find(isRejected);
     if (rejection === undefined) {
       continue;
     }
@@ -89,7 +89,7 @@ async function runSlice(
     if (delayMs === undefined || options.limits?.isAbandoned() === true) {
       return operations.map((_, index) => results[index] ?? rejection);
     }
-    // If the signal aborts the wait, the next round throws its reason.
+    // If the signal aborts the wait, the next attempt throws its reason.
     await sleep(delayMs, signal);
   }
 

@@ -8,22 +8,22 @@ import { runBulkBatch } from "./bulk_batch.ts";
 
 describe("runBulkBatch", () => {
   it("stops retrying once the client has left", async () => {
-    let rounds = 0;
+    let attempts = 0;
     const paceWrites = (batch: () => unknown) => {
-      rounds++;
+      attempts++;
       return batch();
     };
     const core = { replicator: { paceWrites }, settings: {} } as unknown as Core;
     const admission = new Admission();
     admission.isOverloaded = () => true;
-    const limits = { admission, tryReserve: () => true, isAbandoned: () => rounds >= 2 };
+    const limits = { admission, tryReserve: () => true, isAbandoned: () => attempts >= 2 };
 
     const [result] = await runBulkBatch(core, [{ op: "delete", key: "a" }], {
       limits,
       timeoutMs: 5_000,
     });
 
-    expect(rounds).to.equal(2);
+    expect(attempts).to.equal(2);
     expect(result?.error).to.include({ code: "too-many-requests", outcome: "not-applied" });
   });
 });

@@ -78,7 +78,7 @@ describe("Reusing the address or the name of a member", function () {
     await firstRun.close();
     const standalone = await start("standalone", addressOf(seed));
 
-    // The member contacts all its seeds in each reconnect round, so a second seed can count them.
+    // The member contacts all its seeds in each reconnect tick, so a second seed can count them.
     await using observer = await listenForDatagrams();
     const seeds = [seed.gossipAddress, observer.address];
     const returnedMember = await start("member", { ...addressOf(member), seeds });
@@ -88,9 +88,9 @@ describe("Reusing the address or the name of a member", function () {
       const { members } = await returnedMember.cluster();
       return members.every(({ self, state }) => self || state === "dead" || state === "stopped");
     });
-    const roundsBefore = observer.datagramCount();
+    const ticksBefore = observer.datagramCount();
     await waitUntil("the member has tried to reconnect twice", () => {
-      return observer.datagramCount() >= roundsBefore + 2;
+      return observer.datagramCount() >= ticksBefore + 2;
     });
 
     expect(await memberIds(standalone)).to.deep.equal([standalone.id]);

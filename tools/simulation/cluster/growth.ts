@@ -66,7 +66,7 @@ export async function growTo(
     cluster.addNode();
   }
   await cluster.startAll();
-  // Until the next round of gossip, the previous members see nothing to hand off.
+  // Until the next gossip interval, the previous members see nothing to hand off.
   await sleep(SECOND_MS);
 
   const busyNodes = () =>

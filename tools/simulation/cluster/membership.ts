@@ -11,7 +11,7 @@ const GOSSIP_INTERVAL_MS = 1_000;
 /** How long a peer must be unreachable before a node considers it down. */
 const FAILURE_DETECTION_MS = 3_000;
 
-const ROUNDS_PER_PRESENCE_RECORD = 10;
+const TICKS_PER_PRESENCE_RECORD = 10;
 
 export class SimulatedMembership {
   readonly #network: SimulatedNetwork;
@@ -22,15 +22,15 @@ export class SimulatedMembership {
   readonly #stoppedLinks = new Set<string>();
   /** The zone of every node that has ever been a member. */
   readonly #zones = new Map<string, string | undefined>();
-  readonly #timer = setInterval(() => this.#runRound(), GOSSIP_INTERVAL_MS);
-  #roundCount = 0;
+  readonly #timer = setInterval(() => this.#tick(), GOSSIP_INTERVAL_MS);
+  #tickCount = 0;
 
   constructor(network: SimulatedNetwork, nodes: () => readonly SimulatedNode[]) {
     this.#network = network;
     this.#nodes = nodes;
   }
 
-  /** Lets a starting node join, and learn the members. If no seed responds, each round retries. */
+  /** Lets a starting node join, and learn the members. If no seed responds, each tick retries. */
   async contactSeeds(node: SimulatedNode): Promise<void> {
     this.#zones.set(node.id, node.zone);
     if (node.hasClusterId) {
@@ -56,19 +56,19 @@ export class SimulatedMembership {
     clearInterval(this.#timer);
   }
 
-  #runRound(): void {
-    this.#roundCount++;
+  #tick(): void {
+    this.#tickCount++;
 
     for (const node of this.#nodes().filter(({ isUp }) => isUp)) {
       if (!node.hasClusterId) {
-        // The node announces itself in the next round, so a fault can come in between.
+        // The node announces itself in the next tick, so a fault can come in between.
         void this.#tryToJoin(node);
         continue;
       }
 
       this.#gossip(node);
       node.rejoinIfRemoved();
-      if (this.#roundCount % ROUNDS_PER_PRESENCE_RECORD === 0) {
+      if (this.#tickCount % TICKS_PER_PRESENCE_RECORD === 0) {
         node.recordPresence();
       }
     }

@@ -225,7 +225,7 @@ export class SimulatedNode {
       },
       (error: unknown) => {
         assertNoProgrammingError(error);
-        // No peer has confirmed the time yet, or the node has crashed. A later round tries again.
+        // No peer has confirmed the time yet, or the node has crashed. A later tick tries again.
         process.isRejoining = false;
       },
     );

@@ -15,7 +15,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   // Full disks
   "a full disk takes a replica out of the quorums": {
     file: "replication/placement/placement.ts",
-    original: 'apply("markStale", partitions)',
+    original: 'apply("markLagging", partitions)',
     replacement: 'apply("markOutOfSync", partitions)',
     caughtBy: "all-disks-full",
   },
@@ -269,19 +269,19 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/coordinator/quorum_list.ts",
     original: "isCoveredByQuorum(placement, pages, partition, requiredFor(partition))",
     replacement: "[...pages.values()].some(({ covered }) => covered.has(partition))",
-    caughtBy: "export-through-stale-replica",
+    caughtBy: "export-through-outdated-replica",
   },
   "export: a key that any replica lists is returned": {
     file: "replication/coordinator/quorum_list.ts",
     original: "copies.length === replicaCount",
     replacement: "true",
-    caughtBy: "export-through-stale-replica",
+    caughtBy: "export-through-outdated-replica",
   },
   "export: the versions of a key are not compared": {
     file: "replication/coordinator/quorum_list.ts",
     original: "version === entry?.version",
     replacement: "true",
-    caughtBy: "export-through-stale-replica",
+    caughtBy: "export-through-outdated-replica",
   },
   "export: every replica sends its values": {
     file: "replication/coordinator/quorum_list.ts",
@@ -317,13 +317,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/coordinator/count.ts",
     original: "isCoveredByQuorum(placement, surveyed, partition, required)",
     replacement: "true",
-    caughtBy: "count-through-stale-replica",
+    caughtBy: "count-through-outdated-replica",
   },
   "count: a caught-up replica is not preferred": {
     file: "replication/coordinator/count.ts",
     original: " || rankOf(a) - rankOf(b)",
     replacement: "",
-    caughtBy: "count-through-stale-replica",
+    caughtBy: "count-through-outdated-replica",
   },
   "count: a partition that has been handed off is counted": {
     file: "replication/coordinator/count_source.ts",
@@ -335,13 +335,13 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/coordinator/scan.ts",
     original: "isCoveredByQuorum(placement, pages, partition, required)",
     replacement: "covering.length > 0",
-    caughtBy: "scan-through-stale-replica",
+    caughtBy: "scan-through-outdated-replica",
   },
   "scan: a key that any replica lists is returned": {
     file: "replication/coordinator/scan.ts",
     original: "listings.get(key) !== pagesOf(key).length",
     replacement: "false",
-    caughtBy: "scan-through-stale-replica",
+    caughtBy: "scan-through-outdated-replica",
   },
 
   // Runs
@@ -505,17 +505,17 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   ...LONG_WORK_MUTANTS,
 
   // Startup
-  "a stale replica serves plain reads alone": {
+  "a lagging replica serves plain reads alone": {
     file: "replication/placement/partition_state.ts",
     original: 'this.stateOf(partition) === "caught-up"',
     replacement: "this.isInSync(partition)",
-    caughtBy: "stale-first-replica",
+    caughtBy: "lagging-first-replica",
   },
-  "a stale replica tells a coordinator that it has caught up": {
+  "a lagging replica tells a coordinator that it has caught up": {
     file: "replication/replica/replica.ts",
     original: "requireCaughtUp ? states.caughtUp : states.inSync",
     replacement: "states.inSync",
-    caughtBy: "stale-first-replica",
+    caughtBy: "lagging-first-replica",
   },
   "a restart discards the placement snapshot": {
     file: "replication/placement/placement.ts",

@@ -103,7 +103,7 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
     run: (cluster, [node, ...sources]) =>
       assertNoCopy(cluster, async () => {
         sources.forEach((source) => reportKeyCount(source, 2_000_000));
-        // More partitions than the first round can repair.
+        // More partitions than the first cycle can repair.
         await loseKeys(node, 10);
       }),
   },

@@ -40,10 +40,10 @@ export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    id: "scan-through-stale-replica",
+    id: "scan-through-outdated-replica",
     title: "reflects in a quorum scan the write and the delete that its coordinator has missed",
     size: 3,
-    async run(cluster, [stale, writer, third]) {
+    async run(cluster, [outdated, writer, third]) {
       await put(writer, { key: "deleted", w: "all" });
       cluster.network.shouldDrop = ({ name }) => name !== "Scan" && name !== "Read";
       await third.map.merge([
@@ -52,7 +52,7 @@ export const CONSISTENCY_SCENARIOS: readonly Scenario[] = [
       ]);
 
       const request = { prefix: "", position: 0, count: 10 };
-      const { keys } = await stale.replicator.scan(request, { r: "quorum" });
+      const { keys } = await outdated.replicator.scan(request, { r: "quorum" });
       invariant(keys.join() === "created", `The scan returned [${keys.join()}]`);
     },
   },

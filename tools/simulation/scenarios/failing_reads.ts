@@ -100,7 +100,7 @@ export const FAILING_READ_SCENARIOS: readonly Scenario[] = [
     async run(cluster, [first, , slow]) {
       await put(first, { key: KEY, w: "all" });
       const newcomer = cluster.addNode();
-      // The round lasts until this session times out, long after the other two have ended.
+      // The cycle lasts until this session times out, long after the other two have ended.
       cluster.network.hold(({ name, to }) => name === "GetDigests" && to === slow.id);
       await newcomer.start();
       const hasKey = () => newcomer.disk.versionOf(KEY) !== undefined;

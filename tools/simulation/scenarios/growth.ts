@@ -14,7 +14,7 @@ export const GROWTH_SCENARIOS: readonly Scenario[] = [
     size: 3,
     replicationFactor: 3,
     async run(cluster) {
-      // Nearly every partition has keys, so that a bootstrap takes several rounds.
+      // Nearly every partition has keys, so that a bootstrap takes several cycles.
       await seedKeys(cluster, 3_000);
       assertSyncRpcs(await countRpcs(cluster, () => growTo(cluster, 12)), 1_200);
     },

@@ -79,16 +79,16 @@ export const NODE_REMOVAL_SCENARIOS: readonly Scenario[] = [
       clearInterval(loadTimer);
     },
   },
-  // An extra round shifts the rhythm of one replica, so in one of these the two drain in turns.
-  ...[0, 1].map((extraRounds): Scenario => ({
-    id: `alternating-handoffs-${extraRounds}`,
-    title: `finishes two handoffs that pass writes to each other, ${extraRounds} rounds apart`,
+  // An extra cycle shifts the rhythm of one replica, so in one of these the two drain in turns.
+  ...[0, 1].map((extraCycles): Scenario => ({
+    id: `alternating-handoffs-${extraCycles}`,
+    title: `finishes two handoffs that pass writes to each other, ${extraCycles} cycles apart`,
     size: 3,
     async run({ network }, [, first, second]) {
       network.maxLatencyMs = 0;
       await put(first, { key: KEY, w: "all" });
 
-      // The worst case: a write reaches each replica in the middle of each of its rounds, unless
+      // The worst case: a write reaches each replica in the middle of each of its cycles, unless
       // the other replica is draining. At first it does so regardless, until the rhythm is steady.
       const steadyAt = Date.now() + 6 * SECOND_MS;
       const disturb = async (target: SimulatedNode, source: SimulatedNode) => {
@@ -100,7 +100,7 @@ export const NODE_REMOVAL_SCENARIOS: readonly Scenario[] = [
       network.shouldDrop = (rpc) => {
         const [target, source] = rpc.from === first.id ? [first, second] : [second, first];
         if (rpc.name === "GetDigests" && rpc.from === target.id && rpc.to === source.id) {
-          // Holding the request makes the rounds of the two overlap.
+          // Holding the request makes the cycles of the two overlap.
           const release = network.hold((held) => held === rpc);
           void Promise.all([disturb(target, source), sleep(100)]).finally(release);
         }
@@ -112,7 +112,7 @@ export const NODE_REMOVAL_SCENARIOS: readonly Scenario[] = [
         return node.replicator.decommission(abortAfter(MINUTE_MS));
       });
       await sleep(4 * SECOND_MS);
-      if (extraRounds > 0) {
+      if (extraCycles > 0) {
         second.replicator.membersChanged();
       }
       await Promise.all(handoffs);

@@ -22,17 +22,17 @@ const AFTER: Values = (index) => ["new", undefined, "new", ""][index % 4];
 
 export const QUORUM_LIST_SCENARIOS: readonly Scenario[] = [
   {
-    id: "export-through-stale-replica",
+    id: "export-through-outdated-replica",
     title: "refuses a quorum list on an isolated node, and lists what it missed once reconnected",
     size: 3,
-    run: listThroughStaleReplica,
+    run: listThroughOutdatedReplica,
   },
   {
     id: "export-with-more-nodes-than-replicas",
-    title: "lists at quorum through any node while one replica is stale",
+    title: "lists at quorum through any node while one replica is outdated",
     size: 5,
     replicationFactor: 3,
-    run: listThroughStaleReplica,
+    run: listThroughOutdatedReplica,
   },
   {
     id: "export-traffic",
@@ -140,22 +140,22 @@ export const QUORUM_LIST_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    id: "count-through-stale-replica",
+    id: "count-through-outdated-replica",
     title: "refuses a count on an isolated node, and counts on the replicas that are caught up",
     size: 3,
-    async run({ network, nodes }, [stale, writer]) {
+    async run({ network, nodes }, [outdated, writer]) {
       await writeAll(writer, BEFORE, "all");
-      network.isolate([stale]);
+      network.isolate([outdated]);
       // With as many creates as deletes, the errors of a wrong count could cancel out.
       const swapped: Values = (index) => (BEFORE(index) === undefined ? "new" : undefined);
       await writeAll(writer, swapped, "quorum");
-      await assertFails(assertCount(stale, swapped), "quorum-unavailable");
+      await assertFails(assertCount(outdated, swapped), "quorum-unavailable");
 
-      await stale.stop();
+      await outdated.stop();
       network.heal();
       const repairs = ["Replicate", "Copy", ...ANTI_ENTROPY];
       const release = network.hold(({ name }) => repairs.includes(name));
-      await stale.start();
+      await outdated.start();
       for (const node of nodes) {
         await assertCount(node, swapped);
       }
@@ -176,14 +176,14 @@ export const QUORUM_LIST_SCENARIOS: readonly Scenario[] = [
   },
 ];
 
-async function listThroughStaleReplica(
+async function listThroughOutdatedReplica(
   { network, nodes }: SimulatedCluster,
-  [stale, writer]: Nodes,
+  [outdated, writer]: Nodes,
 ): Promise<void> {
   await writeAll(writer, BEFORE, "all");
-  network.isolate([stale]);
+  network.isolate([outdated]);
   await writeAll(writer, AFTER, "quorum");
-  await assertFails(assertLists(stale, AFTER), "quorum-unavailable");
+  await assertFails(assertLists(outdated, AFTER), "quorum-unavailable");
 
   // The node is reachable again, but neither hints nor anti-entropy bring it up to date.
   network.heal();

@@ -71,7 +71,7 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
       const newReplica = cluster.addNode();
       const key = keyRankedFirstOn(cluster, newReplica);
       await newReplica.start();
-      // The old replica hears of the new one in the next round of gossip.
+      // The old replica hears of the new one in the next gossip interval.
       await sleep(SECOND_MS);
 
       for (let attempt = 0; attempt < 50; attempt++) {
@@ -176,7 +176,7 @@ export const REBALANCING_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    // A replica releases a partition only after a round in which no write arrived.
+    // A replica releases a partition only after a cycle in which no write arrived.
     id: "write-during-handoff",
     title: "keeps a write that reaches the old replica after it has synced with the new one",
     size: 4,

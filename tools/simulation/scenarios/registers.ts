@@ -62,7 +62,7 @@ export const REGISTER_SCENARIOS: readonly Scenario[] = [
     },
   ),
   {
-    // A partition is released only after a round in which it has not changed.
+    // A partition is released only after a cycle in which it has not changed.
     id: "votes-while-draining",
     title: "hands off every promise of a replica that is asked to vote all the time",
     size: 2,

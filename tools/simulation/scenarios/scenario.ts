@@ -3,7 +3,7 @@ import { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { inVirtualTime, SECOND_MS, sleep } from "../virtual_time.ts";
 
-/** Gossip runs on the full second, so the extra half starts a scenario between two rounds. */
+/** Gossip runs on the full second, so the extra half starts a scenario between two ticks. */
 const FORMATION_MS = 15.5 * SECOND_MS;
 
 /** A list of nodes, typed for destructuring. A scenario must not take more than it has. */

@@ -9,8 +9,8 @@ import type { Scenario } from "./scenario.ts";
 
 export const STARTUP_SCENARIOS: readonly Scenario[] = [
   {
-    // A restarted replica is stale, so it serves no plain read alone until it has caught up.
-    id: "stale-first-replica",
+    // A restarted replica is lagging, so it serves no plain read alone until it has caught up.
+    id: "lagging-first-replica",
     title:
       "returns a write that the first replica missed, immediately after the first replica restarts",
     size: 4,
@@ -28,12 +28,12 @@ export const STARTUP_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    // A stale replica serves what it has only after the discovery period of 7 s.
+    // A lagging replica serves what it has only after the discovery period of 7 s.
     id: "isolated-restart",
     title: "does not report a key as absent while a restarted node is looking for its peers",
     size: 3,
     async run(cluster, [restarted, coordinator]) {
-      // The node considers its peers down from the start, so no session delays its first round.
+      // The node considers its peers down from the start, so no session delays its first cycle.
       cluster.network.isolate([restarted]);
       await sleep(5 * SECOND_MS);
       await restarted.stop();

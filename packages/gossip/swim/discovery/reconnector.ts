@@ -3,10 +3,10 @@ import type { Seeds } from "./seeds.ts";
 
 const RECONNECT_INTERVAL_MS = 1_000;
 
-/** A node that has settled in a cluster contacts its seeds only in every tenth round. */
-const ROUNDS_PER_SEED_CONTACT = 10;
+/** A node that has settled in a cluster contacts its seeds only in every tenth tick. */
+const TICKS_PER_SEED_CONTACT = 10;
 
-/** While a seed is missing, about this many members contact it per round, at any cluster size. */
+/** While a seed is missing, about this many members contact it per tick, at any cluster size. */
 const MISSING_SEED_CONTACTS = 5;
 
 /**
@@ -19,15 +19,15 @@ const MISSING_SEED_CONTACTS = 5;
 export class Reconnector {
   readonly #context: SwimContext;
   readonly #seeds: Seeds;
-  #round = 0;
+  #tickCount = 0;
 
   constructor(context: SwimContext, seeds: Seeds) {
     this.#context = context;
     this.#seeds = seeds;
   }
 
-  /** Runs one round and schedules the next. */
-  runRound(): void {
+  /** Runs one tick and schedules the next. */
+  tick(): void {
     const { environment, table } = this.#context;
     environment.schedule(RECONNECT_INTERVAL_MS, { name: "reconnect" });
 
@@ -35,12 +35,12 @@ export class Reconnector {
     const awaitsSeed =
       this.#seeds.isAnyMissing &&
       environment.random.chance(MISSING_SEED_CONTACTS / table.clusterSize);
-    if (isSearching || awaitsSeed || this.#round % ROUNDS_PER_SEED_CONTACT === 0) {
+    if (isSearching || awaitsSeed || this.#tickCount % TICKS_PER_SEED_CONTACT === 0) {
       this.#seeds.contactAll();
     }
-    this.#round++;
+    this.#tickCount++;
 
-    // At this rate the whole cluster contacts each down member about once per round, at any size.
+    // At this rate the whole cluster contacts each down member about once per tick, at any size.
     if (environment.random.chance(table.down.length / table.clusterSize)) {
       this.#contactRandomDownMember();
     }

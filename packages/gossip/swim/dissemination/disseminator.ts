@@ -2,7 +2,7 @@
  * Piggybacked, infection-style dissemination (SWIM section 4.1).
  *
  * Updates ride on the packets that the failure detector sends anyway. Every node retransmits a new
- * update O(log n) times, so the update reaches all n members in O(log n) rounds.
+ * update O(log n) times, so the update reaches all n members in O(log n) ticks.
  *
  * Like memberlist, dnd also sends dedicated gossip packets while updates are pending, which spreads
  * them faster than probes alone would. An idle cluster sends none.
@@ -19,7 +19,7 @@ import { buddyUpdates } from "./buddy_system.ts";
 /** The part of `MAX_DATAGRAM_BYTES` left for updates after framing, encryption and other fields. */
 export const UPDATE_BUDGET_BYTES = 940;
 
-/** The number of members that receive each gossip round: `GossipNodes` in memberlist. */
+/** The number of members that receive each gossip tick: `GossipNodes` in memberlist. */
 const GOSSIP_FANOUT = 3;
 
 /** Scales the retransmissions of an update: lambda in the paper, `RetransmitMult` in memberlist. */
@@ -113,7 +113,7 @@ export class Disseminator {
     this.#deps.environment.send(address, { ...this.#senderFields(), ...message });
   }
 
-  /** Runs one gossip round: sends the pending updates to a few random members. */
+  /** Runs one gossip tick: sends the pending updates to a few random members. */
   gossip(): void {
     const { environment, table } = this.#deps;
     this.#isGossipScheduled = false;

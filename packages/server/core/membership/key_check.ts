@@ -24,7 +24,7 @@ import pLimit from "p-limit";
 import type { Logger } from "../../options.ts";
 import { type KeyMismatch, probePeerPort } from "./probe_peer_port.ts";
 
-const ROUND_INTERVAL_MS = 1_000;
+const CHECK_INTERVAL_MS = 1_000;
 const PROBE_TIMEOUT_MS = 2_000;
 
 /**
@@ -87,7 +87,7 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
   }
 
   start(gossip: GossipNode, replicator: Replicator): void {
-    // Check a new member at once. If it restarted with a wrong key before the next round, this node
+    // Check a new member at once. If it restarted with a wrong key before the next check, this node
     // might never have seen its own keys accepted, and would blame itself for the mismatch.
     gossip.on("change", (member) => {
       const isNew = !this.#confirmedIds.has(member.id) && !member.self && member.state === "alive";
@@ -114,15 +114,15 @@ export class KeyCheck extends EventEmitter<{ silent: [memberId: string] }> {
     const { signal } = this.#shutdown;
     while (!signal.aborted) {
       try {
-        await this.#runRound(gossip, replicator);
+        await this.#checkAll(gossip, replicator);
       } catch (error) {
         this.#options.logger.debug({ err: error }, "cannot compare keys with the peers");
       }
-      await sleep(ROUND_INTERVAL_MS, signal);
+      await sleep(CHECK_INTERVAL_MS, signal);
     }
   }
 
-  async #runRound(gossip: GossipNode, replicator: Replicator): Promise<void> {
+  async #checkAll(gossip: GossipNode, replicator: Replicator): Promise<void> {
     const issues = await replicator.issues();
     const keyring = this.#keyring;
     const members = gossip.members();

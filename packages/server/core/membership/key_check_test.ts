@@ -155,7 +155,7 @@ describe("KeyCheck @slow", function () {
     await using socket = createSocket("udp4");
     const { host, port } = parseHostPort(a.gossipAddress);
 
-    // Each round of the check connects to the proxy several times.
+    // Each check connects to the proxy several times.
     for (let connections = 0; connections < 6; connections++) {
       const connected = once(proxy, "connection");
       for (const keyring of [Keyring.parse(OTHER_KEY), undefined]) {

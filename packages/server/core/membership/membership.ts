@@ -93,7 +93,7 @@ export class NodeMembership {
 
     gossip.on("change", (member) => {
       // A suspicion changes nothing for the replicator. Suspicions are frequent under
-      // overload, when a round of maintenance for each would make things worse.
+      // overload, when a cycle of maintenance for each would make things worse.
       const peers = currentPeers();
       if (member.self || !isDeepStrictEqual(peers, this.#peers)) {
         refresh(peers);
