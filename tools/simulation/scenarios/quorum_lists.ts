@@ -170,7 +170,9 @@ export const QUORUM_LIST_SCENARIOS: readonly Scenario[] = [
     async run(cluster, [node]) {
       await writeAll(node, AFTER, "quorum");
       cluster.network.serviceDelayMs = ({ name }) => (name === "Count" ? SECOND_MS : 0);
-      await Promise.all([assertCount(node, AFTER), cluster.addNode().start()]);
+      // A count that knew of the new node would not ask the old replicas of its partitions.
+      const joined = sleep(SECOND_MS / 2).then(() => cluster.addNode().start());
+      await Promise.all([assertCount(node, AFTER), joined]);
       await assertCount(node, AFTER);
     },
   },
