@@ -35,6 +35,7 @@ export {
 export { resultWithin, sleep, sleepInBackground } from "./delay.ts";
 export { InFlightMap } from "./in_flight.ts";
 export {
+  MIN_SHARE,
   Pacer,
   type Priority,
   SLICE_ENTRIES,

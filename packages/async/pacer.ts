@@ -35,10 +35,12 @@ export const SLICE_MS = 10;
 /** About how many entries a slice can look up or store. */
 export const SLICE_ENTRIES = 150;
 
+/** The smallest fraction of the time that long work gets. */
+export const MIN_SHARE = 0.1;
+
 const WINDOW_MS = 500;
 const SLOW_WAIT_MS = 50;
 const MAX_SLOW_FRACTION = 0.1;
-const MIN_SHARE = 0.1;
 const SHARE_STEP = 0.05;
 
 /**

@@ -2,7 +2,7 @@
 // they share an ordered queue with the clients' writes, and a replica outside the quorum would fall
 // behind without slowing the coordinator. Each replica therefore reports its share of the time, and
 // the coordinator pauses for the busiest.
-import { resultWithin, sleep, SLICE_MS } from "@dnd/async";
+import { MIN_SHARE, resultWithin, sleep, SLICE_MS } from "@dnd/async";
 import type { NodeContext } from "../peers/context.ts";
 
 /**
@@ -28,7 +28,7 @@ export async function paceWrites<T>(
   const share = Math.min(...placement.livePeers.map((peer) => rpc.to(peer).backgroundShare));
   if (share < 1) {
     const chargedMs = Math.min(performance.now() - startedAt, MAX_TURN_MS);
-    await sleep(chargedMs * (1 / share - 1), signal);
+    await sleep(chargedMs * (1 / Math.max(share, MIN_SHARE) - 1), signal);
   }
   return result;
 }

@@ -164,7 +164,7 @@ export class ReplicatedKeyspace implements Keyspace {
   }
 
   /**
-   * Callers share a count that has not started, and so will see their earlier writes. A monitor
+   * Callers share a count that has not started, and so begins after their writes. A monitor
    * that times out and retries would otherwise queue counts faster than they end. The count stops
    * when its last caller has gone.
    */

@@ -129,9 +129,8 @@ export class StorageEngine {
       // Each of these can take minutes, so none waits for another.
       this.#startJob("garbage-collection", () => this.#collectGarbage());
       this.#startJob("scrub", () => this.#scrubInBackground());
-      // The database runs one compaction at a time. A failure has been emitted.
-      this.#runTask("compaction", () => this.database.reclaimSpace(this.#work)).catch(
-        () => undefined,
+      this.#startJob("compaction", () =>
+        this.#runTask("compaction", () => this.database.reclaimSpace(this.#work)),
       );
     }, MAINTENANCE_INTERVAL_MS);
     this.#maintenanceTimer.unref();
