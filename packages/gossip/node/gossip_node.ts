@@ -269,20 +269,24 @@ export class GossipNode extends EventEmitter<GossipEvents> {
   }
 
   #handleEvent(event: EngineEvent): void {
-    switch (event.type) {
-      case "member-changed": {
-        const member = this.#cache.applyChange(event.member);
-        if (member !== undefined) {
-          this.#emitSafely("change", member);
-        }
-        return;
+    if (event.type === "log") {
+      this.#logger[event.level](event.fields, event.message);
+      return;
+    }
+    if (event.type === "seed") {
+      // A late response may come from a seed that has been removed.
+      if (this.#seeds.has(event.seed.address)) {
+        this.#seeds.set(event.seed.address, event.seed);
       }
-      case "member-measured":
-        this.#cache.applyMeasurement(event.member);
-        return;
-      case "member-evicted":
-        this.#cache.applyEviction(event.memberId);
-        return;
+      return;
+    }
+
+    const changed = this.#cache.apply(event);
+    if (changed !== undefined) {
+      this.#emitSafely("change", changed);
+    }
+
+    switch (event.type) {
       case "member-suspected": {
         const member = this.#findMember(event.memberId);
         if (member !== undefined) {
@@ -297,19 +301,11 @@ export class GossipNode extends EventEmitter<GossipEvents> {
         }
         return;
       }
-      case "seed":
-        // A late response may come from a seed that has been removed.
-        if (this.#seeds.has(event.seed.address)) {
-          this.#seeds.set(event.seed.address, event.seed);
-        }
-        return;
       case "addresses-changed":
-        this.#cache.setAddresses(event);
         this.#setSeeds(event.seeds);
         this.#emitSafely("snapshot");
         return;
       case "cluster-changed":
-        this.#cache.clusterId = event.clusterId;
         this.#emitSafely("snapshot");
         return;
       case "cluster-offered":
@@ -330,9 +326,6 @@ export class GossipNode extends EventEmitter<GossipEvents> {
           `Cannot run with the id ${this.id}: the node at ${event.address} has the same id. ` +
             "If this node's data directory is a copy, start it with an empty one",
         );
-        return;
-      case "log":
-        this.#logger[event.level](event.fields, event.message);
         return;
     }
   }

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import type { SwimEvent } from "../swim/environment.ts";
 import type { MemberRecord } from "../swim/membership/member_record.ts";
 import type { MembershipSnapshot, SnapshotMember } from "../swim/snapshot.ts";
 import { type DepartedMember, type GossipMember, isCurrentMember, toMember } from "./member.ts";
@@ -38,13 +39,32 @@ export class MemberCache {
       .filter(isCurrentMember);
   }
 
+  /** Applies an event of the protocol. Returns the member for a `change` event, if one is due. */
+  apply(event: SwimEvent): GossipMember | DepartedMember | undefined {
+    if (event.type === "member-changed") {
+      return this.#applyChange(event.member);
+    }
+
+    if (event.type === "member-measured" && this.#records.has(event.member.update.id)) {
+      this.#records.set(event.member.update.id, { ...event.member });
+    } else if (event.type === "member-evicted") {
+      this.#tombstones.delete(event.memberId);
+    } else if (event.type === "cluster-changed") {
+      this.clusterId = event.clusterId;
+    } else if (event.type === "addresses-changed") {
+      const { seeds, memberSeeds, ownAddresses } = event;
+      this.#addresses = { seeds, memberSeeds, ownAddresses };
+    }
+    return undefined;
+  }
+
   /**
    * Stores a changed record.
    *
    * @returns the member for a `change` event, or `undefined` if the record is this node's own or
    * nothing public has changed
    */
-  applyChange(record: MemberRecord): GossipMember | DepartedMember | undefined {
+  #applyChange(record: MemberRecord): GossipMember | DepartedMember | undefined {
     const member = toMember(record, this.#selfId);
     const previous = this.#records.get(member.id) ?? this.#tombstones.get(member.id);
 
@@ -61,21 +81,6 @@ export class MemberCache {
     const isUnchanged =
       previous !== undefined && isDeepStrictEqual(toMember(previous, this.#selfId), member);
     return member.self || isUnchanged ? undefined : member;
-  }
-
-  /** Stores a record whose round-trip time has changed. */
-  applyMeasurement(record: MemberRecord): void {
-    if (this.#records.has(record.update.id)) {
-      this.#records.set(record.update.id, { ...record });
-    }
-  }
-
-  applyEviction(id: string): void {
-    this.#tombstones.delete(id);
-  }
-
-  setAddresses({ seeds, memberSeeds, ownAddresses }: SnapshotAddresses): void {
-    this.#addresses = { seeds, memberSeeds, ownAddresses };
   }
 
   snapshot(uptimeMs: number): MembershipSnapshot {

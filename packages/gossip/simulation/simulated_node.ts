@@ -256,23 +256,12 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
   }
 
   #handleEvent(event: SwimEvent): void {
+    const changed = this.#cache.apply(event);
+    if (changed !== undefined) {
+      this.emit("change", changed);
+    }
+
     switch (event.type) {
-      case "member-changed": {
-        const member = this.#cache.applyChange(event.member);
-        if (member !== undefined) {
-          this.emit("change", member);
-        }
-        return;
-      }
-      case "member-measured":
-        this.#cache.applyMeasurement(event.member);
-        return;
-      case "member-evicted":
-        this.#cache.applyEviction(event.memberId);
-        return;
-      case "cluster-changed":
-        this.#cache.clusterId = event.clusterId;
-        return;
       case "cluster-offered":
         this.emit("offer", event.offer);
         return;
@@ -281,9 +270,6 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
         return;
       case "member-forgettable":
         this.forget(event.memberId);
-        return;
-      case "addresses-changed":
-        this.#cache.setAddresses(event);
         return;
       case "forgotten":
         this.emit("forgotten");
@@ -295,10 +281,7 @@ export class SimulatedNode extends EventEmitter<SimulatedNodeEvents> {
       case "shutdown-complete":
         this.kill();
         return;
-      case "member-suspected":
-      case "seed-status":
-      case "node-waiting":
-      case "packet-misdirected":
+      default:
         // A simulated node has no fallback probe, seed report or log.
         return;
     }

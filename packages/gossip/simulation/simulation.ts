@@ -13,12 +13,11 @@ export interface SimulationOptions {
   /** The fraction of packets that are lost, from 0 to 1. Default: 0. */
   readonly lossRate?: number;
 
-  /** The minimum one-way latency of a packet. Default: 0.5. */
-  readonly minDelayMs?: number;
-
   /** The maximum one-way latency of a packet. Default: 1.5. */
   readonly maxDelayMs?: number;
 }
+
+const MIN_DELAY_MS = 0.5;
 
 /** The virtual time between two evaluations of the condition in `runUntil`. */
 const POLL_INTERVAL_MS = 10;
@@ -39,7 +38,6 @@ export class Simulation {
 
   readonly #clock = new VirtualClock();
   readonly #random: Random;
-  readonly #minDelayMs: number;
   readonly #maxDelayMs: number;
   readonly #nodesByAddress = new Map<string, SimulatedNode>();
 
@@ -51,7 +49,6 @@ export class Simulation {
   constructor(options: SimulationOptions = {}) {
     this.lossRate = options.lossRate ?? 0;
     this.#random = new Random(seededRandom(options.seed ?? 1));
-    this.#minDelayMs = options.minDelayMs ?? 0.5;
     this.#maxDelayMs = options.maxDelayMs ?? 1.5;
   }
 
@@ -144,7 +141,7 @@ export class Simulation {
 
     const from = sender.address;
     const [address = to] = this.#random.sample(this.#addressesByName.get(to) ?? [], 1);
-    const delayMs = this.#minDelayMs + this.#random.below(this.#maxDelayMs - this.#minDelayMs);
+    const delayMs = MIN_DELAY_MS + this.#random.below(this.#maxDelayMs - MIN_DELAY_MS);
     this.#clock.schedule(delayMs, () => {
       const receiver = this.#nodesByAddress.get(address);
       if (receiver !== undefined && this.#sides.get(sender) === this.#sides.get(receiver)) {

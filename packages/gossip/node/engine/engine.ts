@@ -226,7 +226,7 @@ export class Engine {
     const { host } = parseHostPort(seed.address);
 
     // One DNS name may cover every node of a cluster, and then it sometimes resolves to this node.
-    // Reporting "self" would wrongly tell the application that it has no other nodes to wait for.
+    // Reporting "self" would hide that the other hosts are silent, for example for a wrong key.
     if (seed.state === "self" && resolver.hasSeveralHosts(host)) {
       return;
     }
