@@ -5,11 +5,11 @@ import { type EntryHeader, partitionOf } from "@dnd/protocol";
 import { checkKey, headerOf, isLive } from "@dnd/store/replica";
 import type { DiskSample } from "./disk_sampler.ts";
 import { assessHealth, type ClusterHealth } from "./health.ts";
-import { displayName, type Peer } from "./peer.ts";
+import { displayName } from "./peer.ts";
 import type { NodeContext } from "./peers/context.ts";
 import { inSyncPartitionsOf } from "./peers/peer_channel.ts";
 import {
-  fetchStatus,
+  fetchStatuses,
   STATUS_TIMEOUT_MS,
   type StatusResponse,
   toMemberReplicas,
@@ -119,15 +119,7 @@ export async function collectClusterStatus(
   localStatus: StatusResponse,
 ): Promise<ClusterStatus> {
   const { placement } = context;
-  const responses = new Map([[placement.self.id, localStatus]]);
-
-  const collect = async (peer: Peer) => {
-    const status = await fetchStatus(context, peer);
-    if (status !== undefined) {
-      responses.set(peer.id, status);
-    }
-  };
-  await Promise.all(placement.livePeers.map(collect));
+  const responses = new Map([[placement.self.id, localStatus], ...(await fetchStatuses(context))]);
 
   const reachable = new Map([...responses].map(([id, status]) => [id, toMemberReplicas(status)]));
   const members = new Map([...responses].map(([id, status]) => [id, toMemberStatus(status)]));

@@ -1,4 +1,4 @@
-import { withTimeout } from "@dnd/async";
+import { resultWithin } from "@dnd/async";
 import type { VersionedMap } from "@dnd/store";
 
 /** A measurement inspects every file of the store, so status requests share it for this long. */
@@ -32,7 +32,7 @@ export class DiskSampler {
   async sample(): Promise<DiskSample> {
     if (!this.#isMeasuring && performance.now() - this.#measuredAt > MAX_SAMPLE_AGE_MS) {
       // After a timeout, the measurement continues, and a later call returns its result.
-      await withTimeout(this.#measure(), { timeoutMs: MAX_WAIT_MS }).catch(() => undefined);
+      await resultWithin(this.#measure(), MAX_WAIT_MS);
     }
     return this.#latest;
   }

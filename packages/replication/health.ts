@@ -1,24 +1,21 @@
-import type { Health } from "@dnd/api";
+import type { Health, Ring } from "@dnd/api";
 import { majorityOf } from "./coordinator/quorum.ts";
 import type { MemberReplicas } from "./peers/peer_status.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import type { Placement } from "./placement/placement.ts";
 
-/** Only replicas that are reachable and in sync count towards the health of a cluster. */
-export interface ClusterHealth {
-  health: Health;
-  /**
-   * The number of partitions with fewer replicas than they are assigned, including those with none.
-   * A cluster with fewer members than the replication factor assigns one replica to each member.
-   */
-  underReplicatedPartitions: number;
-  /** The number of partitions without any replica. */
-  unavailablePartitions: number;
-  /** The number of partitions for which a quorum write would fail now. */
-  partitionsWithoutQuorum: number;
-  /** How many more members can fail, in the worst case, before some member lacks a quorum. */
-  failureTolerance: number;
-}
+/**
+ * Only replicas that are reachable and in sync count towards the health of a cluster. A cluster
+ * with fewer members than the replication factor assigns one replica to each member.
+ */
+export type ClusterHealth = Pick<
+  Ring,
+  | "health"
+  | "underReplicatedPartitions"
+  | "unavailablePartitions"
+  | "partitionsWithoutQuorum"
+  | "failureTolerance"
+>;
 
 /** @param reachable the members that have responded, by id */
 export function assessHealth(

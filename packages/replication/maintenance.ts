@@ -68,7 +68,7 @@ export class MaintenanceLoop {
     setMaxListeners(0, this.#shutdown.signal);
 
     this.#context = context;
-    this.#discovery = new Discovery(context, { replicationFactor });
+    this.#discovery = new Discovery(context, replicationFactor);
     this.#hintDelivery = hintDelivery;
     this.#antiEntropy = new AntiEntropyScheduler(context, hintDelivery, heartbeats);
     this.#rebalancer = new Rebalancer(context, reports, options);

@@ -53,13 +53,7 @@
  *
  * @module
  */
-export {
-  type Changed,
-  type ChangeFunction,
-  DndError,
-  MAX_KEY_BYTES,
-  type StoredValue,
-} from "@dnd/api";
+export type { ChangeFunction, StoredValue } from "@dnd/api";
 export type { ListedEntry } from "@dnd/protocol";
 export type { ChangeFeed } from "./change_feed.ts";
 export type { CountRequest } from "./coordinator/count.ts";

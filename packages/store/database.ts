@@ -133,11 +133,15 @@ export function successorOf(name: string): string {
 const SURROGATE = /[\ud800-\udfff]/;
 
 /** Compares two strings by their UTF-8 bytes, as rows are sorted. JavaScript's `<` uses UTF-16. */
-export function sortsBefore(left: string, right: string): boolean {
-  if (!SURROGATE.test(left) && !SURROGATE.test(right)) {
-    return left < right;
+export function compareKeys(left: string, right: string): number {
+  if (SURROGATE.test(left) || SURROGATE.test(right)) {
+    return Buffer.compare(Buffer.from(left), Buffer.from(right));
   }
-  return Buffer.compare(Buffer.from(left), Buffer.from(right)) < 0;
+  return left < right ? -1 : Number(left > right);
+}
+
+export function sortsBefore(left: string, right: string): boolean {
+  return compareKeys(left, right) < 0;
 }
 
 /** Returns the write that sets a row that holds a number. */

@@ -23,6 +23,7 @@
  * @module
  */
 export { prependChecksum, verifyChecksum } from "./checksum.ts";
+export { compareKeys } from "./database.ts";
 export { Clock, type ClockEvents, type ClockOptions, RESOLUTION_MS } from "./model/clock.ts";
 export { createEntry, type NewEntryOptions, supersedes } from "./model/entry.ts";
 export {

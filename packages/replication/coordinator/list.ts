@@ -3,11 +3,11 @@
 import { DndError, hasCode } from "@dnd/api";
 import { resultWithin } from "@dnd/async";
 import { type ListedEntry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
+import { compareKeys } from "@dnd/store/replica";
 import type { Peer } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
 import {
-  compareKeys,
   listLocal,
   type ListRequest,
   type ListResult,

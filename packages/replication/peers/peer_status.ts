@@ -63,6 +63,19 @@ export async function fetchStatus(
   }
 }
 
+/** Returns the status of each live peer that responds in time, by member id. */
+export async function fetchStatuses(context: NodeContext): Promise<Map<string, StatusResponse>> {
+  const statuses = new Map<string, StatusResponse>();
+  const collect = async (peer: Peer) => {
+    const status = await fetchStatus(context, peer);
+    if (status !== undefined) {
+      statuses.set(peer.id, status);
+    }
+  };
+  await Promise.all(context.placement.livePeers.map(collect));
+  return statuses;
+}
+
 export function toMemberReplicas({ inSyncPartitions, issues }: StatusResponse): MemberReplicas {
   return {
     inSync: PartitionSet.fromBytes(inSyncPartitions),

@@ -7,19 +7,15 @@ import type { ReplicationFactor } from "../placement/consistent_hashing.ts";
 /** Shorter than the default request timeout, so requests that wait for startup are served. */
 const DISCOVERY_PERIOD_MS = 7_000;
 
-interface DiscoveryOptions {
-  /** The replication factor to use if no member knows the cluster's any more. */
-  replicationFactor: ReplicationFactor;
-}
-
 export class Discovery {
   readonly #context: NodeContext;
-  readonly #options: DiscoveryOptions;
+  /** The replication factor to use if no member knows the cluster's any more. */
+  readonly #replicationFactor: ReplicationFactor;
   #startedAt = performance.now();
 
-  constructor(context: NodeContext, options: DiscoveryOptions) {
+  constructor(context: NodeContext, replicationFactor: ReplicationFactor) {
     this.#context = context;
-    this.#options = options;
+    this.#replicationFactor = replicationFactor;
   }
 
   /** Whether all peers, known or not, have had time to respond. */
@@ -48,7 +44,7 @@ export class Discovery {
     const allResponded =
       responders.size > 0 && placement.livePeers.every(({ id }) => responders.has(id));
     if (allResponded) {
-      placement.setReplicationFactor(this.#options.replicationFactor, map.clock.now());
+      placement.setReplicationFactor(this.#replicationFactor, map.clock.now());
     }
   }
 

@@ -21,7 +21,7 @@ import type { Issue } from "@dnd/api";
 import type { Heartbeats } from "../heartbeat/heartbeats.ts";
 import { displayName, type Peer } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
-import { fetchStatus } from "../peers/peer_status.ts";
+import { fetchStatuses } from "../peers/peer_status.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
 
 /** How often a blocked replacement is checked again. */
@@ -215,14 +215,9 @@ export class ReplacementMonitor {
   async #takeCensus(): Promise<Census> {
     const { placement } = this.#context;
     const census = new Map([[placement.self.id, placement.states.inSync]]);
-
-    const query = async (peer: Peer) => {
-      const status = await fetchStatus(this.#context, peer);
-      if (status !== undefined) {
-        census.set(peer.id, PartitionSet.fromBytes(status.inSyncPartitions));
-      }
-    };
-    await Promise.all(placement.livePeers.map(query));
+    for (const [id, status] of await fetchStatuses(this.#context)) {
+      census.set(id, PartitionSet.fromBytes(status.inSyncPartitions));
+    }
     return census;
   }
 

@@ -2,6 +2,7 @@
 import type { ConsistencyLevel } from "@dnd/api";
 import type { Priority } from "@dnd/async";
 import { type ListedEntry, partitionOf } from "@dnd/protocol";
+import { compareKeys } from "@dnd/store/replica";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { inTurn, type ReplicaContext, toClientEntry, trackCoverage } from "./replica.ts";
@@ -13,8 +14,6 @@ export const MAX_SCANNED_BYTES: number = 64 * 1024 * 1024;
 
 /** Limits the keys that a page examines. It skips other partitions, and might never fill up. */
 export const MAX_SCANNED_ENTRIES = 50_000;
-
-const SURROGATE = /[\ud800-\udfff]/;
 
 /** The range and size of one page of `Replicator.list`. */
 export interface ListRequest {
@@ -109,14 +108,6 @@ async function readPage(
   const covered = partitions.intersection(stillInSync());
   const coveredEntries = entries.filter(({ key }) => covered.has(partitionOf(key)));
   return { entries: coveredEntries, nextCursor, covered };
-}
-
-/** Keys sort by their UTF-8 bytes. JavaScript's string order differs from that above U+FFFF. */
-export function compareKeys(a: string, b: string): number {
-  if (SURROGATE.test(a) || SURROGATE.test(b)) {
-    return Buffer.compare(Buffer.from(a), Buffer.from(b));
-  }
-  return a < b ? -1 : Number(a > b);
 }
 
 /** Returns the cursor of the page that ends first. The last page has none. */

@@ -9,6 +9,7 @@ import {
   PARTITION_COUNT,
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
+import { compareKeys } from "@dnd/store/replica";
 
 export const MAX_BUCKETS_PER_PAGE = 1_024;
 
@@ -86,8 +87,7 @@ export async function* scanBuckets(
 
 /** Whether `key` follows `other` in the order of a scan. */
 export function isAfter(key: string, other: string): boolean {
-  const order =
-    bucketOf(key) - bucketOf(other) || Buffer.compare(Buffer.from(key), Buffer.from(other));
+  const order = bucketOf(key) - bucketOf(other) || compareKeys(key, other);
   return order > 0;
 }
 

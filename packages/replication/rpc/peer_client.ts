@@ -9,8 +9,7 @@ import { StaleConnectionError, WebSocketPool } from "./websocket_client.ts";
 /** Sends peer RPCs over WebSockets. */
 export class PeerClient {
   readonly #identity: PeerIdentity;
-  /** The pools of each key that has been active, by the key's identity. */
-  readonly #pools = new Map<string | undefined, Map<string, WebSocketPool>>();
+  readonly #pools = new Map<string, { pool: WebSocketPool; keyId: string | undefined }>();
   #activeKey: Psk | undefined;
   #isClosed = false;
 
@@ -66,10 +65,10 @@ export class PeerClient {
   /** Switches to new keys. Only the requests whose key is not among them fail. */
   setKeys(psks: readonly Psk[]): void {
     this.#activeKey = psks[0];
-    for (const [keyId, pools] of this.#pools) {
+    for (const [poolId, { pool, keyId }] of this.#pools) {
       if (!psks.some(({ identity }) => identity === keyId)) {
-        closePools(pools);
-        this.#pools.delete(keyId);
+        pool.close();
+        this.#pools.delete(poolId);
       }
     }
   }
@@ -77,7 +76,7 @@ export class PeerClient {
   /** Closes all connections. Requests in flight and later requests fail. */
   close(): void {
     this.#isClosed = true;
-    this.#pools.forEach(closePools);
+    this.#pools.forEach(({ pool }) => pool.close());
   }
 
   #poolFor(peer: Peer): WebSocketPool {
@@ -89,24 +88,21 @@ export class PeerClient {
     }
 
     const key = this.#activeKey;
-    const pools = this.#pools.get(key?.identity) ?? new Map<string, WebSocketPool>();
-    this.#pools.set(key?.identity, pools);
-
     const { address, id } = peer;
     // Both ids are stated in the handshake, so a change of either needs new connections.
-    const poolId = `${address} ${id} ${this.#identity.clusterId?.()}`;
-    const existing = pools.get(poolId);
+    const poolId = `${address} ${id} ${this.#identity.clusterId?.()} ${key?.identity}`;
+    const existing = this.#pools.get(poolId)?.pool;
     if (existing !== undefined) {
       return existing;
     }
 
-    for (const [otherId, other] of pools) {
-      if (other.isUnused) {
-        pools.delete(otherId);
+    for (const [otherId, other] of this.#pools) {
+      if (other.pool.isUnused) {
+        this.#pools.delete(otherId);
       }
     }
     const pool = new WebSocketPool({ address, headers: this.#headersFor(peer), key });
-    pools.set(poolId, pool);
+    this.#pools.set(poolId, { pool, keyId: key?.identity });
     return pool;
   }
 
@@ -119,10 +115,6 @@ export class PeerClient {
       [RPC_HEADERS.to]: peer.id,
     };
   }
-}
-
-function closePools(pools: Map<string, WebSocketPool>): void {
-  pools.forEach((pool) => pool.close());
 }
 
 function decodeError(peer: Peer, body: Uint8Array): Error {
