@@ -327,6 +327,9 @@ export class GossipNode extends EventEmitter<GossipEvents> {
             "If this node's data directory is a copy, start it with an empty one",
         );
         return;
+      default:
+        // The other events concern only the cache.
+        return;
     }
   }
 
