@@ -230,12 +230,12 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
   },
   {
     name: "CountRequest",
-    message: { prefix: "p", buckets: [1], after: "a", includeHeaders: true },
-    hex: "0a01701201011a01612001",
+    message: { prefix: "p", buckets: [1], after: "a", excludedKeys: ["x"] },
+    hex: "0a01701201011a01612a0178",
   },
   {
     name: "CountResponse",
-    message: { keyCount: 2, expiringCount: 1, headers: [], nextCursor: "a" },
+    message: { keyCount: 2, expiringCount: 1, nextCursor: "a" },
     hex: "08021001220161",
   },
   {

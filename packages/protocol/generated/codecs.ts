@@ -6130,6 +6130,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             const CountRequest = function (properties) {
                 this.buckets = [];
+                this.excludedKeys = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -6139,7 +6140,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             CountRequest.prototype.prefix = "";
             CountRequest.prototype.buckets = $util.emptyArray;
             CountRequest.prototype.after = null;
-            CountRequest.prototype.includeHeaders = false;
+            CountRequest.prototype.excludedKeys = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -6162,8 +6163,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(18).uint32s(message.buckets);
                 if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
                     writer.uint32(26).string(message.after);
-                if (message.includeHeaders != null && $Object.hasOwnProperty.call(message, "includeHeaders") && message.includeHeaders !== false)
-                    writer.uint32(32).bool(message.includeHeaders);
+                if (message.excludedKeys != null && message.excludedKeys.length)
+                    for (let i = 0; i < message.excludedKeys.length; ++i)
+                        writer.uint32(42).string(message.excludedKeys[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -6227,13 +6229,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._after = "after";
                             continue;
                         }
-                    case 4: {
-                            if (wireType !== 0)
+                    case 5: {
+                            if (wireType !== 2)
                                 break;
-                            if (value = reader.bool())
-                                message.includeHeaders = value;
-                            else
-                                delete message.includeHeaders;
+                            if (!(message.excludedKeys && message.excludedKeys.length))
+                                message.excludedKeys = [];
+                            message.excludedKeys.push(reader.stringVerify());
                             continue;
                         }
                     }
@@ -6275,9 +6276,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (object.after != null)
                     message.after = $String(object.after);
-                if (object.includeHeaders != null)
-                    if (object.includeHeaders)
-                        message.includeHeaders = $Boolean(object.includeHeaders);
+                if (object.excludedKeys) {
+                    if (!$Array.isArray(object.excludedKeys))
+                        throw $TypeError(".dnd.v1.CountRequest.excludedKeys: array expected");
+                    message.excludedKeys = $Array(object.excludedKeys.length);
+                    for (let i = 0; i < object.excludedKeys.length; ++i)
+                        message.excludedKeys[i] = $String(object.excludedKeys[i]);
+                }
                 return message;
             };
 
@@ -6289,12 +6294,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
-                if (options.arrays || options.defaults)
+                if (options.arrays || options.defaults) {
                     object.buckets = [];
-                if (options.defaults) {
-                    object.prefix = "";
-                    object.includeHeaders = false;
+                    object.excludedKeys = [];
                 }
+                if (options.defaults)
+                    object.prefix = "";
                 if (message.prefix != null && $Object.hasOwnProperty.call(message, "prefix"))
                     object.prefix = message.prefix;
                 if (message.buckets && message.buckets.length) {
@@ -6304,8 +6309,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
                     object.after = message.after;
-                if (message.includeHeaders != null && $Object.hasOwnProperty.call(message, "includeHeaders"))
-                    object.includeHeaders = message.includeHeaders;
+                if (message.excludedKeys && message.excludedKeys.length) {
+                    object.excludedKeys = $Array(message.excludedKeys.length);
+                    for (let j = 0; j < message.excludedKeys.length; ++j)
+                        object.excludedKeys[j] = message.excludedKeys[j];
+                }
                 return object;
             };
 
@@ -6319,7 +6327,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
         v1.CountResponse = (function() {
 
             const CountResponse = function (properties) {
-                this.headers = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -6328,7 +6335,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             CountResponse.prototype.keyCount = 0;
             CountResponse.prototype.expiringCount = 0;
-            CountResponse.prototype.headers = $util.emptyArray;
             CountResponse.prototype.nextCursor = null;
             CountResponse.prototype.status = null;
 
@@ -6357,9 +6363,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(8).uint32(message.keyCount);
                 if (message.expiringCount != null && $Object.hasOwnProperty.call(message, "expiringCount") && message.expiringCount !== 0)
                     writer.uint32(16).uint32(message.expiringCount);
-                if (message.headers != null && message.headers.length)
-                    for (let i = 0; i < message.headers.length; ++i)
-                        $root.dnd.v1.EntryHeader.encode(message.headers[i], writer.uint32(26).fork(), _depth + 1).ldelim();
                 if (message.nextCursor != null && $Object.hasOwnProperty.call(message, "nextCursor"))
                     writer.uint32(34).string(message.nextCursor);
                 if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
@@ -6415,14 +6418,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.expiringCount;
                             continue;
                         }
-                    case 3: {
-                            if (wireType !== 2)
-                                break;
-                            if (!(message.headers && message.headers.length))
-                                message.headers = [];
-                            message.headers.push($root.dnd.v1.EntryHeader.decode(reader, reader.size(), $undefined, _depth + 1));
-                            continue;
-                        }
                     case 4: {
                             if (wireType !== 2)
                                 break;
@@ -6470,16 +6465,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (object.expiringCount != null)
                     if ($Number(object.expiringCount) !== 0)
                         message.expiringCount = object.expiringCount >>> 0;
-                if (object.headers) {
-                    if (!$Array.isArray(object.headers))
-                        throw $TypeError(".dnd.v1.CountResponse.headers: array expected");
-                    message.headers = $Array(object.headers.length);
-                    for (let i = 0; i < object.headers.length; ++i) {
-                        if (!$util.isObject(object.headers[i]))
-                            throw $TypeError(".dnd.v1.CountResponse.headers: object expected");
-                        message.headers[i] = $root.dnd.v1.EntryHeader.fromObject(object.headers[i], _depth + 1);
-                    }
-                }
                 if (object.nextCursor != null)
                     message.nextCursor = $String(object.nextCursor);
                 if (object.status != null) {
@@ -6498,8 +6483,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
-                if (options.arrays || options.defaults)
-                    object.headers = [];
                 if (options.defaults) {
                     object.keyCount = 0;
                     object.expiringCount = 0;
@@ -6508,11 +6491,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.keyCount = message.keyCount;
                 if (message.expiringCount != null && $Object.hasOwnProperty.call(message, "expiringCount"))
                     object.expiringCount = message.expiringCount;
-                if (message.headers && message.headers.length) {
-                    object.headers = $Array(message.headers.length);
-                    for (let j = 0; j < message.headers.length; ++j)
-                        object.headers[j] = $root.dnd.v1.EntryHeader.toObject(message.headers[j], options, _depth + 1);
-                }
                 if (message.nextCursor != null && $Object.hasOwnProperty.call(message, "nextCursor"))
                     object.nextCursor = message.nextCursor;
                 if (message.status != null && $Object.hasOwnProperty.call(message, "status"))

@@ -2073,8 +2073,8 @@ export declare namespace dnd {
             /** Continues after this key, which must be in the first of the buckets. */
             after: (string|null);
 
-            /** Whether to return the headers, so that the caller can leave some keys out. */
-            includeHeaders: boolean;
+            /** Keys that are not selected. */
+            excludedKeys: string[];
         }
 
         namespace CountRequest {
@@ -2091,8 +2091,8 @@ export declare namespace dnd {
                 /** Continues after this key, which must be in the first of the buckets. */
                 after?: (string|null);
 
-                /** Whether to return the headers, so that the caller can leave some keys out. */
-                includeHeaders?: boolean;
+                /** Keys that are not selected. */
+                excludedKeys?: string[];
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2127,9 +2127,6 @@ export declare namespace dnd {
             /** How many of those have an expiry time. */
             expiringCount: number;
 
-            /** The headers of the selected keys, including tombstones, if `include_headers` was set. */
-            headers: dnd.v1.EntryHeader[];
-
             /**
              * The last key that the receiver has examined, which may be in a bucket between the requested
              * ones. Absent on the last page.
@@ -2150,9 +2147,6 @@ export declare namespace dnd {
 
                 /** How many of those have an expiry time. */
                 expiringCount?: number;
-
-                /** The headers of the selected keys, including tombstones, if `include_headers` was set. */
-                headers?: dnd.v1.EntryHeader.$Properties[];
 
                 /**
                  * The last key that the receiver has examined, which may be in a bucket between the requested

@@ -5,15 +5,22 @@
 // A count proceeds in attempts. Each surveys the members, and divides the remaining partitions into
 // *chunks* with the same replica. A chunk is counted entirely, or else left for the next attempt.
 import { DndError } from "@dnd/api";
-import { sleep, type Task } from "@dnd/async";
-import { bucketOf, BUCKETS_PER_PARTITION, PARTITION_COUNT } from "@dnd/protocol";
+import { resultWithin, sleep, type Task, withTimeout } from "@dnd/async";
+import {
+  bucketOf,
+  BUCKETS_PER_PARTITION,
+  type Messages,
+  PARTITION_COUNT,
+  partitionOf,
+} from "@dnd/protocol";
 import pLimit from "p-limit";
+import type { PlacementMember } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
-import { ALL_PARTITIONS } from "../placement/partition_set.ts";
-import { countLive, type KeyCount } from "../replica/count_page.ts";
+import { inSyncPartitionsOf, RPC_TIMEOUT_MS } from "../peers/peer_channel.ts";
+import { ALL_PARTITIONS, type PartitionSet } from "../placement/partition_set.ts";
+import { countLocal, type KeyCount } from "../replica/count_page.ts";
 import { MAX_BUCKETS_PER_PAGE } from "../replica/version_pages.ts";
-import { CountSource } from "./count_source.ts";
 import { isCoveredByQuorum, MIN_LAGGING_REPLICAS, requiredResponses } from "./quorum.ts";
 
 const PARTITIONS_PER_CHUNK = MAX_BUCKETS_PER_PAGE / BUCKETS_PER_PARTITION;
@@ -36,9 +43,17 @@ export interface CountRequest {
   r: "one" | "quorum";
 }
 
+/** A member that has answered a survey, with its in-sync and its caught-up partitions. */
+interface Source {
+  id: string;
+  covered: PartitionSet;
+  caughtUp: PartitionSet;
+  countPage(request: Messages["CountRequest"]): Promise<Messages["CountResponse"]>;
+}
+
 interface Chunk {
   partitions: number[];
-  source: CountSource;
+  source: Source;
 }
 
 /** Coordinates a count. */
@@ -55,16 +70,15 @@ class Count {
   readonly #context: NodeContext;
   readonly #request: CountRequest;
   readonly #task: Task;
-  readonly #bucketsWithExceptions: ReadonlySet<number>;
   readonly #remaining = new Set(ALL_PARTITIONS);
-  readonly #sources = new Map<string, CountSource>();
+  /** When a chunk has last failed on each member, by the monotonic clock. */
+  readonly #failures = new Map<string, number>();
   readonly #total = { keyCount: 0, expiringCount: 0 };
 
   constructor(context: NodeContext, request: CountRequest, task: Task) {
     this.#context = context;
     this.#request = request;
     this.#task = task;
-    this.#bucketsWithExceptions = new Set([...(request.except ?? [])].map(bucketOf));
   }
 
   async run(): Promise<KeyCount> {
@@ -100,14 +114,15 @@ class Count {
     const tryChunk = async (chunk: Chunk) => {
       this.#request.signal?.throwIfAborted();
       // Each chunk of a member that hangs would otherwise wait for its own timeout.
-      if (this.#context.rpc.isClosed || chunk.source.failedAt >= startedAt) {
+      if (this.#context.rpc.isClosed || this.#failedAt(chunk.source) >= startedAt) {
         return;
       }
       try {
-        add(this.#total, await this.#countChunk(chunk));
+        add(this.#total, await countChunk(chunk, this.#request));
         chunk.partitions.forEach((partition) => this.#remaining.delete(partition));
         this.#task.advance(chunk.partitions.length);
       } catch (error) {
+        this.#failures.set(chunk.source.id, performance.now());
         this.#task.error = error as Error;
       }
     };
@@ -115,18 +130,13 @@ class Count {
   }
 
   /** Returns the members that have said which partitions they can serve. */
-  async #survey(): Promise<Map<string, CountSource>> {
+  async #survey(): Promise<Map<string, Source>> {
     const { placement, rpc } = this.#context;
     const members = [placement.self, ...placement.livePeers];
-    const surveyed = new Map<string, CountSource>();
+    const surveyed = new Map<string, Source>();
 
     const requests = members.map(async (member) => {
-      const channel = placement.isPeer(member) ? rpc.to(member) : undefined;
-      const source = new CountSource(this.#context, member.id, channel);
-      source.failedAt = this.#sources.get(member.id)?.failedAt ?? source.failedAt;
-      this.#sources.set(member.id, source);
-      await source.survey();
-      surveyed.set(member.id, source);
+      surveyed.set(member.id, await surveyMember(this.#context, member));
     });
 
     // Further members share the work, but they are not worth waiting for if silent.
@@ -137,7 +147,7 @@ class Count {
     return surveyed;
   }
 
-  #divide(surveyed: ReadonlyMap<string, CountSource>): Chunk[] {
+  #divide(surveyed: ReadonlyMap<string, Source>): Chunk[] {
     const chunks: Chunk[] = [];
     for (const partition of this.#remaining) {
       const source = this.#sourceOf(partition, surveyed);
@@ -152,10 +162,7 @@ class Count {
   }
 
   /** Chooses the replica that counts a partition, unless too few are reachable. */
-  #sourceOf(
-    partition: number,
-    surveyed: ReadonlyMap<string, CountSource>,
-  ): CountSource | undefined {
+  #sourceOf(partition: number, surveyed: ReadonlyMap<string, Source>): Source | undefined {
     const { placement } = this.#context;
     const isPlain = this.#request.r === "one";
     const required = isPlain
@@ -175,26 +182,62 @@ class Count {
     const start = isPlain && ownIndex >= 0 ? ownIndex : turn;
     const candidates = [...eligible.slice(start), ...eligible.slice(0, start)];
 
-    const rankOf = ({ caughtUp }: CountSource) => (caughtUp.has(partition) ? 0 : 1);
-    return candidates.sort((a, b) => a.failedAt - b.failedAt || rankOf(a) - rankOf(b))[0];
+    const rankOf = ({ caughtUp }: Source) => (caughtUp.has(partition) ? 0 : 1);
+    return candidates.sort(
+      (a, b) => this.#failedAt(a) - this.#failedAt(b) || rankOf(a) - rankOf(b),
+    )[0];
   }
 
-  async #countChunk({ partitions, source }: Chunk): Promise<KeyCount> {
-    const { prefix, except } = this.#request;
-    const sum = { keyCount: 0, expiringCount: 0 };
+  #failedAt({ id }: Source): number {
+    return this.#failures.get(id) ?? -1;
+  }
+}
 
-    // The keys to leave out may not fit into a request, so their buckets are listed instead.
-    for (const includeHeaders of [false, true]) {
-      const buckets = partitions
-        .flatMap(bucketsOf)
-        .filter((bucket) => this.#bucketsWithExceptions.has(bucket) === includeHeaders);
-      for await (const page of source.pages({ prefix, buckets, includeHeaders })) {
-        const headers = page.headers.filter(({ key }) => except?.has(key) !== true);
-        add(sum, includeHeaders ? countLive(headers, this.#context.map.clock.now()) : page);
-      }
+/** Also waits for pending writes: a quorum may have acknowledged them without this member. */
+async function surveyMember(context: NodeContext, member: PlacementMember): Promise<Source> {
+  const { map, pacer, placement, rpc } = context;
+  const { id } = member;
+  if (!placement.isPeer(member)) {
+    await resultWithin(map.writer.flush(), RPC_TIMEOUT_MS);
+    const countPage: Source["countPage"] = (request) =>
+      pacer.run(() => withTimeout(countLocal(context, request), { timeoutMs: RPC_TIMEOUT_MS }));
+    return { id, covered: placement.states.inSync, caughtUp: placement.states.caughtUp, countPage };
+  }
+
+  const channel = rpc.to(member);
+  await channel.awaitPendingWrites();
+  const ask = (requireCaughtUp: boolean) =>
+    channel.call("Read", { requireCaughtUp, priority: "unpaced" }).then(inSyncPartitionsOf);
+  const [covered, caughtUp] = await Promise.all([ask(false), ask(true)]);
+  return { id, covered, caughtUp, countPage: (request) => channel.call("Count", request) };
+}
+
+async function countChunk(
+  { partitions, source }: Chunk,
+  { prefix, except = new Set(), signal }: CountRequest,
+): Promise<KeyCount> {
+  const sum = { keyCount: 0, expiringCount: 0 };
+  const excludedKeys = [...except].filter((key) => partitions.includes(partitionOf(key)));
+  let buckets = partitions.flatMap(bucketsOf);
+  let after: string | undefined;
+
+  while (buckets.length > 0) {
+    signal?.throwIfAborted();
+    const page = await source.countPage({ prefix, buckets, after, excludedKeys });
+
+    // A partition that has been handed off or damaged since the survey may have lost its keys.
+    const inSync = inSyncPartitionsOf(page);
+    const lost = partitions.find((partition) => !inSync.has(partition));
+    if (lost !== undefined) {
+      throw new DndError("not-ready", `A replica of partition ${lost} is no longer in sync`);
     }
-    return sum;
+    add(sum, page);
+
+    const cursorBucket = page.nextCursor === undefined ? Infinity : bucketOf(page.nextCursor);
+    buckets = buckets.filter((bucket) => bucket >= cursorBucket);
+    after = buckets[0] === cursorBucket ? page.nextCursor : undefined;
   }
+  return sum;
 }
 
 function bucketsOf(partition: number): number[] {

@@ -76,7 +76,7 @@ describe("count", () => {
       await Promise.all(writes);
     });
 
-    it("counts each bucket on one replica, and requests no keys", async () => {
+    it("counts each bucket on one replica", async () => {
       expect(await countKeys()).to.deep.equal(EXPECTED);
 
       const requests = cluster.network.rpcs
@@ -84,7 +84,6 @@ describe("count", () => {
         .map(({ body }) => decode("CountRequest", body));
       const buckets = requests.flatMap((request) => request.buckets);
       expect(new Set(buckets).size).to.equal(buckets.length);
-      expect(requests.filter(({ includeHeaders }) => includeHeaders)).to.deep.equal([]);
     });
 
     it("does not count registers", async () => {

@@ -23,31 +23,28 @@ export interface KeyCount {
   expiringCount: number;
 }
 
-function isSelected(key: string, prefix: string): boolean {
-  return key.startsWith(prefix) && !isInternalKey(key);
-}
-
-export function countLive(headers: readonly EntryHeader[], now: number): KeyCount {
-  const live = headers.filter((header) => isLive(header, now));
-  const expiring = live.filter(({ expiresAt }) => expiresAt !== undefined);
-  return { keyCount: live.length, expiringCount: expiring.length };
-}
-
 /** Returns this node's page. It is also the handler of the `Count` RPC. */
 export async function countLocal(
   { map, placement }: ReplicaContext,
-  { prefix, buckets, after, includeHeaders }: Messages["CountRequest"],
+  { prefix, buckets, after, excludedKeys }: Messages["CountRequest"],
 ): Promise<RpcResponse<"Count">> {
   const covered = trackCoverage(placement);
   const selected: EntryHeader[] = [];
   const toPage = (nextCursor?: string) => ({
-    ...countLive(selected, map.clock.now()),
-    headers: includeHeaders ? selected : [],
+    keyCount: selected.length,
+    expiringCount: selected.filter(({ expiresAt }) => expiresAt !== undefined).length,
     nextCursor,
     status: replicaStatus(placement, covered()),
   });
 
   const wanted = new Set(buckets);
+  const excluded = new Set(excludedKeys);
+  const isSelected = ({ key }: EntryHeader) =>
+    key.startsWith(prefix) &&
+    !isInternalKey(key) &&
+    !excluded.has(key) &&
+    wanted.has(bucketOf(key));
+
   const bucketsPerKey = (placement.states.inSync.size * BUCKETS_PER_PARTITION) / (map.size + 1);
   // The size of the map leaves out tombstones and registers, so a range has room for those.
   const maxWidth = (INDEX_ROWS_PER_SLICE / 2) * bucketsPerKey;
@@ -61,9 +58,8 @@ export async function countLocal(
       to,
       index === 0 ? after : undefined,
     )) {
-      selected.push(
-        ...headers.filter(({ key }) => isSelected(key, prefix) && wanted.has(bucketOf(key))),
-      );
+      const now = map.clock.now();
+      selected.push(...headers.filter((header) => isLive(header, now) && isSelected(header)));
       rows += headers.length;
       if (rows >= INDEX_ROWS_PER_SLICE && headers.length > 0) {
         return toPage(headers.at(-1)?.key);

@@ -4,7 +4,7 @@ import { displayName, type Peer } from "../peer.ts";
 import type { PeerIdentity } from "./http.ts";
 import { notDeliveredError, type PeerTransport } from "./transport.ts";
 import { MAX_BODY_BYTES, supportsWebSockets, unsupportedRuntimeError } from "./websocket.ts";
-import { StaleConnectionError, WebSocketPool } from "./websocket_client.ts";
+import { ReusedConnectionError, WebSocketPool } from "./websocket_client.ts";
 
 /** Sends peer RPCs over WebSockets. */
 export class PeerClient {
@@ -38,7 +38,7 @@ export class PeerClient {
       }
       return reply.body;
     } catch (error) {
-      if (error instanceof StaleConnectionError) {
+      if (error instanceof ReusedConnectionError) {
         // All RPCs are idempotent, so the request can be sent again. The peer may also have applied
         // it and crashed, so a failure to reconnect must not report it as undelivered.
         return await this.send(peer, request).catch((retryError: unknown) => {

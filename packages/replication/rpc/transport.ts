@@ -22,7 +22,7 @@ export const MAX_REQUEST_BYTES: Record<RpcName, number> = {
   Copy: 64 * KIB,
   List: 64 * KIB,
   Scan: 64 * KIB,
-  Count: 64 * KIB,
+  Count: 4 * MIB,
   PollChanges: 64 * KIB,
   Paxos: 24 * MIB,
   GetDigests: 4 * MIB,

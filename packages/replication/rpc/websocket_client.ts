@@ -30,7 +30,7 @@ interface Destination {
 }
 
 /** A reused connection ended without a response. The peer has probably closed it as idle. */
-export class StaleConnectionError extends Error {
+export class ReusedConnectionError extends Error {
   constructor(cause: unknown) {
     super("The peer closed the connection", { cause });
   }
@@ -136,7 +136,7 @@ class Connection {
       const error = Object.assign(new Error("The peer closed the connection"), {
         code: "ECONNRESET",
       });
-      this.close(this.#isReused ? new StaleConnectionError(error) : error);
+      this.close(this.#isReused ? new ReusedConnectionError(error) : error);
     });
   }
 

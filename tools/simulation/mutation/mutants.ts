@@ -326,7 +326,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "count-through-outdated-replica",
   },
   "count: a partition that has been handed off is counted": {
-    file: "replication/coordinator/count_source.ts",
+    file: "replication/coordinator/count.ts",
     original: "lost !== undefined",
     replacement: "false",
     caughtBy: "count-during-rebalancing",
