@@ -881,7 +881,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "heartbeats: one peer is called per second at any cluster size": {
     file: "replication/heartbeat/heartbeats.ts",
-    original: "Math.ceil(this.#contacts.size / cycleTurns)",
+    original: "Math.ceil(this.#contacts.size / turnsForAllPeers)",
     replacement: "1",
     caughtBy: "broken-links-12",
   },
