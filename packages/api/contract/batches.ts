@@ -20,6 +20,7 @@ export function describeBatches(subject: () => KeyValue): void {
 
       const [put, invalidPut, get, , deletion] = results;
       assert.equal(invalidPut?.error?.code, "invalid-key");
+      assert.equal(invalidPut?.error?.outcome, "not-applied");
       assert.deepEqual(get?.item?.value, { n: 1 });
       assert.equal(get?.item?.version, put?.version);
       assert.equal(deletion?.existed, true);

@@ -50,20 +50,6 @@ export function describeKeys(subject: () => KeyValue): void {
         keys,
       );
     });
-
-    for (const { description, key, code } of [
-      { description: "an empty key", key: "", code: "invalid-key" },
-      { description: "a key with a lone surrogate", key: "a\ud800", code: "invalid-key" },
-      { description: "a key over 2,048 bytes", key: "é".repeat(1025), code: "key-too-large" },
-    ] as const) {
-      it(`rejects ${description}`, async () => {
-        const dnd = subject();
-
-        await assertRejectsWith(dnd.put(key, 1), code);
-        await assertRejectsWith(dnd.get(key), code);
-        await assertRejectsWith(dnd.delete(key), code);
-      });
-    }
   });
 }
 

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { DndError } from "../errors.ts";
+import { DndError, type DndErrorCode } from "../errors.ts";
 import type { BatchOperation, KeyValue } from "../key_value.ts";
 import { MAX_KEY_BYTES } from "../limits.ts";
 import type { BatchOptions, ConsistencyLevel } from "../options.ts";
+import { assertRejectsWith } from "./assertions.ts";
 
 type Call = (dnd: KeyValue, key: string, level: ConsistencyLevel) => Promise<unknown>;
 
@@ -24,8 +25,10 @@ const INVALID_KEYS = [
   [5 as unknown as string, "invalid-key"],
   [undefined as unknown as string, "invalid-key"],
   ["\ud800", "invalid-key"],
+  ["a\ud800", "invalid-key"],
   ["\uffffinternal/a", "invalid-key"],
   ["x".repeat(MAX_KEY_BYTES + 1), "key-too-large"],
+  ["é".repeat(MAX_KEY_BYTES / 2 + 1), "key-too-large"],
   ["x".repeat(100_000), "key-too-large"],
 ] as const;
 
@@ -87,8 +90,8 @@ export function describeValidation(subject: () => KeyValue): void {
 
     for (const [name, call] of Object.entries(CALLS)) {
       /** A client sends concurrent calls in another way than a single one. */
-      const assertRefused = async (key: string, level: ConsistencyLevel, code: string) => {
-        const attempt = () => assert.rejects(call(subject(), key, level), { code });
+      const assertRefused = async (key: string, level: ConsistencyLevel, code: DndErrorCode) => {
+        const attempt = () => assertRejectsWith(call(subject(), key, level), code);
         await attempt();
         await Promise.all([attempt(), attempt()]);
       };

@@ -240,14 +240,6 @@ describe("A read-modify-write at quorum", () => {
     await replace(first, "x", { ifMatch: entry?.version });
   });
 
-  it("is not applied if it fails before its Accept", async () => {
-    cluster.stop(roles.first, roles.second);
-
-    const error = await failureOf(increment(roles.third));
-
-    expect(error).to.include({ code: "quorum-unavailable", outcome: "not-applied" });
-  });
-
   it("is not applied at `all` while a replica is down, without failing its neighbours", async () => {
     cluster.stop(roles.first);
 

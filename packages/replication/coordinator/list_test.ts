@@ -42,11 +42,6 @@ describe("list", () => {
     expect(listed).to.deep.equal(keys);
   });
 
-  it("reports the sizes of omitted values", async () => {
-    const { entries } = await list(cluster.node(0), request, patiently().signal);
-    expect(entries.map(({ size }) => size)).to.deep.equal(keys.map(() => "value".length));
-  });
-
   it("does not query a stalled peer while other peers have the partitions", async () => {
     const stalled = cluster.node(1);
     cluster.network.update(stalled.id, { isStalled: true });

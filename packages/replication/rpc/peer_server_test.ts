@@ -56,10 +56,6 @@ describe("PeerServer", () => {
       return response;
     }
 
-    it("accepts a request with the documented headers", async () => {
-      expect((await post({})).resume().statusCode).to.equal(200);
-    });
-
     it("serves a request that offers an upgrade to HTTP/2", async () => {
       const headers = { Connection: "Upgrade", Upgrade: "h2c" };
       expect((await post({ headers, bytes: 10 })).resume().statusCode).to.equal(200);

@@ -93,12 +93,6 @@ for (const [name, connect] of Object.entries(IMPLEMENTATIONS)) {
       expect(lastStatuses).to.deep.equal([200, 413, 204]);
     });
 
-    it("reports the outcome of a failed write in a batch", async () => {
-      const [result] = await dnd.batch([{ op: "delete", key: "" }]);
-
-      expect(result?.error).to.include({ outcome: "not-applied" });
-    });
-
     keyValueContract(name, async () => dnd);
   });
 }

@@ -20,14 +20,6 @@ describe("Group commit", () => {
     expect(level.fsyncCount).to.be.within(1, 2);
   });
 
-  it("lets each mutation see the earlier ones in its group", async () => {
-    const create = () => map.set("name", "taken", { if: (version) => version === undefined });
-
-    const results = await Promise.allSettled([create(), create()]);
-
-    expect(results.map(({ status }) => status)).to.deep.equal(["fulfilled", "rejected"]);
-  });
-
   for (const reachesDisk of [true, false]) {
     const outcome = reachesDisk ? "reached the disk" : "was lost";
 

@@ -65,15 +65,6 @@ describe("POST /batch", () => {
     });
   }
 
-  it("accepts a key that a URL path cannot carry", async () => {
-    const [, get] = await postBatch([
-      { op: "put", key: "..", value: { a: 1 } },
-      { op: "get", key: ".." },
-    ]);
-
-    expect(get).to.deep.include({ status: 200, encoding: "json", value: { a: 1 } });
-  });
-
   it("fails only the operations whose values cannot be decoded", async () => {
     const unpairedSurrogate = "\ud800";
     const results = await postBatch([

@@ -167,19 +167,13 @@ describe("/kv/{key}", () => {
   });
 
   describe("query parameters", () => {
-    for (const query of ["ttl=", "ttl=0", "w=0", "timeout=soon"]) {
+    for (const query of ["ttl=", "ttl=0", "w=0", "w=2", "timeout=soon"]) {
       it(`rejects a write with ${query}`, async () => {
         const response = await api.request(`PUT /kv/a?${query}`, { body: "1" });
 
         expect(response).to.include({ status: 400, code: "invalid-argument" });
       });
     }
-
-    it("rejects a write that requires more replicas than exist", async () => {
-      const response = await api.request("PUT /kv/a?w=2", { body: "1" });
-
-      expect(response).to.include({ status: 400, code: "invalid-argument" });
-    });
 
     it("rejects a read with an unknown consistency level", async () => {
       const response = await api.request("GET /kv/a?r=many");
