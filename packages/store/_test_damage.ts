@@ -2,11 +2,10 @@ import { randomBytes } from "node:crypto";
 import { cpSync, readdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { mock } from "node:test";
-import { setTimeout } from "node:timers/promises";
 import type { Entry } from "@dnd/protocol";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
-import { createDirectory, numberedKeys } from "./_test_utils.ts";
+import { createDirectory, numberedKeys, waitUntil } from "./_test_utils.ts";
 import { WITNESS_FILE } from "./directory/witness_file.ts";
 import { MIN_RESERVE_BYTES } from "./leveldb/disk_space.ts";
 import { PointReader } from "./leveldb/point_reader.ts";
@@ -49,12 +48,8 @@ export function copyStore(directory: string): string {
 
 /** Waits until the witness on disk has the last commit, whose loss is detected from then on. */
 export async function untilWitnessed(map: VersionedMap, directory: string): Promise<void> {
-  const deadline = Date.now() + 60_000;
   const file = join(directory, WITNESS_FILE);
-  while (!readFileSync(file).includes(`"commit":${map.witness.position.commit},`)) {
-    expect(Date.now(), "the time for the witness to catch up").to.be.below(deadline);
-    await setTimeout(10);
-  }
+  await waitUntil(() => readFileSync(file).includes(`"commit":${map.witness.position.commit},`));
 }
 
 /** Opens a directory with plain LevelDB, for reading and writing rows directly. */

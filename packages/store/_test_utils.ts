@@ -1,8 +1,10 @@
+import assert from "node:assert/strict";
 import { randomInt } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
+import { setTimeout } from "node:timers/promises";
 import { BUCKET_COUNT } from "@dnd/protocol";
 import { ClassicLevel } from "classic-level";
 import type { Level } from "./leveldb/level.ts";
@@ -21,6 +23,15 @@ process.once("exit", () => rmSync(rootDirectory, { recursive: true, force: true 
 /** Creates an empty directory that is deleted after the tests. */
 export function createDirectory(): string {
   return mkdtempSync(join(rootDirectory, "map-"));
+}
+
+/** Polls a condition, and fails if it does not hold within a minute. */
+export async function waitUntil(condition: () => boolean | Promise<boolean>): Promise<void> {
+  const deadline = Date.now() + 60_000;
+  while (!(await condition())) {
+    assert(Date.now() < deadline, `Timed out waiting until ${String(condition)}`);
+    await setTimeout(1);
+  }
 }
 
 /** Returns `key0`, `key1` and so on. */

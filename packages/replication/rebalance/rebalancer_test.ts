@@ -14,10 +14,7 @@ describe("Rebalancing", () => {
     const founder = await cluster.add();
     const keys = await fill(founder.map, 200);
 
-    for (let joined = 0; joined < 4; joined++) {
-      await cluster.add();
-    }
-    await cluster.untilBalanced();
+    await cluster.addBalanced(4);
 
     for (const key of keys) {
       const assigned = founder.replicator.preferenceList(partitionOf(key));
@@ -55,8 +52,7 @@ describe("Rebalancing", () => {
 
   it("hands a sloppy write off when its replica returns", async () => {
     await using cluster = new LiveCluster(1);
-    const nodes = [await cluster.add(), await cluster.add()];
-    await cluster.untilBalanced();
+    const nodes = await cluster.addBalanced(2);
 
     const [replicaId = ""] = nodes[0]?.replicator.preferenceList(partitionOf("k")) ?? [];
     const fallback = nodes.find(({ id }) => id !== replicaId);

@@ -1,16 +1,16 @@
 // Every route, with every kind of credential, for keys inside and outside its prefixes. The routes
 // come from the node's own table. One without a sample here must be closed to tokens with a prefix.
 import { once } from "node:events";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import Router from "@koa/router";
 import { expect } from "chai";
 import Koa from "koa";
 import { TEST_TIMEOUT_MS } from "../_test_utils.ts";
 import type { Role } from "../access/grants.ts";
+import { useTemporaryDirectory } from "../cli/_test_utils.ts";
 import { createNode } from "../node/create_node.ts";
 import type { DndNode } from "../node/dnd_node.ts";
 import { httpAddressOf } from "./_test_utils.ts";
@@ -91,15 +91,14 @@ function isAllowed(token: string, role: Role, key: string): boolean {
 
 describe("Access by route and credential", function () {
   this.timeout(TEST_TIMEOUT_MS);
-  let directory: string;
+  const directory = useTemporaryDirectory();
   let node: DndNode;
   let host: Server;
   let routes: string[];
   const baseUrls = { standalone: "", mounted: "" };
 
   before(async () => {
-    directory = await mkdtemp(join(tmpdir(), "dnd-test-"));
-    const tokenFile = join(directory, "tokens");
+    const tokenFile = join(directory(), "tokens");
     const lines = Object.entries(CREDENTIALS).flatMap(([token, grants]) =>
       grants.map(([role, prefix]) => `${role} ${token} ${prefix && JSON.stringify(prefix)}`),
     );
@@ -123,7 +122,6 @@ describe("Access by route and credential", function () {
   after(async () => {
     host.close().closeAllConnections();
     await node.close();
-    await rm(directory, { recursive: true });
   });
 
   async function send(

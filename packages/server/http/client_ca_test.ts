@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import https from "node:https";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { createClient } from "@dnd/client";
 import { expect } from "chai";
 import { GENEROUS_TIMEOUT, waitUntil } from "../_test_utils.ts";
+import { useTemporaryDirectory } from "../cli/_test_utils.ts";
 import { createNode } from "../node/create_node.ts";
 import type { DndNode } from "../node/dnd_node.ts";
 import { httpAddressOf, testdataPath } from "./_test_utils.ts";
@@ -26,14 +26,13 @@ const OTHER_CLIENT = { ...CLIENT, cert: readPem("other_chain.pem") };
 
 describe("client certificates", () => {
   const { now } = Date;
-  let directory: string;
+  const directory = useTemporaryDirectory();
   let tlsClientCa: string;
   let node: DndNode;
   let address: string;
 
   beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), "dnd-test-"));
-    tlsClientCa = join(directory, "ca.pem");
+    tlsClientCa = join(directory(), "ca.pem");
     await writeFile(tlsClientCa, CA + OTHER_CA);
     const serverFiles = { tlsCert: testdataPath("cert.pem"), tlsKey: testdataPath("key.pem") };
     node = await createNode({ http: {}, ...serverFiles, tlsClientCa });
@@ -43,7 +42,6 @@ describe("client certificates", () => {
   afterEach(async () => {
     Date.now = now;
     await node.close();
-    await rm(directory, { recursive: true });
   });
 
   /** An agent resumes its previous TLS session whenever it connects. */

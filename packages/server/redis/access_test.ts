@@ -1,12 +1,12 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { readFileSync } from "node:fs";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import type { Server, Socket } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import tls from "node:tls";
 import { expect } from "chai";
 import { TEST_TIMEOUT_MS } from "../_test_utils.ts";
+import { useTemporaryDirectory } from "../cli/_test_utils.ts";
 import { testdataPath } from "../http/_test_utils.ts";
 import { type RawClient, type RedisFixture, useRedisNodes } from "./_test_utils.ts";
 
@@ -27,17 +27,15 @@ describe("Access to the Redis port", function () {
   this.timeout(TEST_TIMEOUT_MS);
   const start = useRedisNodes();
   const { now } = Date;
-  let directory: string;
+  const directory = useTemporaryDirectory();
   let file: string;
 
-  beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), "dnd-test-"));
-    file = join(directory, "credentials");
+  before(() => {
+    file = join(directory(), "credentials");
   });
 
-  afterEach(async () => {
+  afterEach(() => {
     Date.now = now;
-    await rm(directory, { recursive: true });
   });
 
   it("requires a token, and grants its role", async () => {

@@ -15,12 +15,11 @@ import {
 } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
 import { DndError } from "@dnd/api";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { describeWithBothReadPaths } from "../_test_damage.ts";
-import { collectKeys, createDirectory, numberedKeys } from "../_test_utils.ts";
+import { collectKeys, createDirectory, numberedKeys, waitUntil } from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
 import { DiskSpace, MIN_RESERVE_BYTES } from "./disk_space.ts";
 import { AFTER_ALL_ROWS, BEFORE_ALL_ROWS } from "./level.ts";
@@ -45,14 +44,6 @@ async function writeUntilRejected(map: VersionedMap): Promise<{ keys: string[]; 
       throw error;
     }
     keys.push(...batchKeys);
-  }
-}
-
-async function waitUntil(condition: () => Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + 60_000;
-  while (!(await condition())) {
-    expect(performance.now(), "the time of the last attempt").to.be.below(deadline);
-    await setTimeout(100);
   }
 }
 

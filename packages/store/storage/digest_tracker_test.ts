@@ -1,8 +1,13 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
 import { expect } from "chai";
-import { createDirectory, indexedKeys, InstrumentedLevel, numberedKeys } from "../_test_utils.ts";
+import {
+  createDirectory,
+  indexedKeys,
+  InstrumentedLevel,
+  numberedKeys,
+  waitUntil,
+} from "../_test_utils.ts";
 import { VersionedMap } from "../versioned_map.ts";
 import { indexRow, valueRow } from "./row_layout.ts";
 
@@ -103,10 +108,7 @@ describe("The digests of a map", () => {
     expect(map.digests).to.equal(undefined);
     expect(failures).to.have.length(1);
 
-    const deadline = performance.now() + 30_000;
-    while (map.digests === undefined && performance.now() < deadline) {
-      await setTimeout(10);
-    }
+    await waitUntil(() => map.digests !== undefined);
     expect(map.digests?.partitions).to.deep.equal(original.digests?.partitions);
   });
 

@@ -2,12 +2,18 @@ import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import process from "node:process";
 import { mock } from "node:test";
-import { setTimeout } from "node:timers/promises";
 import { Pacer, TaskList } from "@dnd/async";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { copyStore, expectRestoredByMerge } from "../_test_damage.ts";
-import { createDirectory, DAY_MS, HOUR_MS, MODULE_URL, numberedKeys } from "../_test_utils.ts";
+import {
+  createDirectory,
+  DAY_MS,
+  HOUR_MS,
+  MODULE_URL,
+  numberedKeys,
+  waitUntil,
+} from "../_test_utils.ts";
 import { LevelDatabase } from "../leveldb/level_database.ts";
 import type { LiveEntry } from "../model/entry.ts";
 import { VersionedMap } from "../versioned_map.ts";
@@ -71,14 +77,6 @@ describe("The scrub of a large store", () => {
   let tasks: TaskList;
 
   const open = (path: string) => VersionedMap.open(path, { now: () => now, pacer, tasks });
-
-  async function waitUntil(condition: () => boolean): Promise<void> {
-    const deadline = Date.now() + 20_000;
-    while (!condition()) {
-      expect(Date.now()).to.be.below(deadline);
-      await setTimeout(1);
-    }
-  }
 
   beforeEach(async () => {
     now = Date.UTC(2026, 0, 1);

@@ -1,31 +1,23 @@
 import { expect } from "chai";
-import { createNode } from "../../node/create_node.ts";
-import type { DndNode } from "../../node/dnd_node.ts";
+import { useNode } from "../../http/_test_utils.ts";
 import { type CommandResult, runDnd } from "../_test_utils.ts";
 
 describe("key-value commands", () => {
-  let node: DndNode;
-
-  before(async () => {
-    node = await createNode({ http: {} });
-    await node.ready();
-  });
-
-  after(() => node.close());
+  const api = useNode();
 
   function dnd(...args: string[]): Promise<CommandResult> {
-    return runDnd(...args, "--url", `http://${node.httpAddress}`);
+    return runDnd(...args, "--url", `http://${api.address}`);
   }
 
   it("put stores a JSON argument as JSON", async () => {
     const result = await dnd("put", "user/1", '{"name":"Jack"}');
 
     expect(result).to.deep.equal({ exitCode: 0, stdout: "", stderr: "" });
-    expect(await node.get("user/1")).to.deep.equal({ name: "Jack" });
+    expect(await api.node.get("user/1")).to.deep.equal({ name: "Jack" });
   });
 
   it("get prints exactly the stored bytes", async () => {
-    await node.put("user/2", { name: "Jill" });
+    await api.node.put("user/2", { name: "Jill" });
 
     const result = await dnd("get", "user/2");
 
@@ -41,8 +33,8 @@ describe("key-value commands", () => {
 
   it("writes only if --if-match or --if-absent holds", async () => {
     expect(await dnd("put", "cas", "{}", "--if-absent")).to.include({ exitCode: 0 });
-    const version = String((await node.entry("cas"))?.version);
-    await node.put("cas", { n: 1 });
+    const version = String((await api.node.entry("cas"))?.version);
+    await api.node.put("cas", { n: 1 });
 
     const refused = await Promise.all([
       dnd("put", "cas", "2", "--if-absent"),
@@ -55,7 +47,7 @@ describe("key-value commands", () => {
     ]);
     expect(refused.map(({ exitCode }) => exitCode)).to.deep.equal([1, 1, 1, 1, 1, 2, 2]);
 
-    const entry = await node.entry("cas");
+    const entry = await api.node.entry("cas");
     expect(entry?.value).to.deep.equal({ n: 1 });
     expect(await dnd("del", "cas", "--if-match", `"${entry?.version}"`)).to.include({
       exitCode: 0,
@@ -63,18 +55,18 @@ describe("key-value commands", () => {
   });
 
   it("touch sets and removes the time to live of an existing key", async () => {
-    await node.put("session", 1);
+    await api.node.put("session", 1);
 
     await dnd("touch", "session", "--ttl", "1h");
-    expect(await node.entry("session")).to.have.property("expiresAt");
+    expect(await api.node.entry("session")).to.have.property("expiresAt");
     await dnd("touch", "session");
-    expect(await node.entry("session")).not.to.have.property("expiresAt");
+    expect(await api.node.entry("session")).not.to.have.property("expiresAt");
     expect(await dnd("touch", "missing")).to.include({ exitCode: 1 });
   });
 
   it("ls --values prints each key and its exact value on one line", async () => {
-    await node.put("v/id", "[9007199254740993]", { contentType: "application/json" });
-    await node.put("v/text", "a b");
+    await api.node.put("v/id", "[9007199254740993]", { contentType: "application/json" });
+    await api.node.put("v/text", "a b");
 
     const { stdout } = await dnd("ls", "v/", "--values");
 
@@ -100,18 +92,18 @@ describe("key-value commands", () => {
   });
 
   it("ls prints one key per line to a pipe", async () => {
-    await node.put("cart/1", "apples");
-    await node.put("cart/2", "pears");
+    await api.node.put("cart/1", "apples");
+    await api.node.put("cart/2", "pears");
 
     expect(await dnd("ls", "cart/")).to.include({ exitCode: 0, stdout: "cart/1\ncart/2\n" });
   });
 
   it("del deletes a key", async () => {
-    await node.put("session/1", "token");
+    await api.node.put("session/1", "token");
 
     const result = await dnd("del", "session/1");
 
     expect(result).to.deep.equal({ exitCode: 0, stdout: "", stderr: "" });
-    expect(await node.get("session/1")).to.equal(undefined);
+    expect(await api.node.get("session/1")).to.equal(undefined);
   });
 });

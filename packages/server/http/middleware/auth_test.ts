@@ -1,33 +1,29 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { type IncomingMessage, request } from "node:http";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { finished } from "node:stream/promises";
 import { expect } from "chai";
 import { GENEROUS_TIMEOUT, waitUntil } from "../../_test_utils.ts";
+import { useTemporaryDirectory } from "../../cli/_test_utils.ts";
 import { createNode } from "../../node/create_node.ts";
 import type { DndNode } from "../../node/dnd_node.ts";
 import { httpAddressOf, sendRequest } from "../_test_utils.ts";
 
 describe("token authentication", () => {
-  let directory: string;
+  const directory = useTemporaryDirectory();
   let tokenFile: string;
   let node: DndNode;
 
   beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), "dnd-test-"));
-    tokenFile = join(directory, "tokens");
+    tokenFile = join(directory(), "tokens");
     await writeFile(tokenFile, "read readtoken\nwrite writetoken\nadmin admintoken\n");
     node = await createNode({ http: {}, tokenFile });
   });
 
-  afterEach(async () => {
-    await node.close();
-    await rm(directory, { recursive: true });
-  });
+  afterEach(() => node.close());
 
   async function statusWithToken(token: string, requestLine: string, body = ""): Promise<number> {
     const headers = { Authorization: `Bearer ${token}` };

@@ -1,22 +1,14 @@
 import { expect } from "chai";
-import { createNode } from "../../node/create_node.ts";
-import type { DndNode } from "../../node/dnd_node.ts";
+import { useNode } from "../_test_utils.ts";
 
 const MAX_VALUE_BYTES = 1024 * 1024;
 
 describe("atomic update routes", () => {
-  let node: DndNode;
-
-  before(async () => {
-    node = await createNode({ http: {}, maxValueBytes: MAX_VALUE_BYTES });
-    await node.ready();
-  });
-
-  after(() => node.close());
+  const api = useNode({ maxValueBytes: MAX_VALUE_BYTES });
 
   function send(method: string, path: string, body?: string, type = "application/json") {
     const headers = { "content-type": type };
-    return fetch(`http://${node.httpAddress}${path}`, { method, headers, body });
+    return fetch(`http://${api.address}${path}`, { method, headers, body });
   }
 
   it("answers an increment with the number, its version and its expiry", async () => {
@@ -38,7 +30,7 @@ describe("atomic update routes", () => {
     ]);
 
     expect(new Set(responses.map(({ status }) => status))).to.deep.equal(new Set([400]));
-    expect(await node.get("bad")).to.equal(undefined);
+    expect(await api.node.get("bad")).to.equal(undefined);
   });
 
   it("does not round a fraction to an integer", async () => {
@@ -57,12 +49,12 @@ describe("atomic update routes", () => {
 
   it("refuses a patch whose result is too large", async () => {
     const half = "x".repeat(MAX_VALUE_BYTES / 2);
-    await node.put("large", { a: half });
+    await api.node.put("large", { a: half });
 
     const response = await send("PATCH", "/kv/large", JSON.stringify({ b: half }));
 
     expect(await response.json()).to.include({ status: 413, outcome: "not-applied" });
-    expect(await node.get("large")).to.have.all.keys("a");
+    expect(await api.node.get("large")).to.have.all.keys("a");
   });
 
   it("keeps the large numbers of a patch in a batch", async () => {
@@ -73,10 +65,10 @@ describe("atomic update routes", () => {
   });
 
   it("leaves documents out of a full batch response, but reports their patches", async () => {
-    await node.put("wide", { text: "x".repeat(1_000_000) });
+    await api.node.put("wide", { text: "x".repeat(1_000_000) });
 
     const patches = Array.from({ length: 18 }, (_, n) => ({ key: "wide", value: { n } }));
-    const results = await node.batch(patches.map((patch) => ({ op: "patch", ...patch })));
+    const results = await api.node.batch(patches.map((patch) => ({ op: "patch", ...patch })));
 
     expect(results.filter(({ status }) => status === 200)).to.have.length(18);
     expect(results.filter(({ value }) => value !== undefined)).to.have.length(16);
