@@ -42,12 +42,7 @@ function toName(argument: Buffer, subject: string): string | undefined {
 }
 
 function toProtocol(argument: Buffer): ProtocolVersion {
-  let version: number;
-  try {
-    version = Number(toInteger(argument));
-  } catch {
-    throw new ReplyError("ERR Protocol version is not an integer or out of range");
-  }
+  const version = Number(toInteger(argument, "Protocol version is not an integer or out of range"));
 
   if (version !== 2 && version !== 3) {
     throw new ReplyError("NOPROTO unsupported protocol version");
@@ -181,6 +176,8 @@ export function timeReply(now: number): Reply {
   return [String(Math.floor(ms / 1000)), String((ms % 1000) * 1000)];
 }
 
+const CONNECTION = { group: "connection", access: "read" } as const;
+
 export const CLIENT_COMMANDS: Command[] = [
   {
     name: "hello",
@@ -213,11 +210,10 @@ export const CLIENT_COMMANDS: Command[] = [
     },
   },
   {
+    ...CONNECTION,
     name: "select",
-    group: "connection",
     summary: `Chooses a database, from 0 to ${DATABASE_COUNT - 1}.`,
     arity: 2,
-    access: "read",
     plan([index], client) {
       const database = Number(toInteger(index));
       if (database < 0 || database >= DATABASE_COUNT) {
@@ -228,11 +224,10 @@ export const CLIENT_COMMANDS: Command[] = [
     },
   },
   {
+    ...CONNECTION,
     name: "ping",
-    group: "connection",
     summary: "Returns PONG, or its argument.",
     arity: -1,
-    access: "read",
     plan(args) {
       if (args.length > 1) {
         throw arityError("ping");
@@ -241,46 +236,41 @@ export const CLIENT_COMMANDS: Command[] = [
     },
   },
   {
+    ...CONNECTION,
     name: "echo",
-    group: "connection",
     summary: "Returns its argument.",
     arity: 2,
-    access: "read",
     plan: ([message]) => replyWith(message),
   },
   {
+    ...CONNECTION,
     name: "client|id",
-    group: "connection",
     summary: "Returns the id of the connection, which is unique on its node.",
     arity: 2,
-    access: "read",
     plan: (_args, { id }) => replyWith(id),
   },
   {
+    ...CONNECTION,
     name: "client|setname",
-    group: "connection",
     summary: "Names the connection.",
     arity: 3,
-    access: "read",
     plan([name], client) {
       client.name = toName(name, "Client names");
       return replyWith(OK);
     },
   },
   {
+    ...CONNECTION,
     name: "client|getname",
-    group: "connection",
     summary: "Returns the name of the connection.",
     arity: 2,
-    access: "read",
     plan: (_args, { name }) => replyWith(name ?? null),
   },
   {
+    ...CONNECTION,
     name: "client|setinfo",
-    group: "connection",
     summary: "Accepts the name or the version of the client's library.",
     arity: 4,
-    access: "read",
     plan([attribute, value]) {
       if (!["lib-name", "lib-ver"].includes(toKeyword(attribute))) {
         throw new ReplyError(`ERR Unrecognized option '${quote(attribute)}'`);

@@ -14,29 +14,13 @@ import { STRING_COMMANDS } from "./strings.ts";
 /** Limits the names in one request, because each short name produces a much larger reply. */
 const MAX_DESCRIBED_COMMANDS = 1000;
 
+const TRANSACTION = { group: "transactions", arity: 1, access: "read" } as const;
+
 /** The commands that the session carries out itself, and that a transaction does not queue. */
 const SESSION_COMMANDS: CommandSpec[] = [
-  {
-    name: "multi",
-    group: "transactions",
-    summary: "Starts a transaction.",
-    arity: 1,
-    access: "read",
-  },
-  {
-    name: "exec",
-    group: "transactions",
-    summary: "Runs a transaction, atomically for each of its keys.",
-    arity: 1,
-    access: "read",
-  },
-  {
-    name: "discard",
-    group: "transactions",
-    summary: "Abandons a transaction.",
-    arity: 1,
-    access: "read",
-  },
+  { ...TRANSACTION, name: "multi", summary: "Starts a transaction." },
+  { ...TRANSACTION, name: "exec", summary: "Runs a transaction, atomically for each of its keys." },
+  { ...TRANSACTION, name: "discard", summary: "Abandons a transaction." },
   {
     name: "reset",
     group: "connection",
