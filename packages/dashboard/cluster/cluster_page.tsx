@@ -14,7 +14,7 @@ import { TrafficCharts } from "./traffic_charts.tsx";
 /** Screen readers announce these instead of the title, which can change every second. */
 const SEVERITY_LABELS = { ok: "Status: OK", warning: "Status: warning", error: "Status: error" };
 
-export /** `ring()` asks every member, so an open tab would otherwise cost more the larger the cluster. */
+/** `ring()` asks every member, so an open tab would otherwise cost more the larger the cluster. */
 const INTERVAL_PER_MEMBER_MS = 200;
 
 interface ClusterPageProps {

@@ -77,3 +77,8 @@ export function estimateKeyCount(ring: Ring): { count: number; isExact: boolean 
     isExact: ring.pendingPartitions === 0 && partitionReplicas % ring.partitions === 0,
   };
 }
+
+/** Returns the members that report an issue with one of the codes. */
+export function reportersOf(ring: Ring, ...codes: Issue["code"][]): RingMember[] {
+  return ring.members.filter(({ issues }) => issues.some(({ code }) => codes.includes(code)));
+}

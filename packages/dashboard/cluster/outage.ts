@@ -2,7 +2,7 @@
 // what the cluster will do by itself, and what is left for the operator.
 import type { Member, Ring } from "@dnd/api";
 import { formatDateTime, describeDuration, formatNames } from "../shared/format.ts";
-import { isResponding } from "./cluster_stats.ts";
+import { isResponding, reportersOf } from "./cluster_stats.ts";
 
 /** Fewer replicas have no majority once one of them fails. */
 const MIN_FAULT_TOLERANT_REPLICAS = 3;
@@ -57,8 +57,7 @@ export function describeRequests(ring: Ring): string {
     return "Plain and quorum requests work.";
   }
 
-  const issues = ring.members.flatMap((member) => member.issues);
-  const hasDiskFault = issues.some(({ code }) => code === "disk-full" || code === "disk-stalled");
+  const hasDiskFault = reportersOf(ring, "disk-full", "disk-stalled").length > 0;
   if (hasDiskFault && unavailablePartitions === 0) {
     return `Quorum writes fail for ${keysOf(partitionsWithoutQuorum)}. Other requests may fail too.`;
   }
@@ -156,7 +155,7 @@ function findReplacementObstacle(ring: Ring): string | undefined {
   if (reachableCount < replicas) {
     return `${reachableCount} reachable members are too few for ${replicas} replicas`;
   }
-  if (members.some(({ issues }) => issues.some(({ code }) => code === "replacement-blocked"))) {
+  if (reportersOf(ring, "replacement-blocked").length > 0) {
     return "it is blocked, as the issues below explain";
   }
   return undefined;

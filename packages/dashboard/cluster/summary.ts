@@ -3,7 +3,13 @@
 // wins, so they are ordered by importance.
 import type { ClusterInfo, Member, Ring } from "@dnd/api";
 import { formatDateTime, describeDuration, formatNames } from "../shared/format.ts";
-import { groupIssues, hasClockSkew, isCatchingUp, isResponding } from "./cluster_stats.ts";
+import {
+  groupIssues,
+  hasClockSkew,
+  isCatchingUp,
+  isResponding,
+  reportersOf,
+} from "./cluster_stats.ts";
 import {
   describeNextStep,
   describeRemedy,
@@ -140,8 +146,7 @@ function describeWaitingNode(state: ClusterState): Summary {
 
 /** The failure detector takes a member with another key for dead, but a restart would not help. */
 function checkClusterKeys({ cluster, ring, now }: ClusterState): Condition | undefined {
-  const codes = groupIssues(ring).map(({ issue }) => issue.code);
-  if (!codes.includes("key-mismatch") && !codes.includes("peer-key-mismatch")) {
+  if (reportersOf(ring, "key-mismatch", "peer-key-mismatch").length === 0) {
     return undefined;
   }
 
@@ -151,12 +156,10 @@ function checkClusterKeys({ cluster, ring, now }: ClusterState): Condition | und
   const differing = cluster.members.filter(({ keyMismatch }) => keyMismatch);
   const parties = differing.length === 0 ? "between nodes" : `with ${formatNames(differing)}`;
   // A node that reports `key-mismatch` has found that its own key is the odd one.
-  const atFault = ring.members.filter(({ issues }) =>
-    issues.some(({ code }) => code === "key-mismatch"),
-  );
+  const atFault = reportersOf(ring, "key-mismatch");
   const toCorrect = formatNames(atFault.length > 0 ? atFault : differing);
   return {
-    severity: codes.includes("key-mismatch") ? "error" : "warning",
+    severity: atFault.length > 0 ? "error" : "warning",
     headline: `there is a key mismatch ${parties}`,
     down: down.length === 0 ? undefined : describeSince({ down, ring, now }),
     effect: "Nodes whose cluster keys or encryption settings differ cannot communicate.",
@@ -181,9 +184,7 @@ function checkDownMembers({ cluster, ring, now }: ClusterState): Condition | und
 }
 
 function checkFullDisks({ ring }: ClusterState): Condition | undefined {
-  const fullMembers = ring.members.filter(({ issues }) =>
-    issues.some(({ code }) => code === "disk-full"),
-  );
+  const fullMembers = reportersOf(ring, "disk-full");
   if (fullMembers.length === 0) {
     return undefined;
   }
@@ -243,9 +244,7 @@ function checkUnreachablePeers({ ring }: ClusterState): Condition | undefined {
 }
 
 function checkStalledTransfers({ ring }: ClusterState): Condition | undefined {
-  const stalled = ring.members.filter(({ issues }) =>
-    issues.some(({ code }) => code === "transfer-stalled"),
-  );
+  const stalled = reportersOf(ring, "transfer-stalled");
   if (stalled.length === 0) {
     return undefined;
   }
@@ -288,7 +287,7 @@ function checkReloads({ ring }: ClusterState): Condition | undefined {
 }
 
 function checkMemberCount({ ring }: ClusterState): Condition | undefined {
-  if (!groupIssues(ring).some(({ issue }) => issue.code === "too-few-members")) {
+  if (reportersOf(ring, "too-few-members").length === 0) {
     return undefined;
   }
 
