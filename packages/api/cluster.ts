@@ -85,25 +85,29 @@ export function describeMemberState({ state, stalled, keyMismatch }: Member): st
  * - `too-few-members`: the cluster has several members, but fewer than its replication factor.
  * - `clock-skew`: the node's clock differs from the cluster's time, or its time is unconfirmed.
  */
-export type IssueCode =
-  | "catching-up"
-  | "disk-full"
-  | "disk-stalled"
-  | "awaiting-cluster"
-  | "key-mismatch"
-  | "quorum-unavailable"
-  | "peer-key-mismatch"
-  | "foreign-cluster"
-  | "data-loss"
-  | "peer-unreachable"
-  | "peer-slow"
-  | "peer-unknown"
-  | "sync-failed"
-  | "transfer-stalled"
-  | "awaiting-replication-factor"
-  | "replacement-blocked"
-  | "too-few-members"
-  | "clock-skew";
+export type IssueCode = (typeof ISSUE_CODES)[number];
+
+/** Every {@linkcode IssueCode}. */
+export const ISSUE_CODES = [
+  "awaiting-replication-factor",
+  "catching-up",
+  "awaiting-cluster",
+  "data-loss",
+  "disk-full",
+  "disk-stalled",
+  "foreign-cluster",
+  "key-mismatch",
+  "peer-key-mismatch",
+  "peer-slow",
+  "peer-unknown",
+  "peer-unreachable",
+  "quorum-unavailable",
+  "replacement-blocked",
+  "clock-skew",
+  "sync-failed",
+  "too-few-members",
+  "transfer-stalled",
+] as const;
 
 /** A problem that a node reports about itself. */
 export interface Issue {

@@ -45,7 +45,7 @@ export type {
   RingMember,
   TaskProgress,
 } from "./cluster.ts";
-export { describeMemberState } from "./cluster.ts";
+export { describeMemberState, ISSUE_CODES } from "./cluster.ts";
 export type { ClusterEvent, History, TrafficSample } from "./history.ts";
 export type { BatchOperation, KeyValue, Updater } from "./key_value.ts";
 export type {
@@ -114,6 +114,7 @@ export {
   isFormType,
   isJsonType,
   isTextType,
+  JSON_TYPE,
   TEXT_TYPE,
 } from "./value/media_type.ts";
 export { applyMergePatch } from "./value/merge_patch.ts";

@@ -1,4 +1,4 @@
-import { type AdminApi, invalidArgument, type KeyValue } from "@dnd/api";
+import { type AdminApi, DEFAULT_TIMEOUT_MS, invalidArgument, type KeyValue } from "@dnd/api";
 import { createAdminApi, waitUntilReady } from "./http/admin.ts";
 import { createFetchClient, type Fetch, type HttpClient } from "./http/http_client.ts";
 import { createKeyValueApi } from "./http/key_value.ts";
@@ -9,8 +9,6 @@ import {
   type TlsOptions,
 } from "./http/node_http_client.ts";
 import { Transport } from "./http/transport.ts";
-
-const DEFAULT_TIMEOUT_MS = 10_000;
 
 /** The default port of a node's HTTP API. The Fetch standard blocks it because X11 uses it. */
 const BLOCKED_PORT = "6000";

@@ -220,7 +220,7 @@ function checkNetworkExposure(settings: NodeSettings, displayName: DisplayName):
   }
 }
 
-function isLoopback(address: string): boolean {
+export function isLoopback(address: string): boolean {
   return address.startsWith("127.") || address === "::1";
 }
 

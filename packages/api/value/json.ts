@@ -1,7 +1,7 @@
 // JSON.parse and JSON.stringify are not inverses. The parser accepts any depth, while the
 // serializer overflows the stack. The parser rounds numbers, and the serializer silently writes a
 // Map as {} and NaN as null. This file detects each of these cases.
-import { DndError } from "../errors.ts";
+import { invalidArgument } from "../errors.ts";
 
 /** The maximum nesting of arrays and objects in a value. RFC 8259, section 9 permits a limit. */
 export const MAX_JSON_DEPTH = 512;
@@ -147,9 +147,7 @@ export function stringifyJson(value: unknown): string {
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
     const remedy = `Use a string, a Uint8Array, or plain data of up to ${MAX_JSON_DEPTH} levels`;
-    throw new DndError("invalid-argument", `Cannot store the value: ${reason}. ${remedy}`, {
-      cause,
-    });
+    throw invalidArgument(`Cannot store the value: ${reason}. ${remedy}`, cause);
   }
 }
 

@@ -61,21 +61,15 @@ export function decodeEntry<T>(
 ): Item<T> {
   const version = readEtag(headers.get("etag"));
   const contentType = headers.get("content-type") ?? "application/octet-stream";
-  const item: Item<T> = {
+  return {
     key,
     version,
     contentType,
     size: body.length,
     modifiedAt: versionTime(version),
     value: (raw ? body : decodeValue(body, contentType)) as T,
+    ...decodeExpiry(headers.get("dnd-expires") ?? undefined),
   };
-
-  const expires = headers.get("dnd-expires");
-  if (expires !== null) {
-    item.expiresAt = Date.parse(expires);
-  }
-
-  return item;
 }
 
 /** Decodes the result of a `get` with `raw`, to the same item as {@linkcode decodeEntry}. */
@@ -129,11 +123,9 @@ export function decodeItem<T>(wireItem: WireItem): Item<T> {
     contentType,
     size,
     modifiedAt: Date.parse(modified),
+    ...decodeExpiry(expires),
   };
 
-  if (expires !== undefined) {
-    item.expiresAt = Date.parse(expires);
-  }
   if (wireItem.value !== undefined) {
     item.value = decodeItemValue(wireItem) as T;
   }

@@ -115,8 +115,7 @@ function createMethods(
         );
       };
 
-      const { timeoutMs = transport.defaultTimeoutMs } = options;
-      return runUpdate({ key, store: api, write }, fn, { ...options, timeoutMs });
+      return runUpdate({ key, store: api, write }, fn, withDefaults(options));
     },
 
     deletePrefix: (prefix, options) => deletePrefix(transport, prefix, options),

@@ -5,7 +5,7 @@ import { invalidArgument } from "@dnd/api";
 import { Keyring, type Messages } from "@dnd/protocol";
 import type { NodeSettings } from "../options.ts";
 import { ClientCa } from "./client_ca.ts";
-import { loadTokens, type Tokens } from "./tokens.ts";
+import { Tokens } from "./tokens.ts";
 
 /** How often open connections are checked for client certificates that have expired. */
 export const EXPIRY_CHECK_INTERVAL_MS = 1_000;
@@ -84,11 +84,11 @@ export class Credentials {
   }
 
   async #reloadKeys(): Promise<void> {
-    this.keyring = await readKeyFile(this.#settings.keyFile);
+    this.keyring = await loadFile("key", this.#settings.keyFile, (text) => Keyring.parse(text));
   }
 
   async #reloadTokens(): Promise<void> {
-    this.tokens = await loadTokens(this.#settings.tokenFile);
+    this.tokens = await loadFile("token", this.#settings.tokenFile, (text) => new Tokens(text));
     this.#listeners.forEach((listener) => listener());
   }
 
@@ -98,23 +98,6 @@ export class Credentials {
     this.clientCa = clientCa;
     this.#certificateExpiresAtMs = expiresAtMs;
     this.#listeners.forEach((listener) => listener());
-  }
-}
-
-/**
- * Reads the keys that encrypt the peer port. Returns undefined if no key file is configured.
- *
- * @throws {DndError} `invalid-argument` if the file is unreadable or malformed
- */
-async function readKeyFile(path: string | undefined): Promise<Keyring | undefined> {
-  if (path === undefined) {
-    return undefined;
-  }
-
-  try {
-    return Keyring.parse(await readFile(path, "utf8"));
-  } catch (error) {
-    throw invalidArgument(`Cannot load the key file ${path}: ${(error as Error).message}`, error);
   }
 }
 
@@ -150,5 +133,27 @@ async function loadTlsFiles(
         "All files must be in PEM format, and the key must match the certificate",
       error,
     );
+  }
+}
+
+/**
+ * Returns undefined if no file is configured.
+ *
+ * @throws {DndError} `invalid-argument` if the file is unreadable or malformed
+ */
+async function loadFile<T>(
+  kind: "key" | "token",
+  path: string | undefined,
+  parse: (text: string) => T,
+): Promise<T | undefined> {
+  if (path === undefined) {
+    return undefined;
+  }
+
+  try {
+    return parse(await readFile(path, "utf8"));
+  } catch (error) {
+    const message = `Cannot load the ${kind} file ${path}: ${(error as Error).message}`;
+    throw invalidArgument(message, error);
   }
 }

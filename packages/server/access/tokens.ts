@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
-import { readFile } from "node:fs/promises";
-import { invalidArgument, isWellFormed, MAX_KEY_BYTES } from "@dnd/api";
+import { isWellFormed, MAX_KEY_BYTES } from "@dnd/api";
 import { addGrant, ALL_KEYS, type Grants, NO_GRANTS, type Role, ROLES } from "./grants.ts";
 
 /**
@@ -52,23 +51,6 @@ export class Tokens {
   /** Returns what a token allows, or `undefined` if the token is unknown. */
   grantsOf(token: string): Grants | undefined {
     return this.#grantsByHash.get(sha256(token));
-  }
-}
-
-/**
- * Loads the token file, if one is configured.
- *
- * @throws {DndError} `invalid-argument` if the file is unreadable or malformed
- */
-export async function loadTokens(path: string | undefined): Promise<Tokens | undefined> {
-  if (path === undefined) {
-    return undefined;
-  }
-
-  try {
-    return new Tokens(await readFile(path, "utf8"));
-  } catch (error) {
-    throw invalidArgument(`Cannot load the token file ${path}: ${(error as Error).message}`, error);
   }
 }
 

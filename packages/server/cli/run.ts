@@ -1,7 +1,7 @@
-import { readFileSync } from "node:fs";
 import process from "node:process";
 import { getSystemErrorMap } from "node:util";
 import { Command, CommanderError } from "commander";
+import { VERSION } from "../version.ts";
 import type { ClientFlags } from "./client_options.ts";
 import { ExitCode, exitCodeOf } from "./exit_code.ts";
 import { print } from "./output.ts";
@@ -119,7 +119,7 @@ async function runProgram(program: Command, commandLine: readonly string[]): Pro
 export async function createProgram(commandName?: string): Promise<Command> {
   const program = new Command("dnd")
     .description("A leaderless, replicated key-value store.")
-    .version(readVersion())
+    .version(VERSION)
     // Otherwise `ring` would consume the options that follow `ring set`.
     .enablePositionalOptions()
     // `run()` reports errors and chooses the exit code.
@@ -153,10 +153,4 @@ function formatError({ message, path, errno }: Error & { path?: string; errno?: 
 
   // Commander prefixes its messages and puts suggestions on a second line.
   return message.replace(/^error: /, "").replaceAll("\n", " ");
-}
-
-function readVersion(): string {
-  const manifestUrl = new URL("../../package.json", import.meta.url);
-  const manifest = JSON.parse(readFileSync(manifestUrl, "utf8")) as { version: string };
-  return manifest.version;
 }

@@ -19,12 +19,12 @@ import { openApiRoute } from "./openapi.ts";
 import type { Middleware, RequestContext, RequestState } from "./request_context.ts";
 import type { Route } from "./route.ts";
 import { incrementRoute, patchRoute } from "./routes/atomic.ts";
-import { backupRoutes } from "./routes/backup.ts";
+import { exportRoute, importRoute } from "./routes/backup.ts";
 import { batchRoute } from "./routes/batch.ts";
 import { clusterRoutes } from "./routes/cluster.ts";
 import { healthRoutes } from "./routes/health.ts";
 import { deleteRoute, getRoute, putRoute } from "./routes/kv.ts";
-import { listRoutes } from "./routes/list.ts";
+import { deletePrefixRoute, listRoute } from "./routes/list.ts";
 import { ringRoutes } from "./routes/ring.ts";
 import { dashboardRoutes, docsRoutes } from "./routes/static.ts";
 import { watchRoute } from "./routes/watch.ts";
@@ -123,10 +123,12 @@ function createRoutes(api: ApiContext): { keyRoutes: Route[]; otherRoutes: Route
     patch: patchRoute(api.core),
   } satisfies Record<OperationWith<{ route: object }>, Route | Route[]>).flat();
   const otherRoutes = [
-    ...listRoutes(api),
+    listRoute(api),
+    deletePrefixRoute(api),
     batchRoute(api),
     watchRoute(api),
-    ...backupRoutes(api),
+    exportRoute(api.core),
+    importRoute(api),
     ...clusterRoutes(api),
     ...ringRoutes(api),
     ...healthRoutes(api),

@@ -1,7 +1,14 @@
 // A route is declared as data: its schemas validate requests here, and generate the OpenAPI
 // document in openapi.ts, so the documentation cannot disagree with the implementation.
 import querystring from "node:querystring";
-import { DndError, isFormType, kindOf, OPERATIONS, type OperationWith } from "@dnd/api";
+import {
+  DndError,
+  invalidArgument,
+  isFormType,
+  kindOf,
+  OPERATIONS,
+  type OperationWith,
+} from "@dnd/api";
 import { z } from "zod";
 import { validate } from "../services/validation.ts";
 import type { RouteOperation } from "./operations.ts";
@@ -98,6 +105,11 @@ export function defineRoute<Query, Headers, Body>(route: Route<Query, Headers, B
   return route;
 }
 
+/** The fields shared by the routes that describe the cluster. */
+export const READS_CLUSTER = { op: "administration", role: "read", scope: "cluster" } as const;
+/** The fields shared by the routes that change the cluster. */
+export const CHANGES_CLUSTER = { ...READS_CLUSTER, role: "admin" } as const;
+
 /** Returns the fields of a route that follow from its operation on a key. */
 export function keyRoute(op: OperationWith<{ route: object }>) {
   const [verb, prefix] = OPERATIONS[op].route;
@@ -124,7 +136,7 @@ export function parseHead(route: Route, ctx: RequestContext): { query: unknown; 
     const unsupported = names.find((name) => ctx.request.get(name) !== "");
     if (unsupported !== undefined) {
       const message = `${ctx.method} ${route.path} does not support the ${unsupported} header`;
-      throw new DndError("invalid-argument", message);
+      throw invalidArgument(message);
     }
   }
 
@@ -139,13 +151,13 @@ function parseQuery(queryString: string): Record<string, unknown> {
   try {
     decodeURIComponent(queryString);
   } catch {
-    throw new DndError("invalid-argument", "Invalid query string: expected percent-encoded UTF-8");
+    throw invalidArgument("Invalid query string: expected percent-encoded UTF-8");
   }
 
   const parameters = querystring.parse(queryString, "&", "=", { maxKeys: 0 });
   for (const name in parameters) {
     if (Array.isArray(parameters[name])) {
-      throw new DndError("invalid-argument", `Duplicate query parameter ${JSON.stringify(name)}`);
+      throw invalidArgument(`Duplicate query parameter ${JSON.stringify(name)}`);
     }
   }
   return parameters;

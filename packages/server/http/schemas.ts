@@ -1,7 +1,7 @@
 // Schemas that several routes share. Their descriptions appear in the OpenAPI document.
 //
 // `z.toZod<T>()` makes the compiler check that a schema matches the client's type `T` exactly.
-import { type DndErrorCode, type Issue, parseDuration, type WireItem } from "@dnd/api";
+import { type DndErrorCode, type Issue, ISSUE_CODES, parseDuration, type WireItem } from "@dnd/api";
 import { MAX_TIMEOUT_MS } from "@dnd/async";
 import { z } from "zod";
 
@@ -139,28 +139,7 @@ export const itemSchema = z.toZod<WireItem>()(
 /** A problem that keeps a node from becoming ready, or a partition from being replicated. */
 export const issueSchema = z.toZod<Issue>()(
   z.strictObject({
-    code: z
-      .enum([
-        "awaiting-replication-factor",
-        "catching-up",
-        "awaiting-cluster",
-        "data-loss",
-        "disk-full",
-        "disk-stalled",
-        "foreign-cluster",
-        "key-mismatch",
-        "peer-key-mismatch",
-        "peer-slow",
-        "peer-unknown",
-        "peer-unreachable",
-        "quorum-unavailable",
-        "replacement-blocked",
-        "clock-skew",
-        "sync-failed",
-        "too-few-members",
-        "transfer-stalled",
-      ])
-      .describe("A stable, machine-readable code"),
+    code: z.enum(ISSUE_CODES).describe("A stable, machine-readable code"),
     message: z.string().describe("A human-readable explanation, whose wording may change"),
     member: z.string().optional().describe("Id of the peer that the issue concerns, if any"),
   }),

@@ -5,7 +5,7 @@ import process from "node:process";
 import type { Duplex } from "node:stream";
 import { setImmediate as nextIteration } from "node:timers/promises";
 import type { SecureContextOptions } from "node:tls";
-import { DndError } from "@dnd/api";
+import { DndError, invalidArgument } from "@dnd/api";
 import { InFlightMap } from "@dnd/async";
 import {
   CLIENT_DRAIN_TIMEOUT_MS,
@@ -281,6 +281,6 @@ function translateClientError({ code, rawPacket }: ParserError): DndError {
         { outcome: "not-applied" },
       );
     default:
-      return new DndError("invalid-argument", `Malformed HTTP request (${code})`);
+      return invalidArgument(`Malformed HTTP request (${code})`);
   }
 }

@@ -7,12 +7,10 @@ import { registerGauge } from "./instruments.ts";
 
 const HEALTH_STATES: readonly Health[] = ["healthy", "degraded", "unavailable"];
 
-export function registerClusterMetrics(registry: Registry, core: Core): void {
-  registerMemberMetrics(registry, core);
-  registerHealthMetrics(registry, core);
-}
-
-function registerMemberMetrics(registry: Registry, { gossip, keyCheck, replicator }: Core): void {
+export function registerMemberMetrics(
+  registry: Registry,
+  { gossip, keyCheck, replicator }: Core,
+): void {
   new Gauge({
     name: "dnd_members",
     help: "Number of cluster members by state, as seen by this node",
@@ -51,7 +49,7 @@ function registerMemberMetrics(registry: Registry, { gossip, keyCheck, replicato
   });
 }
 
-function registerHealthMetrics(registry: Registry, { replicator }: Core): void {
+export function registerHealthMetrics(registry: Registry, { replicator }: Core): void {
   // Use the health that the members have already reported. Every node is scraped, so asking all
   // members on each scrape would take a number of RPCs that is quadratic in the cluster's size.
   const sampleStatus = createSampler(async () => replicator.reportedHealth());

@@ -1,6 +1,6 @@
 import { Histogram, Registry } from "prom-client";
 import type { Core } from "../core/core.ts";
-import { registerClusterMetrics } from "./cluster_metrics.ts";
+import { registerHealthMetrics, registerMemberMetrics } from "./cluster_metrics.ts";
 import { registerCredentialMetrics } from "./credential_metrics.ts";
 import { LATENCY_BUCKETS_SECONDS } from "./instruments.ts";
 import { LimitMetrics } from "./limit_metrics.ts";
@@ -33,7 +33,8 @@ export class Metrics {
     this.redis = new RedisMetrics(this.#registry);
     registerNodeMetrics(this.#registry, core, droppedLogLines);
     registerCredentialMetrics(this.#registry, core);
-    registerClusterMetrics(this.#registry, core);
+    registerMemberMetrics(this.#registry, core);
+    registerHealthMetrics(this.#registry, core);
     registerReplicationMetrics(this.#registry, core);
     registerTaskMetrics(this.#registry, core);
   }

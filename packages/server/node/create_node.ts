@@ -66,11 +66,7 @@ export async function createNode(options: NodeOptions = {}): Promise<DndNode> {
     await http.open();
     await redis.open();
     core = await startCore(settings, credentials, options.logger ?? SILENT_LOGGER);
-    return await serve(core, new Metrics(core, options.droppedLogLines), {
-      credentials,
-      http,
-      redis,
-    });
+    return await serve(core, new Metrics(core, options.droppedLogLines), { http, redis });
   } catch (error) {
     await Promise.all([http.close(), redis.close()]);
     await core?.close();
@@ -82,14 +78,14 @@ export async function createNode(options: NodeOptions = {}): Promise<DndNode> {
 async function serve(
   core: Core,
   metrics: Metrics,
-  { credentials, http, redis }: { credentials: Credentials; http: HttpApi; redis: RedisServer },
+  { http, redis }: { http: HttpApi; redis: RedisServer },
 ): Promise<DndNode> {
   const changes = new ChangeLog(core.replicator.changeFeed);
   const admission = new Admission({
     isUpdatingLargeValue: (key) => core.replicator.isUpdatingLargeValue(key),
   });
   const limits = new ResourceLimits(metrics.limits, admission);
-  const node = new DndNode({ core, changes, metrics, credentials, http, redis });
+  const node = new DndNode({ core, changes, metrics, http, redis });
 
   const leave = async () => {
     const result = await leaveCluster(core);

@@ -11,7 +11,6 @@ import {
 import { acquireLock, runUpdate } from "@dnd/concurrency";
 import type { WriteAck } from "@dnd/replication";
 import pLimit from "p-limit";
-import type { Credentials } from "../access/credentials.ts";
 import type { Core } from "../core/core.ts";
 import { waitUntilReady } from "../core/readiness.ts";
 import type { HttpApi, KoaMiddleware } from "../http/http_api.ts";
@@ -48,7 +47,6 @@ interface NodeComponents {
   core: Core;
   changes: ChangeLog;
   metrics: Metrics;
-  credentials: Credentials;
   http: HttpApi;
   redis: RedisServer;
 }
@@ -79,7 +77,6 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   readonly #core: Core;
   readonly #changes: ChangeLog;
   readonly #metrics: Metrics;
-  readonly #credentials: Credentials;
   readonly #http: HttpApi;
   readonly #redis: RedisServer;
   /**
@@ -93,11 +90,10 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   #closing: Promise<void> | undefined;
   #resolveClosed: ((reason?: DndError) => void) | undefined;
 
-  constructor({ core, changes, metrics, credentials, http, redis }: NodeComponents) {
+  constructor({ core, changes, metrics, http, redis }: NodeComponents) {
     this.#core = core;
     this.#changes = changes;
     this.#metrics = metrics;
-    this.#credentials = credentials;
     this.#http = http;
     this.#redis = redis;
 
@@ -337,7 +333,7 @@ export class DndNode implements client.KeyValue, client.AdminApi {
   reload(): Promise<void> {
     return this.#reloadQueue(async () => {
       try {
-        await this.#credentials.reload();
+        await this.#core.credentials.reload();
       } finally {
         // The key file may have been loaded although another file was unusable.
         await this.#core.applyKeys();

@@ -1,6 +1,5 @@
 import { DndError, invalidArgument } from "@dnd/api";
 import type { CommandReport, Host, Keyspace, Permissions } from "@dnd/resp";
-import type { Credentials } from "../access/credentials.ts";
 import { ALL_GRANTS, type Grants } from "../access/grants.ts";
 import type { Tokens } from "../access/tokens.ts";
 import { isServerFailure } from "../metrics/traffic_history.ts";
@@ -45,14 +44,12 @@ export class ConnectionHost implements Host {
   readonly version: string = VERSION;
   readonly isPersistent: boolean;
   readonly #context: RedisContext;
-  readonly #credentials: Credentials;
   #login: Login | undefined;
 
-  constructor(context: RedisContext, keyspace: Keyspace, credentials: Credentials) {
+  constructor(context: RedisContext, keyspace: Keyspace) {
     this.keyspace = keyspace;
     this.isPersistent = !context.core.settings.ephemeral;
     this.#context = context;
-    this.#credentials = credentials;
   }
 
   get isLoading(): boolean {
@@ -61,7 +58,7 @@ export class ConnectionHost implements Host {
 
   /** A lookup hashes the password, so it is repeated only after a reload. */
   authenticate(password: string | undefined): Permissions | undefined {
-    const { tokens } = this.#credentials;
+    const { tokens } = this.#context.core.credentials;
     if (tokens === undefined) {
       return ALL_GRANTS;
     }

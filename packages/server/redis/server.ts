@@ -159,7 +159,7 @@ export class RedisServer {
     // Allow half-open connections only after the TLS handshake. As an option of the server, it
     // would keep the socket of a client open that has disconnected during the handshake.
     socket.allowHalfOpen = true;
-    const session = new Session(new ConnectionHost(context, keyspace, this.#credentials));
+    const session = new Session(new ConnectionHost(context, keyspace));
     const connection = new Connection(socket, {
       session,
       maxValueBytes: keyspace.maxValueBytes,

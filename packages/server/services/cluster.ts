@@ -144,8 +144,7 @@ async function forgetIfSafe(
     throw new DndError("not-found", `Member ${JSON.stringify(id)} not found`);
   }
   if (member.state !== "dead" && member.state !== "stopped") {
-    throw new DndError(
-      "invalid-argument",
+    throw invalidArgument(
       `Cannot forget ${member.name}: it is ${member.state}, not dead or stopped. ` +
         "Use `dnd leave` to remove a running node",
     );
@@ -169,5 +168,5 @@ async function forgetIfSafe(
 }
 
 function rethrowAsInvalidArgument(error: Error): never {
-  throw new DndError("invalid-argument", error.message, { cause: error });
+  throw invalidArgument(error.message, error);
 }

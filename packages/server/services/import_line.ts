@@ -1,6 +1,6 @@
 // One line of an import. It is an entry of an export, or an item of a list with values: in the form
 // of the HTTP API, or in that of the client and of `dnd ls --values --json`.
-import { DndError, type StoredValue, encodeValue, isJsonType, scanJson } from "@dnd/api";
+import { encodeValue, invalidArgument, isJsonType, scanJson, type StoredValue } from "@dnd/api";
 import { checkValueSize } from "@dnd/replication";
 import { z } from "zod";
 import { decodeBytes } from "./item.ts";
@@ -40,7 +40,7 @@ export function parseImportLine(
   const { key, contentType, expires, version } = line;
   if (valueText === undefined) {
     const message = "The entry has no value: list with values=true, or with `dnd ls --values`";
-    throw new DndError("invalid-argument", message);
+    throw invalidArgument(message);
   }
 
   // Without `encoding`, the value in an export line is text. An item from the client library, which
@@ -87,7 +87,7 @@ function cutOutValue(text: string): { fields: string; valueText?: string } {
 function parseString(valueText: string, encoding: string): string {
   if (!valueText.startsWith('"')) {
     const message = `Invalid value: expected a string of ${encoding} text, or "encoding": "json"`;
-    throw new DndError("invalid-argument", message);
+    throw invalidArgument(message);
   }
   return parseBoundedJson(valueText, LINE_LIMITS) as string;
 }

@@ -5,8 +5,8 @@ import {
   bytesToText,
   contentTypeOf,
   decodeValue,
-  DndError,
   hasInexactNumber,
+  invalidArgument,
   isJsonType,
   isTextType,
   type Item,
@@ -101,8 +101,6 @@ export function decodeBytes(text: BytesAsText): Uint8Array<ArrayBuffer> {
   try {
     return textToBytes(text);
   } catch (cause) {
-    throw new DndError("invalid-argument", `Invalid value: expected ${text.encoding} text`, {
-      cause,
-    });
+    throw invalidArgument(`Invalid value: expected ${text.encoding} text`, cause);
   }
 }

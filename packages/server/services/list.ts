@@ -10,7 +10,7 @@ import {
   checkPrefix,
   type ConsistencyLevel,
   type DeletePrefixOptions,
-  DndError,
+  invalidArgument,
   type ListOptions,
   MAX_KEY_BYTES,
   PACED_TIMEOUT_MS,
@@ -69,10 +69,7 @@ export async function listPage(
   const { prefix = "", delimiter = "", limit = DEFAULT_PAGE_SIZE, values = false, signal } = query;
   checkPrefix(prefix);
   if (!Number.isInteger(limit) || limit < 1 || limit > MAX_PAGE_SIZE) {
-    throw new DndError(
-      "invalid-argument",
-      `Invalid limit ${limit}: expected an integer from 1 to ${MAX_PAGE_SIZE}`,
-    );
+    throw invalidArgument(`Invalid limit ${limit}: expected an integer from 1 to ${MAX_PAGE_SIZE}`);
   }
 
   const commonPrefixOf = (key: string): string | undefined => {
@@ -155,7 +152,7 @@ function decodeCursor(cursor: string, prefix: string): string {
   const suffix = Buffer.from(cursor.slice(1), "base64url");
   if (suffix.length > MAX_KEY_BYTES) {
     const message = `Invalid cursor of ${cursor.length} characters: use that of the previous page`;
-    throw new DndError("invalid-argument", message);
+    throw invalidArgument(message);
   }
   return cursor === "" ? "" : prefix + suffix.toString();
 }
@@ -241,7 +238,7 @@ export async function deletePrefix(
 ): Promise<number> {
   // A JavaScript caller may pass undefined by mistake, which must not delete every key.
   if (typeof prefix !== "string" || prefix === "") {
-    throw new DndError("invalid-argument", "Cannot delete by prefix: the prefix must not be empty");
+    throw invalidArgument("Cannot delete by prefix: the prefix must not be empty");
   }
   checkLevel(options.w);
 

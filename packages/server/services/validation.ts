@@ -1,4 +1,4 @@
-import { checkJsonDepth, DndError, scanJson } from "@dnd/api";
+import { checkJsonDepth, DndError, invalidArgument, scanJson } from "@dnd/api";
 import type { z } from "zod";
 
 /** Longer values are left out of error messages. */
@@ -25,7 +25,7 @@ export function validate<T>(schema: z.ZodType<T>, input: unknown): T {
 
   const [issue] = result.error.issues;
   const message = issue === undefined ? result.error.message : describeIssue(issue, input);
-  throw new DndError("invalid-argument", message);
+  throw invalidArgument(message);
 }
 
 /** The limit on the cost of parsing a JSON text. */

@@ -3,7 +3,6 @@ import process from "node:process";
 import { buffer } from "node:stream/consumers";
 import {
   type ConsistencyLevel,
-  DndError,
   isJsonType,
   isTextType,
   type Item,
@@ -12,6 +11,7 @@ import {
   type TouchOptions,
 } from "@dnd/api";
 import { type Command, InvalidArgumentError, Option } from "commander";
+import { keyNotFoundError } from "../../services/errors.ts";
 import {
   addClientCommand,
   type ClientFlags,
@@ -143,7 +143,7 @@ async function get(key: string, flags: KeyFlags): Promise<void> {
     r: flags.consistency,
   });
   if (entry === undefined) {
-    throw keyNotFound(key);
+    throw keyNotFoundError(key);
   }
 
   const { value = new Uint8Array(), contentType } = entry;
@@ -180,7 +180,7 @@ async function touch(key: string, flags: WriteFlags): Promise<void> {
   const result = await createClientFromFlags(flags).touch(key, toWriteOptions(flags));
 
   if (result === undefined) {
-    throw keyNotFound(key);
+    throw keyNotFoundError(key);
   }
   if (flags.json) {
     await printJson(result);
@@ -248,7 +248,7 @@ async function deleteKey(key: string, flags: WriteFlags): Promise<void> {
     await printJson(result);
   }
   if (!result.existed) {
-    throw keyNotFound(key);
+    throw keyNotFoundError(key);
   }
 }
 
@@ -335,8 +335,4 @@ async function watch(prefix: string | undefined, flags: ClientFlags): Promise<vo
       await print(`${change.type.padEnd(6)}  ${escapeControls(change.key)}${value}\n`);
     }
   }
-}
-
-function keyNotFound(key: string): DndError {
-  return new DndError("not-found", `Key ${JSON.stringify(key)} not found`, { status: 404 });
 }

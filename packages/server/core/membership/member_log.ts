@@ -30,27 +30,16 @@ interface MemberLogOptions {
  * event. Ignores metadata changes.
  */
 export class MemberLog {
-  readonly #logger: Logger;
-  readonly #events: EventLog;
-  readonly #clock: Clock;
-  readonly #keyCheck: KeyCheck;
-  readonly #replicator: Replicator;
+  readonly #options: MemberLogOptions;
   readonly #statusById: Map<string, Status>;
 
-  constructor(
-    gossip: GossipNode,
-    { logger, events, clock, keyCheck, replicator }: MemberLogOptions,
-  ) {
-    this.#logger = logger;
-    this.#events = events;
-    this.#clock = clock;
-    this.#keyCheck = keyCheck;
-    this.#replicator = replicator;
+  constructor(gossip: GossipNode, options: MemberLogOptions) {
+    this.#options = options;
     this.#statusById = new Map(
       gossip.members().map(({ id, state }) => [id, { state, since: undefined, summary: "" }]),
     );
     gossip.on("change", (member) => this.#memberChanged(member));
-    keyCheck.on("silent", (id) => {
+    options.keyCheck.on("silent", (id) => {
       const member = gossip.members().find((each) => each.id === id);
       if (member !== undefined) {
         this.#memberChanged(member);
@@ -65,9 +54,9 @@ export class MemberLog {
 
   #memberChanged(member: GossipMember | DepartedMember): void {
     const { id, name, address, state, stalled, self } = member;
-    const clockOffsetMs = this.#replicator.clockOffsetOf(id) ?? 0;
+    const clockOffsetMs = this.#options.replicator.clockOffsetOf(id) ?? 0;
     const hasClockSkew = Math.abs(clockOffsetMs) > CLOCK_SKEW_WARNING_MS;
-    const hasOtherKey = this.#keyCheck.differs(id);
+    const hasOtherKey = this.#options.keyCheck.differs(id);
     const summary = JSON.stringify({ state, stalled, hasClockSkew, hasOtherKey });
     const last = this.#statusById.get(id);
     if (self || last?.summary === summary) {
@@ -78,7 +67,7 @@ export class MemberLog {
     // tombstones of all former members, and should not log each of them as having just left.
     if (state !== "left" && state !== "forgotten") {
       const hasChanged = last !== undefined && last.state !== state;
-      const since = hasChanged ? new Date(this.#clock.now()) : last?.since;
+      const since = hasChanged ? new Date(this.#options.clock.now()) : last?.since;
       this.#statusById.set(id, { state, since, summary });
     } else if (!this.#statusById.delete(id)) {
       return;
@@ -108,7 +97,7 @@ export class MemberLog {
   }
 
   #report(level: ClusterEvent["level"], fields: object, message: string): void {
-    this.#logger[level](fields, message);
-    this.#events.record(level, message);
+    this.#options.logger[level](fields, message);
+    this.#options.events.record(level, message);
   }
 }

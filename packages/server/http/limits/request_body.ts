@@ -1,7 +1,7 @@
 // Reads request bodies, and charges them to the byte budget as they arrive. Values are stored byte
 // for byte, so the routes need the raw body rather than the output of a body parser.
 import { isUtf8 } from "node:buffer";
-import { DndError, isJsonType } from "@dnd/api";
+import { DndError, invalidArgument, isJsonType } from "@dnd/api";
 import type { MemoryLease } from "../../limits/byte_budget.ts";
 import { parseBoundedJson, validate } from "../../services/validation.ts";
 import type { RequestContext } from "../request_context.ts";
@@ -271,7 +271,7 @@ function bodyFromUpstreamParser({ req, request }: RequestContext): Buffer | unde
 }
 
 function connectionClosedError(): DndError {
-  return new DndError("invalid-argument", "The connection closed before the request body ended");
+  return invalidArgument("The connection closed before the request body ended");
 }
 
 function tooLargeError(bytes: number, { maxBytes, errorCode }: BodyLimit): DndError {

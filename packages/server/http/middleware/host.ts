@@ -1,14 +1,13 @@
 // Checks on the address of a request: its target and its Host header.
 import { isIP } from "node:net";
-import { DndError } from "@dnd/api";
-import type { NodeSettings } from "../../options.ts";
+import { DndError, invalidArgument } from "@dnd/api";
+import { isLoopback, type NodeSettings } from "../../options.ts";
 import type { RequestContext } from "../request_context.ts";
 
 /** A path with an optional query, but no authority or fragment (RFC 9112, section 3.2.1). */
 const ORIGIN_FORM_TARGET = /^\/[^#]*$/;
 
 const HOST_HEADER = /^(?:\[(?<ipv6>[\da-f:.]+)\]|(?<name>[\w.-]+))(?::\d*)?$/i;
-const LOOPBACK_ADDRESS = /^(127\.|::1$)/;
 
 /** Rejects ambiguous requests, which a proxy and this server might interpret differently. */
 export function checkRequestTarget(ctx: RequestContext): void {
@@ -17,12 +16,12 @@ export function checkRequestTarget(ctx: RequestContext): void {
     (text, index) => index % 2 === 0 && text.toLowerCase() === "host",
   );
   if (hostHeaders.length > 1) {
-    throw new DndError("invalid-argument", "The request has more than one Host header");
+    throw invalidArgument("The request has more than one Host header");
   }
 
   if (!ORIGIN_FORM_TARGET.test(ctx.originalUrl)) {
     const message = "Invalid request target: expected a path, without a host or a fragment";
-    throw new DndError("invalid-argument", message);
+    throw invalidArgument(message);
   }
 }
 
@@ -38,7 +37,7 @@ export function checkHost({
   advertise = "",
   allowHost,
 }: NodeSettings): (ctx: RequestContext) => void {
-  const listensOnLoopback = LOOPBACK_ADDRESS.test(serverAddress);
+  const listensOnLoopback = isLoopback(serverAddress);
   const configuredNames = new Set([...allowHost, advertise].map(parseHostname));
 
   function isAllowed(hostname: string): boolean {

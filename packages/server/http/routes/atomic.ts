@@ -1,5 +1,5 @@
 // `POST /increment/{key}` and `PATCH /kv/{key}`: updates that depend on the key's current value.
-import { DndError, encodePatch, isJsonType } from "@dnd/api";
+import { DndError, encodePatch, invalidArgument, isJsonType } from "@dnd/api";
 import type { WriteAck } from "@dnd/replication";
 import { z } from "zod";
 import type { Core } from "../../core/core.ts";
@@ -61,7 +61,7 @@ export function incrementRoute(core: Core): Route {
       const key = keyFromPath(ctx);
       // Ignoring a body such as {"by": 5} would silently add the wrong amount.
       if (bytes.length > 0) {
-        throw new DndError("invalid-argument", "An increment has no body: pass the amount as ?by=");
+        throw invalidArgument("An increment has no body: pass the amount as ?by=");
       }
 
       const result = await execute(

@@ -38,11 +38,7 @@ const importResultSchema = z.toZod<ImportResult>()(
 
 nameSchemas({ ImportResult: importResultSchema });
 
-export function backupRoutes(api: ApiContext): Route[] {
-  return [exportRoute(api.core), importRoute(api)];
-}
-
-function exportRoute(core: Core): Route {
+export function exportRoute(core: Core): Route {
   return defineRoute({
     operationId: "exportEntries",
     method: "get",
@@ -79,7 +75,7 @@ function exportRoute(core: Core): Route {
   });
 }
 
-function importRoute({ core, access }: ApiContext): Route {
+export function importRoute({ core, access }: ApiContext): Route {
   return defineRoute({
     operationId: "importEntries",
     method: "post",

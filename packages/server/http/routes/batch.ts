@@ -1,15 +1,18 @@
 // `POST /batch`: many independent operations in one request.
 import { setImmediate } from "node:timers/promises";
 import {
-  DndError,
+  BINARY_TYPE,
   type DndErrorCode,
   encodeValue,
+  invalidArgument,
   isJsonType,
+  JSON_TYPE,
   kindOf,
   MAX_KEY_BYTES,
   type OperationName,
   PACED_PRIORITY,
   type StoredValue,
+  TEXT_TYPE,
   type WireResult,
   writeEtag,
 } from "@dnd/api";
@@ -49,11 +52,7 @@ const WAITING_OPERATION_BYTES = 512;
 /** A response with more is streamed, because building it whole takes two further copies. */
 const MAX_BUFFERED_VALUE_BYTES = 4 * 1024 * 1024;
 
-const DEFAULT_CONTENT_TYPE = {
-  json: "application/json",
-  utf8: "text/plain; charset=utf-8",
-  base64: "application/octet-stream",
-};
+const DEFAULT_CONTENT_TYPE = { json: JSON_TYPE, utf8: TEXT_TYPE, base64: BINARY_TYPE };
 
 const preconditionFields = {
   ifMatch: z.string().optional().describe("Like If-Match, but without quotes: a version or `*`"),
@@ -280,10 +279,7 @@ function encodePutValue(
 
   if (encoding !== "json") {
     if (typeof value !== "string") {
-      throw new DndError(
-        "invalid-argument",
-        `Invalid value: encoding ${encoding} requires a string`,
-      );
+      throw invalidArgument(`Invalid value: encoding ${encoding} requires a string`);
     }
     const bytes = decodeBytes({ encoding, value });
     // Check the size first, because `encodeValue` parses JSON to validate it, which would be
@@ -294,7 +290,7 @@ function encodePutValue(
 
   if (!isJsonType(contentType)) {
     const message = `Cannot store a JSON value as ${contentType}: set encoding to utf8 or base64`;
-    throw new DndError("invalid-argument", message);
+    throw invalidArgument(message);
   }
 
   // `encodeValue` would treat a bare string as JSON that is already serialized.

@@ -6,7 +6,7 @@ import { describeCluster, forgetMember, initCluster, joinCluster } from "../../s
 import { withDeadline } from "../../services/execute.ts";
 import { describeHistory } from "../../services/history.ts";
 import type { ApiContext } from "../api_context.ts";
-import { defineRoute, jsonResponse, type Route } from "../route.ts";
+import { CHANGES_CLUSTER, defineRoute, jsonResponse, READS_CLUSTER, type Route } from "../route.ts";
 import {
   integerParam,
   issueSchema,
@@ -142,9 +142,7 @@ export function clusterRoutes({ core, metrics, leave }: ApiContext): Route[] {
       path: "/cluster",
       summary: "Get the cluster status",
       description: "Describes the node that handles the request, and its view of the membership.",
-      op: "administration",
-      role: "read",
-      scope: "cluster",
+      ...READS_CLUSTER,
       responses: { 200: jsonResponse("Cluster status", clusterInfoSchema) },
       async handle(ctx) {
         ctx.body = await withDeadline(() => describeCluster(core, clusterRole(ctx.state.grants)));
@@ -159,9 +157,7 @@ export function clusterRoutes({ core, metrics, leave }: ApiContext): Route[] {
       description:
         "Reports the requests that this node has answered, and the changes in the cluster that " +
         "it has noticed. The history is kept in memory, and begins when the node starts.",
-      op: "administration",
-      role: "read",
-      scope: "cluster",
+      ...READS_CLUSTER,
       responses: { 200: jsonResponse("Recent history", historySchema) },
       handle(ctx) {
         ctx.body = describeHistory(core, metrics.traffic);
@@ -177,9 +173,7 @@ export function clusterRoutes({ core, metrics, leave }: ApiContext): Route[] {
         "Founds a cluster once every address of this node's seeds has answered, and responds " +
         "when the nodes are in sync. If this node or a seed already has a cluster, it changes " +
         "nothing. A 504 `timeout` names the nodes that have not answered, or are not in sync.",
-      op: "administration",
-      role: "admin",
-      scope: "cluster",
+      ...CHANGES_CLUSTER,
       query: initQuery,
       body: z.strictObject({}).optional(),
       responses: { 200: jsonResponse("The cluster exists", initResultSchema) },
@@ -200,9 +194,7 @@ export function clusterRoutes({ core, metrics, leave }: ApiContext): Route[] {
         "Makes this node contact additional seed nodes. The request fails with 409 " +
         "`foreign-cluster` if this node and a seed are already in different clusters. A seed that " +
         "does not respond is retried; check `GET /cluster` to see whether it has been reached.",
-      op: "administration",
-      role: "admin",
-      scope: "cluster",
+      ...CHANGES_CLUSTER,
       body: joinSchema,
       responses: { 200: jsonResponse("The seeds were added", okSchema) },
       async handle(ctx, { body }) {
@@ -219,9 +211,7 @@ export function clusterRoutes({ core, metrics, leave }: ApiContext): Route[] {
       description:
         "Removes the member and reassigns its partitions. Unless `force` is set, the request " +
         "fails with 409 `last-replica` if the member may be the last replica of a partition.",
-      op: "administration",
-      role: "admin",
-      scope: "cluster",
+      ...CHANGES_CLUSTER,
       body: forgetSchema,
       responses: { 200: jsonResponse("The member was removed", removalSchema) },
       async handle(ctx, { body }) {
@@ -237,9 +227,7 @@ export function clusterRoutes({ core, metrics, leave }: ApiContext): Route[] {
       description:
         "The node hands off its partitions, leaves the cluster and shuts down. It responds when " +
         "the handoff is complete.",
-      op: "administration",
-      role: "admin",
-      scope: "cluster",
+      ...CHANGES_CLUSTER,
       body: z.strictObject({}).optional(),
       responses: { 200: jsonResponse("The node has left the cluster", removalSchema) },
       async handle(ctx) {

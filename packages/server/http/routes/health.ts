@@ -3,7 +3,7 @@ import type { Readiness } from "@dnd/api";
 import { z } from "zod";
 import { withDeadline } from "../../services/execute.ts";
 import type { ApiContext } from "../api_context.ts";
-import { defineRoute, jsonResponse, type Route } from "../route.ts";
+import { defineRoute, jsonResponse, READS_CLUSTER, type Route } from "../route.ts";
 import { booleanParam, issueSchema, nameSchemas } from "../schemas.ts";
 
 const PROMETHEUS_CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
@@ -70,9 +70,7 @@ export function healthRoutes({ core, metrics }: ApiContext): Route[] {
       method: "get",
       path: "/metrics",
       summary: "Get Prometheus metrics",
-      op: "administration",
-      role: "read",
-      scope: "cluster",
+      ...READS_CLUSTER,
       responses: {
         200: { description: "Metrics in the Prometheus text format", contentType: "text/plain" },
       },

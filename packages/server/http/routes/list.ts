@@ -61,11 +61,7 @@ const deleteResultSchema = z.strictObject({ deleted: z.int().describe("Number of
 
 nameSchemas({ Page: pageSchema, DeletePrefixResult: deleteResultSchema });
 
-export function listRoutes(api: ApiContext): Route[] {
-  return [listRoute(api), deletePrefixRoute(api)];
-}
-
-function listRoute({ core, changes }: ApiContext): Route {
+export function listRoute({ core, changes }: ApiContext): Route {
   return defineRoute({
     operationId: "listKeys",
     method: "get",
@@ -110,7 +106,7 @@ function listRoute({ core, changes }: ApiContext): Route {
   });
 }
 
-function deletePrefixRoute({ core }: ApiContext): Route {
+export function deletePrefixRoute({ core }: ApiContext): Route {
   return defineRoute({
     operationId: "deletePrefix",
     method: "delete",

@@ -6,7 +6,14 @@ import { withDeadline } from "../../services/execute.ts";
 import { explainKey } from "../../services/explain.ts";
 import { describeRing, ringUpdateSchema, updateRing } from "../../services/ring.ts";
 import type { ApiContext } from "../api_context.ts";
-import { defineRoute, jsonResponse, keyFromPath, type Route } from "../route.ts";
+import {
+  CHANGES_CLUSTER,
+  defineRoute,
+  jsonResponse,
+  keyFromPath,
+  READS_CLUSTER,
+  type Route,
+} from "../route.ts";
 import { issueSchema, memberIdSchema, nameSchemas, okSchema } from "../schemas.ts";
 
 const credentialStatusSchema = z.strictObject({
@@ -114,9 +121,7 @@ export function ringRoutes({ core }: ApiContext): Route[] {
         "Reports the health of the cluster, and each member's partitions, load and rebalancing " +
         "progress. `inSync`, `keys`, the disk figures and the request rates are null for a " +
         "member that does not respond.",
-      op: "administration",
-      role: "read",
-      scope: "cluster",
+      ...READS_CLUSTER,
       responses: { 200: jsonResponse("Placement status", ringSchema) },
       async handle(ctx) {
         ctx.body = await withDeadline(() => describeRing(core));
@@ -131,9 +136,7 @@ export function ringRoutes({ core }: ApiContext): Route[] {
       description:
         "The cluster rebalances in the background and keeps serving requests. It has finished " +
         "when `pendingPartitions` in `GET /ring` returns to 0.",
-      op: "administration",
-      role: "admin",
-      scope: "cluster",
+      ...CHANGES_CLUSTER,
       body: ringUpdateSchema,
       responses: { 200: jsonResponse("The replication factor was changed", okSchema) },
       async handle(ctx, { body }) {
