@@ -15,6 +15,7 @@
 // A long read must stop when its client has gone. But a client that has exited and one that has
 // finished sending, as netcat does, both send a FIN. Only data tells them apart, which the former
 // answers with a reset. So after a FIN, the first byte of a slow reply is sent ahead as a *probe*.
+// The reset that it provokes stops only reads: the writes of the whole pipeline still run.
 import type { Duplex } from "node:stream";
 import type { Reserve } from "./host.ts";
 import { type Parsed, RequestParser } from "./parser.ts";
@@ -73,7 +74,7 @@ const LINGER_MS = 1_000;
 const PROBE_INTERVAL_MS = 100;
 
 const OUT_OF_MEMORY = "OOM the server has no memory to spare for this request";
-const INTERRUPTED =
+const SERVER_STOPPING =
   "ERR outcome unknown, the command may have been applied: the server is stopping";
 
 /** A share of the server's memory. */
@@ -108,6 +109,9 @@ interface Pending {
 
 /** Serves a socket until it closes. The socket must allow half-open connections. */
 export class Connection {
+  #onClosed: (() => void) | undefined;
+  /** Resolves once the socket has closed and the last command has ended. */
+  readonly closed: Promise<void> = new Promise((resolve) => (this.#onClosed = resolve));
   readonly #socket: Duplex;
   readonly #session: Session;
   readonly #parser: RequestParser;
@@ -124,6 +128,7 @@ export class Connection {
   #input: "open" | "ended" | "stopped" = "open";
   #readAheadTimer: NodeJS.Timeout | undefined;
   #probeTimer: NodeJS.Timeout | undefined;
+  #hasProbed = false;
   #isScheduled = false;
   #startedCount = 0;
 
@@ -150,8 +155,12 @@ export class Connection {
     // A reset by the client is routine, and the socket closes after any error.
     socket.on("error", () => undefined);
     socket.on("close", () => {
-      this.#stop();
-      session.close();
+      if (this.#hasProbed) {
+        session.stopReads();
+        this.#schedule();
+      } else {
+        this.destroy();
+      }
     });
   }
 
@@ -164,7 +173,7 @@ export class Connection {
   closeIfStalled(): void {
     if (!this.isWorking && this.#bufferedBytes() > MAX_IDLE_BYTES) {
       this.#onDrop("memory");
-      this.#socket.destroy();
+      this.destroy();
     }
   }
 
@@ -176,8 +185,15 @@ export class Connection {
   /** Like {@linkcode close}, but answers the commands in progress now, with an unknown outcome. */
   interrupt(): void {
     for (const pending of this.#pending) {
-      pending.reply ??= encodeError(INTERRUPTED);
+      pending.reply ??= encodeError(SERVER_STOPPING);
     }
+    this.#stop();
+  }
+
+  /** Closes the socket now, starts no more commands, and stops reads and slow scripts. */
+  destroy(): void {
+    this.#socket.destroy();
+    this.#session.close();
     this.#stop();
   }
 
@@ -238,13 +254,22 @@ export class Connection {
       this.#stop();
     }
 
-    this.#regulateReading(needsInput || this.#input === "stopped");
+    this.#regulateReading(needsInput || this.#input === "stopped" || this.#shouldLookForFin());
     this.#chargeBuffers(needsInput);
     if (this.#input === "stopped" && this.#pending.length === 0) {
       this.#end();
     } else if (this.#pending[0]?.replyType !== undefined && this.#socket.writable) {
       this.#probeTimer ??= setTimeout(() => this.#probe(), PROBE_INTERVAL_MS).unref();
     }
+  }
+
+  /** Unread input would hide a FIN during a long read, so up to a window of it is buffered. */
+  #shouldLookForFin(): boolean {
+    return (
+      this.#pending[0]?.replyType !== undefined &&
+      this.#parser.heldBytes < WINDOW_BYTES &&
+      this.#buffers.tryResize(this.#bufferedBytes() + WINDOW_BYTES)
+    );
   }
 
   #probe(): void {
@@ -258,6 +283,7 @@ export class Connection {
 
     if (socket.readableEnded && first.hasSentReplyType !== true) {
       first.hasSentReplyType = true;
+      this.#hasProbed = true;
       socket.write(first.replyType);
     }
     // A socket that has ended or is paused notices a reset only when it writes.
@@ -268,7 +294,8 @@ export class Connection {
 
   /** Fills the window. Returns whether it has run out of input. */
   #startCommands(): boolean {
-    while (this.#input !== "stopped" && this.#socket.writable && this.#hasRoom()) {
+    const mayStart = this.#socket.writable || this.#hasProbed;
+    while (this.#input !== "stopped" && mayStart && this.#hasRoom()) {
       const parsed = this.#parser.next(this.#session.isAuthenticated);
       if (parsed === undefined) {
         return true;
@@ -436,7 +463,7 @@ export class Connection {
   }
 
   #chargeBuffers(needsInput: boolean): void {
-    const bytes = this.#socket.destroyed ? 0 : this.#bufferedBytes();
+    const bytes = this.#bufferedBytes();
     const { isAuthenticated } = this.#session;
     this.#buffers.forceResize(isAuthenticated ? bytes : 0);
 
@@ -466,6 +493,7 @@ export class Connection {
 
     if (socket.destroyed) {
       this.#buffers.release();
+      this.#onClosed?.();
     } else if (!socket.writableEnded) {
       socket.end(() => setTimeout(() => socket.destroy(), LINGER_MS).unref());
     }

@@ -4,10 +4,8 @@
 // advances all partial matches together, 32 at a time (the Shift-And algorithm of Baeza-Yates and
 // Gonnet, "A New Approach to Text Searching", 1992).
 
-/** `*`, one particular byte, or a table that has a 1 for each byte of a set. */
-type Token = "*" | number | Uint8Array;
-
-const ANY_BYTE = new Uint8Array(256).fill(1);
+/** A wildcard, one particular byte, or a table that has a 1 for each byte of a set. */
+type Token = "*" | "?" | number | Uint8Array;
 
 export interface Glob {
   /** The bytes that every match starts with. */
@@ -62,9 +60,8 @@ function longestAsciiRun(tokens: readonly Token[]): string {
 function readToken(pattern: string, at: number): { token: Token; end: number } {
   switch (pattern[at]) {
     case "*":
-      return { token: "*", end: at + 1 };
     case "?":
-      return { token: ANY_BYTE, end: at + 1 };
+      return { token: pattern[at], end: at + 1 };
     case "[":
       return readSet(pattern, at + 1);
     default: {
@@ -114,6 +111,7 @@ function createMatcher(tokens: readonly Token[], finalState: number): Glob["matc
   const words = (finalState >> 5) + 1;
   /** For each byte, the states that it can enter from the previous one. */
   const entered = new Int32Array(256 * words);
+  const enteredByAny = new Int32Array(words);
   /** The states that a `*` follows, which any byte keeps. */
   const kept = new Int32Array(words);
   const active = new Int32Array(words);
@@ -125,8 +123,8 @@ function createMatcher(tokens: readonly Token[], finalState: number): Glob["matc
   };
   for (const token of tokens) {
     state += token === "*" ? 0 : 1;
-    if (token === "*") {
-      addState(kept, 0);
+    if (typeof token === "string") {
+      addState(token === "*" ? kept : enteredByAny, 0);
     } else if (typeof token === "number") {
       addState(entered, token);
     } else {
@@ -141,7 +139,8 @@ function createMatcher(tokens: readonly Token[], finalState: number): Glob["matc
       let carry = 0;
       for (let word = 0; word < words; word++) {
         const states = active[word] as number;
-        const advanced = ((states << 1) | carry) & (entered[byte * words + word] as number);
+        const enterable = (entered[byte * words + word] as number) | (enteredByAny[word] as number);
+        const advanced = ((states << 1) | carry) & enterable;
         active[word] = advanced | (states & (kept[word] as number));
         carry = states >>> 31;
       }

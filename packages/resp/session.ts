@@ -66,7 +66,7 @@ let lastClientId = 0;
 export class Session {
   readonly #host: Host;
   readonly #scheduler: Scheduler;
-  readonly #closed = new AbortController();
+  readonly #reads = new AbortController();
   #client: ClientState;
   #queue: Queue | undefined;
   #isClosing = false;
@@ -75,12 +75,9 @@ export class Session {
 
   constructor(host: Host) {
     this.#host = host;
-    this.#scheduler = new Scheduler(host.keyspace, this.#closed.signal);
-    this.#client = createClient({
-      id: ++lastClientId,
-      host,
-      scripts: new ScriptClient(host.keyspace, this.#closed.signal),
-    });
+    this.#scheduler = new Scheduler(host.keyspace, this.#reads.signal);
+    const scripts = new ScriptClient(host.keyspace);
+    this.#client = createClient({ id: ++lastClientId, host, scripts });
   }
 
   /** Whether the client has given a password that is still valid, or needs none. */
@@ -103,9 +100,14 @@ export class Session {
     return this.#queue?.bytes ?? 0;
   }
 
-  /** Call this once the client has gone, so that its reads and its slow scripts stop. */
+  /** Makes running and later reads fail, because nobody receives their replies. Writes go on. */
+  stopReads(): void {
+    this.#reads.abort(CLIENT_GONE);
+  }
+
+  /** Call this after a reset of the connection. Stops reads, and also slow scripts that write. */
   close(): void {
-    this.#closed.abort(CLIENT_GONE);
+    this.stopReads();
     this.#client.scripts.runner.close();
   }
 
@@ -139,13 +141,8 @@ export class Session {
         onLongRead?.(replyType);
       }
 
-      const { signal } = this.#closed;
-      const context = {
-        keyspace: this.#host.keyspace,
-        scheduler: this.#scheduler,
-        reserve,
-        signal,
-      };
+      const { keyspace } = this.#host;
+      const context = { keyspace, scheduler: this.#scheduler, reserve, signal: this.#reads.signal };
       const replies = await runTransaction(Array.isArray(work) ? work : [work], context);
       reply = Array.isArray(work) ? replies : (replies[0] ?? null);
       unsupported = replies.find((each) => each instanceof UnsupportedError)?.feature;
@@ -337,18 +334,11 @@ export class Session {
 
 /** Returns the first byte of the reply, if the work is worth stopping once its client has gone. */
 function replyTypeOf(work: Work): ReplyType | undefined {
-  if (!Array.isArray(work)) {
-    const isShort = work.type === "keys" && work.steps.length <= MAX_CONCURRENT_KEYS;
-    return isShort ? undefined : work.replyType;
+  if (Array.isArray(work)) {
+    return "*";
   }
-
-  // Closing the session limits its scripts, but after a FIN, those that write must run to the end.
-  const steps = work.flatMap((plan) => (plan.type === "keys" ? plan.steps : []));
-  if (steps.some(({ kind, gate }) => kind !== "read" && gate !== undefined)) {
-    return undefined;
-  }
-  const readCount = steps.filter(({ kind }) => kind === "read").length;
-  return readCount > MAX_CONCURRENT_KEYS || work.some(replyTypeOf) ? "*" : undefined;
+  const isShort = work.type === "keys" && work.steps.length <= MAX_CONCURRENT_KEYS;
+  return isShort ? undefined : work.replyType;
 }
 
 function createClient({

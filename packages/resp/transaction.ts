@@ -80,7 +80,7 @@ export async function runTransaction(plans: readonly Plan[], context: Context): 
   const ownKeys = new Set(databasePlanCount > 0 ? keys : []);
   const submitted = plans.map((plan) => {
     if (plan.type === "task") {
-      const run = () => plan.run(onWrite);
+      const run = () => plan.run(onWrite, context.signal);
       const changesKeys = plan.keys.length > 0;
       const reply = changesKeys ? scheduler.withKeys(plan.keys, run) : run();
       return { plan, parts: Promise.all([track(reply.then(withinMemory), changesKeys)]) };
@@ -149,6 +149,8 @@ function runOnDatabases(
 ): Promise<Reply> {
   const { ownKeys, existing, onWrite } = options;
   const takeExisting = () => existing.splice(0).map(([key]) => key);
+  const readSignal = plan.deletesKeys ? undefined : signal;
+  readSignal?.throwIfAborted();
 
   return plan.run({
     reserve,
@@ -160,8 +162,7 @@ function runOnDatabases(
     },
     async *scanAll(prefix, substring = "") {
       const purpose = plan.deletesKeys ? "flush" : "scan";
-      const request = { prefix, substring, purpose } as const;
-      for await (const keys of keyspace.scanAll(request, plan.deletesKeys ? undefined : signal)) {
+      for await (const keys of keyspace.scanAll({ prefix, substring, purpose }, readSignal)) {
         yield [...takeExisting(), ...keys.filter((key) => !ownKeys.has(key))];
       }
     },

@@ -75,9 +75,9 @@ export interface TaskPlan {
   keys: string[];
   /**
    * Runs the command, and must call `onWrite` as soon as it has changed a key. If `keys` is empty,
-   * this is called at once, without waiting for earlier commands.
+   * this is called at once, without waiting for earlier commands. The signal stops reads.
    */
-  run(onWrite: () => void): Promise<Reply>;
+  run(onWrite: () => void, signal: AbortSignal): Promise<Reply>;
 }
 
 export type Plan = (KeyPlan | DatabasePlan | TaskPlan) & {
@@ -145,8 +145,8 @@ export function onKey(step: Step): Plan {
 }
 
 /** The plan of a command that has to wait for something other than a key. */
-export function task(run: () => Promise<Reply>): Plan {
-  return { type: "task", keys: [], run };
+export function task(run: (signal: AbortSignal) => Promise<Reply>): Plan {
+  return { type: "task", keys: [], run: (_onWrite, signal) => run(signal) };
 }
 
 export function readStep(

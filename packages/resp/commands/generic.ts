@@ -15,7 +15,6 @@ import {
   onKey,
   type Plan,
   readStep,
-  type ReplyType,
 } from "./command.ts";
 import { typeOf } from "./types.ts";
 
@@ -39,7 +38,7 @@ interface Selection {
 /** The plan of a command that lists the matching keys of the client's database. */
 function listing(
   client: ClientState,
-  { pattern, replyType }: { pattern: string; replyType: ReplyType },
+  pattern: string,
   run: (selection: Selection, databases: Databases) => Promise<Reply>,
 ): Plan & DatabasePlan {
   const database = databasePrefix(client.database);
@@ -48,7 +47,7 @@ function listing(
     type: "databases",
     prefixes: [database],
     deletesKeys: false,
-    replyType,
+    replyType: "*",
     run(databases) {
       // A compiled glob takes far more memory than its pattern. It is compiled only when the
       // command runs, so that the commands that wait in a pipeline do not each hold one.
@@ -207,14 +206,10 @@ export const GENERIC_COMMANDS: Command[] = [
       const position = toPosition(cursor);
       const { pattern, count, type } = parseScanOptions(options);
 
-      const plan = listing(
-        client,
-        { pattern, replyType: "*" },
-        async ({ prefix, select }, databases) => {
-          const { keys, next } = await databases.scan(prefix, position, count);
-          return [String(next ?? 0), await select(keys)];
-        },
-      );
+      const plan = listing(client, pattern, async ({ prefix, select }, databases) => {
+        const { keys, next } = await databases.scan(prefix, position, count);
+        return [String(next ?? 0), await select(keys)];
+      });
       return type === undefined ? plan : { ...plan, filter: (value) => typeOf(value) === type };
     },
   },
@@ -225,17 +220,13 @@ export const GENERIC_COMMANDS: Command[] = [
     arity: 2,
     access: "read",
     plan: ([pattern], client) =>
-      listing(
-        client,
-        { pattern: toText(pattern), replyType: "*" },
-        async ({ prefix, substring, select }, databases) => {
-          const pages: string[][] = [];
-          for await (const keys of databases.scanAll(prefix, substring)) {
-            pages.push(await select(keys));
-          }
-          return pages.flat();
-        },
-      ),
+      listing(client, toText(pattern), async ({ prefix, substring, select }, databases) => {
+        const pages: string[][] = [];
+        for await (const keys of databases.scanAll(prefix, substring)) {
+          pages.push(await select(keys));
+        }
+        return pages.flat();
+      }),
   },
   {
     name: "dbsize",
@@ -243,12 +234,14 @@ export const GENERIC_COMMANDS: Command[] = [
     summary: "Counts the keys of the database, by scanning the index.",
     arity: 1,
     access: "read",
-    plan: (_args, client) =>
-      listing(
+    plan: (_args, client) => ({
+      ...listing(
         client,
-        { pattern: "*", replyType: ":" },
+        "*",
         async ({ prefix }, databases) => (await databases.count(prefix)).keyCount,
       ),
+      replyType: ":",
+    }),
   },
   {
     name: "flushdb",

@@ -1,6 +1,6 @@
 // EVAL and SCRIPT. The folder scripting/ has what runs and stores the scripts.
 import { isUnderAny } from "../permissions.ts";
-import { INTERRUPTED, OK, type Reply, ReplyError, UnsupportedError } from "../reply.ts";
+import { OK, ReplyError, UnsupportedError } from "../reply.ts";
 import { type EvalRequest, Evaluation, READ_ONLY_SCRIPT } from "../scripting/evaluation.ts";
 import { noScriptError } from "../scripting/script_client.ts";
 import { type Script, SCRIPTS_PREFIX, sha1Hex } from "../scripting/script_store.ts";
@@ -78,17 +78,7 @@ function planEval(
   const evaluation = new Evaluation({ ...request, client: { ...client } });
 
   if (key === undefined) {
-    return task(async () => {
-      evaluation.prepare();
-      let reply: Reply;
-      do {
-        while (!evaluation.tryEnter()) {
-          await evaluation.wait();
-        }
-        reply = evaluation.change(undefined, client.host.keyspace.now()).result;
-      } while (reply === INTERRUPTED);
-      return reply;
-    });
+    return task((signal) => evaluation.runWithoutKey(signal));
   }
   return onKey({
     key,
@@ -133,7 +123,9 @@ export function scriptCommands(lookUp: LookUp): Command[] {
         if (shas.length > MAX_QUERIED_SCRIPTS) {
           throw new ReplyError(`ERR ask for at most ${MAX_QUERIED_SCRIPTS} scripts at a time`);
         }
-        return task(async () => (await scripts.exist(shas.map(toKeyword))).map(Number));
+        return task(async (signal) =>
+          (await scripts.exist(shas.map(toKeyword), signal)).map(Number),
+        );
       },
     },
     {

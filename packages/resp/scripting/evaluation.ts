@@ -125,6 +125,17 @@ export class Evaluation implements Gate {
     return { next: effects.next, result: reply };
   }
 
+  /** A script without a key cannot write, so it stops with the other reads. */
+  async runWithoutKey(signal: AbortSignal): Promise<Reply> {
+    const { scripts, host } = this.#request.client;
+    this.prepare();
+    await this.#finding;
+    return scripts.runner.runWhenReady(this.#script, () => {
+      signal.throwIfAborted();
+      return this.change(undefined, host.keyspace.now()).result;
+    });
+  }
+
   #call(request: Buffer[], effects: Effects): Reply {
     try {
       return this.#runCommand(request, effects);

@@ -79,8 +79,8 @@ describe("A script", function () {
 
   it("does not run once the scripts of a client that has gone have taken 250 ms", async () => {
     const session = new Session(host);
-    const loop = ["eval", LOOP, "0"].map((word) => Buffer.from(word));
-    const loops = Array.from({ length: 6 }, () => session.execute(loop, () => true));
+    const loop = (key: string) => ["eval", LOOP, "1", key].map((word) => Buffer.from(word));
+    const loops = [..."abcdef"].map((key) => session.execute(loop(key), () => true));
     await Promise.race(loops);
 
     session.close();

@@ -90,6 +90,16 @@ export class ScriptRunner {
     }
   }
 
+  /** Calls `attempt` once the script may run, and again whenever it returns `INTERRUPTED`. */
+  async runWhenReady(script: Script | undefined, attempt: () => Reply): Promise<Reply> {
+    let reply: Reply = INTERRUPTED;
+    while (reply === INTERRUPTED) {
+      await this.whenReady(script);
+      reply = this.isReady(script) ? attempt() : INTERRUPTED;
+    }
+    return reply;
+  }
+
   /**
    * Runs a script, or only compiles it if there is no invocation. After `INTERRUPTED`, the caller
    * waits for the engine, and calls this again with the same `usage`.

@@ -1,6 +1,6 @@
 import pLimit from "p-limit";
 import type { Keyspace } from "../host.ts";
-import { INTERRUPTED, type Reply, ReplyError } from "../reply.ts";
+import { ReplyError } from "../reply.ts";
 import { ScriptRunner } from "./runner.ts";
 import { type Script, ScriptStore } from "./script_store.ts";
 
@@ -11,12 +11,9 @@ import { type Script, ScriptStore } from "./script_store.ts";
 export class ScriptClient {
   readonly runner: ScriptRunner = new ScriptRunner();
   readonly #store: ScriptStore;
-  readonly #signal: AbortSignal;
   readonly #inOrder = pLimit(1);
 
-  /** @param signal aborts when the client has gone */
-  constructor(keyspace: Keyspace, signal: AbortSignal) {
-    this.#signal = signal;
+  constructor(keyspace: Keyspace) {
     this.#store = ScriptStore.of(keyspace);
   }
 
@@ -41,11 +38,11 @@ export class ScriptClient {
    * Serves SCRIPT EXISTS. It bypasses this node's cache: the client may send its EVALSHA to another
    * node, which finds the script only if the store has it.
    */
-  exist(shas: string[]): Promise<boolean[]> {
+  exist(shas: string[], signal: AbortSignal): Promise<boolean[]> {
     return this.#inOrder(async () => {
       const results: boolean[] = [];
       for (const sha of shas) {
-        this.#signal.throwIfAborted();
+        signal.throwIfAborted();
         results.push((await this.#store.get(sha)) !== undefined);
       }
       return results;
@@ -80,14 +77,7 @@ export class ScriptClient {
   /** @throws {ReplyError} if the script is not valid Lua */
   async #compile(script: Script): Promise<void> {
     const usage = { interruptedMs: 0 };
-    let reply: Reply;
-    do {
-      while (!this.runner.isReady(script)) {
-        await this.runner.whenReady(script);
-      }
-      reply = this.runner.run(script, usage);
-    } while (reply === INTERRUPTED);
-
+    const reply = await this.runner.runWhenReady(script, () => this.runner.run(script, usage));
     if (reply instanceof ReplyError) {
       throw reply;
     }

@@ -132,6 +132,7 @@ export class RedisServer {
     const drainTimer = setTimeout(destroySockets, DRAIN_TIMEOUT_MS);
 
     await closed;
+    await Promise.all([...this.#clients.values()].map(({ connection }) => connection.closed));
     [clientTimer, interruptTimer, drainTimer].forEach((timer) => clearTimeout(timer));
   }
 
@@ -171,10 +172,8 @@ export class RedisServer {
 
     this.#clients.set(socket, { connection, session });
     metrics.connections.inc();
-    socket.on("close", () => {
-      this.#clients.delete(socket);
-      metrics.connections.dec();
-    });
+    socket.on("close", () => metrics.connections.dec());
+    void connection.closed.then(() => this.#clients.delete(socket));
   }
 
   #isTrusted(socket: Socket): boolean {
@@ -189,7 +188,10 @@ export class RedisServer {
     for (const [socket, client] of this.#clients) {
       if (!socket.destroyed && lacksCredentials(socket, client)) {
         this.#running?.context.metrics.disconnections.inc({ reason: "credentials" });
-        socket.destroy();
+        client.connection.destroy();
+      } else if (client.session.isRevoked) {
+        // The writes of a pipeline can outlast its socket.
+        client.connection.destroy();
       }
     }
   }
