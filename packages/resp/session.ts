@@ -335,7 +335,9 @@ export class Session {
 /** Returns the first byte of the reply, if the work is worth stopping once its client has gone. */
 function replyTypeOf(work: Work): ReplyType | undefined {
   if (Array.isArray(work)) {
-    return "*";
+    const mayRead = (plan: Plan) =>
+      plan.type !== "keys" || plan.steps.some(({ kind }) => kind === "read");
+    return work.some(mayRead) ? "*" : undefined;
   }
   const isShort = work.type === "keys" && work.steps.length <= MAX_CONCURRENT_KEYS;
   return isShort ? undefined : work.replyType;

@@ -118,7 +118,10 @@ export class RedisServer {
     const closed = new Promise((resolve) => this.#server.close(resolve));
     this.#clients.forEach(({ connection }) => connection.close());
 
-    const destroySockets = () => this.#sockets.forEach((socket) => socket.destroy());
+    const destroySockets = () => {
+      this.#clients.forEach(({ connection }) => connection.destroy());
+      this.#sockets.forEach((socket) => socket.destroy());
+    };
     const clientTimer = setTimeout(() => {
       if ([...this.#clients.values()].some(({ connection }) => connection.isWorking)) {
         clientTimer.refresh();
