@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import process from "node:process";
 
-/** The commit that froze the formats. Every later one must share a cluster with it. */
-const BASELINE_COMMIT = "b855c80ff16c8e429772992dea007bbacb20be6c";
+/** The commit that last froze the schema. Every later one must share a cluster with it. */
+const BASELINE_COMMIT = "1243cc0e9a5f3909d23c00891222b40d96e822a9";
 const REPOSITORY = new URL("../../../..", import.meta.url);
 
 /** Returns the baseline's `dnd.js`, from the checkout in `UPGRADE_BASELINE_DIR` or a new build. */
