@@ -186,7 +186,7 @@ export class StaticCluster {
     network.attach(id, {
       handleRpc: createRpcHandler({ ...node, localStatus }),
       membersChanged() {
-        placement.membersChanged();
+        placement.updateAssignment();
         node.rpc.membersChanged();
         node.hintDelivery.membersChanged();
       },

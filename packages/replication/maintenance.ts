@@ -45,13 +45,12 @@ interface MaintenanceContext extends NodeContext {
 }
 
 export class MaintenanceLoop {
-  readonly #context: NodeContext;
+  readonly replacement: ReplacementMonitor;
+  readonly #context: MaintenanceContext;
   readonly #discovery: Discovery;
-  readonly #hintDelivery: HintDelivery;
   readonly #antiEntropy: AntiEntropyScheduler;
   readonly #rebalancer: Rebalancer;
   readonly #progress: TransferProgress;
-  readonly #replacement: ReplacementMonitor;
   readonly #sweeper: RegisterSweeper;
   readonly #shutdown = new AbortController();
   readonly #stopPauseDetector: () => void;
@@ -69,16 +68,15 @@ export class MaintenanceLoop {
 
     this.#context = context;
     this.#discovery = new Discovery(context, replicationFactor);
-    this.#hintDelivery = hintDelivery;
     this.#antiEntropy = new AntiEntropyScheduler(context, hintDelivery, heartbeats);
     this.#rebalancer = new Rebalancer(context, reports, options);
     this.#progress = new TransferProgress(context);
-    this.#replacement = new ReplacementMonitor(context, heartbeats, replacement);
+    this.replacement = new ReplacementMonitor(context, heartbeats, replacement);
     this.#sweeper = new RegisterSweeper(context);
     this.#stopPauseDetector = detectPauses(() => {
       context.placement.transition("markLagging", ALL_PARTITIONS);
       this.restartDiscovery();
-      this.#replacement.restartTimers();
+      this.replacement.restartTimers();
     });
     this.#running = this.#run();
   }
@@ -125,17 +123,12 @@ export class MaintenanceLoop {
     const peerIds = new Set([...unreachable.map(({ id }) => id), ...blocking]);
 
     const issues = [...peerIds].flatMap((id) => this.#peerIssue(id) ?? []);
-    issues.push(...this.#replacement.issues);
+    issues.push(...this.replacement.issues);
     if (this.#lastCycleError !== undefined) {
       const message = `Anti-entropy failed: ${publicReason(this.#lastCycleError)}`;
       issues.unshift({ code: "sync-failed", message });
     }
     return [...issues, ...this.#progress.issues(issues)];
-  }
-
-  /** See {@linkcode ReplacementMonitor.dueInMs}. */
-  replacementDueInMs(memberId: string): number | undefined {
-    return this.#replacement.dueInMs(memberId);
   }
 
   /** Records that this node has joined another cluster, with which it has yet to catch up. */
@@ -152,7 +145,7 @@ export class MaintenanceLoop {
   /** Starts the next cycle without delay, because the members or the assignment have changed. */
   wakeUp(): void {
     this.#antiEntropy.membersChanged();
-    this.#replacement.membersChanged();
+    this.replacement.membersChanged();
     this.#hasWakeUpRequest = true;
     this.#interruptSleep();
   }
@@ -191,7 +184,7 @@ export class MaintenanceLoop {
   /** Returns the delay before the next cycle, in milliseconds. */
   async #runCycle(signal: AbortSignal): Promise<number> {
     const { map, placement } = this.#context;
-    this.#hintDelivery.start();
+    this.#context.hintDelivery.start();
     if (placement.hasUnsavedChanges) {
       await placement.save();
     }
@@ -229,8 +222,8 @@ export class MaintenanceLoop {
     if (map.isUnrecoverable) {
       await rebuildFromReplicas(this.#context, { signal });
     }
-    await this.#replacement.replaceOverdueMember(signal);
-    await this.#replacement.clearOrphanedRegistrations();
+    await this.replacement.replaceOverdueMember(signal);
+    await this.replacement.clearOrphanedRegistrations();
 
     if (hasProgressed) {
       return 0;

@@ -101,12 +101,6 @@ export interface ReplicatorOptions extends SealOptions, MaintenanceOptions, Quar
   founding?: () => FoundingHandlers | undefined;
 }
 
-interface RequestOptions {
-  signal: AbortSignal | undefined;
-  /** The partition that the request writes to. Absent for a read. */
-  writesTo?: number;
-}
-
 export interface NodeComponents extends NodeContext {
   readonly quarantine: Quarantine;
   readonly changeFeed: ChangeFeed;
@@ -159,9 +153,7 @@ export class Replicator {
   readonly quarantine: Pick<Quarantine, "lastInMajorityAt" | "observePeers">;
   readonly #context: NodeComponents;
   readonly #seal: SnapshotSeal;
-  readonly #otherIssues: () => Issue[];
-  readonly #credentials: ReplicatorOptions["credentials"];
-  readonly #initialReplicationFactor: ReplicationFactor;
+  readonly #options: ReplicatorOptions;
   /** Whether this node had no partitions when it started. */
   readonly #isNewcomer: boolean;
   readonly #maintenance: MaintenanceLoop;
@@ -181,9 +173,7 @@ export class Replicator {
   constructor(options: ReplicatorOptions) {
     const { map, pacer = new Pacer(), tasks = new TaskList() } = options;
     this.#seal = new SnapshotSeal(map, options);
-    this.#otherIssues = options.otherIssues ?? (() => []);
-    this.#credentials = options.credentials;
-    this.#initialReplicationFactor = options.replicationFactor;
+    this.#options = options;
     const placement = new Placement(this.#seal.placementOptions);
     const context = createComponents(placement, this.events, { ...options, pacer, tasks });
     this.#context = context;
@@ -319,9 +309,7 @@ export class Replicator {
 
     const context = this.#begin(priority);
     if (kind === "read") {
-      const entry = await this.#coordinate((signal) => read(context, key, { r, signal }), {
-        signal,
-      });
+      const entry = await this.#coordinate((signal) => read(context, key, { r, signal }), signal);
       return run.map(() => ({ status: "fulfilled", value: entry as ResultOf<T> }));
     }
 
@@ -332,7 +320,8 @@ export class Replicator {
         kind === "write"
           ? write(context, key, writes as PlainWrite[], { w, signal })
           : update(context, key, writes, { w, maxValueBytes, signal }),
-      { signal, writesTo: partitionOf(key) },
+      signal,
+      partitionOf(key),
     );
     return results as PromiseSettledResult<ResultOf<T>>[];
   }
@@ -349,12 +338,10 @@ export class Replicator {
    *
    * @throws {DndError} `not-ready`, `quorum-unavailable`, `invalid-argument`
    */
-  scan(request: ScanRequest, options: CoordinatorReadOptions = {}): Promise<ScanResult> {
+  scan(request: ScanRequest, { r, signal }: CoordinatorReadOptions = {}): Promise<ScanResult> {
     this.#readRate.record();
     const context = this.#begin(request.priority);
-    return this.#coordinate((signal) => scan(context, request, { r: options.r, signal }), {
-      signal: options.signal,
-    });
+    return this.#coordinate((signal) => scan(context, request, { r, signal }), signal);
   }
 
   /**
@@ -371,7 +358,7 @@ export class Replicator {
     this.#readRate.record();
     const listPage = needsQuorum(request.r ?? "one") ? listQuorum : list;
     const context = this.#begin(request.priority);
-    return this.#coordinate((deadline) => listPage(context, request, deadline), { signal });
+    return this.#coordinate((deadline) => listPage(context, request, deadline), signal);
   }
 
   /**
@@ -390,7 +377,7 @@ export class Replicator {
    * @throws {DndError} `not-ready` if it has not joined a cluster by then, or if the signal aborts
    */
   awaitStart(signal?: AbortSignal): Promise<void> {
-    return this.#coordinate(() => Promise.resolve(), { signal });
+    return this.#coordinate(() => Promise.resolve(), signal);
   }
 
   /** Estimates the number of keys with a prefix from a local sample, to show progress. */
@@ -417,7 +404,7 @@ export class Replicator {
   async found(): Promise<void> {
     const { map, placement } = this.#context;
     if (!placement.hasJoined) {
-      placement.setReplicationFactor(this.#initialReplicationFactor, map.clock.now());
+      placement.setReplicationFactor(this.#options.replicationFactor, map.clock.now());
       // A joiner must find this node in the table, or it would take itself for the sole member.
       placement.transition("startBootstrap", ALL_PARTITIONS);
       this.discoveryStarted();
@@ -448,7 +435,7 @@ export class Replicator {
 
   /** Call this whenever the result of `options.peers()` or `options.isLoadingMembers()` changes. */
   membersChanged(): void {
-    this.#context.placement.membersChanged();
+    this.#context.placement.updateAssignment();
     this.#context.rpc.membersChanged();
     this.#clockSync.membersChanged();
     this.changeFeed.membersChanged();
@@ -513,7 +500,7 @@ export class Replicator {
    * Negative once the member is overdue, and undefined if no replacement is scheduled.
    */
   replacementDueInMs(memberId: string): number | undefined {
-    return this.#maintenance.replacementDueInMs(memberId);
+    return this.#maintenance.replacement.dueInMs(memberId);
   }
 
   /** The ids of the members that a partition is assigned to, in order of preference. */
@@ -524,7 +511,7 @@ export class Replicator {
   /** This node's problems with its disk, its clock, its peers and rebalancing. */
   async issues(): Promise<Issue[]> {
     const local = await localIssues(this.#context);
-    const others = this.#otherIssues();
+    const others = this.#options.otherIssues?.() ?? [];
     const isExplained = ({ code, member }: Issue) =>
       code === "peer-unreachable" && others.some((other) => other.member === member);
 
@@ -602,12 +589,16 @@ export class Replicator {
     return this.#context;
   }
 
-  /** Runs a client request through the startup gate, with a default timeout. */
+  /**
+   * Runs a client request through the startup gate, with a default timeout.
+   *
+   * @param writesTo the partition that the request writes to; absent for a read
+   */
   async #coordinate<T>(
     request: (signal: AbortSignal) => Promise<T>,
-    options: RequestOptions,
+    callerSignal: AbortSignal | undefined,
+    writesTo?: number,
   ): Promise<T> {
-    const { writesTo } = options;
     const run = (signal: AbortSignal) =>
       this.#startupGate.run(() => request(signal), { signal, writesTo });
 
@@ -624,8 +615,8 @@ export class Replicator {
         await new Promise((resolve) => setImmediate(resolve));
       }
 
-      if (options.signal !== undefined) {
-        return await run(options.signal);
+      if (callerSignal !== undefined) {
+        return await run(callerSignal);
       }
       return await this.#defaultDeadlines.run(run);
     } catch (cause) {
@@ -648,7 +639,7 @@ export class Replicator {
       pendingPartitions: this.pendingPartitions,
       issues: await this.issues(),
       tasks: tasks.progress,
-      credentials: this.#credentials?.(),
+      credentials: this.#options.credentials?.(),
       readsPerSecond: this.#readRate.perSecond,
       writesPerSecond: this.#writeRate.perSecond,
     };

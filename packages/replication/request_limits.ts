@@ -2,7 +2,7 @@
 // exceeds them, so they only stop a faulty or hostile caller.
 import { DndError } from "@dnd/api";
 import {
-  BUCKETS_PER_PARTITION,
+  BUCKET_COUNT,
   countFields,
   decode,
   type MessageShape,
@@ -38,7 +38,7 @@ const PARTITIONS_LIMITS: RequestLimits<"FetchPartitions" | "GetDigests"> = {
 const BUCKETS_LIMITS: RequestLimits<"ListVersions" | "Count"> = {
   check({ buckets }) {
     checkCount(buckets, "buckets", MAX_BUCKETS_PER_PAGE);
-    checkRange(buckets, PARTITION_COUNT * BUCKETS_PER_PARTITION);
+    checkRange(buckets, BUCKET_COUNT);
   },
 };
 

@@ -160,8 +160,8 @@ export class TransferProgress {
     const shared = [...this.#pending.values()]
       .flatMap(({ partitions }) => [...partitions])
       .filter((partition) => this.#context.placement.preferenceList(partition).includes(peer.id));
-    const options = { timeoutMs: RPC_TIMEOUT_MS };
-    const status = shared.length > 0 ? await fetchStatus(this.#context, peer, options) : undefined;
+    const status =
+      shared.length > 0 ? await fetchStatus(this.#context, peer, RPC_TIMEOUT_MS) : undefined;
     if (status === undefined) {
       return { isAdvancing: false };
     }

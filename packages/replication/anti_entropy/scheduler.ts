@@ -139,12 +139,7 @@ export class AntiEntropyScheduler {
 
   /** Forgets the peers that are down, so that each is synced first when it returns. */
   membersChanged(): void {
-    const liveIds = new Set(this.#context.placement.livePeers.map(({ id }) => id));
-    for (const id of this.#peerStates.keys()) {
-      if (!liveIds.has(id)) {
-        this.#peerStates.delete(id);
-      }
-    }
+    this.#context.placement.retainLivePeers(this.#peerStates);
   }
 
   /**
@@ -323,7 +318,7 @@ export class AntiEntropyScheduler {
     const ownRegistration = routingTable.partitionsOf(self.id);
     return livePeers
       .filter((peer) => this.#stateOf(peer).mayDiffer)
-      .filter(({ id }) => routingTable.partitionsOf(id).intersects(ownRegistration))
+      .filter(({ id }) => !routingTable.partitionsOf(id).intersection(ownRegistration).isEmpty)
       .sort((a, b) => this.#stateOf(a).lastStartedAt - this.#stateOf(b).lastStartedAt)[0];
   }
 

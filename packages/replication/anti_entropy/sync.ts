@@ -327,11 +327,7 @@ async function fetchPartitions(session: Session, partitions: number[]): Promise<
 
   while (remaining.length > 0 && performance.now() < deadline) {
     const request = { partitions: remaining, after };
-    const page: RpcResponse<"FetchPartitions"> = await callPeer(
-      session,
-      "FetchPartitions",
-      request,
-    );
+    const page = await callPeer(session, "FetchPartitions", request);
     await storePulled(session, page.entries);
 
     after = page.nextCursor;

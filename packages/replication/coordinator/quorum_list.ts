@@ -72,9 +72,9 @@ export async function listQuorum(
   const unknown = candidates.filter(({ key }) => !entryByKey.has(key));
   let bytesRead = 0;
   while (unknown.length > 0 && bytesRead <= MAX_MESSAGE_BYTES) {
-    const reads = unknown.splice(0, KEYS_PER_READ_GROUP).map(async (candidate) => {
-      const entry = await readNewest(context, candidate, request, signal);
-      entryByKey.set(candidate.key, entry);
+    const reads = unknown.splice(0, KEYS_PER_READ_GROUP).map(async ({ key }) => {
+      const entry = await readNewest(context, key, request, signal);
+      entryByKey.set(key, entry);
       bytesRead += entry?.size ?? 0;
     });
     await Promise.all(reads);
@@ -224,7 +224,7 @@ async function fetchValues(
 /** Reads a key from a quorum. Resolves to undefined if it is absent, deleted or expired. */
 async function readNewest(
   context: NodeContext,
-  { key }: Candidate,
+  key: string,
   request: ListRequest,
   signal: AbortSignal,
 ): Promise<ListedEntry | undefined> {

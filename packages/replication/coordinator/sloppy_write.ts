@@ -73,17 +73,13 @@ export async function sloppyWrite(
   // it has already tried that.
   const canStoreLocally = !isReplica && !map.writer.isStalled;
   const isIsolated = () => canStoreLocally && peers.length > 0 && rpc.areAllUnresponsive(peers);
-  const acks = await gatherResponses(remoteWrites, {
-    isSufficient: () => true,
-    shouldGiveUp: isIsolated,
-    signal,
-  });
+  const acks = await gatherResponses(remoteWrites, { shouldGiveUp: isIsolated, signal });
   if (acks.length === 0) {
     try {
       return await writeToFallback(context, entry, isIsolated());
     } catch (error) {
       // A replica that was only slow may still acknowledge the write.
-      const lateAcks = await gatherResponses(remoteWrites, { isSufficient: () => true, signal });
+      const lateAcks = await gatherResponses(remoteWrites, { signal });
       if (lateAcks.length === 0) {
         throw error;
       }
@@ -112,7 +108,6 @@ async function writeToFallback(
   for (const member of preferSelf ? [placement.self, ...ranking] : ranking) {
     if (placement.isPeer(member)) {
       const acks = await gatherResponses([rpc.to(member).replicate(entry, context)], {
-        isSufficient: () => true,
         shouldGiveUp: () => !rpc.to(member).isResponsive,
       });
       if (acks.length > 0) {

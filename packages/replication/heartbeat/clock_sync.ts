@@ -89,12 +89,7 @@ export class ClockSync {
       }
     }
 
-    const liveIds = new Set(placement.livePeers.map(({ id }) => id));
-    for (const id of this.#contacts.keys()) {
-      if (!liveIds.has(id)) {
-        this.#contacts.delete(id);
-      }
-    }
+    placement.retainLivePeers(this.#contacts);
     for (const peer of placement.livePeers.filter(({ id }) => !this.#contacts.has(id))) {
       this.#contacts.set(peer.id, "first-request");
       void this.#sample(peer);

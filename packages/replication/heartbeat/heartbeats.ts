@@ -90,14 +90,10 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
 
   /** Sends a heartbeat at once to each peer that has come up, and forgets those that are down. */
   membersChanged(): void {
-    const { livePeers } = this.#context.placement;
-    const liveIds = new Set(livePeers.map(({ id }) => id));
+    const { placement } = this.#context;
+    const liveIds = new Set(placement.livePeers.map(({ id }) => id));
     this.#reports.setLivePeers(liveIds);
-    for (const id of this.#contacts.keys()) {
-      if (!liveIds.has(id)) {
-        this.#contacts.delete(id);
-      }
-    }
+    placement.retainLivePeers(this.#contacts);
     for (const peerId of [...liveIds].filter((id) => !this.#contacts.has(id))) {
       const contact = { peerId, sentAt: -Infinity, isInFlight: false, hasFailed: false };
       this.#contacts.set(peerId, contact);

@@ -3,8 +3,8 @@ import { withTimeout } from "@dnd/async";
 const GIVE_UP_POLL_INTERVAL_MS = 25;
 
 interface GatherOptions<T> {
-  /** Whether one response makes the remaining ones unnecessary. */
-  isSufficient: (response: T) => boolean;
+  /** Whether one response makes the remaining ones unnecessary. Default: any response does. */
+  isSufficient?: (response: T) => boolean;
   /** Polled during the wait, which ends once this returns true. Default: never. */
   shouldGiveUp?: (() => boolean) | undefined;
   signal?: AbortSignal | undefined;
@@ -18,7 +18,7 @@ interface GatherOptions<T> {
  */
 export async function gatherResponses<T>(
   requests: readonly Promise<T>[],
-  { isSufficient, shouldGiveUp, signal }: GatherOptions<T>,
+  { isSufficient = () => true, shouldGiveUp, signal }: GatherOptions<T>,
 ): Promise<T[]> {
   const responses: T[] = [];
   let pollTimer: NodeJS.Timeout | undefined;

@@ -74,11 +74,7 @@ export class HintDelivery {
    * Forgets the waits for peers that are down, so that their time limits restart on their return.
    */
   membersChanged(): void {
-    for (const id of this.#waits.keys()) {
-      if (this.#context.placement.findPeer(id)?.isAlive !== true) {
-        this.#waits.delete(id);
-      }
-    }
+    this.#context.placement.retainLivePeers(this.#waits);
   }
 
   /**

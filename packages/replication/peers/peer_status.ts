@@ -40,9 +40,9 @@ export function unreachableMembers(issues: readonly Issue[]): string[] {
 export async function fetchReliablePartitions(
   context: NodeContext,
   peer: Peer,
-  options: { timeoutMs?: number } = {},
+  timeoutMs?: number,
 ): Promise<PartitionSet> {
-  const status = await fetchStatus(context, peer, options);
+  const status = await fetchStatus(context, peer, timeoutMs);
   const replicas = status && toMemberReplicas(status);
   return replicas?.isWritable === true ? replicas.inSync : PartitionSet.of([]);
 }
@@ -51,7 +51,7 @@ export async function fetchReliablePartitions(
 export async function fetchStatus(
   { rpc }: NodeContext,
   peer: Peer,
-  { timeoutMs = STATUS_TIMEOUT_MS }: { timeoutMs?: number } = {},
+  timeoutMs: number = STATUS_TIMEOUT_MS,
 ): Promise<StatusResponse | undefined> {
   try {
     return await withTimeout((signal) => rpc.to(peer).call("GetStatus", {}, signal), {

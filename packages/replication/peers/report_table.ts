@@ -108,7 +108,10 @@ export class ReportTable {
   }
 
   all(): Messages["MemberReport"][] {
-    return [...this.#rows.values()].map(toMessage);
+    return [...this.#rows.values()].map(({ report, observedAt }) => ({
+      ...report,
+      ageMs: Math.ceil(performance.now() - observedAt),
+    }));
   }
 
   #store(report: MemberReport, observedAt: number): void {
@@ -125,10 +128,6 @@ function isWithinLimits({ unreachableIds, hintedIds }: MemberReport, ageMs: numb
   const isValidList = (ids: readonly string[]) =>
     ids.length <= MAX_IDS_PER_LIST && ids.every((id) => id.length <= MAX_ID_LENGTH);
   return ageMs < MAX_AGE_MS && isValidList(unreachableIds) && isValidList(hintedIds);
-}
-
-function toMessage({ report, observedAt }: Row): Messages["MemberReport"] {
-  return { ...report, ageMs: Math.ceil(performance.now() - observedAt) };
 }
 
 function toLine(report: MemberReport): string {

@@ -51,10 +51,6 @@ export class PartitionSet {
     return PartitionSet.fromBytes(common);
   }
 
-  intersects(other: PartitionSet): boolean {
-    return this.#bitmap.some((byte, index) => (byte & (other.#bitmap[index] ?? 0)) !== 0);
-  }
-
   toArray(): number[] {
     return ALL_PARTITIONS.filter((partition) => this.has(partition));
   }

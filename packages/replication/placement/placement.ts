@@ -109,6 +109,16 @@ export class Placement {
     return this.peers.find((peer) => peer.id === id);
   }
 
+  /** Deletes the entries of the peers that are down or were removed. */
+  retainLivePeers(byPeerId: Map<string, unknown>): void {
+    const liveIds = new Set(this.livePeers.map(({ id }) => id));
+    for (const id of byPeerId.keys()) {
+      if (!liveIds.has(id)) {
+        byPeerId.delete(id);
+      }
+    }
+  }
+
   isPeer(member: PlacementMember): member is Peer {
     return member.id !== this.self.id;
   }
@@ -241,7 +251,7 @@ export class Placement {
       this.#states.restore({ registered, inSync: PartitionSet.of([]) });
     }
 
-    this.membersChanged();
+    this.updateAssignment();
     await this.save();
   }
 
@@ -252,19 +262,19 @@ export class Placement {
     } else {
       this.#routingTable.setRegistration(id, PartitionSet.of([]));
     }
-    this.membersChanged();
+    this.updateAssignment();
   }
 
   /** @param now the time in Unix milliseconds, which orders concurrent changes */
   setReplicationFactor(replicationFactor: ReplicationFactor, now: number): void {
     this.#routingTable.setReplicationFactor(replicationFactor, now);
-    this.#updateAssignment();
+    this.updateAssignment();
   }
 
   /** While this node is leaving, no partition is assigned to it. */
   setLeaving(isLeaving: boolean): void {
     this.#isLeaving = isLeaving;
-    this.#updateAssignment();
+    this.updateAssignment();
   }
 
   /**
@@ -279,12 +289,20 @@ export class Placement {
     this.#routingTable = routingTable;
     const registered = routingTable.partitionsOf(this.self.id);
     this.#states.restore({ registered, inSync: PartitionSet.of([]) });
-    this.#updateAssignment();
+    this.updateAssignment();
   }
 
   /** Must be called whenever the result of `options.peers()` changes. */
-  membersChanged(): void {
-    this.#updateAssignment();
+  updateAssignment(): void {
+    const current = this.#assignment;
+    const next = this.#newAssignment();
+    const hasSameInputs =
+      current !== undefined &&
+      current.replicationFactor === next.replicationFactor &&
+      isDeepStrictEqual(current.members, next.members);
+    if (!hasSameInputs) {
+      this.#assignment = next;
+    }
   }
 
   async save(): Promise<void> {
@@ -320,18 +338,6 @@ export class Placement {
     // node has saved say nothing about the cluster's data.
     if (!this.hasJoined) {
       this.transition("release", ALL_PARTITIONS);
-    }
-  }
-
-  #updateAssignment(): void {
-    const current = this.#assignment;
-    const next = this.#newAssignment();
-    const hasSameInputs =
-      current !== undefined &&
-      current.replicationFactor === next.replicationFactor &&
-      isDeepStrictEqual(current.members, next.members);
-    if (!hasSameInputs) {
-      this.#assignment = next;
     }
   }
 

@@ -36,12 +36,12 @@ describe("Placement", () => {
 
     it("returns a new preference list only after a change, even one that was undone", () => {
       const original = placement.preferenceList(0);
-      placement.membersChanged();
+      placement.updateAssignment();
       expect(placement.preferenceList(0)).to.equal(original);
 
       for (const members of [[{ id: "b", address: "b:1", isAlive: true }], []]) {
         peers = members;
-        placement.membersChanged();
+        placement.updateAssignment();
         placement.preferenceList(0);
       }
       expect(placement.preferenceList(0)).to.deep.equal(original);

@@ -182,7 +182,7 @@ export class RoutingTable {
     this.#digest = undefined;
     this.#replicasByPartition = [];
     this.#tombstones.delete(memberId);
-    if (!isEmpty(registration.partitions.toBytes())) {
+    if (!registration.partitions.isEmpty) {
       this.#registrations.set(memberId, registration);
       return;
     }

@@ -135,6 +135,6 @@ export class SnapshotSeal {
 function hasOtherReplicas({ table }: PlacementSnapshot, nodeId: string): boolean {
   return (table?.registrations ?? []).some(
     ({ memberId, partitions }) =>
-      memberId !== nodeId && PartitionSet.fromBytes(partitions).size > 0,
+      memberId !== nodeId && !PartitionSet.fromBytes(partitions).isEmpty,
   );
 }

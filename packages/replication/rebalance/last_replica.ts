@@ -14,9 +14,7 @@ export async function partitionsAtRisk(context: NodeContext, memberId: string): 
   const { map, placement } = context;
   const remainingPeers = placement.livePeers.filter(({ id }) => id !== memberId);
   const peersInSync = await Promise.all(
-    remainingPeers.map((peer) =>
-      fetchReliablePartitions(context, peer, { timeoutMs: RPC_TIMEOUT_MS }),
-    ),
+    remainingPeers.map((peer) => fetchReliablePartitions(context, peer, RPC_TIMEOUT_MS)),
   );
   const isWritable = !map.writer.isStalled && (await map.disk.availableBytes()) > 0;
   const inSyncSets = isWritable ? [placement.states.inSync, ...peersInSync] : peersInSync;

@@ -45,12 +45,13 @@ export interface RebalancerOptions {
 }
 
 export class Rebalancer {
+  /** The members whose silence kept a transfer from finishing in the last cycle. */
+  blockingPeerIds: ReadonlySet<string> = new Set();
   readonly #context: NodeContext;
   readonly #options: RebalancerOptions;
   readonly #scheduler: TransferScheduler;
   readonly #copy: BulkCopy;
   readonly #purger: Purger;
-  #blockingPeerIds: ReadonlySet<string> = new Set();
   /** The partitions for which the last cycle has decided `merge-survivors`. */
   readonly #partitionsToMerge = new Set<number>();
 
@@ -60,11 +61,6 @@ export class Rebalancer {
     this.#scheduler = new TransferScheduler(context, reports);
     this.#copy = new BulkCopy(context, reports);
     this.#purger = new Purger(context);
-  }
-
-  /** The members whose silence kept a transfer from finishing in the last cycle. */
-  get blockingPeerIds(): ReadonlySet<string> {
-    return this.#blockingPeerIds;
   }
 
   /** Resolves when no copy and no purge is running. */
@@ -150,7 +146,7 @@ export class Rebalancer {
     }
 
     const unfinished = attempts.filter(({ partition }) => needsTransfer(this.#context, partition));
-    this.#blockingPeerIds = this.#scheduler.findBlockingPeers(unfinished, hasHeardFromAllPeers);
+    this.blockingPeerIds = this.#scheduler.findBlockingPeers(unfinished, hasHeardFromAllPeers);
     return bootstrapped.length > 0 || handedOff.length > 0;
   }
 

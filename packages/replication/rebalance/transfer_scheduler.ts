@@ -75,9 +75,8 @@ export class TransferScheduler {
     const possible = forecasts.filter((forecast) => !isBlocked(forecast));
     const blocked = forecasts.filter(isBlocked);
     const stuck = blocked.filter((forecast) => !this.#awaitsBootstrap(forecast));
-    const postponed = this.#handoffsToPostpone(possible, {
-      expectsMore: stuck.length < blocked.length,
-    });
+    const expectsMore = stuck.length < blocked.length;
+    const postponed = this.#handoffsToPostpone(expectsMore ? possible : []);
 
     const plan = new Map<number, string[]>();
     const syncWith = ({ partition, partnerIds }: Forecast, isDue: (id: string) => boolean) =>
@@ -170,13 +169,13 @@ export class TransferScheduler {
    * their bootstraps a few partitions at a time. Starting the handoffs after each of those steps
    * would take sessions with all partners in almost every cycle.
    */
-  #handoffsToPostpone(possible: Forecast[], { expectsMore }: { expectsMore: boolean }): Forecast[] {
+  #handoffsToPostpone(possible: Forecast[]): Forecast[] {
     const { states } = this.#context.placement;
     const handoffs = possible.filter(
       (transfer) => this.#isReplicaHandoff(transfer) && !states.isDraining(transfer.partition),
     );
 
-    if (handoffs.length > 0 && expectsMore) {
+    if (handoffs.length > 0) {
       this.#batchStartedAt ??= performance.now();
       if (performance.now() - this.#batchStartedAt < HANDOFF_BATCH_DELAY_MS) {
         return handoffs;

@@ -1,5 +1,6 @@
 // One replica's page of a count (see coordinator/count.ts). It reads the index, and no values.
 import {
+  BUCKET_COUNT,
   bucketOf,
   BUCKETS_PER_PARTITION,
   type EntryHeader,
@@ -76,9 +77,8 @@ export async function estimateCount(
 ): Promise<number> {
   const [firstPartition = 0] = placement.states.inSync.toArray();
   const from = firstPartition * BUCKETS_PER_PARTITION;
-  const to = PARTITION_COUNT * BUCKETS_PER_PARTITION;
 
-  for await (const headers of map.reader.scanHeaderPages(from, to)) {
+  for await (const headers of map.reader.scanHeaderPages(from, BUCKET_COUNT)) {
     const live = headers.filter(
       (header) => !isInternalKey(header.key) && isLive(header, map.clock.now()),
     );

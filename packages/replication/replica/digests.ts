@@ -53,20 +53,16 @@ export async function handleGetDigests(
     partitions.length === 0
       ? [local.partitions]
       : partitions.map((partition) => local.bucketsOf(partition));
+  const { inSync, registered, purging } = placement.states;
   return {
     digests: encodeDigests(digests),
     status: replicaStatus(placement),
     drainingPartitions: placement.states.draining,
-    keyCount: estimateInSyncKeys({ map, placement }),
+    // Errs on the low side while this node has partitions that are only partly copied or purged.
+    keyCount: Math.round((map.size * inSync.size) / Math.max(registered.size + purging.length, 1)),
     isSweeping: isSweeping(tasks),
     table: table && placement.routingTable.toMessage(),
   };
-}
-
-/** Errs on the low side while this node has partitions that are only partly copied or purged. */
-function estimateInSyncKeys({ map, placement }: Pick<ReplicaContext, "map" | "placement">): number {
-  const { inSync, registered, purging } = placement.states;
-  return Math.round((map.size * inSync.size) / Math.max(registered.size + purging.length, 1));
 }
 
 /** Concatenates digests as 8 bytes each. Every platform that LevelDB builds on is little-endian. */

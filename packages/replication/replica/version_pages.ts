@@ -1,12 +1,11 @@
 // The lowest level of the hash tree: the versions in a set of buckets. They are read in pages, so
 // that neither a message nor the memory of a sync grows with the store, or even with one bucket.
 import {
+  BUCKET_COUNT,
   bucketOf,
-  BUCKETS_PER_PARTITION,
   type KeyVersion,
   type ListVersionsRequest,
   type ListVersionsResponse,
-  PARTITION_COUNT,
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { compareKeys } from "@dnd/store/replica";
@@ -93,7 +92,7 @@ export function isAfter(key: string, other: string): boolean {
 
 /** How many unwanted buckets are cheaper to read than to skip by starting another scan. */
 function maxGapIn(map: VersionedMap): number {
-  const keysPerBucket = map.size / (PARTITION_COUNT * BUCKETS_PER_PARTITION);
+  const keysPerBucket = map.size / BUCKET_COUNT;
   return Math.min(SCAN_COST_IN_KEYS / keysPerBucket, MAX_GAP_BUCKETS);
 }
 

@@ -65,17 +65,15 @@ export class PeerServer {
     EXPENSIVE_RPCS.map((name) => [name, pLimit(MAX_CONCURRENT_PER_RPC)]),
   );
   readonly #limitBackground = pLimit(MAX_CONCURRENT_IN_BACKGROUND);
-  readonly #onRejection: (reason: RejectionReason) => void;
-  readonly #onError: (error: unknown) => void;
+  readonly #options: PeerServerOptions;
   /** The identity of the key that each encrypted connection was opened with. */
   readonly #keyIdBySocket = new Map<Socket, string>();
   #psks: readonly Psk[];
 
   constructor(identity: PeerIdentity, handler: RpcHandler, options: PeerServerOptions = {}) {
     const limits = { ...DEFAULT_LIMITS, ...options.limits };
-    this.#onRejection = options.onRejection ?? (() => {});
-    this.#onError = options.onError ?? (() => {});
-    this.#connections = new ConnectionTable(limits, this.#onRejection);
+    this.#options = options;
+    this.#connections = new ConnectionTable(limits, (reason) => options.onRejection?.(reason));
     this.#identity = identity;
     this.#handler = handler;
     this.#psks = identity.psks;
@@ -98,7 +96,7 @@ export class PeerServer {
     this.#server.on("error", (error) => {
       // An error before the server is listening is reported by `listen()`, which rejects with it.
       if (this.#server.listening) {
-        this.#onError(error);
+        this.#options.onError?.(error);
       }
     });
     this.#server.on("request", (request: IncomingMessage, response: ServerResponse) => {
@@ -226,11 +224,11 @@ export class PeerServer {
   #refuse({ socket }: IncomingMessage, error: unknown): { code: RpcErrorCode; body: Uint8Array } {
     const code = isRpcError(error) ? error.code : "internal";
     if (code === "internal") {
-      this.#onError(error);
+      this.#options.onError?.(error);
     }
     const isRejection = code === "overloaded" || code === "invalid-request";
     if (isRejection && !socket.destroyed) {
-      this.#onRejection(code);
+      this.#options.onRejection?.(code);
     }
 
     const { cluster, id: nodeId } = this.#identity;

@@ -53,8 +53,8 @@ export const FOUNDING_MUTANTS: Record<string, Mutant> = {
   "founding: a joiner stays in sync for what it had on its own": {
     file: "replication/placement/placement.ts",
     original:
-      "this.#states.restore({ registered, inSync: PartitionSet.of([]) }); this.#updateAssignment();",
-    replacement: "this.#updateAssignment();",
+      "this.#states.restore({ registered, inSync: PartitionSet.of([]) }); this.updateAssignment();",
+    replacement: "this.updateAssignment();",
     caughtBy: "standalone-node-joins",
   },
   "founding: a joiner that has met no member takes itself for the sole one": {

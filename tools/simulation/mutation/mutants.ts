@@ -711,7 +711,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "an orphaned registration is never cleared": {
     file: "replication/maintenance.ts",
-    original: "await this.#replacement.clearOrphanedRegistrations();",
+    original: "await this.replacement.clearOrphanedRegistrations();",
     replacement: "",
     caughtBy: "orphaned-registrations",
   },
