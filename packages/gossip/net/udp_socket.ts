@@ -70,12 +70,8 @@ export class UdpSocket {
       const { host, port } = parseHostPort(address);
       const ip = isIP(host) === 0 ? await this.resolver.resolve(host) : host;
       const needsMapping = this.#family === 6 && isIP(ip) === 4;
-      this.#socket.send(
-        bytes,
-        port,
-        needsMapping ? IPV4_MAPPED_PREFIX + ip : ip,
-        treatAsPacketLoss,
-      );
+      const target = needsMapping ? IPV4_MAPPED_PREFIX + ip : ip;
+      this.#socket.send(bytes, port, target, treatAsPacketLoss);
     } catch {
       // An invalid address, a name that does not resolve or a closed socket also loses the packet.
     }

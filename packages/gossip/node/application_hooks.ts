@@ -6,21 +6,19 @@ import type { GossipOptions } from "./options.ts";
 const FALLBACK_PROBE_TIMEOUT_MS = 1_000;
 const REJOIN_RETRY_MS = 10_000;
 
-type Hooks = Pick<GossipOptions, "probe" | "mayForget" | "onForgotten">;
-
 /**
  * Consults the application's callbacks when the protocol needs a decision, and passes the outcome
  * back to the engine. The methods never reject.
  */
 export class ApplicationHooks {
-  readonly #hooks: Hooks;
+  readonly #hooks: GossipOptions;
   readonly #engine: EngineThread;
   readonly #logger: GossipLogger;
   readonly #pendingRemovals = new Set<string>();
   #rejoinTimer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
-  constructor(hooks: Hooks, { engine, logger }: { engine: EngineThread; logger: GossipLogger }) {
+  constructor(hooks: GossipOptions, engine: EngineThread, logger: GossipLogger) {
     this.#hooks = hooks;
     this.#engine = engine;
     this.#logger = logger;

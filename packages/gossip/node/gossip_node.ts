@@ -89,7 +89,7 @@ export class GossipNode extends EventEmitter<GossipEvents> {
     this.#options = options;
     this.#logger = safeLogger(options.logger);
     this.#cache = new MemberCache(this.id, initialClusterId(options));
-    this.#hooks = new ApplicationHooks(options, { engine: this.#engine, logger: this.#logger });
+    this.#hooks = new ApplicationHooks(options, this.#engine, this.#logger);
     this.#uptimeOriginMs = monotonicMs() - (options.snapshot?.uptimeMs ?? 0);
   }
 

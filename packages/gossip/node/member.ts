@@ -69,14 +69,7 @@ export interface Seed {
   readonly reason?: string;
 }
 
-const STATE_NAMES = new Map<MemberState, MemberStateName>([
-  [MemberState.alive, "alive"],
-  [MemberState.suspect, "suspect"],
-  [MemberState.dead, "dead"],
-  [MemberState.stopped, "stopped"],
-  [MemberState.left, "left"],
-  [MemberState.forgotten, "forgotten"],
-]);
+const STATE_NAMES = ["alive", "suspect", "dead", "stopped", "left", "forgotten"] as const;
 
 /**
  * Returns the state of every other member in a snapshot, by id. Unlike `GossipNode.members()`, the
@@ -109,7 +102,7 @@ export function isCurrentMember(member: GossipMember | DepartedMember): member i
 
 /** The protocol ignores updates with an invalid state, so only an edited snapshot can have one. */
 function stateName(state: MemberState): MemberStateName {
-  return STATE_NAMES.get(state) ?? "dead";
+  return STATE_NAMES.find((name) => MemberState[name] === state) ?? "dead";
 }
 
 function parseMetadata(json: string): Metadata {

@@ -144,7 +144,7 @@ export function resolveOptions(options: GossipOptions): GossipSettings {
 
   const { profile, snapshot, address, keys } = settings;
   if (!Object.hasOwn(TIMINGS, profile)) {
-    throw invalidOption("profile", { value: profile, expected: "local, lan or wan" });
+    throw invalidOption("profile", profile, "local, lan or wan");
   }
   if (snapshot !== undefined && !isSnapshot(snapshot)) {
     throw new TypeError("Invalid snapshot: expected the result of GossipNode.snapshot()");
@@ -162,10 +162,7 @@ export function resolveOptions(options: GossipOptions): GossipSettings {
 /** @throws {TypeError} unless the id has the right form */
 export function checkClusterId(clusterId: string): void {
   if (!CLUSTER_ID_PATTERN.test(clusterId)) {
-    throw invalidOption("clusterId", {
-      value: clusterId,
-      expected: "16 lowercase hexadecimal digits",
-    });
+    throw invalidOption("clusterId", clusterId, "16 lowercase hexadecimal digits");
   }
 }
 
@@ -201,10 +198,10 @@ export function serializeMetadata(metadata: Metadata): string {
 
 function checkAddresses({ port, address, seeds, advertise }: GossipSettings): void {
   if (!Number.isInteger(port) || port < 0 || port > MAX_PORT) {
-    throw invalidOption("port", { value: port, expected: `an integer from 0 to ${MAX_PORT}` });
+    throw invalidOption("port", port, `an integer from 0 to ${MAX_PORT}`);
   }
   if (isIP(address) === 0) {
-    throw invalidOption("address", { value: address, expected: "an IP address of this machine" });
+    throw invalidOption("address", address, "an IP address of this machine");
   }
 
   for (const seed of seeds) {
@@ -217,19 +214,16 @@ function checkAddresses({ port, address, seeds, advertise }: GossipSettings): vo
 
 function checkIdentity({ cluster, clusterId, name }: GossipSettings, id: string | undefined): void {
   if (cluster === "" || Buffer.byteLength(cluster) > MAX_CLUSTER_NAME_BYTES) {
-    throw invalidOption("cluster", {
-      value: cluster,
-      expected: `1 to ${MAX_CLUSTER_NAME_BYTES} bytes`,
-    });
+    throw invalidOption("cluster", cluster, `1 to ${MAX_CLUSTER_NAME_BYTES} bytes`);
   }
   if (clusterId !== undefined && clusterId !== null) {
     checkClusterId(clusterId);
   }
   if (name !== undefined && Buffer.byteLength(name) > MAX_NAME_BYTES) {
-    throw invalidOption("name", { value: name, expected: `at most ${MAX_NAME_BYTES} bytes` });
+    throw invalidOption("name", name, `at most ${MAX_NAME_BYTES} bytes`);
   }
   if (id !== undefined && !MEMBER_ID_PATTERN.test(id)) {
-    throw invalidOption("id", { value: id, expected: "32 lowercase hexadecimal digits" });
+    throw invalidOption("id", id, "32 lowercase hexadecimal digits");
   }
 }
 
@@ -247,9 +241,6 @@ function isLoopback(ip: string): boolean {
   return loopback.check(ip, isIP(ip) === 6 ? "ipv6" : "ipv4");
 }
 
-function invalidOption(
-  name: string,
-  { value, expected }: { value: unknown; expected: string },
-): TypeError {
+function invalidOption(name: string, value: unknown, expected: string): TypeError {
   return new TypeError(`Invalid ${name} ${JSON.stringify(value)}: expected ${expected}`);
 }

@@ -10,6 +10,7 @@ import type { Timing } from "./timing.ts";
 
 /** The state and services that the components of one node share. */
 export interface SwimContext {
+  readonly cluster: string;
   readonly environment: Environment;
   readonly timing: Timing;
   readonly localHealth: LocalHealth;
@@ -26,23 +27,16 @@ export interface SwimContext {
   readonly pinger: Pinger;
 }
 
-interface ContextOptions {
-  readonly cluster: string;
-  readonly identity: ClusterIdentity;
-  readonly environment: Environment;
-  readonly timing: Timing;
-}
-
 /** Creates the context of a node whose initial state is `self`. */
 export function createContext(
   self: MemberUpdate,
-  { cluster, identity, environment, timing }: ContextOptions,
+  base: Pick<SwimContext, "cluster" | "identity" | "environment" | "timing">,
 ): SwimContext {
   const localHealth = new LocalHealth();
-  const table = new MemberTable(self, environment);
-  const disseminator = new Disseminator(cluster, { environment, timing, table, identity });
-  const membership = new Membership({ environment, timing, table, localHealth, disseminator });
-  const pinger = new Pinger({ environment, timing, table, disseminator });
+  const table = new MemberTable(self, base.environment);
+  const disseminator = new Disseminator({ ...base, table });
+  const membership = new Membership({ ...base, table, localHealth, disseminator });
+  const pinger = new Pinger({ ...base, table, disseminator });
 
-  return { environment, timing, localHealth, identity, table, membership, disseminator, pinger };
+  return { ...base, localHealth, table, membership, disseminator, pinger };
 }

@@ -9,23 +9,15 @@ import { relayIndirectProbe } from "./failure_detector/indirect_probe.ts";
 import type { MemberRecord } from "./membership/member_record.ts";
 import { isUp, MEMBER_ID_PATTERN } from "./membership/member_update.ts";
 
-interface PacketHandlerOptions {
-  readonly cluster: string;
-  readonly seeds: Seeds;
-  readonly foreignNodes: ForeignNodes;
-}
-
 /** Checks each incoming packet, applies its updates, replies, and dispatches its requests. */
 export class PacketHandler {
   readonly #context: SwimContext;
-  readonly #cluster: string;
   readonly #seeds: Seeds;
   readonly #foreignNodes: ForeignNodes;
   readonly #pushPullSync: PushPullSync;
 
-  constructor(context: SwimContext, { cluster, seeds, foreignNodes }: PacketHandlerOptions) {
+  constructor(context: SwimContext, seeds: Seeds, foreignNodes: ForeignNodes) {
     this.#context = context;
-    this.#cluster = cluster;
     this.#seeds = seeds;
     this.#foreignNodes = foreignNodes;
     this.#pushPullSync = new PushPullSync(context);
@@ -33,9 +25,9 @@ export class PacketHandler {
 
   /** @param from the `host:port` that the packet came from */
   handle(packet: Packet, from: string): void {
-    const { table, membership, disseminator, pinger } = this.#context;
+    const { cluster, table, membership, disseminator, pinger } = this.#context;
     const hasValidId = packet.clusterId === "" || CLUSTER_ID_PATTERN.test(packet.clusterId);
-    if (packet.cluster !== this.#cluster || !hasValidId || disseminator.isMuted) {
+    if (packet.cluster !== cluster || !hasValidId || disseminator.isMuted) {
       return;
     }
 
@@ -63,7 +55,7 @@ export class PacketHandler {
       const isFirstPeer = table.clusterSize === 2 && sender.sourceAddress === undefined;
       const isNewPeer =
         isFirstPeer || previousSenderUpdate === undefined || !isUp(previousSenderUpdate);
-      this.#servePeer(packet, { peer: sender, from, isNewPeer });
+      this.#servePeer(packet, sender, from, isNewPeer);
     }
   }
 
@@ -141,7 +133,7 @@ export class PacketHandler {
     if (ping !== undefined || requestState || updates.length > 0) {
       const ack = ping === undefined ? undefined : this.#ackFor(ping);
       const message = { ack, requestState, updates, recipient: packet.sender };
-      disseminator.send(from, { message, recipient: sender });
+      disseminator.send(from, message, sender);
     }
   }
 
@@ -151,17 +143,14 @@ export class PacketHandler {
   }
 
   /** Handles the parts of a packet that are honoured only if the sender is a member that is up. */
-  #servePeer(
-    packet: Packet,
-    { peer, from, isNewPeer }: { peer: MemberRecord; from: string; isNewPeer: boolean },
-  ): void {
+  #servePeer(packet: Packet, peer: MemberRecord, from: string, isNewPeer: boolean): void {
     peer.sourceAddress = from;
 
     if (packet.pingRequest !== undefined) {
       relayIndirectProbe(this.#context, { request: packet.pingRequest, proberAddress: from });
     }
     if (packet.syncRequest !== undefined) {
-      this.#pushPullSync.handleRequest(packet.syncRequest, { peer, from });
+      this.#pushPullSync.handleRequest(packet.syncRequest, peer, from);
     }
 
     // If the peer is a seed that started late, it no longer counts as silent.
@@ -172,7 +161,7 @@ export class PacketHandler {
     if (packet.hasMore) {
       this.#pushPullSync.requestMore(peer);
     } else {
-      this.#pushPullSync.observeDigest(peer, { digest: packet.membershipDigest, isNewPeer });
+      this.#pushPullSync.observeDigest(peer, packet.membershipDigest, isNewPeer);
     }
   }
 }

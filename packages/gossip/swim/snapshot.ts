@@ -1,4 +1,4 @@
-import type { MemberUpdate } from "@dnd/protocol";
+import type { MemberRecord } from "./membership/member_record.ts";
 
 /**
  * What a node persists in order to find its cluster after a restart. It is a plain JSON value:
@@ -31,12 +31,4 @@ export interface MembershipSnapshot {
 }
 
 /** The part of a member's record that survives a restart of this node. */
-export interface SnapshotMember {
-  readonly update: MemberUpdate;
-
-  /** This node's uptime when the member entered its current state. */
-  readonly stateChangedAtMs: number;
-
-  /** The smoothed round-trip time. Absent if the member has never answered a probe directly. */
-  readonly rttMs?: number;
-}
+export type SnapshotMember = Readonly<Pick<MemberRecord, "update" | "stateChangedAtMs" | "rttMs">>;

@@ -91,11 +91,7 @@ export class Swim {
     this.#seeds = new Seeds(context, this.#foreignNodes);
     this.#reconnector = new Reconnector(context, this.#seeds);
     this.#gracefulLeave = new GracefulLeave(context);
-    this.#packetHandler = new PacketHandler(context, {
-      cluster,
-      seeds: this.#seeds,
-      foreignNodes: this.#foreignNodes,
-    });
+    this.#packetHandler = new PacketHandler(context, this.#seeds, this.#foreignNodes);
   }
 
   /** The other members, whether up or down, without those that have departed. */

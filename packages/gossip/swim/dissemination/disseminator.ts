@@ -28,14 +28,8 @@ const RETRANSMIT_MULTIPLIER = 3;
 /** The fields of a packet that a component sets. The disseminator adds the others. */
 export type Message = Omit<OutgoingPacket, "updates"> & { updates?: readonly MemberUpdate[] };
 
-interface SendOptions {
-  readonly message: Message;
-
-  /** The member that is expected at the address, if there is one. */
-  readonly recipient?: MemberRecord;
-}
-
 interface DisseminatorDependencies {
+  readonly cluster: string;
   readonly environment: Environment;
   readonly timing: Timing;
   readonly table: MemberTable;
@@ -47,14 +41,12 @@ export class Disseminator {
   /** Suppresses all packets. Set once this node has shut down or is no longer a member. */
   isMuted = false;
 
-  readonly #cluster: string;
   readonly #deps: DisseminatorDependencies;
   readonly #queue = new BroadcastQueue();
   #isGossipScheduled = false;
   #lastGossipAtMs = -Infinity;
 
-  constructor(cluster: string, deps: DisseminatorDependencies) {
-    this.#cluster = cluster;
+  constructor(deps: DisseminatorDependencies) {
     this.#deps = deps;
   }
 
@@ -66,11 +58,15 @@ export class Disseminator {
 
   /** Sends a message to a member's advertised address. */
   sendTo(recipient: MemberRecord, message: Message): void {
-    this.send(recipient.update.address, { message, recipient });
+    this.send(recipient.update.address, message, recipient);
   }
 
-  /** Sends a message to `host:port`, and fills the rest of the packet with pending updates. */
-  send(address: string, { message, recipient }: SendOptions): void {
+  /**
+   * Sends a message to `host:port`, and fills the rest of the packet with pending updates.
+   *
+   * @param recipient the member that is expected at the address, if there is one
+   */
+  send(address: string, message: Message, recipient?: MemberRecord): void {
     if (this.isMuted || address === "") {
       return;
     }
@@ -129,10 +125,10 @@ export class Disseminator {
   }
 
   #senderFields(): OutgoingPacket {
-    const { table, identity } = this.#deps;
+    const { cluster, table, identity } = this.#deps;
     const { id: sender, incarnation, address } = table.self.update;
     const waitingAddress = identity.id === undefined ? address : undefined;
-    return { cluster: this.#cluster, clusterId: identity.id, waitingAddress, sender, incarnation };
+    return { cluster, clusterId: identity.id, waitingAddress, sender, incarnation };
   }
 
   #scheduleGossip(): void {

@@ -44,10 +44,7 @@ export class PushPullSync {
   }
 
   /** Compares the digest in a peer's packet with this node's, and syncs if a mismatch persists. */
-  observeDigest(
-    peer: MemberRecord,
-    { digest, isNewPeer }: { digest: number; isNewPeer: boolean },
-  ): void {
+  observeDigest(peer: MemberRecord, digest: number, isNewPeer: boolean): void {
     const { environment, timing, table } = this.#context;
 
     // On the wire, zero means that the sender has not included a digest.
@@ -80,7 +77,7 @@ export class PushPullSync {
   }
 
   /** Responds with the members in every group whose digest differs from the peer's. */
-  handleRequest(request: SyncRequest, { peer, from }: { peer: MemberRecord; from: string }): void {
+  handleRequest(request: SyncRequest, peer: MemberRecord, from: string): void {
     const { disseminator } = this.#context;
     const groupCount = request.digests.length / DIGEST_BYTES;
     if (!Number.isInteger(groupCount) || groupCount < 1 || groupCount > MAX_GROUPS) {
@@ -104,7 +101,7 @@ export class PushPullSync {
 
     for (const [index, updates] of pages.slice(0, MAX_RESPONSE_PACKETS).entries()) {
       const hasMore = isTruncated && index === MAX_RESPONSE_PACKETS - 1;
-      disseminator.send(from, { message: { updates, hasMore }, recipient: peer });
+      disseminator.send(from, { updates, hasMore }, peer);
     }
   }
 

@@ -99,7 +99,7 @@ export class FailureDetector {
   #ackHandler(probe: Probe): AckHandler {
     return {
       expectedId: probe.target.update.id,
-      onAck: (ack) => this.#succeed(probe, ack),
+      onAck: (_senderId, ack) => this.#succeed(probe, ack),
       onNack: () => {
         probe.hasReceivedNack = true;
       },
@@ -127,8 +127,8 @@ export class FailureDetector {
     // Retry at the address that the member's packets come from, because its advertised address may
     // be a DNS name that does not resolve yet.
     const address = target.sourceAddress ?? target.update.address;
-    disseminator.send(address, { message: { ping: { sequence } }, recipient: target });
-    pinger.keepWaiting(sequence, { handler: this.#ackHandler(probe), timeoutMs });
+    disseminator.send(address, { ping: { sequence } }, target);
+    pinger.keepWaiting(sequence, this.#ackHandler(probe), timeoutMs);
   }
 
   #probeIndirectly(probe: Probe, sequence: number): void {
@@ -141,7 +141,7 @@ export class FailureDetector {
     requestIndirectProbes(this.#context, { target, sequence, timeoutMs });
 
     // An indirect probe takes two round trips.
-    pinger.keepWaiting(sequence, { handler: this.#ackHandler(probe), timeoutMs: 2 * timeoutMs });
+    pinger.keepWaiting(sequence, this.#ackHandler(probe), 2 * timeoutMs);
   }
 
   #succeed(probe: Probe, ack: Ack): void {

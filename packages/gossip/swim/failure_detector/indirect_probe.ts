@@ -34,19 +34,17 @@ export function relayIndirectProbe(
   { request, proberAddress }: { request: PingRequest; proberAddress: string },
 ): void {
   const handler: AckHandler = {
-    onAck(_ack, targetId) {
-      const ack = { sequence: request.sequence, targetId };
-      disseminator.send(proberAddress, { message: { ack } });
+    onAck(targetId) {
+      disseminator.send(proberAddress, { ack: { sequence: request.sequence, targetId } });
     },
     onTimeout() {
-      const nack = { sequence: request.sequence };
-      disseminator.send(proberAddress, { message: { nack } });
+      disseminator.send(proberAddress, { nack: { sequence: request.sequence } });
     },
   };
 
   const timeoutMs = Math.min(request.timeoutMs, timing.maxProbeTimeoutMs);
   const sequence = pinger.expectAck(handler, timeoutMs);
   if (sequence !== undefined) {
-    disseminator.send(request.address, { message: { ping: { sequence } } });
+    disseminator.send(request.address, { ping: { sequence } });
   }
 }

@@ -9,25 +9,21 @@ import type { Timing } from "../timing.ts";
 export interface AckHandler {
   /** If set, an ack from any other node is ignored: that node has merely taken over the address. */
   readonly expectedId?: string;
-  onAck(ack: Ack, senderId: string): void;
+  onAck?(senderId: string, ack: Ack): void;
   onNack?(): void;
 
   /** Receives an ack from outside the cluster. If this is absent, such an ack is ignored. */
   readonly onRefusal?: (packet: Packet) => void;
-  onTimeout(sequence: number): void;
+  onTimeout?(sequence: number): void;
 }
 
-export interface HandshakeOptions {
+export interface HandshakeOptions extends AckHandler {
   /** The member that is expected at the address. */
   readonly recipient?: MemberRecord;
 
   /** Whether the address is a seed. See `Seeds`. */
   readonly join?: boolean;
   readonly invitation?: Invitation;
-
-  readonly onAck?: (responderId: string) => void;
-  readonly onRefusal?: AckHandler["onRefusal"];
-  readonly onTimeout?: () => void;
 }
 
 interface PingerDependencies {
@@ -63,14 +59,14 @@ export class Pinger {
     }
 
     this.#lastSequence = (this.#lastSequence + 1) >>> 0;
-    this.keepWaiting(this.#lastSequence, { handler, timeoutMs });
+    this.keepWaiting(this.#lastSequence, handler, timeoutMs);
     return this.#lastSequence;
   }
 
   /** Waits again on a sequence number that has timed out, so that a late ack still counts. */
-  keepWaiting(sequence: number, options: { handler: AckHandler; timeoutMs: number }): void {
-    this.#handlers.set(sequence, options.handler);
-    this.#deps.environment.schedule(options.timeoutMs, { name: "ack-timeout", sequence });
+  keepWaiting(sequence: number, handler: AckHandler, timeoutMs: number): void {
+    this.#handlers.set(sequence, handler);
+    this.#deps.environment.schedule(timeoutMs, { name: "ack-timeout", sequence });
   }
 
   /**
@@ -79,12 +75,7 @@ export class Pinger {
    */
   handshake(address: string, options: HandshakeOptions = {}): void {
     const { timing, table, disseminator } = this.#deps;
-    const handler: AckHandler = {
-      onAck: (_ack, senderId) => options.onAck?.(senderId),
-      onRefusal: options.onRefusal,
-      onTimeout: () => options.onTimeout?.(),
-    };
-    const sequence = this.expectAck(handler, 2 * timing.maxProbeTimeoutMs);
+    const sequence = this.expectAck(options, 2 * timing.maxProbeTimeoutMs);
     if (sequence === undefined) {
       return;
     }
@@ -96,7 +87,7 @@ export class Pinger {
       join: options.join,
       invitation: options.invitation,
     };
-    disseminator.send(address, { message, recipient: options.recipient });
+    disseminator.send(address, message, options.recipient);
   }
 
   /** Sends a handshake to a known member at its advertised address. */
@@ -117,7 +108,7 @@ export class Pinger {
     }
 
     this.#handlers.delete(ack.sequence);
-    handler.onAck(ack, senderId);
+    handler.onAck?.(senderId, ack);
   }
 
   /** Handles a packet from outside the cluster that acknowledges this sequence number. */
@@ -136,7 +127,7 @@ export class Pinger {
   handleTimeout(sequence: number): void {
     const handler = this.#handlers.get(sequence);
     this.#handlers.delete(sequence);
-    handler?.onTimeout(sequence);
+    handler?.onTimeout?.(sequence);
   }
 
   /** Drops all pending pings without calling their handlers. */

@@ -64,19 +64,14 @@ export class MemberTable {
 
   /** The members that are alive or suspect. */
   get up(): readonly MemberRecord[] {
-    this.#cachedUp ??= this.current().filter(({ update }) => isUp(update));
+    this.#cachedUp ??= [...this.#current].filter(({ update }) => isUp(update));
     return this.#cachedUp;
   }
 
   /** The members that are dead or stopped. */
   get down(): readonly MemberRecord[] {
-    this.#cachedDown ??= this.current().filter(({ update }) => isDown(update));
+    this.#cachedDown ??= [...this.#current].filter(({ update }) => isDown(update));
     return this.#cachedDown;
-  }
-
-  /** Returns the members that are up or down. */
-  current(): MemberRecord[] {
-    return [...this.#current];
   }
 
   /** Returns the records of all other members, including tombstones. */

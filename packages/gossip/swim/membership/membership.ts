@@ -163,7 +163,7 @@ export class Membership {
     if (member.reportedDeadAtMs === undefined) {
       member.reportedDeadAtMs = nowMs;
       if (environment.random.chance(EXPECTED_VERIFIERS / table.clusterSize)) {
-        disseminator.send(member.update.address, { message: { updates: [update] } });
+        disseminator.send(member.update.address, { updates: [update] });
       }
     }
 
