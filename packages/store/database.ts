@@ -118,10 +118,9 @@ export interface Recovery {
   /** Whether corruption was found when the database was last opened. */
   readonly mayHaveLostRows: boolean;
   /** Whether the files have corruption that only a reset removes. */
-  readonly isUnrecoverable: boolean;
+  isUnrecoverable: boolean;
   /** Whether the open ran out of time, and has left some files to `verifyFiles`. */
   readonly hasUncheckedFiles: boolean;
-  markUnrecoverable(): void;
   scheduleReset(): void;
 }
 

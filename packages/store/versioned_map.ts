@@ -94,9 +94,7 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    *   `storage-full`. Damaged files are salvaged: see {@linkcode VersionedMap.dataLoss}.
    */
   static async open(location?: string | Level, options: MapOptions = {}): Promise<VersionedMap> {
-    const { sync = true, witness } = options;
-    const database = await openDatabase(location, { sync, witness });
-
+    const database = await openDatabase(location, options);
     const map = new VersionedMap(database, options);
     await map.#engine.start();
     return map;

@@ -37,11 +37,14 @@ export async function checkFormat(directory: string): Promise<{ isNew: boolean }
     throw unsupportedFormatError(directory, `it is not empty and has no ${FORMAT_FILE} file`);
   }
 
-  const version = await readFormatVersion(directory);
+  const content = await readIfExists(join(directory, FORMAT_FILE)).catch((error: unknown) => {
+    throw openFailedError(directory, error);
+  });
+  const version = FORMAT_PATTERN.exec(content?.toString() ?? "")?.[1];
   if (version === undefined) {
     throw unsupportedFormatError(directory, `its ${FORMAT_FILE} file is malformed`);
   }
-  if (version !== FORMAT_VERSION) {
+  if (Number(version) !== FORMAT_VERSION) {
     throw unsupportedFormatError(directory, `it has format version ${version}`);
   }
   return { isNew: false };
@@ -75,17 +78,6 @@ async function listDirectory(directory: string): Promise<string[]> {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") {
       return [];
     }
-    throw openFailedError(directory, error);
-  }
-}
-
-/** Returns undefined if the format file is malformed. */
-async function readFormatVersion(directory: string): Promise<number | undefined> {
-  try {
-    const text = (await readIfExists(join(directory, FORMAT_FILE)))?.toString() ?? "";
-    const match = FORMAT_PATTERN.exec(text);
-    return match === null ? undefined : Number(match[1]);
-  } catch (error) {
     throw openFailedError(directory, error);
   }
 }

@@ -18,39 +18,30 @@ const NAME_PATTERN = new RegExp(`^${NAME_PREFIX}[A-Za-z0-9]{6}$`);
 const MARKER_FILE = "EPHEMERAL";
 
 /** A locked directory whose contents are worthless once its owner is gone. */
-export class TemporaryDirectory {
+export interface TemporaryDirectory {
   readonly path: string;
-  readonly #lock: DirectoryLock;
+  remove(): Promise<void>;
+}
 
-  private constructor(lock: DirectoryLock) {
-    this.#lock = lock;
-    this.path = lock.directory;
-  }
-
-  /** @throws {DndError} `storage-failed` */
-  static async create(parent: string): Promise<TemporaryDirectory> {
-    let lock: DirectoryLock | undefined;
-    try {
-      lock = await lockDirectory(await mkdtemp(join(parent, NAME_PREFIX)));
-      await writeFile(join(lock.directory, MARKER_FILE), lockScope());
-      return new TemporaryDirectory(lock);
-    } catch (cause) {
-      if (lock !== undefined) {
-        await removeLocked(lock);
-      }
-      throw openFailedError(`a temporary store in ${parent}`, cause);
+/** @throws {DndError} `storage-failed` */
+export async function createTemporaryDirectory(parent: string): Promise<TemporaryDirectory> {
+  let lock: DirectoryLock | undefined;
+  try {
+    lock = await lockDirectory(await mkdtemp(join(parent, NAME_PREFIX)));
+    await writeFile(join(lock.directory, MARKER_FILE), lockScope());
+    return { path: lock.directory, remove: removeLocked.bind(undefined, lock) };
+  } catch (cause) {
+    if (lock !== undefined) {
+      await removeLocked(lock);
     }
-  }
-
-  remove(): Promise<void> {
-    return removeLocked(this.#lock);
+    throw openFailedError(`a temporary store in ${parent}`, cause);
   }
 }
 
 /** Removes this user's temporary directories that no longer have an owner. Never rejects. */
 export async function removeAbandonedDirectories(parent: string): Promise<void> {
   // The parent may be writable but not readable, which must not prevent a temporary map. If it is
-  // not writable either, `TemporaryDirectory.create` reports that.
+  // not writable either, `createTemporaryDirectory` reports that.
   const names = await readdir(parent).catch(() => []);
 
   for (const name of names.filter((name) => NAME_PATTERN.test(name))) {

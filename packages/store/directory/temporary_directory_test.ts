@@ -6,7 +6,7 @@ import process from "node:process";
 import { Worker } from "node:worker_threads";
 import { expect } from "chai";
 import { createDirectory, MODULE_URL } from "../_test_utils.ts";
-import { removeAbandonedDirectories, TemporaryDirectory } from "./temporary_directory.ts";
+import { createTemporaryDirectory, removeAbandonedDirectories } from "./temporary_directory.ts";
 
 /** Starts a process with a temporary map in `parent`, and returns a function that kills it. */
 async function startOwner(parent: string): Promise<() => Promise<void>> {
@@ -55,7 +55,7 @@ describe("A temporary directory", () => {
 
     try {
       for (let round = 0; round < 30; round++) {
-        await (await TemporaryDirectory.create(parent)).remove();
+        await (await createTemporaryDirectory(parent)).remove();
       }
     } finally {
       isSweeping = false;
@@ -68,7 +68,7 @@ describe("A temporary directory", () => {
   it("is kept while a process or a thread uses it", async () => {
     const parent = createDirectory();
     const kill = await startOwner(parent);
-    const own = await TemporaryDirectory.create(parent);
+    const own = await createTemporaryDirectory(parent);
 
     const moduleUrl = new URL("./temporary_directory.js", import.meta.url).href;
     const script = `import(${JSON.stringify(moduleUrl)}).then((module) =>

@@ -61,19 +61,12 @@ export class DiskSpace {
     this.#reserveFile = join(directory, RESERVE_FILE);
   }
 
-  /** The last measurement, if it was made a moment ago and showed plenty of space. */
-  get recentAmpleBytes(): number | undefined {
+  /** The last measurement, if it showed plenty of space and is recent enough for its user. */
+  recentAmpleBytes(user: "commit" | "background"): number | undefined {
     const last = this.#lastAmple;
-    const isRecent =
-      last !== undefined && performance.now() - last.measuredAt < MAX_AGE_FOR_COMMIT_MS;
+    const maxAgeMs = user === "commit" ? MAX_AGE_FOR_COMMIT_MS : MAX_AGE_FOR_BACKGROUND_MS;
+    const isRecent = last !== undefined && performance.now() - last.measuredAt < maxAgeMs;
     return isRecent ? last.availableBytes : undefined;
-  }
-
-  /** Whether the last measurement showed plenty of space, and is only a few seconds old. */
-  get wasAmpleLately(): boolean {
-    return (
-      performance.now() - (this.#lastAmple?.measuredAt ?? -Infinity) < MAX_AGE_FOR_BACKGROUND_MS
-    );
   }
 
   recordWrite(bytes: number): void {

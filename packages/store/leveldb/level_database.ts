@@ -19,7 +19,7 @@ import type { TemporaryDirectory } from "../directory/temporary_directory.ts";
 import type { WitnessStorage } from "../model/position.ts";
 import { closedError } from "../store_error.ts";
 import { CompactionScheduler } from "./compaction_scheduler.ts";
-import { assertWritable, compact, type CompactionOptions, flushWriteBuffer } from "./compactor.ts";
+import { assertWritable, compact, flushWriteBuffer } from "./compactor.ts";
 import { DiskSpace } from "./disk_space.ts";
 import {
   AFTER_ALL_ROWS,
@@ -97,11 +97,7 @@ export class LevelDatabase implements Database {
 
     if (location.type === "directory" && level instanceof ClassicLevel) {
       this.#directory = location.directory;
-      this.#diskSpace = new DiskSpace(
-        location.directory.path,
-        sizes,
-        () => level.status === "closed",
-      );
+      this.#diskSpace = new DiskSpace(this.#directory.path, sizes, () => level.status === "closed");
       this.#logTracker = new LogTracker(location.directory, sizes, async () => {
         // The tracker flushes when a cleanup job has deleted the log. Such jobs tend to run when
         // the disk is full, so make room for the new table first.
@@ -228,12 +224,13 @@ export class LevelDatabase implements Database {
     }
     this.#assertOpen();
 
-    const recent = allowsRecent === true ? this.#diskSpace.recentAmpleBytes : undefined;
+    const recent = allowsRecent === true ? this.#diskSpace.recentAmpleBytes("commit") : undefined;
     return recent ?? this.#diskSpace.measure().catch((error: unknown) => this.#fail(error));
   }
 
   async isFull(): Promise<boolean> {
-    return this.#diskSpace?.wasAmpleLately !== true && (await this.availableBytes()) === 0;
+    const recent = this.#diskSpace?.recentAmpleBytes("background");
+    return (recent ?? (await this.availableBytes())) === 0;
   }
 
   async diskUsage(): Promise<number> {
@@ -263,10 +260,7 @@ export class LevelDatabase implements Database {
    *
    * @returns whether the compaction was completed
    */
-  async compact(
-    { pacer, tasks }: WorkContext,
-    { rewriteAll }: Pick<CompactionOptions, "rewriteAll">,
-  ): Promise<boolean> {
+  async compact(work: WorkContext, { rewriteAll }: { rewriteAll: boolean }): Promise<boolean> {
     const level = this.#level;
     if (this.#location.type === "caller-supplied" || !(level instanceof ClassicLevel)) {
       return false;
@@ -276,9 +270,9 @@ export class LevelDatabase implements Database {
       const isComplete = await compact(level as ClassicLevel, {
         rewriteAll,
         sizes: this.#sizes,
-        tasks,
+        tasks: work.tasks,
         availableBytes: () => this.availableBytes(),
-        pauseAfter: (durationMs) => this.#pauseCompaction({ pacer, tasks }, durationMs),
+        pauseAfter: (durationMs) => this.#pauseCompaction(work, durationMs),
         mayContinue: () => this.#canCompact(level as ClassicLevel),
         waitForOpenScans: () => Promise.all(this.#openScans),
       });
@@ -357,8 +351,7 @@ export class LevelDatabase implements Database {
     }
 
     if (this.#directory !== undefined && checkpoint !== undefined) {
-      const { position } = this.witness;
-      await saveCheckpoint(this.#directory.path, position, checkpoint);
+      await saveCheckpoint(this.#directory.path, this.witness.position, checkpoint);
     }
   }
 

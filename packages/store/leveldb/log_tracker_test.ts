@@ -69,7 +69,7 @@ describe("A commit", () => {
     it(`makes no file request besides its batch (nearly full log: ${mayStartNewLog})`, async () => {
       // The passing of time must not make a test of the disk or of its free space due.
       mock.method(performance, "now", () => 0);
-      mock.getter(DiskSpace.prototype, "recentAmpleBytes", () => Infinity);
+      mock.method(DiskSpace.prototype, "recentAmpleBytes", () => Infinity);
       mock.getter(LogTracker.prototype, "mayStartNewLog", () => mayStartNewLog);
       await using map = await VersionedMap.open(createDirectory(), { sync: false });
       await map.set("key", 0);

@@ -5,8 +5,8 @@ import { ClassicLevel } from "classic-level";
 import type { Database } from "../database.ts";
 import { StoreDirectory } from "../directory/store_directory.ts";
 import {
+  createTemporaryDirectory,
   removeAbandonedDirectories,
-  TemporaryDirectory,
 } from "../directory/temporary_directory.ts";
 import type { WitnessStorage } from "../model/position.ts";
 import { inUseError, openFailedError } from "../store_error.ts";
@@ -16,23 +16,17 @@ import { type Sizes, sizesFor } from "./sizes.ts";
 
 export type { Level };
 
-export interface OpenDatabaseOptions {
-  sync: boolean;
-  /** For a caller-supplied database. */
-  witness?: WitnessStorage | undefined;
-}
-
 /**
  * Opens the database in a directory, wraps a caller-supplied one, or creates a temporary one.
  * `VersionedMap.open` documents the arguments and the errors.
  */
 export async function openDatabase(
   location: string | Level | undefined,
-  { sync, witness }: OpenDatabaseOptions,
+  { sync = true, witness }: { sync?: boolean; witness?: WitnessStorage },
 ): Promise<Database> {
   if (location === undefined) {
     await removeAbandonedDirectories(tmpdir());
-    const directory = await TemporaryDirectory.create(tmpdir());
+    const directory = await createTemporaryDirectory(tmpdir());
     const { level, sizes } = await createLevel(directory.path);
     // Temporary data does not outlive the process, so fsync would gain nothing.
     return openOrCleanUp(level, { location: { type: "temporary", directory }, sync: false, sizes });

@@ -114,12 +114,7 @@ export async function* scanSnapshot(
 
   const { maxBytes } = FIRST_PAGE.unknown;
   // The end is inclusive, because a seek beyond the range would read the end of the whole database.
-  const iterator = openIterator(level, {
-    gte,
-    lt: successorOf(lt),
-    highWaterMarkBytes: maxBytes,
-    ...ROW_ENCODING,
-  });
+  const iterator = openRows(level, { gte, lt: successorOf(lt) }, maxBytes);
   try {
     for (let { maxRows } = FIRST_PAGE.unknown; ; maxRows = PAGE_ROWS) {
       const { rows, excess } = await readPage(iterator, { maxRows, maxBytes });
@@ -144,12 +139,7 @@ export async function* scanSnapshot(
 
 /** Yields unchecked pages. The thread pool reads the next one while the caller is busy. */
 async function* scanAhead(level: Level, { gte, lt }: RowRange): AsyncGenerator<Row[]> {
-  const iterator = openIterator(level, {
-    gte,
-    lt,
-    highWaterMarkBytes: READ_AHEAD_BYTES,
-    ...ROW_ENCODING,
-  });
+  const iterator = openRows(level, { gte, lt }, READ_AHEAD_BYTES);
   try {
     let rows = await iterator.nextv(PAGE_ROWS);
     while (rows.length > 0) {
@@ -164,9 +154,12 @@ async function* scanAhead(level: Level, { gte, lt }: RowRange): AsyncGenerator<R
   }
 }
 
+function openRows(level: Level, range: object, highWaterMarkBytes: number): RowIterator {
+  return openIterator(level, { ...range, ...ROW_ENCODING, highWaterMarkBytes });
+}
+
 async function readRange(level: Level, range: object, limits: PageLimits): Promise<Page> {
-  const highWaterMarkBytes = limits.maxBytes;
-  const iterator = openIterator(level, { ...range, ...ROW_ENCODING, highWaterMarkBytes });
+  const iterator = openRows(level, range, limits.maxBytes);
   try {
     return await readPage(iterator, limits);
   } finally {

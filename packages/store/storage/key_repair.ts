@@ -48,7 +48,7 @@ export async function repairKey(key: string, context: KeyRepairContext): Promise
     const isIndexRowMissing = valueContent !== undefined && indexContent === undefined;
     const isValueRowMissing = valueContent === undefined && hasValue(current);
     if ((isIndexRowMissing || isValueRowMissing) && !database.recovery.mayHaveLostRows) {
-      database.recovery.markUnrecoverable();
+      database.recovery.isUnrecoverable = true;
     }
 
     return chooseSurvivor(current, stored);

@@ -225,10 +225,8 @@ export class RecordReader {
    * about 1,000 entries or 1 MiB.
    */
   scanValues(after?: string): AsyncGenerator<Entry[]> {
-    return this.#decodePages(
-      this.#database.scan({ ...valuesAfter(after), extent: "long" }),
-      "entry",
-    );
+    const pages = this.#database.scan({ ...valuesAfter(after), extent: "long" });
+    return this.#decodePages(pages, "entry");
   }
 
   /** Yields the entries of the internal keys, in pages. */

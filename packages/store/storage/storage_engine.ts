@@ -91,19 +91,12 @@ export class StorageEngine {
       },
     });
 
-    const pacing = { ...work, signal: this.#closing.signal };
-    this.#garbageCollector = new GarbageCollector({
-      database,
-      writer: this.writer,
-      clock,
-      ...pacing,
-    });
+    const shared = { ...work, writer: this.writer, clock, signal: this.#closing.signal };
+    this.#garbageCollector = new GarbageCollector({ ...shared, database });
     this.#scrubber = new Scrubber(database, {
+      ...shared,
       reader: this.reader,
-      writer: this.writer,
       keyCounter: this.keyCounter,
-      clock,
-      ...pacing,
       onEarlyExpiry: (key) => {
         this.digestTracker.recordLoss(key, { isIndexRowLost: false });
         events.emit("earlyExpiry", partitionOf(key));

@@ -75,15 +75,11 @@ export class DatabaseRecovery implements Recovery {
   /** Schedules a repair, unless one has already failed to remove the corruption. */
   recordCorruption(): void {
     if (this.mayHaveLostRows) {
-      this.markUnrecoverable();
+      this.isUnrecoverable = true;
     } else {
       // A pending reset takes precedence.
       this.#pendingAction ??= "repair";
     }
-  }
-
-  markUnrecoverable(): void {
-    this.isUnrecoverable = true;
   }
 
   scheduleReset(): void {
