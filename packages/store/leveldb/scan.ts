@@ -77,7 +77,12 @@ export async function* scanPages(
       maxRows = Math.min(4 * rows.length, PAGE_ROWS);
     }
     remaining -= rows.length;
-    gte = end;
+
+    // Callers take the last row for the scan's position, so the next page must include a row that
+    // is written between that row and `end`. A damaged name could lie anywhere.
+    const next = successorOf(rows.at(-1)?.[0] ?? end);
+    const hasGap = end !== lt && sortsBefore(gte, next) && sortsBefore(next, end);
+    gte = hasGap ? next : end;
   }
 }
 

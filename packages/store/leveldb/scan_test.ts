@@ -45,6 +45,20 @@ describe("A scan", () => {
     });
   }
 
+  it("yields a row that is written just after the last row of the previous page", async () => {
+    await using map = await VersionedMap.open();
+    await Promise.all(numberedKeys(1500).map((key) => map.set(key, "value")));
+    const pages: string[][] = [];
+
+    for await (const page of map.reader.scanValues()) {
+      if (pages.push(page.map(({ key }) => key)) === 1) {
+        await map.set(`${page.at(-1)?.key}+`, "value");
+      }
+    }
+
+    expect(pages[1]?.[0]).to.equal(`${pages[0]?.at(-1)}+`);
+  });
+
   it("yields values of very different sizes once each", async () => {
     await using map = await VersionedMap.open();
     const keys = numberedKeys(3000).sort();
