@@ -41,7 +41,7 @@ const RESPONSES = {
     failureTolerance: 0,
     members: [
       { id: "a", name: "db1", issues: [DISK_STALLED], credentials: CREDENTIALS, tasks: [COPY] },
-      { id: "b", name: "db2", issues: [DISK_FULL], credentials: null },
+      { id: "b", name: "db2", issues: [DISK_FULL], credentials: null, tasks: [] },
     ],
   },
 };
