@@ -48,9 +48,11 @@ async function waitUntilBelow(map: VersionedMap, limit: number): Promise<void> {
 }
 
 describe("Background compaction", () => {
-  afterEach(() => mock.restoreAll());
+  afterEach(() => mock.reset());
 
   function manualClock() {
+    // Restoring two stacked mocks would leave the first in place, and freeze later tests.
+    mock.reset();
     let time = 0;
     mock.method(performance, "now", () => time);
     return { skip: (ms: number) => (time += ms) };
