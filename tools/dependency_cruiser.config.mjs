@@ -40,7 +40,7 @@ const FOLDER_LAYERS = {
     ["transfer_progress.ts"],
     ["diagnostics.ts"],
     ["change_feed.ts", "request_limits.ts", "health.ts", "disk_sampler.ts"],
-    ["rebalance/"],
+    ["rebalance/", "horizon/"],
     ["anti_entropy/"],
     ["heartbeat/"],
     ["atomic/"],

@@ -82,6 +82,7 @@ export function describeMemberState({ state, stalled, keyMismatch }: Member): st
  * - `transfer-stalled`: the node has partitions to transfer, and has not advanced for a minute.
  * - `awaiting-replication-factor`: the node has not learned the replication factor yet.
  * - `replacement-blocked`: a member has been down for too long, but replacing it would be unsafe.
+ * - `purge-horizon-held`: a member has kept the cluster from purging tombstones for six hours.
  * - `too-few-members`: the cluster has several members, but fewer than its replication factor.
  * - `clock-skew`: the node's clock differs from the cluster's time, or its time is unconfirmed.
  */
@@ -101,6 +102,7 @@ export const ISSUE_CODES = [
   "peer-slow",
   "peer-unknown",
   "peer-unreachable",
+  "purge-horizon-held",
   "quorum-unavailable",
   "replacement-blocked",
   "clock-skew",

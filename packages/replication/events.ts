@@ -40,8 +40,10 @@ export interface ReplicationEvents {
   sync: [{ peer: Peer; deferredPartitions: number }];
   /** Anti-entropy has stored `count` entries on this node (`pulled`) or on a peer (`pushed`). */
   entriesRepaired: [{ direction: "pulled" | "pushed"; count: number }];
-  /** This node was forgotten, and is rejoining. After too long an absence, it quarantines data. */
-  rejoin: [{ absentMs: number; quarantined?: { count: number; cutoff: number } }];
+  /** This node was forgotten, and is rejoining. */
+  rejoin: [{ absentMs: number }];
+  /** This node has set aside `count` entries from before `cutoff`, which could undo deletes. */
+  quarantine: [{ count: number; cutoff: number }];
   /** Background work has failed and will be retried. Without a `peer`, the cause is local. */
   syncFailure: [{ peer?: Peer; error: Error }];
 }

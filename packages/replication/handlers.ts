@@ -4,6 +4,7 @@ import {
   encode,
   type MessageInput,
   type Messages,
+  type ReplicaStatus,
   type RpcName,
   type RpcResponse,
 } from "@dnd/protocol";
@@ -120,7 +121,8 @@ function foundingOf({ founding }: HandlerContext): FoundingHandlers {
  */
 export function createRpcHandler(context: HandlerContext): RpcHandler {
   return async function handleRpc(name, body, senderId, inBackground = (rest) => rest()) {
-    context.quarantine.checkRpc(name, senderId);
+    const { quarantine } = context;
+    quarantine.checkRpc(name, senderId);
     const request = decodeRequest(name, body);
 
     // TypeScript cannot tell that the request and the handler belong to the same RPC.
@@ -128,20 +130,30 @@ export function createRpcHandler(context: HandlerContext): RpcHandler {
       context: HandlerContext,
       request: unknown,
     ) => Promise<RpcResponse<RpcName>>;
+    const respond = async () => {
+      // Either side may have been removed from the cluster while a paced request was waiting.
+      quarantine.checkRpc(name, senderId);
+      quarantine.checkSource(name, (request as { cleanAtMs?: number }).cleanAtMs);
+
+      // The response states the time from before its read, in case a quarantine ends meanwhile.
+      const { cleanAt } = quarantine;
+      const response = await handler(context, request);
+      const { status } = response as { status?: ReplicaStatus };
+      if (status !== undefined) {
+        status.cleanAtMs = cleanAt;
+      }
+      return encode(`${name}Response`, response);
+    };
+
     const priority = priorityOf(name, request);
     try {
       if (priority === "paced") {
-        const slice = async () => {
-          // Either side may have been removed from the cluster during the wait.
-          context.quarantine.checkRpc(name, senderId);
-          return encode(`${name}Response`, await handler(context, request));
-        };
-        return await inBackground(() => context.pacer.run(slice));
+        return await inBackground(() => context.pacer.run(respond));
       }
       if (priority === "client") {
         context.pacer.recordRequest();
       }
-      return encode(`${name}Response`, await handler(context, request));
+      return await respond();
     } catch (cause) {
       throw isOverload(cause)
         ? new DndError("overloaded", (cause as Error).message, { cause })

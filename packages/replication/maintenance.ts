@@ -12,6 +12,7 @@ import { rebuildFromReplicas } from "./anti_entropy/rebuild.ts";
 import { AntiEntropyScheduler } from "./anti_entropy/scheduler.ts";
 import { RegisterSweeper } from "./atomic/register_sweeper.ts";
 import type { Heartbeats } from "./heartbeat/heartbeats.ts";
+import { PurgeHorizon } from "./horizon/purge_horizon.ts";
 import { displayName } from "./peer.ts";
 import type { NodeContext } from "./peers/context.ts";
 import type { HintDelivery } from "./peers/hint_delivery.ts";
@@ -23,6 +24,7 @@ import { Discovery } from "./rebalance/discovery.ts";
 import { Rebalancer, type RebalancerOptions } from "./rebalance/rebalancer.ts";
 import { ReplacementMonitor, type ReplacementOptions } from "./rebalance/replacement.ts";
 import { waitForDigests } from "./replica/digests.ts";
+import { OUTDATED_MESSAGE, type Quarantine } from "./replica/quarantine.ts";
 import { publicReason } from "./rpc/transport.ts";
 import { TransferProgress } from "./transfer_progress.ts";
 
@@ -42,10 +44,12 @@ interface MaintenanceContext extends NodeContext {
   hintDelivery: HintDelivery;
   heartbeats: Heartbeats;
   reports: ReportTable;
+  quarantine: Quarantine;
 }
 
 export class MaintenanceLoop {
   readonly replacement: ReplacementMonitor;
+  readonly horizon: PurgeHorizon;
   readonly #context: MaintenanceContext;
   readonly #discovery: Discovery;
   readonly #antiEntropy: AntiEntropyScheduler;
@@ -72,6 +76,7 @@ export class MaintenanceLoop {
     this.#rebalancer = new Rebalancer(context, reports, options);
     this.#progress = new TransferProgress(context);
     this.replacement = new ReplacementMonitor(context, heartbeats, replacement);
+    this.horizon = new PurgeHorizon(context, heartbeats);
     this.#sweeper = new RegisterSweeper(context);
     this.#stopPauseDetector = detectPauses(() => {
       context.placement.transition("markLagging", ALL_PARTITIONS);
@@ -123,7 +128,10 @@ export class MaintenanceLoop {
     const peerIds = new Set([...unreachable.map(({ id }) => id), ...blocking]);
 
     const issues = [...peerIds].flatMap((id) => this.#peerIssue(id) ?? []);
-    issues.push(...this.replacement.issues);
+    issues.push(...this.replacement.issues, ...this.horizon.issues);
+    if (this.#context.quarantine.isOutdated) {
+      issues.unshift({ code: "sync-failed", message: OUTDATED_MESSAGE });
+    }
     if (this.#lastCycleError !== undefined) {
       const message = `Anti-entropy failed: ${publicReason(this.#lastCycleError)}`;
       issues.unshift({ code: "sync-failed", message });
@@ -146,6 +154,7 @@ export class MaintenanceLoop {
   wakeUp(): void {
     this.#antiEntropy.membersChanged();
     this.replacement.membersChanged();
+    this.horizon.membersChanged();
     this.#hasWakeUpRequest = true;
     this.#interruptSleep();
   }
@@ -199,6 +208,10 @@ export class MaintenanceLoop {
     if (!placement.hasJoined) {
       return CYCLE_INTERVAL_MS;
     }
+    if (this.#context.quarantine.isOutdated) {
+      await this.#quarantineOutdated(signal);
+      return CYCLE_INTERVAL_MS;
+    }
     await placement.computeAssignment();
     this.#progress.startCycle();
     await this.#rebalancer.startBootstraps();
@@ -207,7 +220,11 @@ export class MaintenanceLoop {
     const canPull = !(await map.disk.isFull());
     await waitForDigests(map);
     const plan = this.#rebalancer.planCycle({ canPull, signal }, this.#hasHeardFromAllPeers);
-    const { sessions, hasBacklog } = await this.#antiEntropy.runCycle(plan);
+    const comparedAt = performance.now();
+    const { sessions, reconciled, hasBacklog } = await this.#antiEntropy.runCycle(plan);
+    for (const [peerId, partitions] of reconciled) {
+      this.horizon.pass?.recordReconciled(peerId, partitions, comparedAt);
+    }
 
     if (this.#discovery.isComplete) {
       this.#serveIsolatedPartitions({ isDiskFull: !canPull });
@@ -224,11 +241,29 @@ export class MaintenanceLoop {
     }
     await this.replacement.replaceOverdueMember(signal);
     await this.replacement.clearOrphanedRegistrations();
+    if (!this.#context.quarantine.isOutdated) {
+      await this.horizon.update(this.#sweeper.sweptUpTo);
+    }
 
     if (hasProgressed) {
       return 0;
     }
     return hasBacklog ? BACKLOG_INTERVAL_MS : CYCLE_INTERVAL_MS;
+  }
+
+  async #quarantineOutdated(signal: AbortSignal): Promise<void> {
+    const { placement, quarantine } = this.#context;
+    // Unless this is saved first, a crash could leave an empty replica that claims to be in sync.
+    if (placement.transition("markOutOfSync", ALL_PARTITIONS)) {
+      await placement.save();
+    }
+
+    // A round of the sweep may have read an old entry, and must not outlast the quarantine.
+    await this.#sweeper.idle();
+    const restorable = this.horizon.findRestorable();
+    if (restorable !== undefined) {
+      await quarantine.moveOutdated(restorable, signal);
+    }
   }
 
   get #hasHeardFromAllPeers(): boolean {

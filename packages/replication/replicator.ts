@@ -58,6 +58,7 @@ import { assessHealth, type ClusterHealth } from "./health.ts";
 import { ClockSync } from "./heartbeat/clock_sync.ts";
 import { Heartbeats } from "./heartbeat/heartbeats.ts";
 import { MaintenanceLoop, type MaintenanceOptions } from "./maintenance.ts";
+import type { Peer } from "./peer.ts";
 import { RpcClient } from "./peers/client.ts";
 import type { NodeContext } from "./peers/context.ts";
 import { HintDelivery } from "./peers/hint_delivery.ts";
@@ -117,7 +118,7 @@ export function createComponents(
   options: Pick<ReplicatorOptions, "map" | "transport"> & QuarantineOptions & WorkContext,
 ): NodeComponents {
   const { map, pacer, tasks, transport } = options;
-  const quarantine = new Quarantine(map, events, options);
+  const quarantine = new Quarantine({ map, placement }, events, options);
   const hints = new HintStore({ placement, events });
   const rpc = new RpcClient({ placement, transport, events, quarantine, hints });
   const changeFeed = new ChangeFeed({ map, placement, rpc });
@@ -259,6 +260,20 @@ export class Replicator {
   /** How many of its assigned partitions this node cannot serve yet. */
   get partitionsBehind(): number {
     return this.#maintenance.partitionsBehind;
+  }
+
+  /**
+   * Tombstones from before this time are purged, in milliseconds since the Unix epoch. In a healthy
+   * cluster it is one to three hours old. Undefined until all members have made their first pass.
+   */
+  get purgeHorizon(): number | undefined {
+    const { time } = this.#context.placement.routingTable.horizon;
+    return time === 0 ? undefined : time;
+  }
+
+  /** The members that were removed automatically, and still hold the purge horizon. */
+  get replacedMembers(): { id: string; name: string }[] {
+    return this.#maintenance.horizon.holds.map(({ memberId, name }) => ({ id: memberId, name }));
   }
 
   /** The cluster's replication factor. Undefined until a new node has learned it. */
@@ -417,9 +432,22 @@ export class Replicator {
    * Replaces this node's placement with the {@linkcode routingTable} of a member, and saves it.
    * Call this before the node announces itself. Its entries stay, and are merged into the cluster.
    *
+   * @param options.isMoving whether the entries come from another cluster, and so cannot be
+   *   outdated in this one. Default: false.
    * @throws {DndError} `invalid-request` if the table exceeds a limit; `storage-failed`
    */
-  async join(table: RoutingTableMessage): Promise<void> {
+  async join(
+    table: RoutingTableMessage,
+    { isMoving = false }: { isMoving?: boolean } = {},
+  ): Promise<void> {
+    const { map } = this.#context;
+    const horizon = table.horizon?.timeMs ?? 0;
+    const isNew = map.cleanAt === 0 && map.size === 0;
+    if ((isNew || isMoving) && map.cleanAt !== horizon) {
+      await map.saveCleanAt(horizon);
+    }
+
+    map.purgeHorizon = 0;
     this.#context.placement.join(table);
     this.#maintenance.clusterChanged();
     this.discoveryStarted();
@@ -448,6 +476,25 @@ export class Replicator {
   async memberRemoved(id: string): Promise<void> {
     this.#context.placement.removeMember(id);
     await this.#saveAndRebalance();
+  }
+
+  /**
+   * Call this before removing a member that no operator has given up. For a week after it went
+   * down, the cluster then keeps the tombstones that it needs to return with its data.
+   *
+   * @throws {DndError} `storage-failed`
+   */
+  holdHorizon(member: Peer): Promise<void> {
+    return this.#maintenance.replacement.holdHorizon(member);
+  }
+
+  /**
+   * Stops keeping tombstones for one of the {@linkcode replacedMembers}. Other ids are ignored.
+   *
+   * @throws {DndError} `storage-failed`
+   */
+  releaseHorizon(memberId: string): Promise<void> {
+    return this.#maintenance.horizon.release(memberId);
   }
 
   /**
@@ -600,7 +647,10 @@ export class Replicator {
     writesTo?: number,
   ): Promise<T> {
     const run = (signal: AbortSignal) =>
-      this.#startupGate.run(() => request(signal), { signal, writesTo });
+      this.#startupGate.run(() => this.#context.quarantine.guard(() => request(signal)), {
+        signal,
+        writesTo,
+      });
 
     // The startup gate and the quorums have no limits of their own on the requests that wait there.
     if (this.#requestsInFlight >= MAX_QUEUED_ITEMS) {

@@ -23,6 +23,8 @@ interface RequestLimits<Name extends RpcName> {
   check?(request: Messages[`${Name}Request`]): void;
 }
 
+const TABLE_SHAPE: MessageShape = { 1: {}, 4: { 2: {} } };
+
 const UPDATE_LIMITS: RequestLimits<"Replicate" | "Repair"> = {
   shape: { 1: { 1: {} } },
   check: ({ update }) => checkCount(update?.entries ?? [], "entries"),
@@ -43,7 +45,7 @@ const BUCKETS_LIMITS: RequestLimits<"ListVersions" | "Count"> = {
 };
 
 const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
-  SyncRoutingTable: { shape: { 1: { 1: {} } } },
+  SyncRoutingTable: { shape: { 1: TABLE_SHAPE } },
   Replicate: UPDATE_LIMITS,
   Repair: UPDATE_LIMITS,
   Read: { check: ({ keys, headerKeys }) => checkCount([...keys, ...headerKeys], "keys") },
@@ -57,7 +59,7 @@ const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
     shape: { 1: { 3: { 1: {}, 2: {} } } },
     check: ({ messages }) => checkCount(messages, "messages"),
   },
-  GetDigests: { ...PARTITIONS_LIMITS, shape: { 2: { 1: {} } } },
+  GetDigests: { ...PARTITIONS_LIMITS, shape: { 2: TABLE_SHAPE } },
   ListVersions: BUCKETS_LIMITS,
   AwaitHints: { check: ({ memberIds }) => checkCount(memberIds, "members", 2) },
   GetStatus: {},

@@ -37,6 +37,7 @@ export {
 export {
   allowsShortTombstone,
   applyExpiry,
+  HOUR_MS,
   isDueForGc,
   isLive,
   stateForUpdate,

@@ -137,6 +137,24 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     return this.#engine.digestTracker.epoch;
   }
 
+  /**
+   * Tombstones from up to this time are purged without waiting for their week of grace. A
+   * replication layer sets it to a full hour, in milliseconds since the Unix epoch, once no replica
+   * has an older value of their keys. It is not saved. Default: 0, for none.
+   */
+  get purgeHorizon(): number {
+    return this.#engine.writer.purgeHorizon;
+  }
+
+  set purgeHorizon(time: number) {
+    this.#engine.writer.purgeHorizon = time;
+  }
+
+  /** The time that {@linkcode saveCleanAt} has last stored, or 0. */
+  get cleanAt(): number {
+    return this.#engine.writer.cleanAt;
+  }
+
   /** Why the digests could not be rebuilt, until one of the map's retries succeeds. */
   get digestsError(): Error | undefined {
     return this.#engine.digestTracker.error;
@@ -267,6 +285,15 @@ export class VersionedMap extends EventEmitter<MapEvents> {
       return { key, decide };
     });
     await this.#engine.writer.applyAllOrThrow(purges);
+  }
+
+  /**
+   * Records up to which time this map is known to have all deletes of the other replicas, in
+   * milliseconds since the Unix epoch. It is stored among the entries, so a restored copy of the
+   * directory has the time that is true of that copy.
+   */
+  saveCleanAt(time: number): Promise<void> {
+    return this.#engine.writer.saveCleanAt(time);
   }
 
   /**

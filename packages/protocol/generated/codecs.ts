@@ -2514,6 +2514,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             ReplicaStatus.prototype.inSyncPartitions = $util.newBuffer([]);
             ReplicaStatus.prototype.routingDigest = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            ReplicaStatus.prototype.cleanAtMs = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ReplicaStatus.prototype, "_cleanAtMs", {
+                get: $util.oneOfGetter($oneOfFields = ["cleanAtMs"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
 
             ReplicaStatus.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -2526,6 +2535,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(10).bytes(message.inSyncPartitions);
                 if (message.routingDigest != null && $Object.hasOwnProperty.call(message, "routingDigest") && (typeof message.routingDigest === "object" ? message.routingDigest.low || message.routingDigest.high : message.routingDigest !== 0))
                     writer.uint32(16).uint64(message.routingDigest);
+                if (message.cleanAtMs != null && $Object.hasOwnProperty.call(message, "cleanAtMs"))
+                    writer.uint32(24).uint64(message.cleanAtMs);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -2577,6 +2588,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.routingDigest;
                             continue;
                         }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            message.cleanAtMs = reader.uint64();
+                            message._cleanAtMs = "cleanAtMs";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -2620,6 +2638,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.routingDigest = object.routingDigest;
                         else if (typeof object.routingDigest === "object")
                             message.routingDigest = new $util.LongBits(object.routingDigest.low >>> 0, object.routingDigest.high >>> 0).toNumber(true);
+                if (object.cleanAtMs != null)
+                    if ($util.Long)
+                        message.cleanAtMs = $util.Long.fromValue(object.cleanAtMs, true);
+                    else if (typeof object.cleanAtMs === "string")
+                        message.cleanAtMs = $parseInt(object.cleanAtMs, 10);
+                    else if (typeof object.cleanAtMs === "number")
+                        message.cleanAtMs = object.cleanAtMs;
+                    else if (typeof object.cleanAtMs === "object")
+                        message.cleanAtMs = new $util.LongBits(object.cleanAtMs.low >>> 0, object.cleanAtMs.high >>> 0).toNumber(true);
                 return message;
             };
 
@@ -2654,6 +2681,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.routingDigest = options.longs === $String ? $String(message.routingDigest) : message.routingDigest;
                     else
                         object.routingDigest = options.longs === $String ? $util.Long.prototype.toString.call(message.routingDigest) : options.longs === $Number ? new $util.LongBits(message.routingDigest.low >>> 0, message.routingDigest.high >>> 0).toNumber(true) : message.routingDigest;
+                if (message.cleanAtMs != null && $Object.hasOwnProperty.call(message, "cleanAtMs"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.cleanAtMs = typeof message.cleanAtMs === "number" ? $BigInt(message.cleanAtMs) : $util.Long.fromBits(message.cleanAtMs.low >>> 0, message.cleanAtMs.high >>> 0, true).toBigInt();
+                    else if (typeof message.cleanAtMs === "number")
+                        object.cleanAtMs = options.longs === $String ? $String(message.cleanAtMs) : message.cleanAtMs;
+                    else
+                        object.cleanAtMs = options.longs === $String ? $util.Long.prototype.toString.call(message.cleanAtMs) : options.longs === $Number ? new $util.LongBits(message.cleanAtMs.low >>> 0, message.cleanAtMs.high >>> 0).toNumber(true) : message.cleanAtMs;
                 return object;
             };
 
@@ -2677,6 +2711,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             RoutingTable.prototype.registrations = $util.emptyArray;
             RoutingTable.prototype.replicationFactor = 0;
             RoutingTable.prototype.replicationFactorVersion = "";
+            RoutingTable.prototype.horizon = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(RoutingTable.prototype, "_horizon", {
+                get: $util.oneOfGetter($oneOfFields = ["horizon"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
 
             RoutingTable.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -2692,6 +2735,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(16).uint32(message.replicationFactor);
                 if (message.replicationFactorVersion != null && $Object.hasOwnProperty.call(message, "replicationFactorVersion") && message.replicationFactorVersion !== "")
                     writer.uint32(26).string(message.replicationFactorVersion);
+                if (message.horizon != null && $Object.hasOwnProperty.call(message, "horizon"))
+                    $root.dnd.v1.PurgeHorizon.encode(message.horizon, writer.uint32(34).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -2751,6 +2796,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.replicationFactorVersion;
                             continue;
                         }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.horizon = $root.dnd.v1.PurgeHorizon.decode(reader, reader.size(), $undefined, _depth + 1, message.horizon);
+                            message._horizon = "horizon";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -2794,6 +2846,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (object.replicationFactorVersion != null)
                     if (typeof object.replicationFactorVersion !== "string" || object.replicationFactorVersion.length)
                         message.replicationFactorVersion = $String(object.replicationFactorVersion);
+                if (object.horizon != null) {
+                    if (!$util.isObject(object.horizon))
+                        throw $TypeError(".dnd.v1.RoutingTable.horizon: object expected");
+                    message.horizon = $root.dnd.v1.PurgeHorizon.fromObject(object.horizon, _depth + 1);
+                }
                 return message;
             };
 
@@ -2820,6 +2877,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.replicationFactor = message.replicationFactor;
                 if (message.replicationFactorVersion != null && $Object.hasOwnProperty.call(message, "replicationFactorVersion"))
                     object.replicationFactorVersion = message.replicationFactorVersion;
+                if (message.horizon != null && $Object.hasOwnProperty.call(message, "horizon"))
+                    object.horizon = $root.dnd.v1.PurgeHorizon.toObject(message.horizon, options, _depth + 1);
                 return object;
             };
 
@@ -2828,6 +2887,357 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             return RoutingTable;
+        })();
+
+        v1.PurgeHorizon = (function() {
+
+            const PurgeHorizon = function (properties) {
+                this.holds = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            PurgeHorizon.prototype.timeMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            PurgeHorizon.prototype.holds = $util.emptyArray;
+
+            PurgeHorizon.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.timeMs != null && $Object.hasOwnProperty.call(message, "timeMs") && (typeof message.timeMs === "object" ? message.timeMs.low || message.timeMs.high : message.timeMs !== 0))
+                    writer.uint32(8).uint64(message.timeMs);
+                if (message.holds != null && message.holds.length)
+                    for (let i = 0; i < message.holds.length; ++i)
+                        $root.dnd.v1.HorizonHold.encode(message.holds[i], writer.uint32(18).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            PurgeHorizon.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.PurgeHorizon();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.timeMs = value;
+                            else
+                                delete message.timeMs;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.holds && message.holds.length))
+                                message.holds = [];
+                            message.holds.push($root.dnd.v1.HorizonHold.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            PurgeHorizon.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.PurgeHorizon)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.PurgeHorizon: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.PurgeHorizon();
+                if (object.timeMs != null)
+                    if (typeof object.timeMs === "object" ? object.timeMs.low || object.timeMs.high : $Number(object.timeMs) !== 0)
+                        if ($util.Long)
+                            message.timeMs = $util.Long.fromValue(object.timeMs, true);
+                        else if (typeof object.timeMs === "string")
+                            message.timeMs = $parseInt(object.timeMs, 10);
+                        else if (typeof object.timeMs === "number")
+                            message.timeMs = object.timeMs;
+                        else if (typeof object.timeMs === "object")
+                            message.timeMs = new $util.LongBits(object.timeMs.low >>> 0, object.timeMs.high >>> 0).toNumber(true);
+                if (object.holds) {
+                    if (!$Array.isArray(object.holds))
+                        throw $TypeError(".dnd.v1.PurgeHorizon.holds: array expected");
+                    message.holds = $Array(object.holds.length);
+                    for (let i = 0; i < object.holds.length; ++i) {
+                        if (!$util.isObject(object.holds[i]))
+                            throw $TypeError(".dnd.v1.PurgeHorizon.holds: object expected");
+                        message.holds[i] = $root.dnd.v1.HorizonHold.fromObject(object.holds[i], _depth + 1);
+                    }
+                }
+                return message;
+            };
+
+            PurgeHorizon.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.holds = [];
+                if (options.defaults)
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.timeMs = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.timeMs = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                if (message.timeMs != null && $Object.hasOwnProperty.call(message, "timeMs"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.timeMs = typeof message.timeMs === "number" ? $BigInt(message.timeMs) : $util.Long.fromBits(message.timeMs.low >>> 0, message.timeMs.high >>> 0, true).toBigInt();
+                    else if (typeof message.timeMs === "number")
+                        object.timeMs = options.longs === $String ? $String(message.timeMs) : message.timeMs;
+                    else
+                        object.timeMs = options.longs === $String ? $util.Long.prototype.toString.call(message.timeMs) : options.longs === $Number ? new $util.LongBits(message.timeMs.low >>> 0, message.timeMs.high >>> 0).toNumber(true) : message.timeMs;
+                if (message.holds && message.holds.length) {
+                    object.holds = $Array(message.holds.length);
+                    for (let j = 0; j < message.holds.length; ++j)
+                        object.holds[j] = $root.dnd.v1.HorizonHold.toObject(message.holds[j], options, _depth + 1);
+                }
+                return object;
+            };
+
+            PurgeHorizon.prototype.toJSON = function() {
+                return PurgeHorizon.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return PurgeHorizon;
+        })();
+
+        v1.HorizonHold = (function() {
+
+            const HorizonHold = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            HorizonHold.prototype.memberId = "";
+            HorizonHold.prototype.name = "";
+            HorizonHold.prototype.sinceMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            HorizonHold.prototype.isReleased = false;
+
+            HorizonHold.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.memberId != null && $Object.hasOwnProperty.call(message, "memberId") && message.memberId !== "")
+                    writer.uint32(10).string(message.memberId);
+                if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+                    writer.uint32(18).string(message.name);
+                if (message.sinceMs != null && $Object.hasOwnProperty.call(message, "sinceMs") && (typeof message.sinceMs === "object" ? message.sinceMs.low || message.sinceMs.high : message.sinceMs !== 0))
+                    writer.uint32(24).uint64(message.sinceMs);
+                if (message.isReleased != null && $Object.hasOwnProperty.call(message, "isReleased") && message.isReleased !== false)
+                    writer.uint32(32).bool(message.isReleased);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            HorizonHold.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.dnd.v1.HorizonHold();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.memberId = value;
+                            else
+                                delete message.memberId;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.name = value;
+                            else
+                                delete message.name;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.sinceMs = value;
+                            else
+                                delete message.sinceMs;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isReleased = value;
+                            else
+                                delete message.isReleased;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            HorizonHold.fromObject = function (object, _depth) {
+                if (object instanceof $root.dnd.v1.HorizonHold)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".dnd.v1.HorizonHold: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.dnd.v1.HorizonHold();
+                if (object.memberId != null)
+                    if (typeof object.memberId !== "string" || object.memberId.length)
+                        message.memberId = $String(object.memberId);
+                if (object.name != null)
+                    if (typeof object.name !== "string" || object.name.length)
+                        message.name = $String(object.name);
+                if (object.sinceMs != null)
+                    if (typeof object.sinceMs === "object" ? object.sinceMs.low || object.sinceMs.high : $Number(object.sinceMs) !== 0)
+                        if ($util.Long)
+                            message.sinceMs = $util.Long.fromValue(object.sinceMs, true);
+                        else if (typeof object.sinceMs === "string")
+                            message.sinceMs = $parseInt(object.sinceMs, 10);
+                        else if (typeof object.sinceMs === "number")
+                            message.sinceMs = object.sinceMs;
+                        else if (typeof object.sinceMs === "object")
+                            message.sinceMs = new $util.LongBits(object.sinceMs.low >>> 0, object.sinceMs.high >>> 0).toNumber(true);
+                if (object.isReleased != null)
+                    if (object.isReleased)
+                        message.isReleased = $Boolean(object.isReleased);
+                return message;
+            };
+
+            HorizonHold.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    object.memberId = "";
+                    object.name = "";
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.sinceMs = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.sinceMs = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    object.isReleased = false;
+                }
+                if (message.memberId != null && $Object.hasOwnProperty.call(message, "memberId"))
+                    object.memberId = message.memberId;
+                if (message.name != null && $Object.hasOwnProperty.call(message, "name"))
+                    object.name = message.name;
+                if (message.sinceMs != null && $Object.hasOwnProperty.call(message, "sinceMs"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.sinceMs = typeof message.sinceMs === "number" ? $BigInt(message.sinceMs) : $util.Long.fromBits(message.sinceMs.low >>> 0, message.sinceMs.high >>> 0, true).toBigInt();
+                    else if (typeof message.sinceMs === "number")
+                        object.sinceMs = options.longs === $String ? $String(message.sinceMs) : message.sinceMs;
+                    else
+                        object.sinceMs = options.longs === $String ? $util.Long.prototype.toString.call(message.sinceMs) : options.longs === $Number ? new $util.LongBits(message.sinceMs.low >>> 0, message.sinceMs.high >>> 0).toNumber(true) : message.sinceMs;
+                if (message.isReleased != null && $Object.hasOwnProperty.call(message, "isReleased"))
+                    object.isReleased = message.isReleased;
+                return object;
+            };
+
+            HorizonHold.prototype.toJSON = function() {
+                return HorizonHold.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return HorizonHold;
         })();
 
         v1.Registration = (function() {
@@ -3267,6 +3677,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReplicateRequest.prototype.update = null;
             ReplicateRequest.prototype.routingDigest = null;
             ReplicateRequest.prototype.priority = null;
+            ReplicateRequest.prototype.cleanAtMs = null;
 
             let $oneOfFields;
 
@@ -3288,6 +3699,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 set: $util.oneOfSetter($oneOfFields)
             });
 
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(ReplicateRequest.prototype, "_cleanAtMs", {
+                get: $util.oneOfGetter($oneOfFields = ["cleanAtMs"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
             ReplicateRequest.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -3301,6 +3718,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(16).uint64(message.routingDigest);
                 if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
                     writer.uint32(34).string(message.priority);
+                if (message.cleanAtMs != null && $Object.hasOwnProperty.call(message, "cleanAtMs"))
+                    writer.uint32(40).uint64(message.cleanAtMs);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3355,6 +3774,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._priority = "priority";
                             continue;
                         }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            message.cleanAtMs = reader.uint64();
+                            message._cleanAtMs = "cleanAtMs";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -3398,6 +3824,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.routingDigest = new $util.LongBits(object.routingDigest.low >>> 0, object.routingDigest.high >>> 0).toNumber(true);
                 if (object.priority != null)
                     message.priority = $String(object.priority);
+                if (object.cleanAtMs != null)
+                    if ($util.Long)
+                        message.cleanAtMs = $util.Long.fromValue(object.cleanAtMs, true);
+                    else if (typeof object.cleanAtMs === "string")
+                        message.cleanAtMs = $parseInt(object.cleanAtMs, 10);
+                    else if (typeof object.cleanAtMs === "number")
+                        message.cleanAtMs = object.cleanAtMs;
+                    else if (typeof object.cleanAtMs === "object")
+                        message.cleanAtMs = new $util.LongBits(object.cleanAtMs.low >>> 0, object.cleanAtMs.high >>> 0).toNumber(true);
                 return message;
             };
 
@@ -3420,6 +3855,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         object.routingDigest = options.longs === $String ? $util.Long.prototype.toString.call(message.routingDigest) : options.longs === $Number ? new $util.LongBits(message.routingDigest.low >>> 0, message.routingDigest.high >>> 0).toNumber(true) : message.routingDigest;
                 if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
                     object.priority = message.priority;
+                if (message.cleanAtMs != null && $Object.hasOwnProperty.call(message, "cleanAtMs"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.cleanAtMs = typeof message.cleanAtMs === "number" ? $BigInt(message.cleanAtMs) : $util.Long.fromBits(message.cleanAtMs.low >>> 0, message.cleanAtMs.high >>> 0, true).toBigInt();
+                    else if (typeof message.cleanAtMs === "number")
+                        object.cleanAtMs = options.longs === $String ? $String(message.cleanAtMs) : message.cleanAtMs;
+                    else
+                        object.cleanAtMs = options.longs === $String ? $util.Long.prototype.toString.call(message.cleanAtMs) : options.longs === $Number ? new $util.LongBits(message.cleanAtMs.low >>> 0, message.cleanAtMs.high >>> 0).toNumber(true) : message.cleanAtMs;
                 return object;
             };
 
@@ -3678,6 +4120,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             RepairRequest.prototype.update = null;
             RepairRequest.prototype.priority = null;
+            RepairRequest.prototype.cleanAtMs = null;
 
             let $oneOfFields;
 
@@ -3693,6 +4136,12 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 set: $util.oneOfSetter($oneOfFields)
             });
 
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(RepairRequest.prototype, "_cleanAtMs", {
+                get: $util.oneOfGetter($oneOfFields = ["cleanAtMs"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
             RepairRequest.encode = function (message, writer, _depth) {
                 if (!writer)
                     writer = $Writer.create();
@@ -3704,6 +4153,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     $root.dnd.v1.Update.encode(message.update, writer.uint32(10).fork(), _depth + 1).ldelim();
                 if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
                     writer.uint32(26).string(message.priority);
+                if (message.cleanAtMs != null && $Object.hasOwnProperty.call(message, "cleanAtMs"))
+                    writer.uint32(32).uint64(message.cleanAtMs);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3751,6 +4202,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._priority = "priority";
                             continue;
                         }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            message.cleanAtMs = reader.uint64();
+                            message._cleanAtMs = "cleanAtMs";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -3785,6 +4243,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 }
                 if (object.priority != null)
                     message.priority = $String(object.priority);
+                if (object.cleanAtMs != null)
+                    if ($util.Long)
+                        message.cleanAtMs = $util.Long.fromValue(object.cleanAtMs, true);
+                    else if (typeof object.cleanAtMs === "string")
+                        message.cleanAtMs = $parseInt(object.cleanAtMs, 10);
+                    else if (typeof object.cleanAtMs === "number")
+                        message.cleanAtMs = object.cleanAtMs;
+                    else if (typeof object.cleanAtMs === "object")
+                        message.cleanAtMs = new $util.LongBits(object.cleanAtMs.low >>> 0, object.cleanAtMs.high >>> 0).toNumber(true);
                 return message;
             };
 
@@ -3800,6 +4267,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.update = $root.dnd.v1.Update.toObject(message.update, options, _depth + 1);
                 if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
                     object.priority = message.priority;
+                if (message.cleanAtMs != null && $Object.hasOwnProperty.call(message, "cleanAtMs"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.cleanAtMs = typeof message.cleanAtMs === "number" ? $BigInt(message.cleanAtMs) : $util.Long.fromBits(message.cleanAtMs.low >>> 0, message.cleanAtMs.high >>> 0, true).toBigInt();
+                    else if (typeof message.cleanAtMs === "number")
+                        object.cleanAtMs = options.longs === $String ? $String(message.cleanAtMs) : message.cleanAtMs;
+                    else
+                        object.cleanAtMs = options.longs === $String ? $util.Long.prototype.toString.call(message.cleanAtMs) : options.longs === $Number ? new $util.LongBits(message.cleanAtMs.low >>> 0, message.cleanAtMs.high >>> 0).toNumber(true) : message.cleanAtMs;
                 return object;
             };
 
@@ -7181,6 +7655,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             };
 
             PaxosRequest.prototype.messages = $util.emptyArray;
+            PaxosRequest.prototype.cleanAtMs = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(PaxosRequest.prototype, "_cleanAtMs", {
+                get: $util.oneOfGetter($oneOfFields = ["cleanAtMs"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
 
             PaxosRequest.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -7192,6 +7675,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (message.messages != null && message.messages.length)
                     for (let i = 0; i < message.messages.length; ++i)
                         $root.dnd.v1.PaxosMessage.encode(message.messages[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.cleanAtMs != null && $Object.hasOwnProperty.call(message, "cleanAtMs"))
+                    writer.uint32(16).uint64(message.cleanAtMs);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -7233,6 +7718,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.messages.push($root.dnd.v1.PaxosMessage.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            message.cleanAtMs = reader.uint64();
+                            message._cleanAtMs = "cleanAtMs";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -7270,6 +7762,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.messages[i] = $root.dnd.v1.PaxosMessage.fromObject(object.messages[i], _depth + 1);
                     }
                 }
+                if (object.cleanAtMs != null)
+                    if ($util.Long)
+                        message.cleanAtMs = $util.Long.fromValue(object.cleanAtMs, true);
+                    else if (typeof object.cleanAtMs === "string")
+                        message.cleanAtMs = $parseInt(object.cleanAtMs, 10);
+                    else if (typeof object.cleanAtMs === "number")
+                        message.cleanAtMs = object.cleanAtMs;
+                    else if (typeof object.cleanAtMs === "object")
+                        message.cleanAtMs = new $util.LongBits(object.cleanAtMs.low >>> 0, object.cleanAtMs.high >>> 0).toNumber(true);
                 return message;
             };
 
@@ -7288,6 +7789,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let j = 0; j < message.messages.length; ++j)
                         object.messages[j] = $root.dnd.v1.PaxosMessage.toObject(message.messages[j], options, _depth + 1);
                 }
+                if (message.cleanAtMs != null && $Object.hasOwnProperty.call(message, "cleanAtMs"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.cleanAtMs = typeof message.cleanAtMs === "number" ? $BigInt(message.cleanAtMs) : $util.Long.fromBits(message.cleanAtMs.low >>> 0, message.cleanAtMs.high >>> 0, true).toBigInt();
+                    else if (typeof message.cleanAtMs === "number")
+                        object.cleanAtMs = options.longs === $String ? $String(message.cleanAtMs) : message.cleanAtMs;
+                    else
+                        object.cleanAtMs = options.longs === $String ? $util.Long.prototype.toString.call(message.cleanAtMs) : options.longs === $Number ? new $util.LongBits(message.cleanAtMs.low >>> 0, message.cleanAtMs.high >>> 0).toNumber(true) : message.cleanAtMs;
                 return object;
             };
 

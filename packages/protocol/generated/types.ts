@@ -936,6 +936,12 @@ export declare namespace dnd {
              * the response.
              */
             routingDigest: number;
+
+            /**
+             * The full hour after which the replica's last pass began, in Unix milliseconds, or 0. If that
+             * precedes the purge horizon, its entries must not be used; see "Purge horizon" in SPEC.md.
+             */
+            cleanAtMs: (number|null);
         }
 
         namespace ReplicaStatus {
@@ -952,6 +958,12 @@ export declare namespace dnd {
                  * the response.
                  */
                 routingDigest?: number;
+
+                /**
+                 * The full hour after which the replica's last pass began, in Unix milliseconds, or 0. If that
+                 * precedes the purge horizon, its entries must not be used; see "Purge horizon" in SPEC.md.
+                 */
+                cleanAtMs?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -998,6 +1010,9 @@ export declare namespace dnd {
              * Empty if the replication factor has not been decided yet.
              */
             replicationFactorVersion: string;
+
+            /** Which tombstones no member needs any more. */
+            horizon: (dnd.v1.PurgeHorizon|null);
         }
 
         namespace RoutingTable {
@@ -1021,12 +1036,117 @@ export declare namespace dnd {
                  */
                 replicationFactorVersion?: string;
 
+                /** Which tombstones no member needs any more. */
+                horizon?: (dnd.v1.PurgeHorizon.$Properties|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a RoutingTable. */
             type $Shape = dnd.v1.RoutingTable.$Properties;
+        }
+
+        /**
+         * Properties of a PurgeHorizon.
+         * @deprecated Use dnd.v1.PurgeHorizon.$Properties instead.
+         */
+        interface IPurgeHorizon extends dnd.v1.PurgeHorizon.$Properties {
+        }
+
+        /** See "Purge horizon" in SPEC.md. */
+        class PurgeHorizon {
+
+            /**
+             * Constructs a new PurgeHorizon.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.PurgeHorizon.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** A full hour in Unix milliseconds, or 0 if there is no horizon yet. The later one wins. */
+            timeMs: number;
+
+            /** At most 256, and one for each member. */
+            holds: dnd.v1.HorizonHold[];
+        }
+
+        namespace PurgeHorizon {
+
+            /** Properties of a PurgeHorizon. */
+            interface $Properties {
+
+                /** A full hour in Unix milliseconds, or 0 if there is no horizon yet. The later one wins. */
+                timeMs?: number;
+
+                /** At most 256, and one for each member. */
+                holds?: dnd.v1.HorizonHold.$Properties[];
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PurgeHorizon. */
+            type $Shape = dnd.v1.PurgeHorizon.$Properties;
+        }
+
+        /**
+         * Properties of a HorizonHold.
+         * @deprecated Use dnd.v1.HorizonHold.$Properties instead.
+         */
+        interface IHorizonHold extends dnd.v1.HorizonHold.$Properties {
+        }
+
+        /** Keeps the purge horizon from passing a member that was removed automatically, and may return. */
+        class HorizonHold {
+
+            /**
+             * Constructs a new HorizonHold.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: dnd.v1.HorizonHold.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** The id of the member. */
+            memberId: string;
+
+            /** Its name. A successor with this name releases the hold. */
+            name: string;
+
+            /** When it went down, in Unix milliseconds. Of two holds of a member, the later one wins. */
+            sinceMs: number;
+
+            /** Whether the hold has ended. Of two holds with the same time, the released one wins. */
+            isReleased: boolean;
+        }
+
+        namespace HorizonHold {
+
+            /** Properties of a HorizonHold. */
+            interface $Properties {
+
+                /** The id of the member. */
+                memberId?: string;
+
+                /** Its name. A successor with this name releases the hold. */
+                name?: string;
+
+                /** When it went down, in Unix milliseconds. Of two holds of a member, the later one wins. */
+                sinceMs?: number;
+
+                /** Whether the hold has ended. Of two holds with the same time, the released one wins. */
+                isReleased?: boolean;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a HorizonHold. */
+            type $Shape = dnd.v1.HorizonHold.$Properties;
         }
 
         /**
@@ -1191,6 +1311,9 @@ export declare namespace dnd {
 
             /** See "Priorities" in SPEC.md. Default: `client`. */
             priority: (string|null);
+
+            /** The caller's ReplicaStatus.clean_at_ms. A tool, which has no store, leaves it out. */
+            cleanAtMs: (number|null);
         }
 
         namespace ReplicateRequest {
@@ -1206,6 +1329,9 @@ export declare namespace dnd {
 
                 /** See "Priorities" in SPEC.md. Default: `client`. */
                 priority?: (string|null);
+
+                /** The caller's ReplicaStatus.clean_at_ms. A tool, which has no store, leaves it out. */
+                cleanAtMs?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1308,6 +1434,9 @@ export declare namespace dnd {
 
             /** See "Priorities" in SPEC.md. Default: `paced`. */
             priority: (string|null);
+
+            /** The caller's ReplicaStatus.clean_at_ms. A tool, which has no store, leaves it out. */
+            cleanAtMs: (number|null);
         }
 
         namespace RepairRequest {
@@ -1320,6 +1449,9 @@ export declare namespace dnd {
 
                 /** See "Priorities" in SPEC.md. Default: `paced`. */
                 priority?: (string|null);
+
+                /** The caller's ReplicaStatus.clean_at_ms. A tool, which has no store, leaves it out. */
+                cleanAtMs?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2411,6 +2543,9 @@ export declare namespace dnd {
 
             /** The messages, which are independent of each other. */
             messages: dnd.v1.PaxosMessage[];
+
+            /** The caller's ReplicaStatus.clean_at_ms. A tool, which has no store, leaves it out. */
+            cleanAtMs: (number|null);
         }
 
         namespace PaxosRequest {
@@ -2420,6 +2555,9 @@ export declare namespace dnd {
 
                 /** The messages, which are independent of each other. */
                 messages?: dnd.v1.PaxosMessage.$Properties[];
+
+                /** The caller's ReplicaStatus.clean_at_ms. A tool, which has no store, leaves it out. */
+                cleanAtMs?: (number|null);
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -2787,7 +2925,7 @@ export declare namespace dnd {
             /** About how many keys have a value in the receiver's in-sync partitions. */
             keyCount: number;
 
-            /** Whether the digests may differ only because the receiver is removing obsolete registers. */
+            /** Whether the digests may differ only because the receiver is removing registers or tombstones. */
             isSweeping: boolean;
         }
 
@@ -2811,7 +2949,7 @@ export declare namespace dnd {
                 /** About how many keys have a value in the receiver's in-sync partitions. */
                 keyCount?: number;
 
-                /** Whether the digests may differ only because the receiver is removing obsolete registers. */
+                /** Whether the digests may differ only because the receiver is removing registers or tombstones. */
                 isSweeping?: boolean;
 
                 /** Unknown fields preserved while decoding when enabled */

@@ -90,6 +90,8 @@ export interface CyclePlan<T extends TransferSessions = TransferSessions> {
 export interface CycleResult {
   /** The results of the sessions that succeeded, by peer id. */
   sessions: Map<string, SyncResult>;
+  /** The partitions in which this node now has all that each peer had when its session began. */
+  reconciled: Map<string, number[]>;
   /** Whether partitions that are due for repair were left to the next cycle. */
   hasBacklog: boolean;
 }
@@ -153,7 +155,11 @@ export class AntiEntropyScheduler {
   async runCycle(plan: CyclePlan): Promise<CycleResult> {
     const { map, placement } = this.#context;
     if (map.digests === undefined) {
-      return { sessions: new Map(), hasBacklog: map.digestsError === undefined };
+      return {
+        sessions: new Map(),
+        reconciled: new Map(),
+        hasBacklog: map.digestsError === undefined,
+      };
     }
 
     const routinePeerId = this.#chooseRoutinePeer()?.id;
@@ -163,6 +169,7 @@ export class AntiEntropyScheduler {
     const cycle: Cycle = {
       ...plan,
       sessions: new Map(),
+      reconciled: new Map(),
       hasBacklog: false,
       shared: { admitted: new Set(), cost: 0, lock: pLimit(1), hints: this.#hintDelivery },
       routinePeerId,
@@ -238,8 +245,12 @@ export class AntiEntropyScheduler {
 
     const caughtUp: number[] = [];
     const deferred: number[] = [];
+    const reconciled: number[] = [];
     result.outcomes.forEach((outcome, partition) => {
       const hasPulled = isSettled(outcome) && partitions.get(partition)?.mode !== "push";
+      if (hasPulled || outcome.status === "identical") {
+        reconciled.push(partition);
+      }
       // If this node has missed a write since the session began, as when its disk stalls, the
       // digests that the session compared do not include that write. The partition keeps lagging.
       if (hasPulled && outcome.isPeerInSync && !placement.hasMissedSince(partition, startedAt)) {
@@ -258,6 +269,7 @@ export class AntiEntropyScheduler {
     delete state.lastError;
     scheduleRepairs(state, result);
     cycle.sessions.set(peer.id, result);
+    cycle.reconciled.set(peer.id, reconciled);
     cycle.hasBacklog ||= backlog.length > 0;
     if (peer.id === cycle.routinePeerId) {
       state.mayDiffer = deferred.some((partition) => isDue(state, partition));
@@ -293,7 +305,7 @@ export class AntiEntropyScheduler {
   }
 
   /** A heartbeat that finds no difference counts as a session. */
-  #recordHeartbeat({ peer, isIdentical, sharesPartitions }: HeartbeatResult): void {
+  #recordHeartbeat({ peer, isIdentical, shared }: HeartbeatResult): void {
     const state = this.#stateOf(peer);
     state.hasResponded = true;
     state.mayDiffer = !isIdentical;
@@ -307,7 +319,7 @@ export class AntiEntropyScheduler {
     forgetMismatches(state, [...state.repairDueAt.keys()], performance.now());
     // Peers without a shared partition always look identical. Reporting that as a successful sync
     // would hide that the sessions with the other peers fail.
-    if (sharesPartitions) {
+    if (!shared.isEmpty) {
       this.#context.events.emit("sync", { peer, deferredPartitions: 0 });
     }
   }

@@ -31,12 +31,14 @@ interface Times {
   confirmedTime: number;
   /** Ballots from before this time have expired. */
   expiryHorizon: number;
+  /** Default: none. */
+  purgeHorizon?: number;
 }
 
 /** @param votes at least one */
 export function findCurrentState(
   votes: readonly Pick<Vote, "entry" | "accepted" | "acceptedBallot">[],
-  { confirmedTime, expiryHorizon }: Times,
+  { confirmedTime, expiryHorizon, purgeHorizon }: Times,
 ): CurrentState {
   const newest = newestRecord(votes.map(({ entry }) => ({ record: entry })));
   const isPartial = newest !== undefined && votes.some(({ entry }) => supersedes(newest, entry));
@@ -49,7 +51,8 @@ export function findCurrentState(
   // A tombstone that is due for purging counts as purged. A replica that has been away may still
   // have it, although the others have purged it and may have purged later writes too.
   const isPurged =
-    newest === undefined || isDueForGc(applyExpiry(newest, confirmedTime), confirmedTime);
+    newest === undefined ||
+    isDueForGc(applyExpiry(newest, confirmedTime), confirmedTime, purgeHorizon);
   const hasLostBase = hasStoredBase && isPurged && versionTime(acceptedBallot) < expiryHorizon;
 
   if (proposed !== undefined && !isCovered(proposed, newest)) {

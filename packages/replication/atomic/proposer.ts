@@ -41,6 +41,7 @@ import { commitToQuorum } from "../coordinator/replicate.ts";
 import { countAcks } from "../coordinator/write.ts";
 import type { NodeContext } from "../peers/context.ts";
 import { BALLOT_LIFETIME_MS, expiryHorizon } from "../replica/registers.ts";
+import { purgeHorizonOf } from "../replica/replica.ts";
 import { Ballots } from "./ballots.ts";
 import { findCurrentState } from "./current_state.ts";
 import {
@@ -88,7 +89,11 @@ export async function propose(
     if (await ballots.backOffIfOutbid(votes)) {
       continue;
     }
-    const times = { confirmedTime: map.clock.confirmed(), expiryHorizon: expiryHorizon(map) };
+    const times = {
+      confirmedTime: map.clock.confirmed(),
+      expiryHorizon: expiryHorizon(map),
+      purgeHorizon: purgeHorizonOf(context),
+    };
     const current = findCurrentState(votes, times);
     const { kind, attempts, hasStoredBase, partialWrite } = current;
     const writeBack = async () =>

@@ -5,6 +5,7 @@
 // and a later sweep removes the registers of that round.
 import { SLICE_ENTRIES, withTimeout } from "@dnd/async";
 import { type Entry, ownerOf } from "@dnd/protocol";
+import { versionTime } from "@dnd/store/replica";
 import pLimit from "p-limit";
 import type { NodeContext } from "../peers/context.ts";
 import { RPC_TIMEOUT_MS } from "../peers/peer_channel.ts";
@@ -15,6 +16,8 @@ import { propose } from "./proposer.ts";
 const CONCURRENCY = 16;
 
 export class RegisterSweeper {
+  /** The last complete sweep has left no register from before this time. */
+  sweptUpTo = 0;
   readonly #context: NodeContext;
   #sweptHorizon = 0;
   /** How many registers the last sweep has seen, as an estimate for the next. */
@@ -46,20 +49,28 @@ export class RegisterSweeper {
     const paced = <T>(slice: () => Promise<T>) =>
       pacer.run(slice, { signal, overdueMs: performance.now() - task.startedAt });
 
+    let oldestLeft = map.clock.confirmed();
+    const recordLeft = ({ version }: Entry) => {
+      oldestLeft = Math.min(oldestLeft, versionTime(version));
+    };
+
     try {
       const pages = map.reader.scanInternalEntries();
       const nextPage = () => paced(() => pages.next());
       for (let page = await nextPage(); !page.done; page = await nextPage()) {
         const expired = page.value.filter(({ version }) => hasExpired(map, version));
+        page.value.filter(({ version }) => !hasExpired(map, version)).forEach(recordLeft);
         while (expired.length > 0) {
           const unfinished = await paced(() =>
             this.#purgeObsolete(expired.splice(0, SLICE_ENTRIES)),
           );
+          unfinished.forEach(recordLeft);
           await limit.map(unfinished, ({ key }) => this.#finish(key, signal));
         }
         task.advance(page.value.length);
       }
       this.#lastCount = task.done;
+      this.sweptUpTo = oldestLeft;
     } catch (error) {
       if (!signal.aborted) {
         events.emit("syncFailure", { error: error as Error });

@@ -10,6 +10,7 @@ import type { Messages, RpcResponse } from "@dnd/protocol";
 import type { Peer } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
 import type { HintDelivery } from "../peers/hint_delivery.ts";
+import { inSyncPartitionsOf } from "../peers/peer_channel.ts";
 import type { MemberReplicas } from "../peers/peer_status.ts";
 import type { ReportTable } from "../peers/report_table.ts";
 import { PartitionSet } from "../placement/partition_set.ts";
@@ -26,8 +27,12 @@ export interface HeartbeatResult {
   timeMs: number;
   /** Whether the partitions for which both members accept writes had the same entries. */
   isIdentical: boolean;
-  /** Whether there are any such partitions. */
-  sharesPartitions: boolean;
+  /** Those partitions. */
+  shared: PartitionSet;
+  /** The partitions for which the peer is in sync. */
+  inSync: PartitionSet;
+  /** The hour of the peer's last pass, or 0. */
+  cleanAt: number;
 }
 
 interface HeartbeatEvents {
@@ -174,7 +179,9 @@ export class Heartbeats extends EventEmitter<HeartbeatEvents> {
       sentAt,
       timeMs: response.timeMs,
       isIdentical: isSameDigest || shared.isEmpty,
-      sharesPartitions: !shared.isEmpty,
+      shared,
+      inSync: inSyncPartitionsOf(response),
+      cleanAt: response.status?.cleanAtMs ?? 0,
     });
   }
 

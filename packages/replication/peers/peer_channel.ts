@@ -191,8 +191,11 @@ export class PeerChannel {
     timeoutMs: number = RPC_TIMEOUT_MS,
   ): Promise<RpcResponse<Name>> {
     const isPaced = priorityOf(name, request) === "paced";
+    const { placement, quarantine } = this.#node;
+    // Only the requests that carry entries have this field.
+    const message = Object.assign({ cleanAtMs: quarantine.cleanAt }, request);
     const transmit = () =>
-      this.#transmit(name, encode(`${name}Request`, request), timeoutMs, { signal, isPaced });
+      this.#transmit(name, encode(`${name}Request`, message), timeoutMs, { signal, isPaced });
 
     // A long poll says little about the peer's health, and has its own retry loop.
     const body =
@@ -205,12 +208,15 @@ export class PeerChannel {
 
     const response = decode(`${name}Response`, body);
     const { status, table } = response as { status?: ReplicaStatus; table?: RoutingTableMessage };
-    const { placement } = this.#node;
     if (table !== undefined) {
       await placement.mergeRoutingTable(table);
     } else if (status !== undefined && status.routingDigest !== placement.routingTable.digest) {
       await withTimeout(this.#enqueueTableSync(status.routingDigest, { signal }), { signal });
     }
+
+    // Either side may have learned the purge horizon only now. If this node is outdated, it must
+    // not complete a quorum with an entry of its own.
+    quarantine.checkSource(name, Math.min(message.cleanAtMs, status?.cleanAtMs ?? Infinity));
     return response;
   }
 

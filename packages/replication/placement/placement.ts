@@ -8,7 +8,13 @@
 // needs no recovery protocol of its own.
 import { isDeepStrictEqual } from "node:util";
 import { DndError } from "@dnd/api";
-import { decode, encode, partitionOf, type RoutingTableMessage } from "@dnd/protocol";
+import {
+  decode,
+  encode,
+  type Messages,
+  partitionOf,
+  type RoutingTableMessage,
+} from "@dnd/protocol";
 import type { Peer, PlacementMember } from "../peer.ts";
 import { preferenceList, rankMembers, type ReplicationFactor } from "./consistent_hashing.ts";
 import { ALL_PARTITIONS, PartitionSet } from "./partition_set.ts";
@@ -62,7 +68,7 @@ export class Placement {
   /** The routing table, for reading. All changes go through the methods of this class. */
   get routingTable(): Omit<
     RoutingTable,
-    "setRegistration" | "setReplicationFactor" | "merge" | "restore"
+    "setRegistration" | "setReplicationFactor" | "merge" | "mergeHorizon" | "restore"
   > {
     return this.#routingTable;
   }
@@ -253,6 +259,13 @@ export class Placement {
 
     this.updateAssignment();
     await this.save();
+  }
+
+  /** Advances the purge horizon, or changes its holds. Resolves once the result is saved. */
+  async mergeHorizon(horizon: Partial<Messages["PurgeHorizon"]>): Promise<void> {
+    if (this.#routingTable.mergeHorizon(horizon)) {
+      await this.save();
+    }
   }
 
   /** Clears the registration of a member that has left the cluster or was forgotten. */

@@ -14,8 +14,9 @@
 // clears it again.
 import { hash } from "node:crypto";
 import { DndError } from "@dnd/api";
-import type { RoutingTableMessage } from "@dnd/protocol";
+import type { Messages, RoutingTableMessage } from "@dnd/protocol";
 import { nextVersion } from "@dnd/store/replica";
+import { HorizonState } from "./horizon_state.ts";
 import { PartitionSet } from "./partition_set.ts";
 import type { ReplicationFactor } from "./consistent_hashing.ts";
 
@@ -29,6 +30,8 @@ const MAX_TOMBSTONES = 256;
 
 /** Applies to member ids and to the version of the replication factor. */
 export const MAX_ID_LENGTH = 64;
+
+const MAX_HOLD_LENGTH = 512;
 
 interface Registration {
   revision: number;
@@ -44,6 +47,7 @@ export class RoutingTable {
   readonly #registrations = new Map<string, Registration>();
   /** The empty registrations, oldest first. */
   readonly #tombstones = new Map<string, Registration>();
+  readonly #horizon = new HorizonState();
   #replicationFactor: ReplicationFactor | undefined;
   #replicationFactorVersion = "";
   // Every request needs these, so they are cached until the next change.
@@ -62,6 +66,10 @@ export class RoutingTable {
   /** Undefined until the cluster has chosen one and this node has learned it. */
   get replicationFactor(): ReplicationFactor | undefined {
     return this.#replicationFactor;
+  }
+
+  get horizon(): Pick<HorizonState, "time" | "holds"> {
+    return this.#horizon;
   }
 
   /** A 48-bit hash of the table. RPC responses carry it, so that nodes notice a difference. */
@@ -100,13 +108,22 @@ export class RoutingTable {
     this.#digest = undefined;
   }
 
+  /** Returns whether this table changed. */
+  mergeHorizon(horizon: Partial<Messages["PurgeHorizon"]>): boolean {
+    const hasChanged = this.#horizon.merge(horizon);
+    if (hasChanged) {
+      this.#digest = undefined;
+    }
+    return hasChanged;
+  }
+
   /**
    * Checks that a peer's table can be merged. It is refused as a whole, because a quorum that is
    * formed from a part of the registrations may miss replicas.
    *
    * @throws {DndError} `invalid-request` if the table exceeds a limit
    */
-  checkLimits({ registrations, replicationFactorVersion }: RoutingTableMessage): void {
+  checkLimits({ registrations, replicationFactorVersion, horizon }: RoutingTableMessage): void {
     const newIds = registrations
       .filter(
         ({ memberId, partitions }) => !this.#registrations.has(memberId) && !isEmpty(partitions),
@@ -120,6 +137,10 @@ export class RoutingTable {
     }
     if ([...newIds, replicationFactorVersion].some(({ length }) => length > MAX_ID_LENGTH)) {
       const message = `A member id or a version exceeds ${MAX_ID_LENGTH} characters`;
+      throw new DndError("invalid-request", message);
+    }
+    if (horizon?.holds.some(({ memberId, name }) => (memberId + name).length > MAX_HOLD_LENGTH)) {
+      const message = `The id and the name of a replaced member exceed ${MAX_HOLD_LENGTH} characters`;
       throw new DndError("invalid-request", message);
     }
   }
@@ -139,7 +160,7 @@ export class RoutingTable {
 
   /** Like {@linkcode merge}, but for this node's own saved table, with all its tombstones. */
   restore(table: RoutingTableMessage): boolean {
-    let hasChanged = false;
+    let hasChanged = this.mergeHorizon(table.horizon ?? {});
 
     if (table.replicationFactorVersion > this.#replicationFactorVersion) {
       this.#replicationFactor =
@@ -171,6 +192,7 @@ export class RoutingTable {
       ),
       replicationFactor: typeof factor === "number" ? factor : ALL_ON_THE_WIRE,
       replicationFactorVersion: this.#replicationFactorVersion,
+      horizon: this.#horizon.toMessage(),
     };
   }
 
@@ -206,7 +228,11 @@ export class RoutingTable {
       const bitmap = Buffer.from(partitions.toBytes()).toString("hex");
       return `${memberId} ${revision} ${bitmap}`;
     });
-    const text = [this.#replicationFactorVersion, ...lines.sort()].join("\n");
+    const text = [
+      this.#replicationFactorVersion,
+      ...lines.sort(),
+      ...this.#horizon.digestLines,
+    ].join("\n");
     return Number.parseInt(hash("sha1", text).slice(0, 12), 16);
   }
 }

@@ -139,8 +139,22 @@ export class ReplacementMonitor {
     if (member !== undefined) {
       this.#blockedBy.delete(member.id);
       this.#nextCheckAt = 0;
+      await this.holdHorizon(member);
       await this.#options?.removeMember(member);
     }
+  }
+
+  /** Keeps the tombstones that a member would need if it returned after its removal. */
+  async holdHorizon(member: Peer): Promise<void> {
+    const { map, placement } = this.#context;
+    const downMs = performance.now() - (this.#downSince.get(member.id) ?? performance.now());
+    // Other nodes may have reached the member for longer, and have advanced the horizon meanwhile.
+    const sinceMs = Math.max(
+      Math.floor(map.clock.now() - downMs),
+      placement.routingTable.horizon.time,
+    );
+    const hold = { memberId: member.id, name: displayName(member), sinceMs, isReleased: false };
+    await placement.mergeHorizon({ holds: [hold] });
   }
 
   /** Clears the registrations that have been without a known member for too long. */

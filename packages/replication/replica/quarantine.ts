@@ -1,27 +1,50 @@
-// What happens to the data of a member that returns after the cluster has forgotten it.
+// What happens to a store that the cluster has not waited for: that of a forgotten member, or a
+// restored copy of a data directory.
 //
-// Its disk may hold the only copy of some keys, but also values that were deleted in its absence.
-// While the other replicas still have the tombstones, anti-entropy tells the two apart, so the data
-// is merged. After the tombstone grace period (Cassandra's `gc_grace_seconds`) a deleted value
-// looks like a write that the others missed, so the data is moved to a quarantine directory.
+// It may hold the only copy of some keys, but also values that were deleted in its absence. While
+// the other replicas still have the tombstones, anti-entropy tells the two apart, so the data is
+// merged. Afterwards, a deleted value looks like a write that the others missed, so the old entries
+// are moved to a quarantine directory. Tombstones go in two ways, and so there are two checks:
 //
-// Until that is decided, neither side may exchange entries with the other: the members refuse the
-// RPCs of one that has departed, and the returning member refuses all RPCs and sends none.
-//
-// A wrong clock would decide wrongly either way, so the absence is measured in confirmed time only.
+// - A store is *outdated* if its `cleanAt` precedes the purge horizon. It may not know that horizon
+//   yet, so every push and every response states `cleanAt`, and the other side refuses it.
+// - A forgotten member may have been absent for the whole grace period. Until it has measured its
+//   absence, in confirmed time, the members refuse its RPCs, and it refuses theirs.
 import { DndError } from "@dnd/api";
 import { sleepInBackground, SLICE_ENTRIES, type WorkContext } from "@dnd/async";
-import { BUCKET_COUNT, type Entry, type KeyVersion, type RpcName } from "@dnd/protocol";
+import {
+  BUCKET_COUNT,
+  type Entry,
+  type KeyVersion,
+  partitionOf,
+  type RpcName,
+} from "@dnd/protocol";
 import { type Level, VersionedMap } from "@dnd/store";
 import { hasValue, TOMBSTONE_GRACE_MS, tombstoneOf, versionTime } from "@dnd/store/replica";
 import type { ReplicationEmitter } from "../events.ts";
 import type { Peer } from "../peer.ts";
+import type { PartitionSet } from "../placement/partition_set.ts";
+import { purgeHorizonOf, type ReplicaContext } from "./replica.ts";
+
+export const OUTDATED_MESSAGE: string =
+  "This node's data is older than the purge horizon, and may include deleted keys. It serves " +
+  "again once it has reached a replica of every partition, and has quarantined its old entries";
+
+/** These carry no entries. They tell an outdated node the horizon, and who can refill it. */
+const METADATA_RPCS: ReadonlySet<RpcName> = new Set([
+  "GetTime",
+  "Heartbeat",
+  "SyncRoutingTable",
+  "GetStatus",
+  "Join",
+  "PrepareInit",
+]);
 
 /** The end of the grace period is reserved for finishing the merge, and for clock skew. */
 const MERGE_MARGIN_MS = 3_600_000;
 /** A longer gap between two observations of the peers means that the process was suspended. */
 const MAX_OBSERVATION_GAP_MS = 600_000;
-const CLOCK_POLL_INTERVAL_MS = 100;
+const POLL_INTERVAL_MS = 100;
 /**
  * The wait for the time fails after this long, so that the caller can log why before it retries.
  */
@@ -36,9 +59,10 @@ export interface QuarantineOptions {
   hasDeparted?: (id: string) => boolean;
 }
 
-/** Tracks how long this node has been absent, and quarantines its data if that was too long. */
+/** Keeps entries that may have outlived their tombstones from spreading, and sets them aside. */
 export class Quarantine {
   readonly #map: VersionedMap;
+  readonly #replica: Pick<ReplicaContext, "map" | "placement">;
   readonly #events: ReplicationEmitter;
   readonly #options: QuarantineOptions & WorkContext;
   /** When this process started, by the monotonic clock. */
@@ -46,17 +70,28 @@ export class Quarantine {
   #lastInMajorityAt: number | undefined;
   #lastObservedAt: number;
   #isInProgress = false;
+  #readersInFlight = 0;
 
   constructor(
-    map: VersionedMap,
+    { map, placement }: Pick<ReplicaContext, "map" | "placement">,
     events: ReplicationEmitter,
     options: QuarantineOptions & WorkContext,
   ) {
     this.#map = map;
+    this.#replica = { map, placement };
     this.#events = events;
     this.#options = options;
     this.#lastInMajorityAt = options.lastInMajorityAt;
     this.#lastObservedAt = map.clock.now();
+  }
+
+  /** What this node states in its pushes and responses. */
+  get cleanAt(): number {
+    return this.#map.cleanAt;
+  }
+
+  get isOutdated(): boolean {
+    return this.#precedesHorizon(this.cleanAt);
   }
 
   /**
@@ -110,12 +145,63 @@ export class Quarantine {
         "Cannot replicate until this node has confirmed its time and checked for outdated data",
       );
     }
+    if (this.isOutdated && !METADATA_RPCS.has(name)) {
+      throw new DndError("unavailable", OUTDATED_MESSAGE);
+    }
     // A returning member starts anti-entropy before gossip tells it of its removal, so it is the
     // receiver that has to refuse.
     if (senderId !== undefined && this.#options.hasDeparted?.(senderId) === true) {
       const message = `Member ${senderId} was removed and must rejoin before it replicates`;
       throw new DndError("unavailable", message);
     }
+  }
+
+  /**
+   * Checks the `cleanAt` that a request or a response states, if any.
+   *
+   * @throws {DndError} `unavailable` if its entries come from an outdated store
+   */
+  checkSource(name: RpcName, cleanAt: number | undefined): void {
+    if (cleanAt !== undefined && this.#precedesHorizon(cleanAt) && !METADATA_RPCS.has(name)) {
+      const message =
+        "A replica is older than the purge horizon, and must quarantine its data first";
+      throw new DndError("unavailable", message);
+    }
+  }
+
+  /**
+   * Runs work that reads local entries and passes them on. A quarantine waits for it, or the work
+   * could send an old entry afterwards, when the peers accept this node's entries again.
+   *
+   * @throws {DndError} `not-ready` if the store is outdated
+   */
+  async guard<T>(read: () => Promise<T>): Promise<T> {
+    if (this.isOutdated) {
+      throw new DndError("not-ready", OUTDATED_MESSAGE);
+    }
+
+    this.#readersInFlight++;
+    try {
+      return await read();
+    } finally {
+      this.#readersInFlight--;
+    }
+  }
+
+  /**
+   * Quarantines the entries from before the horizon, after which the store is no longer outdated.
+   *
+   * @param restorable the partitions to clear. In the others, old data is better than none.
+   */
+  async moveOutdated(restorable: PartitionSet, signal: AbortSignal): Promise<void> {
+    while (this.#readersInFlight > 0) {
+      signal.throwIfAborted();
+      await sleepInBackground(POLL_INTERVAL_MS);
+    }
+
+    const horizon = purgeHorizonOf(this.#replica);
+    await this.#moveEntriesBefore(horizon, { partitions: restorable, signal });
+    await this.#map.saveCleanAt(horizon);
   }
 
   /** Makes the local data safe to merge. After a failure, RPCs are blocked until a retry. */
@@ -137,10 +223,16 @@ export class Quarantine {
     // those date from after its start. A node that was paused or cut off has kept running, so they
     // date from after it was last in a majority.
     const cutoff = Math.max(startedAt, lastInMajorityAt);
-    const count = await this.#moveEntriesBefore(cutoff);
+    await this.#moveEntriesBefore(cutoff);
     this.#lastInMajorityAt = clock.now();
     this.#isInProgress = false;
-    this.#events.emit("rejoin", { absentMs, quarantined: { count, cutoff } });
+    this.#events.emit("rejoin", { absentMs });
+  }
+
+  #precedesHorizon(cleanAt: number): boolean {
+    // Every request comes here, and the first comparison spares it a reading of the clock.
+    const { time } = this.#replica.placement.routingTable.horizon;
+    return cleanAt < time && cleanAt < purgeHorizonOf(this.#replica);
   }
 
   /**
@@ -156,7 +248,7 @@ export class Quarantine {
             "node's clock, and that it has a running member as a seed",
         );
       }
-      await sleepInBackground(CLOCK_POLL_INTERVAL_MS);
+      await sleepInBackground(POLL_INTERVAL_MS);
     }
   }
 
@@ -165,19 +257,28 @@ export class Quarantine {
     return Math.floor(this.#map.clock.now() - (performance.now() - this.#startedAt));
   }
 
-  /** Moves the entries from before a time into a separate store, and returns their number. */
-  async #moveEntriesBefore(cutoff: number): Promise<number> {
-    const location = this.#options.quarantineLocation?.(cutoff);
-    const quarantineStore = await VersionedMap.open(location, { sync: true });
+  /** Moves the entries from before a time into a separate store. Default: of all partitions. */
+  async #moveEntriesBefore(
+    cutoff: number,
+    { partitions, signal }: { partitions?: PartitionSet; signal?: AbortSignal } = {},
+  ): Promise<void> {
     const task = this.#options.tasks.start("quarantine", this.#map.size);
-    const batches = scanOutdated(this.#map, cutoff);
+    const isOld = ({ key, version }: KeyVersion) =>
+      versionTime(version) < cutoff && partitions?.has(partitionOf(key)) !== false;
+    const batches = scanOutdated(this.#map, isOld);
+    const openStore = () =>
+      VersionedMap.open(this.#options.quarantineLocation?.(cutoff), { sync: true });
+    let quarantineStore: VersionedMap | undefined;
 
     const moveBatch = async () => {
       const batch = await batches.next();
       if (batch.done === true) {
         return false;
       }
-      await quarantineStore.merge(batch.value);
+      if (batch.value.length > 0) {
+        quarantineStore ??= await openStore();
+        await quarantineStore.merge(batch.value);
+      }
       // This keeps a key that a client has overwritten since it was scanned.
       await this.#map.purge(batch.value);
       task.advance(batch.value.length);
@@ -185,26 +286,28 @@ export class Quarantine {
     };
 
     try {
-      while (await this.#options.pacer.run(moveBatch)) {
+      while (await this.#options.pacer.run(moveBatch, { signal })) {
         // The size of the map leaves out tombstones and internal keys.
         task.total = Math.max(task.total, task.done);
       }
     } finally {
       task.end();
-      await quarantineStore.close();
+      if (task.done > 0) {
+        this.#events.emit("quarantine", { count: task.done, cutoff });
+      }
+      await quarantineStore?.close();
     }
-
-    return task.done;
   }
 }
 
 /**
- * Yields the entries from before a time in batches, each of which the caller must purge. Tombstones
+ * Yields the outdated entries in batches, each of which the caller must purge. Tombstones
  * come last, so that a value which expires in the meantime is not missed.
  */
-async function* scanOutdated({ reader }: VersionedMap, cutoff: number): AsyncGenerator<Entry[]> {
-  const isOutdated = ({ version }: KeyVersion) => versionTime(version) < cutoff;
-
+async function* scanOutdated(
+  { reader }: VersionedMap,
+  isOutdated: (entry: KeyVersion) => boolean,
+): AsyncGenerator<Entry[]> {
   for await (const page of reader.scanValues()) {
     while (page.length > 0) {
       yield page.splice(0, SLICE_ENTRIES).filter(isOutdated);

@@ -8,6 +8,7 @@ import { Clock, createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import { failureOf, StaticCluster } from "../_test_utils.ts";
 import type { Peer } from "../peer.ts";
+import { Placement } from "../placement/placement.ts";
 import { Quarantine } from "./quarantine.ts";
 
 const DAY_MS = 24 * 3_600_000;
@@ -25,6 +26,11 @@ describe("Quarantine", () => {
   afterEach(() => map.close());
 
   let now: number;
+  const placement = new Placement({
+    self: { id: "self" },
+    peers: () => [],
+    saveSnapshot: async () => {},
+  });
   const work = { pacer: new Pacer(), tasks: new TaskList() };
 
   /** Simulates a node that stored one key and then was down for the given number of days. */
@@ -35,7 +41,7 @@ describe("Quarantine", () => {
     await map.set("key", "value");
 
     now += days * DAY_MS;
-    return new Quarantine(map, new EventEmitter(), { ...work, lastInMajorityAt });
+    return new Quarantine({ map, placement }, new EventEmitter(), { ...work, lastInMajorityAt });
   }
 
   it("keeps the data within the tombstone grace period of seven days", async () => {
@@ -112,7 +118,10 @@ describe("Quarantine", () => {
       map = await VersionedMap.open(undefined, { clock });
       const content = { key: "key", value: Buffer.from('"value"') };
       await map.merge([createEntry(content, lastInMajorityAt)]);
-      const quarantine = new Quarantine(map, new EventEmitter(), { ...work, lastInMajorityAt });
+      const quarantine = new Quarantine({ map, placement }, new EventEmitter(), {
+        ...work,
+        lastInMajorityAt,
+      });
 
       const prepared = quarantine.prepareToRejoin();
       await setImmediate();

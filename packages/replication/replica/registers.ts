@@ -53,9 +53,9 @@ export function expiryHorizon({ clock }: VersionedMap): number {
   return (Math.floor(clock.confirmed() / BALLOT_LIFETIME_MS) - 2) * BALLOT_LIFETIME_MS;
 }
 
-/** Whether this replica is removing registers, which makes its digests differ from the others'. */
+/** Whether this replica is removing registers or tombstones, which makes its digests differ. */
 export function isSweeping(tasks: TaskList): boolean {
-  return tasks.running.some(({ kind }) => kind === "sweep");
+  return tasks.running.some(({ kind }) => kind === "sweep" || kind === "expiry");
 }
 
 export function hasExpired(map: VersionedMap, ballot: string): boolean {

@@ -8,7 +8,7 @@ import {
   type Vote,
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { withoutBallot } from "@dnd/store/replica";
+import { HOUR_MS, withoutBallot } from "@dnd/store/replica";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import type { Placement } from "../placement/placement.ts";
 
@@ -66,6 +66,20 @@ export function isWritable({ states }: Placement, key: string): boolean {
   return !states.isDraining(partitionOf(key));
 }
 
+/**
+ * Returns the cluster's purge horizon, or 0 if there is none. A true horizon is at least an hour
+ * old. One that is much later was set while most clocks were wrong, and would make every store seem
+ * outdated, so it is ignored until its time has come.
+ */
+export function purgeHorizonOf({
+  map,
+  placement,
+}: Pick<ReplicaContext, "map" | "placement">): number {
+  const { time } = placement.routingTable.horizon;
+  return time + HOUR_MS / 2 <= map.clock.now() ? time : 0;
+}
+
+/** The RPC handler adds the store's `cleanAt`. */
 export function replicaStatus(
   { states, routingTable }: Placement,
   inSync: PartitionSet = states.inSync,

@@ -3,7 +3,8 @@
 // version, so every replica can expire it independently without changing its digests.
 //
 // Tombstones are purged after a grace period (Cassandra's `gc_grace_seconds`). A replica that is
-// absent for longer can resurrect deleted values.
+// absent for longer can resurrect deleted values. A replication layer can end the grace early, by
+// naming a *purge horizon*: a time before which all deletes have reached all replicas.
 //
 // Keeping a week of tombstones for every expired session or cache entry would cost more than the
 // live data. An entry that does not have to suppress any older value is therefore marked
@@ -13,6 +14,7 @@ import { AGREEMENT_MS, type Clock, RESOLUTION_MS } from "./clock.ts";
 import { hasValue, tombstoneOf } from "./header.ts";
 import { versionTime } from "./version.ts";
 
+/** Tombstones are purged on the full hour. */
 export const HOUR_MS = 3_600_000;
 
 /** How long a tombstone is kept so that absent replicas learn of the delete: 7 days, in ms. */
@@ -78,15 +80,24 @@ export function restartGraceIfLate(entry: Entry, now: number): Entry {
 /**
  * Returns when the garbage collector must next handle an entry: the expiry time of a value, or the
  * purge time of a tombstone. Returns undefined for a value without a TTL.
+ *
+ * A tombstone before the horizon still gets the short grace, in case the horizon stems from a wrong
+ * clock. Writes in flight and the versions of absent keys rely on that hour.
  */
-export function nextGcAt(entry: Entry | EntryHeader): number | undefined {
+export function nextGcAt(entry: Entry | EntryHeader, purgeHorizon = 0): number | undefined {
   if (hasValue(entry)) {
     return entry.expiresAt;
   }
 
-  const graceMs = entry.shortTombstone === true ? SHORT_TOMBSTONE_GRACE_MS : TOMBSTONE_GRACE_MS;
+  const isShort = entry.shortTombstone === true || isBehindHorizon(entry, purgeHorizon);
+  const graceMs = isShort ? SHORT_TOMBSTONE_GRACE_MS : TOMBSTONE_GRACE_MS;
   // Rounding up to the hour makes all replicas purge together, which keeps their digests equal.
   return Math.ceil((graceStartOf(entry) + graceMs) / HOUR_MS) * HOUR_MS;
+}
+
+/** Whether every replica has had a tombstone. A horizon of 0 stands for none. */
+export function isBehindHorizon(tombstone: Entry | EntryHeader, purgeHorizon: number): boolean {
+  return purgeHorizon > 0 && graceStartOf(tombstone) <= purgeHorizon;
 }
 
 function graceStartOf({ version, expiresAt, receivedAt }: Entry | EntryHeader): number {
@@ -94,8 +105,8 @@ function graceStartOf({ version, expiresAt, receivedAt }: Entry | EntryHeader): 
 }
 
 /** Whether an entry is a value that has expired, or a tombstone that has outlived its grace. */
-export function isDueForGc(entry: Entry | EntryHeader, now: number): boolean {
-  const gcAt = nextGcAt(entry);
+export function isDueForGc(entry: Entry | EntryHeader, now: number, purgeHorizon = 0): boolean {
+  const gcAt = nextGcAt(entry, purgeHorizon);
   return gcAt !== undefined && gcAt <= now;
 }
 

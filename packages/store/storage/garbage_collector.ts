@@ -1,20 +1,23 @@
 // Turns expired values into tombstones, and purges tombstones whose grace period has ended (see
 // `model/tombstone.ts`). The GC rows are sorted by time, so a run reads only the keys that are due.
 //
+// A tombstone's GC row is dated to the end of its week, on a full hour. When the purge horizon
+// advances, the collector visits only those full hours, and skips the expiries between them.
+//
 // Both steps are irreversible, so they go by the confirmed time (see `model/clock.ts`).
 import { SLICE_ENTRIES, type Task, type WorkContext } from "@dnd/async";
 import type { EntryHeader } from "@dnd/protocol";
 import type { Database, Row, RowRange } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
 import { hasValue, tombstoneOf } from "../model/header.ts";
-import { HOUR_MS, isDueForGc } from "../model/tombstone.ts";
+import { HOUR_MS, isBehindHorizon, isDueForGc, TOMBSTONE_GRACE_MS } from "../model/tombstone.ts";
 import type { GroupCommit } from "./group_commit.ts";
 import { dueTimeOf, gcRange, keyOfRow } from "./row_layout.ts";
 import type { Decision, Mutation } from "./write_group.ts";
 
 /**
- * No tombstone is purged this soon after a start or a jump in time. If its grace period has ended
- * in the gap, anti-entropy still gets a chance to deliver it to the other replicas.
+ * This soon after a start or a jump in time, only the horizon purges tombstones. If a grace period
+ * has ended in the gap, anti-entropy still gets a chance to deliver that tombstone.
  */
 const PURGE_DELAY_MS = HOUR_MS;
 
@@ -23,6 +26,9 @@ const PURGE_DELAY_MS = HOUR_MS;
  * none is, it skips its runs until then, so that an idle store does not read the disk.
  */
 const LOOKAHEAD_MS = 10_000;
+
+/** The purge of an hour's tombstones yields to clients for this long, and then speeds up. */
+const PURGE_TIME_MS = 5 * 60_000;
 
 /** A run with fewer keys is routine, and is not shown as a task. */
 const MIN_TASK_KEYS = 1_000;
@@ -40,6 +46,8 @@ export class GarbageCollector {
   readonly #options: GarbageCollectorOptions;
   /** The time up to which the last successful run read the GC rows. */
   #collectedUpTo = 0;
+  /** The horizon up to which all tombstones have been purged. */
+  #purgedHorizon = 0;
   /** Unless there has been a commit, no GC row is due before this time. */
   #nothingDueBefore = 0;
   /** Whether there has been a commit since the last run that read the GC rows began. */
@@ -56,6 +64,11 @@ export class GarbageCollector {
 
   /** Handles every key that is due by now. */
   async run(): Promise<void> {
+    await this.#collectByTime();
+    await this.#purgeToHorizon();
+  }
+
+  async #collectByTime(): Promise<void> {
     const { database, writer, clock } = this.#options;
 
     // Expired values are normally kept until the time is confirmed. On a full disk that would block
@@ -80,12 +93,47 @@ export class GarbageCollector {
     await this.#collect(gcRange(scanStart, upTo), decide);
     this.#collectedUpTo = upTo;
 
-    if (isIdle && !(await this.#hasRowsBetween(upTo, upTo + LOOKAHEAD_MS))) {
+    if (isIdle && (await this.#firstDueTime(upTo, upTo + LOOKAHEAD_MS)) === undefined) {
       this.#nothingDueBefore = upTo + LOOKAHEAD_MS;
     }
   }
 
-  async #collect({ gte, lt }: RowRange, decide: Mutation["decide"]): Promise<void> {
+  async #purgeToHorizon(): Promise<void> {
+    const { writer, clock } = this.#options;
+    const { purgeHorizon } = writer;
+    const now = clock.confirmed();
+    if (
+      purgeHorizon === 0 ||
+      purgeHorizon === this.#purgedHorizon ||
+      purgeHorizon + HOUR_MS > now
+    ) {
+      return;
+    }
+
+    // Later commits store no tombstone behind this horizon, but a running one may.
+    await writer.flush();
+    const decide = (current: EntryHeader | undefined) => this.#decide(current, now, now);
+    // These rows are those of the tombstones that were left because of `PURGE_DELAY_MS`.
+    await this.#collect(gcRange(0, now), decide);
+
+    const lastHour = purgeHorizon + TOMBSTONE_GRACE_MS;
+    const canResume = this.#purgedHorizon < purgeHorizon;
+    let hour = Math.max(now, canResume ? this.#purgedHorizon + TOMBSTONE_GRACE_MS : 0);
+    while (hour < lastHour) {
+      const nextRowAt = (await this.#firstDueTime(hour + 1, lastHour)) ?? lastHour;
+      // A corrupted row name can yield any time, or none.
+      hour = Math.ceil((nextRowAt > hour ? nextRowAt : hour + 1) / HOUR_MS) * HOUR_MS;
+      await this.#collect(gcRange(hour, hour), decide, now + PURGE_TIME_MS);
+    }
+    this.#purgedHorizon = purgeHorizon;
+  }
+
+  /** @param overdueAt when the work becomes urgent. Default: the time in the name of each row. */
+  async #collect(
+    { gte, lt }: RowRange,
+    decide: Mutation["decide"],
+    overdueAt?: number,
+  ): Promise<void> {
     const { database, writer, tasks } = this.#options;
     let handledCount = 0;
     let task: Task | undefined;
@@ -93,7 +141,7 @@ export class GarbageCollector {
     try {
       for await (const page of database.scan({ gte, lt, values: false })) {
         const [oldestName] = page[0] as Row;
-        const dueAt = dueTimeOf(oldestName);
+        const dueAt = overdueAt ?? dueTimeOf(oldestName);
         if (handledCount >= MIN_TASK_KEYS) {
           task ??= tasks.start("expiry", await this.#countRows({ gte: oldestName, lt }, dueAt));
         }
@@ -129,12 +177,12 @@ export class GarbageCollector {
     return pacer.run(slice, { priority, signal, overdueMs: clock.now() - dueAt });
   }
 
-  async #hasRowsBetween(fromMs: number, toMs: number): Promise<boolean> {
+  async #firstDueTime(fromMs: number, toMs: number): Promise<number | undefined> {
     const { gte, lt } = gcRange(fromMs, toMs);
     for await (const rows of this.#options.database.scan({ gte, lt, limit: 1, values: false })) {
-      return rows.length > 0;
+      return rows[0] && dueTimeOf(rows[0][0]);
     }
-    return false;
+    return undefined;
   }
 
   /**
@@ -149,17 +197,23 @@ export class GarbageCollector {
   }
 
   #decide(current: EntryHeader | undefined, upTo: number, confirmedTime: number): Decision {
+    const { purgeHorizon } = this.#options.writer;
     // The key may have been overwritten since its GC row was read.
-    if (current === undefined || !isDueForGc(current, upTo)) {
+    if (current === undefined || !isDueForGc(current, upTo, purgeHorizon)) {
       return { action: "skip" };
     }
     if (hasValue(current)) {
+      if (isBehindHorizon(current, this.#purgedHorizon)) {
+        // The value has arrived long after its expiry, and leaves a tombstone in a finished hour.
+        this.#purgedHorizon = 0;
+      }
       return { action: "put", entry: tombstoneOf(current) };
     }
 
     const { settledAt = Infinity } = this.#options.clock;
-    const mayPurge =
-      isDueForGc(current, confirmedTime) && confirmedTime - settledAt >= PURGE_DELAY_MS;
+    const wasDelivered =
+      isBehindHorizon(current, purgeHorizon) || confirmedTime - settledAt >= PURGE_DELAY_MS;
+    const mayPurge = isDueForGc(current, confirmedTime, purgeHorizon) && wasDelivered;
     return { action: mayPurge ? "purge" : "skip" };
   }
 }

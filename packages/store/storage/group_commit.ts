@@ -13,7 +13,7 @@
 import { DndError } from "@dnd/api";
 import { batched, type ItemResult, type Pacer } from "@dnd/async";
 import type { Entry, EntryHeader } from "@dnd/protocol";
-import { counterRowWrite, type Database, type RowWrite } from "../database.ts";
+import { counterRowWrite, type Database, decodeCounter, type RowWrite } from "../database.ts";
 import type { Clock } from "../model/clock.ts";
 import { closedError } from "../store_error.ts";
 import type { DigestTracker } from "./digest_tracker.ts";
@@ -23,6 +23,7 @@ import type { KeyCounter } from "./key_counter.ts";
 import type { CommitEvent } from "./map_events.ts";
 import type { RecordCache } from "./record_cache.ts";
 import {
+  CLEAN_AT_ROW,
   decodeIndexRow,
   decodeValueRow,
   type KeyChange,
@@ -62,6 +63,8 @@ export interface GroupCommitOptions {
 
 /** Serializes all writes to a database, and commits them in groups. */
 export class GroupCommit {
+  /** See `VersionedMap.purgeHorizon`. */
+  purgeHorizon = 0;
   readonly #database: Database;
   readonly #index: IndexLookup;
   readonly #options: GroupCommitOptions;
@@ -78,6 +81,7 @@ export class GroupCommit {
   readonly #corruptedKeys = new Set<string>();
   readonly #afterCommit: (() => void)[] = [];
   #commitStartedAt: number | undefined;
+  #cleanAt = { saved: 0, wanted: 0 };
   #isClosed = false;
 
   constructor(database: Database, options: GroupCommitOptions) {
@@ -95,6 +99,23 @@ export class GroupCommit {
   /** Whether new mutations are rejected. */
   get isClosed(): boolean {
     return this.#isClosed;
+  }
+
+  /** See `VersionedMap.cleanAt`. */
+  get cleanAt(): number {
+    return this.#cleanAt.saved;
+  }
+
+  async loadCleanAt(): Promise<void> {
+    // The database records a failed read. Without the row, the store claims nothing.
+    const [content] = await this.#database.getEach([CLEAN_AT_ROW]).catch(() => []);
+    const saved = decodeCounter(content) ?? 0;
+    this.#cleanAt = { saved, wanted: saved };
+  }
+
+  async saveCleanAt(time: number): Promise<void> {
+    this.#cleanAt.wanted = time;
+    await this.flush();
   }
 
   /** Whether the queue would accept a mutation with a value of this size now. */
@@ -208,6 +229,7 @@ export class GroupCommit {
       headers,
       isDiskFull: availableBytes === 0,
       confirmedTime: clock.confirmed(),
+      purgeHorizon: this.purgeHorizon,
     });
     await this.#restoreIndexRows(group);
     const results = mutations.map((mutation) => {
@@ -219,8 +241,10 @@ export class GroupCommit {
     });
 
     const { changes, accepted } = group;
-    if (changes.length > 0) {
-      await this.#write(changes);
+    const cleanAt = this.#cleanAt.wanted;
+    if (changes.length > 0 || cleanAt !== this.#cleanAt.saved) {
+      await this.#write(changes, cleanAt);
+      this.#cleanAt.saved = cleanAt;
       onCommit({ durationMs: performance.now() - startedAt, mutationCount: changes.length });
     }
     if (accepted.length > 0) {
@@ -291,7 +315,7 @@ export class GroupCommit {
     }
   }
 
-  async #write(changes: KeyChange[]): Promise<void> {
+  async #write(changes: KeyChange[], cleanAt: number): Promise<void> {
     const { cache, keyCounter, digestTracker } = this.#options;
     const sizeDelta = keyCounter.deltaOf(changes, this.#corruptedKeys);
     const rowWrites: RowWrite[] = [];
@@ -303,6 +327,10 @@ export class GroupCommit {
       this.#index.recordWrite(change.key);
     }
     rowWrites.push(counterRowWrite(SIZE_ROW, keyCounter.count + sizeDelta));
+    // Every commit repeats this row, so that it outlives a reset or the loss of an older file.
+    if (cleanAt > 0 || this.#cleanAt.saved > 0) {
+      rowWrites.push(counterRowWrite(CLEAN_AT_ROW, cleanAt));
+    }
 
     try {
       await cache.write(changes, () => this.#database.write(rowWrites, sizes));

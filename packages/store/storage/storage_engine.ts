@@ -107,6 +107,7 @@ export class StorageEngine {
   /** Loads the size, restores the digests or starts rebuilding them, and schedules maintenance. */
   async start(): Promise<void> {
     await this.keyCounter.load();
+    await this.writer.loadCleanAt();
     await this.#scrubber.load();
 
     const { checkpoint } = this.database;

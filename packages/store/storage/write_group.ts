@@ -40,6 +40,8 @@ export interface WriteGroupOptions {
   isDiskFull: boolean;
   /** The time up to which expired values and old tombstones may be discarded. */
   confirmedTime: number;
+  /** See `VersionedMap.purgeHorizon`. Default: none. */
+  purgeHorizon?: number;
 }
 
 /** Accumulates the effects of the mutations that are committed together. */
@@ -92,7 +94,7 @@ export class WriteGroup {
 
   #put(proposed: Entry, current: EntryHeader | undefined): Entry | undefined {
     const { key } = proposed;
-    const { isDiskFull, confirmedTime } = this.#options;
+    const { isDiskFull, confirmedTime, purgeHorizon } = this.#options;
 
     const entry = applyExpiry(proposed, confirmedTime);
     if (isDiskFull && isCounted(entry)) {
@@ -103,7 +105,7 @@ export class WriteGroup {
     // anti-entropy would keep sending it back to the replicas that have purged it. The tombstone of
     // the stored value itself, which has the same version, is left to the garbage collector.
     const isObsoleteTombstone =
-      entry.version !== current?.version && isDueForGc(entry, confirmedTime);
+      entry.version !== current?.version && isDueForGc(entry, confirmedTime, purgeHorizon);
     if (isObsoleteTombstone && current === undefined) {
       return undefined;
     }

@@ -193,7 +193,9 @@ export class Founding {
       throw new Error(`it is no longer in cluster ${clusterId}`);
     }
 
-    await this.#components.replicator.join(response.table);
+    const { replicator } = this.#components;
+    const isMoving = replicator.hasJoined || this.#context.settings.moveTo !== undefined;
+    await replicator.join(response.table, { isMoving });
     // If the member crashes now, this node must still know it: as a member that is down, and not
     // only as a registration that no operator can remove.
     await this.#components.enterCluster(clusterId, member);

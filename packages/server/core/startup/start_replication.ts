@@ -156,16 +156,13 @@ function quarantinePath(dataDir: string | undefined, cutoff: number): string | u
 }
 
 function logRejoins(replicator: Replicator, dataDir: string | undefined, logger: Logger): void {
-  replicator.events.on("rejoin", ({ absentMs, quarantined }) => {
-    if (quarantined === undefined) {
-      logger.warn({ absentMs }, "this node was removed while it was absent: merging its data");
-      return;
-    }
-
-    const { count, cutoff } = quarantined;
+  replicator.events.on("rejoin", ({ absentMs }) => {
+    logger.warn({ absentMs }, "this node was removed while it was absent: merging its data");
+  });
+  replicator.events.on("quarantine", ({ count, cutoff }) => {
     logger.warn(
-      { absentMs, count, directory: quarantinePath(dataDir, cutoff) },
-      "this node was absent for longer than the tombstone grace period: its data is quarantined",
+      { count, directory: quarantinePath(dataDir, cutoff) },
+      "the cluster has purged tombstones that this node has missed: its data is quarantined",
     );
   });
 }

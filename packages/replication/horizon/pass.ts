@@ -1,0 +1,75 @@
+// A *pass* shows that this node has nothing from before a full hour that could undo a delete:
+//
+// - it has reconciled each of its partitions with every other replica;
+// - it has handed off whatever it kept of other partitions, as a fallback or a previous replica;
+// - it has no register of an older ballot, whose proposal a later round might finish.
+//
+// A pass does no work of its own, and only collects the results of heartbeats and sessions. Each
+// partition needs to match each peer just once, so steady writes do not keep a pass from ending.
+import { ALL_PARTITIONS } from "../placement/partition_set.ts";
+import { mayHaveData } from "../replica/digests.ts";
+import type { ReplicaContext } from "../replica/replica.ts";
+
+/** What a pass is waiting for. */
+export type Obstacle =
+  | { kind: "peer"; partition: number; peerId: string }
+  | { kind: "transfer"; partition: number }
+  | { kind: "registers" };
+
+type PassContext = Pick<ReplicaContext, "map" | "placement">;
+
+export class Pass {
+  /** The full hour after which the pass began, in milliseconds since the Unix epoch. */
+  readonly hour: number;
+  /** By the monotonic clock. */
+  readonly startedAt: number = performance.now();
+  /** The pass is void once the store has another epoch. */
+  readonly epoch: number;
+  readonly #context: PassContext;
+  /** The reconciled partitions, by peer id. */
+  readonly #reconciled = new Map<string, Set<number>>();
+  /** The partitions of other members that this node has not yet been without. */
+  #notHandedOff: ReadonlySet<number> = new Set(ALL_PARTITIONS);
+
+  constructor(context: PassContext, hour: number) {
+    this.#context = context;
+    this.hour = hour;
+    this.epoch = context.map.epoch;
+  }
+
+  /** @param comparedAt when the heartbeat or session began, by the monotonic clock */
+  recordReconciled(peerId: string, partitions: readonly number[], comparedAt: number): void {
+    if (comparedAt >= this.startedAt) {
+      const reconciled = this.#reconciled.get(peerId) ?? new Set();
+      partitions.forEach((partition) => reconciled.add(partition));
+      this.#reconciled.set(peerId, reconciled);
+    }
+  }
+
+  /**
+   * Returns undefined if the pass is complete.
+   *
+   * @param sweptUpTo this node has no register from before this time
+   */
+  findObstacle(sweptUpTo: number): Obstacle | undefined {
+    const { map, placement } = this.#context;
+    const { states, routingTable, self } = placement;
+    this.#notHandedOff = new Set(
+      [...this.#notHandedOff].filter((partition) => mayHaveData(map, partition)),
+    );
+
+    for (const partition of ALL_PARTITIONS) {
+      if (states.isInSync(partition)) {
+        const isPending = (id: string) =>
+          id !== self.id && this.#reconciled.get(id)?.has(partition) !== true;
+        const peerId = routingTable.replicasOf(partition).find(isPending);
+        if (peerId !== undefined) {
+          return { kind: "peer", partition, peerId };
+        }
+      } else if (states.acceptsWrites(partition) || this.#notHandedOff.has(partition)) {
+        return { kind: "transfer", partition };
+      }
+    }
+    return sweptUpTo < this.hour ? { kind: "registers" } : undefined;
+  }
+}

@@ -1,0 +1,59 @@
+// What the members agree on about purging tombstones (see horizon/purge_horizon.ts). It is part of
+// the routing table, so it is saved, and a node that lacks it finds out from the next response of
+// any peer, before it uses that response.
+import type { Messages } from "@dnd/protocol";
+
+/** A member that was removed automatically, and may still return with its data. */
+export type HorizonHold = Messages["HorizonHold"];
+
+/** Beyond this, the oldest holds are dropped, and their members are quarantined if they return. */
+const MAX_HOLDS = 256;
+
+/** A state-based CRDT: the later horizon wins, and so does the later hold of each member. */
+export class HorizonState {
+  #time = 0;
+  #holds: readonly HorizonHold[] = [];
+
+  /** In milliseconds since the Unix epoch, or 0 before the first horizon. */
+  get time(): number {
+    return this.#time;
+  }
+
+  /** The latest first. A released hold stays until the horizon passes it, to overrule its copies. */
+  get holds(): readonly HorizonHold[] {
+    return this.#holds;
+  }
+
+  /** What this state adds to the text of the routing table's digest. */
+  get digestLines(): string[] {
+    const lines = this.#holds.map((hold) => `${hold.memberId} ${hold.sinceMs} ${hold.isReleased}`);
+    return this.#time === 0 ? lines : [String(this.#time), ...lines];
+  }
+
+  /** Returns whether this state has changed. */
+  merge({ timeMs = 0, holds = [] }: Partial<Messages["PurgeHorizon"]>): boolean {
+    const before = this.digestLines.join();
+    this.#time = Math.max(this.#time, timeMs);
+
+    const latest = new Map<string, HorizonHold>();
+    for (const hold of [...this.#holds, ...holds].sort(latestFirst)) {
+      if (!latest.has(hold.memberId) && hold.sinceMs >= this.#time) {
+        latest.set(hold.memberId, hold);
+      }
+    }
+    this.#holds = [...latest.values()].slice(0, MAX_HOLDS);
+    return this.digestLines.join() !== before;
+  }
+
+  toMessage(): Messages["PurgeHorizon"] {
+    return { timeMs: this.#time, holds: [...this.#holds] };
+  }
+}
+
+function latestFirst(a: HorizonHold, b: HorizonHold): number {
+  return (
+    b.sinceMs - a.sinceMs ||
+    Number(b.isReleased) - Number(a.isReleased) ||
+    (a.memberId < b.memberId ? -1 : 1)
+  );
+}
