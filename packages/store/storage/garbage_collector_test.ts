@@ -13,6 +13,7 @@ import {
 } from "../_test_utils.ts";
 import type { Level } from "../leveldb/level.ts";
 import { VersionedMap } from "../versioned_map.ts";
+import type { GroupCommit } from "./group_commit.ts";
 
 describe("Garbage collection", () => {
   let now: number;
@@ -43,6 +44,70 @@ describe("Garbage collection", () => {
     await advanceClock(HOUR_MS / 2, [map]);
     expect(await map.reader.read("user1", "entry")).to.equal(undefined);
     expect(map.digests?.partitions).to.deep.equal(new BigUint64Array(PARTITION_COUNT));
+  });
+
+  describe("with a purge horizon", () => {
+    const horizon = Date.UTC(2026, 0, 1, 1);
+
+    it("purges the tombstones before it, even right after a restart", async () => {
+      const directory = createDirectory();
+      const original = await openMap(directory);
+      await original.delete("deleted");
+      await original.set("short", "Jack", { ttlMs: 1_000 });
+      await original.set("renewed", "Jack");
+      await original.set("renewed", "Jack", { ttlMs: 1_000 });
+      await original.set("live", "Jack", { ttlMs: DAY_MS });
+      now = horizon + 1;
+      await original.delete("later");
+      await original.close();
+
+      now += 2 * HOUR_MS;
+      await using map = await openMap(directory);
+      await map.collectGarbage();
+      map.purgeHorizon = horizon;
+      await map.collectGarbage();
+      expect(await indexedKeys(map)).to.have.members(["live", "later"]);
+
+      map.purgeHorizon += HOUR_MS;
+      await map.collectGarbage();
+      expect(await indexedKeys(map)).to.deep.equal(["live"]);
+    });
+
+    it("does not take a purged tombstone back", async () => {
+      await using map = await openMap();
+      const tombstone = await map.delete("user1");
+      map.purgeHorizon = horizon;
+      await advanceClock(2 * HOUR_MS, [map]);
+
+      expect(await map.merge([tombstone])).to.deep.equal([]);
+      expect(await indexedKeys(map)).to.deep.equal([]);
+    });
+
+    it("keeps a new tombstone although the horizon lies in the future", async () => {
+      await using map = await openMap();
+      map.purgeHorizon = horizon + DAY_MS;
+      await map.delete("user1");
+
+      await advanceClock(HOUR_MS, [map]);
+      expect(await indexedKeys(map)).to.deep.equal(["user1"]);
+    });
+
+    it("does not visit the values that expire during the tombstones' week", async () => {
+      await using map = await openMap();
+      const keys = numberedKeys(500);
+      await Promise.all(
+        keys.map((key, index) => map.set(key, 1, { ttlMs: DAY_MS + 1 + index * 600_000 })),
+      );
+      await map.delete("user1");
+      await advanceClock(2 * HOUR_MS, [map]);
+      const { mock: applied } = mock.method(map.writer as GroupCommit, "applyAllOrThrow");
+
+      map.purgeHorizon = horizon;
+      await map.collectGarbage();
+
+      const visited = applied.calls.flatMap((call) => call.arguments[0].map(({ key }) => key));
+      expect(visited).to.deep.equal(["user1"]);
+    });
   });
 
   it("leaves an idle database alone, but still expires each value on time", async () => {
