@@ -1,4 +1,4 @@
-// The commands of the workload, each with a check that a linearizable store always passes. Commands
+// Commands on permanent keys, each with a check that a linearizable store always passes. Commands
 // overlap, and one that has failed may take effect at any later time, so a reply is compared only
 // with what was acknowledged before its command was sent.
 import { counterKey, createValue, parseValue, randomTtlSeconds, sessionKey } from "./data_set.ts";
@@ -44,11 +44,12 @@ export class CheckedCommands {
     check((this.#acknowledgedAt.get(value.writeId) ?? 0) >= latestWrite, "stale value", key);
   }
 
-  async set(send: Send, index: number): Promise<void> {
+  async set(send: Send, index: number, valueBytes?: number): Promise<void> {
     const key = sessionKey(index);
     const writeId = ++this.#logicalTime;
     this.#acknowledgedAt.set(writeId, Infinity);
-    const reply = await send("set", key, createValue(index, writeId), "ex", randomTtlSeconds());
+    const value = createValue(index, writeId, valueBytes);
+    const reply = await send("set", key, value, "ex", randomTtlSeconds());
 
     check(String(reply) === "OK", "refused write", key);
     this.#acknowledgedAt.set(writeId, ++this.#logicalTime);
@@ -81,7 +82,7 @@ export class CheckedCommands {
   }
 }
 
-function check(condition: boolean, problem: string, key: string): asserts condition {
+export function check(condition: boolean, problem: string, key: string): asserts condition {
   if (!condition) {
     throw new WrongReplyError(problem, key);
   }

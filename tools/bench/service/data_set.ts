@@ -3,7 +3,13 @@
 import { hash, randomFillSync, randomInt } from "node:crypto";
 import { crc32 } from "node:zlib";
 
-const VALUE_BYTES = 1000;
+/** In databases of their own, keys that come and go do not upset the count of the others. */
+export const DATABASES = { permanent: 0, expiring: 1, churn: 2 };
+
+export const VALUE_BYTES = 1000;
+/** The shares of realistic values that are below 100 bytes, 1 kB, 10 kB, 100 kB and 1 MB. */
+const SIZE_QUANTILES = [0.3, 0.85, 0.99, 0.999, 1];
+const HEADER_BYTES = 16;
 const OFFSETS = { checksum: 0, index: 4, writeId: 8 };
 
 /** INCR needs keys that hold numbers, so the data set also has counters. */
@@ -28,9 +34,21 @@ export function randomTtlSeconds(): number {
   return randomInt(MIN_TTL_SECONDS, 2 * MIN_TTL_SECONDS);
 }
 
+/** Returns a size between 10 bytes and 1 MB. The mean is about 1.5 kB. */
+export function randomValueBytes(): number {
+  const quantile = Math.random();
+  const decade = SIZE_QUANTILES.findIndex((share) => quantile < share);
+  return Math.round(10 ** (1 + decade + Math.random()));
+}
+
+/** Returns an index below `count`, with a probability about inversely proportional to its rank. */
+export function zipfianIndex(count: number): number {
+  return Math.floor((count + 1) ** Math.random()) - 1;
+}
+
 /** Returns an incompressible value for a session. */
-export function createValue(index: number, writeId = 0): Buffer {
-  const value = randomFillSync(Buffer.allocUnsafe(VALUE_BYTES));
+export function createValue(index: number, writeId = 0, bytes = VALUE_BYTES): Buffer {
+  const value = randomFillSync(Buffer.allocUnsafe(Math.max(bytes, HEADER_BYTES)));
   value.writeUInt32BE(index, OFFSETS.index);
   value.writeDoubleBE(writeId, OFFSETS.writeId);
   value.writeUInt32BE(checksumOf(value), OFFSETS.checksum);
@@ -39,7 +57,7 @@ export function createValue(index: number, writeId = 0): Buffer {
 
 /** Returns undefined if the value is damaged. */
 export function parseValue(value: Buffer): { index: number; writeId: number } | undefined {
-  if (value.length !== VALUE_BYTES || value.readUInt32BE(OFFSETS.checksum) !== checksumOf(value)) {
+  if (value.length < HEADER_BYTES || value.readUInt32BE(OFFSETS.checksum) !== checksumOf(value)) {
     return undefined;
   }
   return { index: value.readUInt32BE(OFFSETS.index), writeId: value.readDoubleBE(OFFSETS.writeId) };

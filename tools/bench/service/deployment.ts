@@ -7,15 +7,18 @@ import { DndError } from "@dnd/client";
 import { Cluster, type NodeProcess, randomLoopbackAddress } from "@dnd/harness";
 import { MIN_TTL_SECONDS } from "./data_set.ts";
 import { limitedHost, type Limits } from "./limits.ts";
+import type { WORKLOADS } from "./workload.ts";
 
 export interface DeploymentOptions extends Limits {
   dataDir: string;
   nodes: number;
   keys: number;
+  workload: keyof typeof WORKLOADS;
 }
 
 interface Manifest {
   createdAt: number;
+  workload: keyof typeof WORKLOADS;
   members: { address: string; peerPort: number }[];
   /** Every session below this index is stored. */
   filled: number;
@@ -131,13 +134,16 @@ export async function poll(signal: AbortSignal, condition: () => Promise<boolean
   signal.throwIfAborted();
 }
 
-function loadManifest(path: string, { dataDir, nodes, keys }: DeploymentOptions): Manifest {
+function loadManifest(
+  path: string,
+  { dataDir, nodes, keys, workload }: DeploymentOptions,
+): Manifest {
   if (!existsSync(path)) {
     const members = Array.from({ length: nodes }, () => ({
       address: randomLoopbackAddress(),
       peerPort: 0,
     }));
-    return { createdAt: Date.now(), members, filled: 0, attempted: 0 };
+    return { createdAt: Date.now(), workload, members, filled: 0, attempted: 0 };
   }
 
   const manifest = JSON.parse(readFileSync(path, "utf8")) as Manifest;
@@ -145,6 +151,9 @@ function loadManifest(path: string, { dataDir, nodes, keys }: DeploymentOptions)
     new RangeError(`Cannot reuse ${dataDir}: ${reason}. Delete it, or pass another --data-dir`);
   if (manifest.members.length !== nodes) {
     throw refusal(`it was filled with --nodes ${manifest.members.length}, not ${nodes}`);
+  }
+  if (manifest.workload !== workload) {
+    throw refusal(`it was not filled with --workload ${workload}`);
   }
   if (manifest.attempted > keys) {
     throw refusal(`it has ${manifest.attempted} sessions, and cannot shrink to ${keys}`);

@@ -4,11 +4,13 @@ import type { NodeProcess } from "@dnd/harness";
 import {
   counterKey,
   createValue,
+  DATABASES,
   randomTtlSeconds,
   sessionKey,
   SESSIONS_PER_COUNTER,
 } from "./data_set.ts";
 import type { Deployment } from "./deployment.ts";
+import { WORKLOADS } from "./workload.ts";
 
 /** With their counters, these fit in one of an import's batches. */
 const BATCH_SESSIONS = 490;
@@ -22,9 +24,8 @@ const CHECKPOINT_SESSIONS = 20_000;
 const SAMPLE_TTL_MS = 120_000;
 const MIN_LEAD_MS = 300;
 
-export const DATA_PREFIX = "redis/0/";
-/** In a database of their own, the leftovers of an interrupted run do not upset the counts. */
-export const EXPIRING_PREFIX = "redis/1/";
+export const DATA_PREFIX = `redis/${DATABASES.permanent}/`;
+export const EXPIRING_PREFIX = `redis/${DATABASES.expiring}/`;
 
 /** Adds the sessions and counters that the directories lack. */
 export async function fill(
@@ -33,6 +34,7 @@ export async function fill(
   signal: AbortSignal,
 ): Promise<void> {
   const { manifest, members } = deployment;
+  const linesOf = (index: number) => dataLines(index, WORKLOADS[manifest.workload].valueBytes());
 
   while (manifest.filled < sessionCount) {
     const startedAt = performance.now();
@@ -40,7 +42,7 @@ export async function fill(
     const end = Math.min(start + CHECKPOINT_SESSIONS, sessionCount);
 
     deployment.save({ attempted: Math.max(end, manifest.attempted) });
-    await importRange(members, dataLines, { start, end, signal });
+    await importRange(members, linesOf, { start, end, signal });
     deployment.save({ filled: end });
 
     const rate = (1000 * (end - start)) / (performance.now() - startedAt);
@@ -74,8 +76,10 @@ export async function writeExpiring(
   }
 }
 
-function dataLines(index: number): string[] {
-  const lines = [sessionLine(DATA_PREFIX, index, Date.now() + 1000 * randomTtlSeconds())];
+function dataLines(index: number, valueBytes: number): string[] {
+  const lines = [
+    sessionLine(DATA_PREFIX, index, Date.now() + 1000 * randomTtlSeconds(), valueBytes),
+  ];
   if (index % SESSIONS_PER_COUNTER === 0) {
     const key = DATA_PREFIX + counterKey(index / SESSIONS_PER_COUNTER);
     lines.push(JSON.stringify({ key, contentType: "text/plain", value: "0" }));
@@ -84,10 +88,11 @@ function dataLines(index: number): string[] {
 }
 
 /** Nothing here needs escaping, and `JSON.stringify()` would inspect every character. */
-function sessionLine(prefix: string, index: number, expiresAt: number): string {
+function sessionLine(prefix: string, index: number, expiresAt: number, bytes?: number): string {
+  const value = createValue(index, 0, bytes);
   return (
     `{"key":"${prefix}${sessionKey(index)}","contentType":"application/octet-stream",` +
-    `"expiresAt":${expiresAt},"encoding":"base64","value":"${createValue(index).toString("base64")}"}`
+    `"expiresAt":${expiresAt},"encoding":"base64","value":"${value.toString("base64")}"}`
   );
 }
 

@@ -1,6 +1,9 @@
-// The figures of a node that must level off in a long run. They come from its metrics, because a
+// The figures of a node that must level off in a long run. Most come from its metrics, because a
 // scrape causes no RPCs.
-import { anonymousMegabytes, type NodeProcess } from "@dnd/harness";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { anonymousMegabytes, diskBytes, type NodeProcess, storePath } from "@dnd/harness";
+import { type Compactions, parseCompactions } from "./compactions.ts";
 
 const SCRAPE_TIMEOUT_MS = 5_000;
 
@@ -8,6 +11,11 @@ const SCRAPE_TIMEOUT_MS = 5_000;
 export interface Levels {
   privateMegabytes: number;
   diskMegabytes?: number;
+  /** Since the node started, as are the compactions. */
+  writtenBytes?: number;
+  compactions?: Compactions;
+  tombstones?: number;
+  horizonAgeSeconds?: number;
   pacerShare?: number;
   hints?: number;
   pendingPartitions?: number;
@@ -20,7 +28,10 @@ export async function readLevels(node: NodeProcess): Promise<Levels> {
   const privateMegabytes = anonymousMegabytes(node.pid);
   try {
     const metrics = await node.client.metrics({ timeoutMs: SCRAPE_TIMEOUT_MS });
-    return { privateMegabytes, ...parseMetrics(metrics) };
+    const { writtenBytes } = diskBytes(node.pid);
+    const log = await readFile(join(storePath(node.dataDir), "LOG"), "latin1");
+    const compactions = parseCompactions(log);
+    return { privateMegabytes, writtenBytes, compactions, ...parseMetrics(metrics) };
   } catch {
     // The node is starting, stopping or overloaded, which the gap in its figures shows.
     return { privateMegabytes, tasks: {} };
@@ -39,32 +50,12 @@ function parseMetrics(text: string): Omit<Levels, "privateMegabytes"> {
   const diskBytes = values.get("store_disk_used_bytes");
   return {
     diskMegabytes: diskBytes === undefined ? undefined : diskBytes / 1e6,
+    tombstones: values.get("tombstones"),
+    horizonAgeSeconds: values.get("purge_horizon_age_seconds"),
     pacerShare: values.get("pacer_share_ratio"),
     hints: values.get("hints_pending"),
     pendingPartitions: values.get("rebalance_pending_partitions"),
     repairBacklog: values.get("anti_entropy_backlog_partitions"),
     tasks,
   };
-}
-
-/** Returns one line, in which each figure has a value for each node. */
-export function formatLevels(nodes: Record<string, Levels>): string {
-  const each = (figure: Exclude<keyof Levels, "tasks">, digits = 0) =>
-    Object.values(nodes)
-      .map((levels) => levels[figure]?.toFixed(digits) ?? "-")
-      .join(" ");
-  const tasks = Object.entries(nodes).flatMap(([name, levels]) =>
-    Object.entries(levels.tasks).map(
-      ([kind, { done, backlog }]) => `${name} ${kind} ${done}/${done + backlog}`,
-    ),
-  );
-
-  return [
-    `private MB ${each("privateMegabytes")}`,
-    `disk MB ${each("diskMegabytes")}`,
-    `share ${each("pacerShare", 2)}`,
-    `hints ${each("hints")}`,
-    `pending ${each("pendingPartitions")}`,
-    ...tasks,
-  ].join(" | ");
 }

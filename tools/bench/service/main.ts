@@ -12,6 +12,9 @@ import { type Bench, PHASES } from "./phases.ts";
 import { publish } from "./publish.ts";
 import { Recorder } from "./recorder.ts";
 import { HEADER } from "./report.ts";
+import { formatPurgeLatency } from "./samples.ts";
+import { seedTombstones } from "./tombstones.ts";
+import { createWorkload } from "./workload.ts";
 
 await runProgram(async () => {
   const options = parseOptions();
@@ -23,11 +26,11 @@ await runProgram(async () => {
   const phases = select(PHASES, options.phases);
   await using deployment = new Deployment(options);
   const recorder = new Recorder(deployment, options);
-  const load = new Load(options.keys);
+  const load = new Load(createWorkload(options));
   const bench = { deployment, recorder, load, options };
   console.log(`Data and logs: ${options.dataDir}\nReport: ${options.report}\n\n${HEADER}`);
 
-  if (await prepare(bench)) {
+  if ((await prepare(bench)) && (await age(bench))) {
     deployment.members.forEach((node) => load.add(node));
     load.start(options.rate, recorder.record);
     for (const { run } of phases) {
@@ -38,6 +41,7 @@ await runProgram(async () => {
   }
 
   const report = await recorder.finish();
+  console.log(formatPurgeLatency(report.levels));
   const haveAllEnded = report.phases.every(({ result }) => result === "ended");
   return haveAllEnded && load.wrongReplyCount === 0 ? 0 : 1;
 });
@@ -53,6 +57,14 @@ async function prepare({ deployment, recorder, options }: Bench): Promise<boolea
     recorder.measure("fill", ({ signal }) => fill(deployment, options.keys, signal), {
       hasTimeLimit: false,
     })
+  );
+}
+
+/** Adds the tombstones of the hours before the run. Returns whether that has succeeded. */
+async function age({ deployment, recorder, options }: Bench): Promise<boolean> {
+  return (
+    options.tombstones === 0 ||
+    recorder.measure("tombstones", ({ signal }) => seedTombstones(deployment, options, signal))
   );
 }
 

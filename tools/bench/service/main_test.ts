@@ -14,6 +14,7 @@ const SMALL_RUN = [
   "--nodes=1",
   "--keys=100",
   "--rate=20",
+  "--tombstones=100",
   "--steady-seconds=1",
   "--limit-seconds=120",
 ];
@@ -54,7 +55,7 @@ describe("bench:service", function () {
     const { phases, seconds, levels } = await run();
 
     expect(phases.map(({ name }) => name).join(" ")).to.equal(
-      "start fill steady dbsize export restart join leave pre-expire expire",
+      "start fill tombstones steady dbsize export restart join leave pre-expire expire",
     );
     const sum = (counts: number[]) => counts.reduce((total, count) => total + count, 0);
     const errorCount = sum(seconds.flatMap(({ errors }) => Object.values(errors)));
@@ -62,11 +63,15 @@ describe("bench:service", function () {
     expect(levels.flatMap(({ nodes }) => Object.keys(nodes.node1 ?? {}))).to.include.members([
       "privateMegabytes",
       "diskMegabytes",
+      "writtenBytes",
+      "compactions",
       "pacerShare",
       "hints",
       "pendingPartitions",
       "repairBacklog",
     ]);
+    const samples = await readFile(join(directory, "report.json.samples"), "utf8");
+    expect(samples).to.include(JSON.stringify(levels.at(-1)));
 
     const page = join(directory, "benchmarks.md");
     await copyFile(join(ROOT, "packages/docs/benchmarks.md"), page);

@@ -2,12 +2,17 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { parsePositive } from "@dnd/harness";
+import { TOMBSTONES_PER_COMMAND } from "./tombstones.ts";
 
 export type Options = ReturnType<typeof parseOptions>;
 
 const USAGE = `npx nx run bench:service -- --memory-mib 1024 --phases steady,restart
 
---keys 2000000        sessions of 1 kB; a smaller fill in the directory is grown
+--workload realistic  sessions, limiters and locks that come and go, beside the permanent keys;
+                      or "uniform": only permanent keys, of 1 kB and equally popular
+--tombstone-hours 2   each run first adds the tombstones of this many past hours
+--tombstones <n>      their number; default: what the workload leaves at --rate
+--keys 2000000        permanent keys; a smaller fill in the directory is grown
 --rate 500            commands a second
 --nodes 3             not counting the one that joins
 --phases <list>       any of steady,dbsize,export,restart,join,leave,expire; they may repeat
@@ -17,13 +22,17 @@ const USAGE = `npx nx run bench:service -- --memory-mib 1024 --phases steady,res
 --data-dir <path>     the data and logs, which are kept; default: in the temporary directory
 --memory-mib <n>      a cgroup for each node, which needs root; the Helm chart allows 1024
 --open-files <n>      "ulimit -n" for each node
---report <file>       default: .reports/service/<time>.json, see "report.ts"
+--report <file>       default: .reports/service/<time>.json, see "report.ts";
+                      samples are appended to <file>.samples as JSON lines, see "samples.ts"
 --publish <file>      runs nothing, and writes that report into packages/docs`;
 
 export function parseOptions() {
   const text = { type: "string" } as const;
   const { values } = parseArgs({
     options: {
+      workload: text,
+      "tombstone-hours": text,
+      tombstones: text,
       keys: text,
       rate: text,
       nodes: text,
@@ -52,21 +61,34 @@ export function parseOptions() {
     throw new RangeError(`No node can leave in --phases ${values.phases}: put join before leave`);
   }
 
+  const { workload = "realistic" } = values;
+  if (workload !== "realistic" && workload !== "uniform") {
+    throw new RangeError(`There is no --workload ${workload}: choose realistic or uniform`);
+  }
+
+  const rate = integer("rate") ?? 500;
+  const tombstoneHours = integer("tombstone-hours") ?? 2;
+  const tombstonesPerHour = workload === "uniform" ? 0 : 3600 * rate * TOMBSTONES_PER_COMMAND;
   const keys = integer("keys") ?? 2_000_000;
   const nodes = integer("nodes") ?? 3;
   const timestamp = new Date().toISOString().replaceAll(":", "-");
   return {
     keys,
     nodes,
-    rate: integer("rate") ?? 500,
+    rate,
+    workload,
+    tombstoneHours,
+    tombstones: integer("tombstones") ?? Math.ceil(tombstoneHours * tombstonesPerHour),
     phases: values.phases,
     steadySeconds: integer("steady-seconds") ?? 60,
     limitSeconds: integer("limit-seconds") ?? 3600,
     expiringKeys: integer("expiring-keys") ?? Math.ceil(keys / 10),
-    dataDir: resolve(values["data-dir"] ?? join(tmpdir(), `dnd-bench-service-${nodes}`)),
+    dataDir: resolve(
+      values["data-dir"] ?? join(tmpdir(), `dnd-bench-service-${workload}-${nodes}`),
+    ),
     memoryMib: integer("memory-mib"),
     openFiles: integer("open-files"),
     publish: values.publish,
     report: values.report ?? `.reports/service/${timestamp}.json`,
-  };
+  } as const;
 }

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import { setTimeout } from "node:timers/promises";
 import type { NodeProcess } from "@dnd/harness";
-import { countCounters, sessionKey } from "./data_set.ts";
+import { countCounters, DATABASES, sessionKey } from "./data_set.ts";
 import { type Deployment, poll } from "./deployment.ts";
 import { DATA_PREFIX, EXPIRING_PREFIX, writeExpiring } from "./fill.ts";
 import { connect, type Load } from "./load.ts";
@@ -12,6 +12,8 @@ import type { Options } from "./options.ts";
 import type { PhaseControl, Recorder } from "./recorder.ts";
 
 const REPLICATION_FACTOR = 3;
+/** Keys that come and go are stored for a moment after they have expired. */
+const CHURN_MARGIN = 1.05;
 const NEWLINE = 0x0a;
 
 export interface Bench {
@@ -42,9 +44,23 @@ async function steady({ recorder, options }: Bench): Promise<void> {
 }
 
 async function dbsize({ deployment, options }: Bench, { signal }: PhaseControl): Promise<void> {
-  const connection = connect(deployment.seed);
-  signal.addEventListener("abort", () => connection.disconnect());
-  checkCount(await connection.dbsize(), options);
+  checkCount(await countDatabase(deployment, DATABASES.permanent, signal), options);
+}
+
+async function countDatabase(
+  { seed }: Deployment,
+  database: number,
+  signal: AbortSignal,
+): Promise<number> {
+  const connection = connect(seed, database);
+  const disconnect = () => connection.disconnect();
+  signal.addEventListener("abort", disconnect);
+  try {
+    return await connection.dbsize();
+  } finally {
+    signal.removeEventListener("abort", disconnect);
+    disconnect();
+  }
 }
 
 /** Only counts the lines, because parsing them would delay the load, which shares this thread. */
@@ -109,10 +125,23 @@ async function expire({ deployment, recorder, options }: Bench): Promise<void> {
   }
 
   await recorder.measure("expire", async ({ signal }) => {
+    let previousCount = Infinity;
     await poll(signal, async () => {
       const nodes = await Promise.all(deployment.running.map(({ client }) => client.cluster()));
       const storedCount = nodes.reduce((sum, { keys }) => sum + keys, 0);
-      return storedCount <= Math.min(REPLICATION_FACTOR, nodes.length) * countKeys(options);
+      const isFalling = storedCount < previousCount;
+      previousCount = storedCount;
+      // Counting the keys that come and go takes a scan, which would slow the removal down.
+      if (isFalling) {
+        return false;
+      }
+
+      const churnCount =
+        options.workload === "uniform"
+          ? 0
+          : await countDatabase(deployment, DATABASES.churn, signal);
+      const keyCount = countKeys(options) + CHURN_MARGIN * churnCount;
+      return storedCount <= Math.min(REPLICATION_FACTOR, nodes.length) * keyCount;
     });
     const value = await deployment.seed.client.get(EXPIRING_PREFIX + sessionKey(0), { signal });
     assert(value === undefined, "An expired key still has a value");

@@ -1,27 +1,21 @@
 // Measures one phase after another. The load never pauses, so the next phase begins at once, and a
 // phase is reported when the last of its commands has a reply.
-import { mkdirSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import process from "node:process";
 import { setImmediate } from "node:timers/promises";
 import { cpuTimeMs } from "@dnd/harness";
 import type { Deployment } from "./deployment.ts";
-import { formatLevels, type Levels, readLevels } from "./levels.ts";
+import { readLevels } from "./levels.ts";
 import type { Outcome } from "./load.ts";
 import type { Options } from "./options.ts";
-import {
-  countErrors,
-  formatRow,
-  type PhaseReport,
-  type Report,
-  summarize,
-  type Summary,
-} from "./report.ts";
+import { formatRow, type PhaseReport, type Report, summarize, type Summary } from "./report.ts";
+import { formatSample } from "./samples.ts";
 import { UsageMeter } from "./usage.ts";
 
 const SAMPLE_INTERVAL_MS = 200;
 const LEVELS_INTERVAL_MS = 10_000;
-const LEVELS_PER_PROGRESS_LINE = 3;
+const MAX_FAILURES_PER_SAMPLE = 100;
 
 export interface PhaseControl {
   /** Aborted when the phase is over, for whatever reason. */
@@ -40,16 +34,16 @@ export class Recorder {
   #seconds: Seconds = new Map();
   #published = Promise.resolve();
   #phase = "start";
-  #tickCount = 0;
-  /** The replies since the last progress line. */
+  /** The replies since the last sample. */
   readonly #recent: Outcome[] = [];
 
   constructor(deployment: Deployment, options: Options) {
     this.#deployment = deployment;
     this.#report = { options, phases: [], seconds: [], levels: [] };
     mkdirSync(dirname(options.report), { recursive: true });
+    writeFileSync(`${options.report}.samples`, "");
     setInterval(() => this.#sample(), SAMPLE_INTERVAL_MS).unref();
-    setInterval(() => void this.#tick(), LEVELS_INTERVAL_MS).unref();
+    setInterval(() => void this.#recordLevels(), LEVELS_INTERVAL_MS).unref();
   }
 
   readonly record = (dueAt: number, outcome: Promise<Outcome>): void => {
@@ -123,30 +117,23 @@ export class Recorder {
     this.#meter.sample(this.#deployment.running);
   }
 
-  async #recordLevels(): Promise<Record<string, Levels>> {
-    const moment = { second: performance.now() / 1000, phase: this.#phase };
+  async #recordLevels(): Promise<void> {
+    const outcomes = this.#recent.splice(0);
+    const time = new Date().toISOString();
+    const moment = { time, second: performance.now() / 1000, phase: this.#phase };
     const entries = this.#deployment.running.map(
       async (node) => [node.name, await readLevels(node)] as const,
     );
     const nodes = Object.fromEntries(await Promise.all(entries));
-    this.#report.levels.push({ ...moment, nodes });
-    return nodes;
-  }
+    const failures = outcomes
+      .filter(({ error }) => error !== undefined)
+      .slice(0, MAX_FAILURES_PER_SAMPLE);
+    const sample = { ...moment, ...summarize(outcomes), failures, nodes };
 
-  async #tick(): Promise<void> {
-    const nodes = await this.#recordLevels();
-    if (++this.#tickCount % LEVELS_PER_PROGRESS_LINE !== 0) {
-      return;
-    }
-
-    const { commands, errors, p999Ms } = summarize(this.#recent.splice(0));
-    const errorCount = countErrors({ errors });
-    const load =
-      commands === 0
-        ? "no replies"
-        : `${errorCount} of ${commands} failed, p99.9 ${p999Ms.toFixed()} ms`;
-    const second = Math.round(performance.now() / 1000);
-    console.log(`  [${second} s, ${this.#phase}] ${load} | ${formatLevels(nodes)}`);
+    const { levels, options } = this.#report;
+    console.log(formatSample(sample, levels.at(-1)));
+    levels.push(sample);
+    appendFileSync(`${options.report}.samples`, `${JSON.stringify(sample, roundNumbers)}\n`);
   }
 
   async #publish(

@@ -1,8 +1,8 @@
 // The JSON report, and its rows on the terminal. A command belongs to the phase and the second in
 // which it was due. Latencies include those of failed commands, and are null without commands.
-import type { Levels } from "./levels.ts";
 import type { Outcome } from "./load.ts";
 import type { Options } from "./options.ts";
+import type { Sample } from "./samples.ts";
 import type { Usage } from "./usage.ts";
 
 export interface Summary {
@@ -34,7 +34,7 @@ export interface Report {
   /** A second in which the phase changes has an entry for each phase. */
   seconds: (Summary & { second: number; phase: string })[];
   /** Every ten seconds, and after each phase. */
-  levels: { second: number; phase: string; nodes: Record<string, Levels> }[];
+  levels: Sample[];
 }
 
 export function summarize(outcomes: readonly Outcome[]): Summary {
