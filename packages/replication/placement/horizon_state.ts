@@ -19,7 +19,7 @@ export class HorizonState {
     return this.#time;
   }
 
-  /** The latest first. A released hold stays until the horizon passes it, to overrule its copies. */
+  /** Latest first. A released hold stays until the horizon passes it, to overrule its copies. */
   get holds(): readonly HorizonHold[] {
     return this.#holds;
   }
