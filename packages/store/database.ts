@@ -143,15 +143,17 @@ export function sortsBefore(left: string, right: string): boolean {
   return compareKeys(left, right) < 0;
 }
 
-/** Returns the write that sets a row that holds a number. */
-export function counterRowWrite(name: string, count: number): RowWrite {
-  const payload = Buffer.alloc(Float64Array.BYTES_PER_ELEMENT);
-  payload.writeDoubleLE(count);
+const COUNTER_BYTES = Float64Array.BYTES_PER_ELEMENT;
+
+/** Returns the write that sets a row that holds numbers. */
+export function counterRowWrite(name: string, ...counts: number[]): RowWrite {
+  const payload = Buffer.alloc(counts.length * COUNTER_BYTES);
+  counts.forEach((count, index) => payload.writeDoubleLE(count, index * COUNTER_BYTES));
   return { type: "put", name, content: prependChecksum(payload) };
 }
 
-/** Decodes a row that holds a number. Returns undefined if it is missing or corrupted. */
-export function decodeCounter(content: Buffer | undefined): number | undefined {
-  const payload = content && verifyChecksum(content);
-  return payload?.length === Float64Array.BYTES_PER_ELEMENT ? payload.readDoubleLE() : undefined;
+/** Decodes one of the numbers of a row. Returns undefined if it is missing or corrupted. */
+export function decodeCounter(content: Buffer | undefined, index = 0): number | undefined {
+  const bytes = content && verifyChecksum(content)?.subarray(index * COUNTER_BYTES);
+  return bytes !== undefined && bytes.length >= COUNTER_BYTES ? bytes.readDoubleLE() : undefined;
 }

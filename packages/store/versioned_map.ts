@@ -102,7 +102,20 @@ export class VersionedMap extends EventEmitter<MapEvents> {
 
   /** The number of keys with a value. An expired value counts until it is garbage collected. */
   get size(): number {
-    return this.#engine.keyCounter.count;
+    return this.#engine.keyCounter.counts.values;
+  }
+
+  /**
+   * The number of deleted or expired keys that have not been purged yet. After damage, or in a
+   * directory that was written without this count, it is exact from {@linkcode digestsReady} on.
+   */
+  get tombstoneCount(): number {
+    return this.#engine.keyCounter.counts.tombstones;
+  }
+
+  /** The number of rows that a scan of the index meets: values, tombstones and internal keys. */
+  get recordCount(): number {
+    return this.#engine.keyCounter.recordCount;
   }
 
   /**

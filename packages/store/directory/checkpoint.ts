@@ -8,6 +8,9 @@ import type { StorePosition } from "../model/position.ts";
 
 const CHECKPOINT_FILE = "checkpoint";
 
+/** A checkpoint with another layout is ignored, which only costs a scan. */
+const LAYOUT_VERSION = 2;
+
 /** Saves a checkpoint beside a closed database. Never rejects. */
 export async function saveCheckpoint(
   directory: string,
@@ -43,5 +46,5 @@ export async function consumeCheckpoint(
 }
 
 function headerOf({ id, commit }: StorePosition): Buffer {
-  return Buffer.from(`${id} ${commit}\n`);
+  return Buffer.from(`${id} ${commit} ${LAYOUT_VERSION}\n`);
 }

@@ -12,7 +12,7 @@ import { openFailedError } from "../store_error.ts";
 import { LOCK_FILE } from "./directory_lock.ts";
 import { readIfExists, syncDirectory } from "./durable_files.ts";
 
-/** Covers the row layout, the encoding of entries and versions, the witness and the checkpoint. */
+/** Covers the row layout, the encoding of entries and versions, and the witness. */
 const FORMAT_VERSION = 3;
 
 export const FORMAT_FILE = "FORMAT";

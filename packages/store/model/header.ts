@@ -29,7 +29,17 @@ export function hasValue(record: Entry | EntryHeader | undefined): boolean {
 
 /** Whether a record counts in the size of the map. */
 export function isCounted(record: Entry | EntryHeader | undefined): boolean {
-  return record !== undefined && hasValue(record) && !isInternalKey(record.key);
+  return record !== undefined && kindOf(record) === "values";
+}
+
+/** How many records of each kind a map has. `internal` counts the values of internal keys. */
+export type RecordCounts = Record<"values" | "tombstones" | "internal", number>;
+
+export function kindOf(record: Entry | EntryHeader): keyof RecordCounts {
+  if (!hasValue(record)) {
+    return "tombstones";
+  }
+  return isInternalKey(record.key) ? "internal" : "values";
 }
 
 /** Returns the tombstone that a record is, or becomes when it expires. */

@@ -11,6 +11,7 @@
 // whether a commit removes an entry before or after the scan adds it.
 import type { Task } from "@dnd/async";
 import type { EntryHeader } from "@dnd/protocol";
+import type { RecordCounts } from "../model/header.ts";
 import { Digests } from "./digests.ts";
 import type { KeyChange } from "./row_layout.ts";
 
@@ -23,8 +24,8 @@ export interface DigestTrackerOptions {
   betweenCommits: (run: () => Promise<void>) => Promise<void>;
   /** Checks every key, and resolves when the inconsistent ones have been repaired. */
   scrubAll: () => Promise<void>;
-  /** Receives the exact number of keys with a value when the digests become available. */
-  onRebuilt: (valueCount: number) => void;
+  /** Receives the exact number of records when the digests become available. */
+  onRebuilt: (counts: RecordCounts) => void;
   onError: (error: Error) => void;
 }
 
@@ -190,6 +191,6 @@ export class DigestTracker {
   #complete(digests: Digests): void {
     this.#state = "complete";
     this.#error = undefined;
-    this.#options.onRebuilt(digests.valueCount);
+    this.#options.onRebuilt({ ...digests.counts });
   }
 }

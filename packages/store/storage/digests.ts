@@ -13,9 +13,10 @@ import {
   type EntryHeader,
   PARTITION_COUNT,
 } from "@dnd/protocol";
-import { isCounted } from "../model/header.ts";
+import { kindOf, type RecordCounts } from "../model/header.ts";
 
 const HASH_HEX_DIGITS = 16;
+const COUNT_WORDS = 3;
 
 /** Digests that cover every key of a map. Commits update them for as long as its epoch lasts. */
 export type CompleteDigests = Pick<Digests, "partitions" | "bucketsOf">;
@@ -24,13 +25,8 @@ export type CompleteDigests = Pick<Digests, "partitions" | "bucketsOf">;
 export class Digests {
   /** One digest per partition, of its keys and versions. Updated in place: do not modify it. */
   readonly partitions: BigUint64Array = new BigUint64Array(PARTITION_COUNT);
+  counts: RecordCounts = { values: 0, tombstones: 0, internal: 0 };
   readonly #buckets = new BigUint64Array(BUCKET_COUNT);
-  #valueCount = 0;
-
-  /** How many of the entries have a value, as opposed to being tombstones. */
-  get valueCount(): number {
-    return this.#valueCount;
-  }
 
   /** Returns a copy of the bucket digests of one partition. */
   bucketsOf(partition: number): BigUint64Array {
@@ -40,21 +36,19 @@ export class Digests {
 
   add(entry: Entry | EntryHeader): void {
     this.#toggle(entry);
-    if (isCounted(entry)) {
-      this.#valueCount++;
-    }
+    this.counts[kindOf(entry)]++;
   }
 
   remove(entry: Entry | EntryHeader): void {
     this.#toggle(entry);
-    if (isCounted(entry)) {
-      this.#valueCount--;
-    }
+    this.counts[kindOf(entry)]--;
   }
 
-  /** Encodes the value count, the partition digests and the bucket digests as 64-bit words. */
+  /** Encodes the counts, the partition digests and the bucket digests as 64-bit words. */
   serialize(): Uint8Array {
-    const sections = [BigUint64Array.of(BigInt(this.#valueCount)), this.partitions, this.#buckets];
+    const { values, tombstones, internal } = this.counts;
+    const counts = BigUint64Array.from([values, tombstones, internal], BigInt);
+    const sections = [counts, this.partitions, this.#buckets];
     return Buffer.concat(sections.map(({ buffer }) => new Uint8Array(buffer)));
   }
 
@@ -62,10 +56,15 @@ export class Digests {
   restore(serialized: Uint8Array): void {
     // Copying aligns the bytes to a word boundary.
     const words = new BigUint64Array(new Uint8Array(serialized).buffer);
-    const bucketsOffset = 1 + PARTITION_COUNT;
+    const bucketsOffset = COUNT_WORDS + PARTITION_COUNT;
 
-    this.#valueCount = Number(words[0]);
-    this.partitions.set(words.subarray(1, bucketsOffset));
+    const [values, tombstones, internal] = words;
+    this.counts = {
+      values: Number(values),
+      tombstones: Number(tombstones),
+      internal: Number(internal),
+    };
+    this.partitions.set(words.subarray(COUNT_WORDS, bucketsOffset));
     this.#buckets.set(words.subarray(bucketsOffset));
   }
 

@@ -28,7 +28,6 @@ import {
   decodeValueRow,
   type KeyChange,
   rowWritesFor,
-  SIZE_ROW,
   storedBytesOf,
   valueRow,
 } from "./row_layout.ts";
@@ -326,7 +325,7 @@ export class GroupCommit {
       rowWrites.push(...rowWritesFor(change));
       this.#index.recordWrite(change.key);
     }
-    rowWrites.push(counterRowWrite(SIZE_ROW, keyCounter.count + sizeDelta));
+    rowWrites.push(keyCounter.rowWriteFor(sizeDelta));
     // Every commit repeats this row, so that it outlives a reset or the loss of an older file.
     if (cleanAt > 0 || this.#cleanAt.saved > 0) {
       rowWrites.push(counterRowWrite(CLEAN_AT_ROW, cleanAt));
@@ -343,7 +342,7 @@ export class GroupCommit {
       return;
     }
 
-    keyCounter.count += sizeDelta;
+    keyCounter.add(sizeDelta);
     digestTracker.recordChanges(changes);
     this.#options.onWritten(changes);
   }

@@ -1,20 +1,26 @@
-import { type Database, decodeCounter } from "../database.ts";
-import { isCounted } from "../model/header.ts";
+import { counterRowWrite, type Database, decodeCounter, type RowWrite } from "../database.ts";
+import { kindOf, type RecordCounts } from "../model/header.ts";
 import { decodeValueRow, type KeyChange, SIZE_ROW, valueRange, valueRow } from "./row_layout.ts";
 
 /**
- * Tracks the number of keys that have a value. Every group commit stores the count atomically with
- * its other rows, so it is available without a scan even after a crash.
+ * Tracks the number of records of each kind. Every group commit stores the counts atomically with
+ * its other rows, so they are available without a scan even after a crash. After damage, or if the
+ * stored row has only the values, the rebuild of the digests corrects the other counts.
  */
 export class KeyCounter {
-  count = 0;
+  counts: RecordCounts = { values: 0, tombstones: 0, internal: 0 };
   readonly #database: Database;
 
   constructor(database: Database) {
     this.#database = database;
   }
 
-  /** Reads the stored count, or counts the values if it is unreliable. No write may be running. */
+  /** The number of index rows. */
+  get recordCount(): number {
+    return this.counts.values + this.counts.tombstones + this.counts.internal;
+  }
+
+  /** Reads the stored counts, and recounts the values if needed. No write may be running. */
   async load(): Promise<void> {
     try {
       const [content] = await this.#database.getEach([SIZE_ROW]);
@@ -22,19 +28,23 @@ export class KeyCounter {
 
       // A repair may have dropped rows that the stored count includes.
       const isReliable = storedCount !== undefined && !this.#database.recovery.mayHaveLostRows;
-      this.count = isReliable ? storedCount : await this.#countValueRows();
+      this.counts = {
+        values: isReliable ? storedCount : await this.#countValueRows(),
+        tombstones: decodeCounter(content, 1) ?? 0,
+        internal: decodeCounter(content, 2) ?? 0,
+      };
     } catch {
       // The database has recorded any corruption, and the count is loaded again after the repair.
     }
   }
 
   /**
-   * Returns by how much a group's changes alter the count. Must be called before they are written.
+   * Returns by how much a group's changes alter the counts. Must be called before they are written.
    *
    * @param corruptedKeys keys whose previous state may be unknown because their index row is lost
    */
-  deltaOf(changes: KeyChange[], corruptedKeys: ReadonlySet<string>): number {
-    let delta = 0;
+  deltaOf(changes: KeyChange[], corruptedKeys: ReadonlySet<string>): RecordCounts {
+    const delta = { values: 0, tombstones: 0, internal: 0 };
     for (const { key, before, after } of changes) {
       // If the index row is lost, `before` is unknown, but the count still includes the old value.
       // Read the value row instead, or overwriting the key would count it twice.
@@ -43,14 +53,30 @@ export class KeyCounter {
         ? decodeValueRow(this.#database.getSync(valueRow(key)), key)
         : before;
 
-      if (isCounted(previous)) {
-        delta--;
+      if (previous !== undefined) {
+        delta[kindOf(previous)]--;
       }
-      if (isCounted(after)) {
-        delta++;
+      if (after !== undefined) {
+        delta[kindOf(after)]++;
       }
     }
     return delta;
+  }
+
+  /** Returns the write that stores the counts as they will be after a commit. */
+  rowWriteFor(delta: RecordCounts): RowWrite {
+    const { values, tombstones, internal } = this.#countsAfter(delta);
+    return counterRowWrite(SIZE_ROW, values, tombstones, internal);
+  }
+
+  add(delta: RecordCounts): void {
+    this.counts = this.#countsAfter(delta);
+  }
+
+  #countsAfter(delta: RecordCounts): RecordCounts {
+    // A count that the rebuild has yet to correct may be lower than the number of removed records.
+    const sum = (kind: keyof RecordCounts) => Math.max(this.counts[kind] + delta[kind], 0);
+    return { values: sum("values"), tombstones: sum("tombstones"), internal: sum("internal") };
   }
 
   async #countValueRows(): Promise<number> {

@@ -1,6 +1,9 @@
+import { cpSync } from "node:fs";
+import { internalKey } from "@dnd/protocol";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { createDirectory, numberedKeys } from "../_test_utils.ts";
+import { counterRowWrite } from "../database.ts";
 import { VersionedMap } from "../versioned_map.ts";
 import { indexRow, SIZE_ROW } from "./row_layout.ts";
 
@@ -38,5 +41,55 @@ describe("VersionedMap.size", () => {
     await using reopened = await VersionedMap.open(level);
 
     expect(reopened.size).to.equal(KEY_COUNT);
+  });
+});
+
+describe("The counts of tombstones and records", () => {
+  const EXPECTED = { size: 1, tombstoneCount: 2, recordCount: 4 };
+  const countsOf = ({ size, tombstoneCount, recordCount }: VersionedMap) => ({
+    size,
+    tombstoneCount,
+    recordCount,
+  });
+
+  async function openPopulated(location: string | ClassicLevel): Promise<VersionedMap> {
+    const map = await VersionedMap.open(location);
+    await map.digestsReady;
+    await map.delete("rewritten");
+    const entry = await map.set("rewritten", 1);
+    await map.merge([{ ...entry, key: internalKey("p", "rewritten") }]);
+    await map.set("deleted", 1);
+    await map.delete("deleted");
+    await map.delete("absent");
+    await map.purge([await map.delete("purged")]);
+    return map;
+  }
+
+  it("follow writes, and are known at once after a crash or a shutdown", async () => {
+    const [directory, crashed] = [createDirectory(), createDirectory()];
+    const map = await openPopulated(directory);
+    expect(countsOf(map)).to.deep.equal(EXPECTED);
+    cpSync(directory, crashed, { recursive: true });
+    await map.close();
+
+    for (const location of [directory, crashed]) {
+      await using reopened = await VersionedMap.open(location);
+      expect(countsOf(reopened)).to.deep.equal(EXPECTED);
+      await reopened.digestsReady;
+      expect(countsOf(reopened)).to.deep.equal(EXPECTED);
+    }
+  });
+
+  it("are rebuilt for a store that has counted only its values", async () => {
+    const level = new ClassicLevel(createDirectory());
+    const map = await openPopulated(level);
+    const { content } = counterRowWrite(SIZE_ROW, map.size) as { content: Buffer };
+    await level.put(SIZE_ROW, content, { valueEncoding: "buffer" });
+    await map.close();
+
+    await using reopened = await VersionedMap.open(level);
+    await reopened.digestsReady;
+
+    expect(countsOf(reopened)).to.deep.equal(EXPECTED);
   });
 });

@@ -6,7 +6,7 @@
 //     value    h/<key>          the Entry                  internal keys, which lists never reach
 //     index    i/<bucket><key>  the EntryHeader            writes and anti-entropy, in bucket order
 //     GC       d/<time><key>    empty                      expiry and tombstone purging, by time
-//     size     c/size           number of keys with value  `size` without a scan
+//     size     c/size           the RecordCounts           `size` without a scan
 //     clean    c/clean          a time                     `cleanAt`, once it has been saved
 //
 // The engine adds the rows c/debt, c/id and c/commit/<number>.

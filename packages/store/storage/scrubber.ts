@@ -214,7 +214,7 @@ export class Scrubber {
       this.#options.writer.betweenCommits(async () => comparison.addPage(rows, end));
 
     // A value has two rows. The number of tombstones is unknown.
-    const task = this.#options.tasks.start("scrub", 2 * this.#options.keyCounter.count);
+    const task = this.#options.tasks.start("scrub", 2 * this.#options.keyCounter.counts.values);
     try {
       for await (const rows of this.#database.scan({ gte: comparison.cursor, lt })) {
         const [lastName] = rows.at(-1) as Row;
@@ -286,7 +286,7 @@ export class Scrubber {
 
   get #progressFile(): string | undefined {
     const { path } = this.#database;
-    const isLarge = this.#options.keyCounter.count >= MIN_LARGE_KEYS;
+    const isLarge = this.#options.keyCounter.recordCount >= MIN_LARGE_KEYS;
     return path !== undefined && isLarge ? join(path, PROGRESS_FILE) : undefined;
   }
 

@@ -61,12 +61,12 @@ export class StorageEngine {
 
     this.digestTracker = new DigestTracker({
       scanIndex: (onSkip) => this.reader.scanIndex(onSkip),
-      startTask: () => work.tasks.start("digest-rebuild", this.keyCounter.count),
+      startTask: () => work.tasks.start("digest-rebuild", this.keyCounter.recordCount),
       betweenCommits: (run) => this.writer.betweenCommits(run),
       scrubAll: () => this.#scrubber.scrubAll(),
       onError: (error) => this.#reportFailure("recovery", error),
-      onRebuilt: (valueCount) => {
-        this.keyCounter.count = valueCount;
+      onRebuilt: (counts) => {
+        this.keyCounter.counts = counts;
       },
     });
 
