@@ -163,6 +163,11 @@ export interface Ring {
   partitions: number;
   /** Partitions still to be transferred or caught up, summed over all reachable members. */
   pendingPartitions: number;
+  /**
+   * Tombstones from before this time are purged, in milliseconds since the Unix epoch. In a healthy
+   * cluster it is one to three hours old. Null until all members have compared their data once.
+   */
+  purgeHorizon: number | null;
   members: RingMember[];
   /** The preference list of each partition, as indexes into `members`. */
   owners: number[][];
@@ -182,6 +187,8 @@ export interface RingMember {
   inSync: number | null;
   /** The number of keys that the member stores, excluding tombstones. */
   keys: number | null;
+  /** The number of deleted or expired keys that the member has not purged yet. */
+  tombstones: number | null;
   /** The size of the member's store, including its reserve file. Also null if not measured. */
   diskUsedBytes: number | null;
   /** The free disk space for new values. Also null if it could not be measured. */

@@ -293,13 +293,14 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
       tasks: [],
       readsPerSecond: 1.5,
       writesPerSecond: 0.25,
+      tombstoneCount: 7,
       diskUsedBytes: 5,
       diskAvailableBytes: 0,
       credentials: { keyFingerprints: ["a"], lastReloadFailed: false },
     },
     hex:
       "0a020180108080808010180322110a096469736b2d66756c6c12016d1a016129000000000000f83f3100" +
-      "0000000000d03f380540004a030a0161",
+      "0000000000d03f380540004a030a01615807",
   },
   {
     name: "HeartbeatRequest",

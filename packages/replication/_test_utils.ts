@@ -182,6 +182,7 @@ export class StaticCluster {
       tasks: [],
       readsPerSecond: 0,
       writesPerSecond: 0,
+      tombstoneCount: 0,
     });
     network.attach(id, {
       handleRpc: createRpcHandler({ ...node, localStatus }),

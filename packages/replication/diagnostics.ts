@@ -29,6 +29,7 @@ export interface MemberStatus extends DiskSample {
   pendingPartitions: number;
   /** The number of keys with a value in its store. */
   keyCount: number;
+  tombstoneCount: number;
   issues: Issue[];
   tasks: TaskProgress[];
   /** The client requests that it coordinates, averaged over the last few seconds. */

@@ -19,6 +19,7 @@ function healthSeenBy(node: TestNode, issueCodes: string[] = []): Promise<Cluste
     tasks: [],
     readsPerSecond: 0,
     writesPerSecond: 0,
+    tombstoneCount: 0,
   });
 }
 

@@ -686,6 +686,7 @@ export class Replicator {
       ...disk,
       inSyncPartitions: placement.states.inSync.toBytes(),
       keyCount: map.size,
+      tombstoneCount: map.tombstoneCount,
       pendingPartitions: this.pendingPartitions,
       issues: await this.issues(),
       tasks: tasks.progress,

@@ -9899,6 +9899,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             GetStatusResponse.prototype.diskAvailableBytes = null;
             GetStatusResponse.prototype.credentials = null;
             GetStatusResponse.prototype.tasks = $util.emptyArray;
+            GetStatusResponse.prototype.tombstoneCount = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
             let $oneOfFields;
 
@@ -9949,6 +9950,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (message.tasks != null && message.tasks.length)
                     for (let i = 0; i < message.tasks.length; ++i)
                         $root.dnd.v1.TaskProgress.encode(message.tasks[i], writer.uint32(82).fork(), _depth + 1).ldelim();
+                if (message.tombstoneCount != null && $Object.hasOwnProperty.call(message, "tombstoneCount") && (typeof message.tombstoneCount === "object" ? message.tombstoneCount.low || message.tombstoneCount.high : message.tombstoneCount !== 0))
+                    writer.uint32(88).uint64(message.tombstoneCount);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -10064,6 +10067,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.tasks.push($root.dnd.v1.TaskProgress.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
+                    case 11: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.tombstoneCount = value;
+                            else
+                                delete message.tombstoneCount;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -10159,6 +10171,16 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.tasks[i] = $root.dnd.v1.TaskProgress.fromObject(object.tasks[i], _depth + 1);
                     }
                 }
+                if (object.tombstoneCount != null)
+                    if (typeof object.tombstoneCount === "object" ? object.tombstoneCount.low || object.tombstoneCount.high : $Number(object.tombstoneCount) !== 0)
+                        if ($util.Long)
+                            message.tombstoneCount = $util.Long.fromValue(object.tombstoneCount, true);
+                        else if (typeof object.tombstoneCount === "string")
+                            message.tombstoneCount = $parseInt(object.tombstoneCount, 10);
+                        else if (typeof object.tombstoneCount === "number")
+                            message.tombstoneCount = object.tombstoneCount;
+                        else if (typeof object.tombstoneCount === "object")
+                            message.tombstoneCount = new $util.LongBits(object.tombstoneCount.low >>> 0, object.tombstoneCount.high >>> 0).toNumber(true);
                 return message;
             };
 
@@ -10190,6 +10212,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.pendingPartitions = 0;
                     object.readsPerSecond = 0;
                     object.writesPerSecond = 0;
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.tombstoneCount = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.tombstoneCount = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
                 }
                 if (message.inSyncPartitions != null && $Object.hasOwnProperty.call(message, "inSyncPartitions"))
                     object.inSyncPartitions = options.bytes === $String ? $util.base64.encode(message.inSyncPartitions, 0, message.inSyncPartitions.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.inSyncPartitions) : message.inSyncPartitions;
@@ -10232,6 +10259,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let j = 0; j < message.tasks.length; ++j)
                         object.tasks[j] = $root.dnd.v1.TaskProgress.toObject(message.tasks[j], options, _depth + 1);
                 }
+                if (message.tombstoneCount != null && $Object.hasOwnProperty.call(message, "tombstoneCount"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.tombstoneCount = typeof message.tombstoneCount === "number" ? $BigInt(message.tombstoneCount) : $util.Long.fromBits(message.tombstoneCount.low >>> 0, message.tombstoneCount.high >>> 0, true).toBigInt();
+                    else if (typeof message.tombstoneCount === "number")
+                        object.tombstoneCount = options.longs === $String ? $String(message.tombstoneCount) : message.tombstoneCount;
+                    else
+                        object.tombstoneCount = options.longs === $String ? $util.Long.prototype.toString.call(message.tombstoneCount) : options.longs === $Number ? new $util.LongBits(message.tombstoneCount.low >>> 0, message.tombstoneCount.high >>> 0).toNumber(true) : message.tombstoneCount;
                 return object;
             };
 

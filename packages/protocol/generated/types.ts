@@ -3278,6 +3278,9 @@ export declare namespace dnd {
 
             /** The receiver's long background work, one item for each kind. */
             tasks: dnd.v1.TaskProgress[];
+
+            /** The number of tombstones in the receiver's store. */
+            tombstoneCount: number;
         }
 
         namespace GetStatusResponse {
@@ -3317,6 +3320,9 @@ export declare namespace dnd {
 
                 /** The receiver's long background work, one item for each kind. */
                 tasks?: dnd.v1.TaskProgress.$Properties[];
+
+                /** The number of tombstones in the receiver's store. */
+                tombstoneCount?: number;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

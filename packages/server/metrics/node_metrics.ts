@@ -51,6 +51,19 @@ function registerStoreMetrics(registry: Registry, core: Core): void {
     read: () => map.size,
   });
   registerGauge(registry, {
+    name: "dnd_tombstones",
+    help: "Number of deleted or expired keys that this node has not purged yet",
+    read: () => map.tombstoneCount,
+  });
+  registerGauge(registry, {
+    name: "dnd_purge_horizon_age_seconds",
+    help: "Age of the time up to which tombstones are purged, in seconds. Absent in a new cluster",
+    read() {
+      const { purgeHorizon } = core.replicator;
+      return purgeHorizon === undefined ? undefined : (map.clock.now() - purgeHorizon) / 1000;
+    },
+  });
+  registerGauge(registry, {
     name: "dnd_store_disk_used_bytes",
     help: "Size of the store's files in bytes",
     read: createSampler(() => map.disk.diskUsage()),

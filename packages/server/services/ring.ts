@@ -44,6 +44,7 @@ export async function describeRing({ gossip, replicator }: Core): Promise<Ring> 
     replicas: replicator.replicationFactor ?? "all",
     partitions: PARTITION_COUNT,
     pendingPartitions,
+    purgeHorizon: replicator.purgeHorizon ?? null,
     members: members.map((member, index) => {
       const assigned = preferenceLists.filter((list) => list.includes(index)).length;
       return describeMember(member, { assigned, status: statuses.get(member.id) });
@@ -67,6 +68,7 @@ function describeMember(
     assigned,
     inSync: status?.inSyncPartitions ?? null,
     keys: status?.keyCount ?? null,
+    tombstones: status?.tombstoneCount ?? null,
     diskUsedBytes: status?.diskUsedBytes ?? null,
     diskAvailableBytes: status?.diskAvailableBytes ?? null,
     readsPerSecond: status === undefined ? null : roundToTenths(status.readsPerSecond),

@@ -16,6 +16,7 @@ const MEMBER: RingMember = {
   tasks: [],
   readsPerSecond: 2.5,
   writesPerSecond: 0,
+  tombstones: 0,
   credentials: null,
   issues: [],
 };
@@ -30,6 +31,7 @@ const BALANCED_RING: Ring = {
   partitions: 1024,
   pendingPartitions: 0,
   members: [MEMBER],
+  purgeHorizon: null,
   owners: [],
 };
 

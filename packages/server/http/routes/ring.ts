@@ -39,6 +39,7 @@ const ringMemberSchema = z.strictObject({
   assigned: z.int().describe("Number of partitions assigned to the member"),
   inSync: z.int().nullable().describe("Number of partitions that are in sync on the member"),
   keys: z.int().nullable().describe("Number of keys on the member, excluding tombstones"),
+  tombstones: z.int().nullable().describe("Number of deleted or expired keys not yet purged"),
   diskUsedBytes: z.int().nullable().describe("Size of the member's store on disk"),
   diskAvailableBytes: z.int().nullable().describe("Free disk space for new values"),
   readsPerSecond: z.number().nullable().describe("Recent rate of client reads"),
@@ -68,6 +69,10 @@ const ringSchema = z.toZod<Ring>()(
     pendingPartitions: z
       .int()
       .describe("Partitions still to be transferred or caught up, summed over all members"),
+    purgeHorizon: z
+      .int()
+      .nullable()
+      .describe("Older tombstones are purged. In milliseconds since the Unix epoch"),
     members: z.array(ringMemberSchema),
     owners: z
       .array(z.array(z.int()))
@@ -119,7 +124,7 @@ export function ringRoutes({ core }: ApiContext): Route[] {
       summary: "Get cluster health, partition placement and load",
       description:
         "Reports the health of the cluster, and each member's partitions, load and rebalancing " +
-        "progress. `inSync`, `keys`, the disk figures and the request rates are null for a " +
+        "progress. `inSync`, the counts, the disk figures and the request rates are null for a " +
         "member that does not respond.",
       ...READS_CLUSTER,
       responses: { 200: jsonResponse("Placement status", ringSchema) },
