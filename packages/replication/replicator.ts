@@ -66,6 +66,7 @@ import { HintStore } from "./peers/hint_store.ts";
 import { RPC_TIMEOUT_MS } from "./peers/peer_channel.ts";
 import { ReportTable } from "./peers/report_table.ts";
 import type { ReplicationFactor } from "./placement/consistent_hashing.ts";
+import { requiredCleanAt } from "./placement/horizon_state.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
 import { Placement } from "./placement/placement.ts";
 import { type SealOptions, type SnapshotProblem, SnapshotSeal } from "./placement/snapshot_seal.ts";
@@ -441,10 +442,10 @@ export class Replicator {
     { isMoving = false }: { isMoving?: boolean } = {},
   ): Promise<void> {
     const { map } = this.#context;
-    const horizon = table.horizon?.timeMs ?? 0;
+    const cleanAt = requiredCleanAt(table.horizon?.timeMs ?? 0);
     const isNew = map.cleanAt === 0 && map.size === 0;
-    if ((isNew || isMoving) && map.cleanAt !== horizon) {
-      await map.saveCleanAt(horizon);
+    if ((isNew || isMoving) && map.cleanAt !== cleanAt) {
+      await map.saveCleanAt(cleanAt);
     }
 
     map.purgeHorizon = 0;
@@ -479,8 +480,8 @@ export class Replicator {
   }
 
   /**
-   * Call this before removing a member that no operator has given up. For a week after it went
-   * down, the cluster then keeps the tombstones that it needs to return with its data.
+   * Call this before removing a member that no operator has given up. For a week, the cluster then
+   * keeps the tombstones that it needs to return with its data.
    *
    * @throws {DndError} `storage-failed`
    */
@@ -528,8 +529,9 @@ export class Replicator {
    *
    * @throws {DndError} `timeout` if the signal aborts first
    */
-  decommission(signal?: AbortSignal): Promise<void> {
-    return decommission(this.#context, this.#maintenance, signal);
+  async decommission(signal?: AbortSignal): Promise<void> {
+    await decommission(this.#context, this.#maintenance, signal);
+    await this.#maintenance.horizon.releaseOwnHold();
   }
 
   /** By peer id, the fraction of this node's data that decommissioning would send to that peer. */
@@ -611,7 +613,11 @@ export class Replicator {
     await this.#maintenance.close();
     const hasHandedOff = await withdraw(this.#context, { isNewcomer: this.#isNewcomer });
     await this.#context.hintDelivery.flush();
-    return this.#isNewcomer && hasHandedOff;
+    const shouldLeave = this.#isNewcomer && hasHandedOff;
+    if (shouldLeave) {
+      await this.#maintenance.horizon.releaseOwnHold();
+    }
+    return shouldLeave;
   }
 
   /** Stops the background work. Later requests fail with `closed`. */

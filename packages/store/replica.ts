@@ -38,6 +38,7 @@ export {
   allowsShortTombstone,
   applyExpiry,
   HOUR_MS,
+  isClearlyAhead,
   isDueForGc,
   isLive,
   stateForUpdate,
@@ -46,6 +47,7 @@ export {
 export { checkContent, checkEntry, checkKey, checkTtl } from "./model/validation.ts";
 export {
   ballotOf,
+  baseTime,
   derivedVersion,
   nextVersion,
   secondStamp,

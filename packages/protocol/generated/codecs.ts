@@ -2901,6 +2901,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             PurgeHorizon.prototype.timeMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             PurgeHorizon.prototype.holds = $util.emptyArray;
+            PurgeHorizon.prototype.generation = 0;
 
             PurgeHorizon.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -2914,6 +2915,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (message.holds != null && message.holds.length)
                     for (let i = 0; i < message.holds.length; ++i)
                         $root.dnd.v1.HorizonHold.encode(message.holds[i], writer.uint32(18).fork(), _depth + 1).ldelim();
+                if (message.generation != null && $Object.hasOwnProperty.call(message, "generation") && message.generation !== 0)
+                    writer.uint32(24).uint32(message.generation);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -2964,6 +2967,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message.holds.push($root.dnd.v1.HorizonHold.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.generation = value;
+                            else
+                                delete message.generation;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -3011,6 +3023,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         message.holds[i] = $root.dnd.v1.HorizonHold.fromObject(object.holds[i], _depth + 1);
                     }
                 }
+                if (object.generation != null)
+                    if ($Number(object.generation) !== 0)
+                        message.generation = object.generation >>> 0;
                 return message;
             };
 
@@ -3024,12 +3039,14 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 let object = {};
                 if (options.arrays || options.defaults)
                     object.holds = [];
-                if (options.defaults)
+                if (options.defaults) {
                     if ($util.Long) {
                         let long = new $util.Long(0, 0, true);
                         object.timeMs = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
                     } else
                         object.timeMs = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    object.generation = 0;
+                }
                 if (message.timeMs != null && $Object.hasOwnProperty.call(message, "timeMs"))
                     if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
                         object.timeMs = typeof message.timeMs === "number" ? $BigInt(message.timeMs) : $util.Long.fromBits(message.timeMs.low >>> 0, message.timeMs.high >>> 0, true).toBigInt();
@@ -3042,6 +3059,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     for (let j = 0; j < message.holds.length; ++j)
                         object.holds[j] = $root.dnd.v1.HorizonHold.toObject(message.holds[j], options, _depth + 1);
                 }
+                if (message.generation != null && $Object.hasOwnProperty.call(message, "generation"))
+                    object.generation = message.generation;
                 return object;
             };
 

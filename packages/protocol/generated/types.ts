@@ -938,8 +938,8 @@ export declare namespace dnd {
             routingDigest: number;
 
             /**
-             * The full hour after which the replica's last pass began, in Unix milliseconds, or 0. If that
-             * precedes the purge horizon, its entries must not be used; see "Purge horizon" in SPEC.md.
+             * The full hour after which the replica's last pass began, in Unix milliseconds, or 0. If the purge
+             * horizon has reached it, its entries must not be used; see "Purge horizon" in SPEC.md.
              */
             cleanAtMs: (number|null);
         }
@@ -960,8 +960,8 @@ export declare namespace dnd {
                 routingDigest?: number;
 
                 /**
-                 * The full hour after which the replica's last pass began, in Unix milliseconds, or 0. If that
-                 * precedes the purge horizon, its entries must not be used; see "Purge horizon" in SPEC.md.
+                 * The full hour after which the replica's last pass began, in Unix milliseconds, or 0. If the purge
+                 * horizon has reached it, its entries must not be used; see "Purge horizon" in SPEC.md.
                  */
                 cleanAtMs?: (number|null);
 
@@ -1071,6 +1071,9 @@ export declare namespace dnd {
 
             /** At most 256, and one for each member. */
             holds: dnd.v1.HorizonHold[];
+
+            /** How often a horizon in the future has been withdrawn. The time of the higher generation wins. */
+            generation: number;
         }
 
         namespace PurgeHorizon {
@@ -1083,6 +1086,9 @@ export declare namespace dnd {
 
                 /** At most 256, and one for each member. */
                 holds?: dnd.v1.HorizonHold.$Properties[];
+
+                /** How often a horizon in the future has been withdrawn. The time of the higher generation wins. */
+                generation?: number;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -1117,7 +1123,7 @@ export declare namespace dnd {
             /** Its name. A successor with this name releases the hold. */
             name: string;
 
-            /** When it went down, in Unix milliseconds. Of two holds of a member, the later one wins. */
+            /** When it was removed, in Unix milliseconds. Of two holds of a member, the later one wins. */
             sinceMs: number;
 
             /** Whether the hold has ended. Of two holds with the same time, the released one wins. */
@@ -1135,7 +1141,7 @@ export declare namespace dnd {
                 /** Its name. A successor with this name releases the hold. */
                 name?: string;
 
-                /** When it went down, in Unix milliseconds. Of two holds of a member, the later one wins. */
+                /** When it was removed, in Unix milliseconds. Of two holds of a member, the later one wins. */
                 sinceMs?: number;
 
                 /** Whether the hold has ended. Of two holds with the same time, the released one wins. */

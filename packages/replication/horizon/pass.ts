@@ -1,6 +1,6 @@
 // A *pass* shows that this node has nothing from before a full hour that could undo a delete:
 //
-// - it has reconciled each of its partitions with every other replica;
+// - it has reached every member, and reconciled each of its partitions with every other replica;
 // - it has handed off whatever it kept of other partitions, as a fallback or a previous replica;
 // - it has no register of an older ballot, whose proposal a later round might finish.
 //
@@ -12,7 +12,7 @@ import type { ReplicaContext } from "../replica/replica.ts";
 
 /** What a pass is waiting for. */
 export type Obstacle =
-  | { kind: "peer"; partition: number; peerId: string }
+  | { kind: "peer"; peerId: string }
   | { kind: "transfer"; partition: number }
   | { kind: "registers" };
 
@@ -64,11 +64,18 @@ export class Pass {
           id !== self.id && this.#reconciled.get(id)?.has(partition) !== true;
         const peerId = routingTable.replicasOf(partition).find(isPending);
         if (peerId !== undefined) {
-          return { kind: "peer", partition, peerId };
+          return { kind: "peer", peerId };
         }
       } else if (states.acceptsWrites(partition) || this.#notHandedOff.has(partition)) {
         return { kind: "transfer", partition };
       }
+    }
+
+    // The restored copy of a sole replica has nobody to reconcile with. If it made a pass while it
+    // is cut off, it would no longer look outdated when it learns the horizon.
+    const unreached = placement.peers.find(({ id }) => !this.#reconciled.has(id));
+    if (unreached !== undefined) {
+      return { kind: "peer", peerId: unreached.id };
     }
     return sweptUpTo < this.hour ? { kind: "registers" } : undefined;
   }

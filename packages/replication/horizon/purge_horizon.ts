@@ -11,12 +11,17 @@
 // for a week, because nobody has decided that its data is lost. A store that the horizon has passed
 // all the same is outdated (replica/quarantine.ts).
 import type { Issue } from "@dnd/api";
-import { HOUR_MS, TOMBSTONE_GRACE_MS } from "@dnd/store/replica";
+import { HOUR_MS, isClearlyAhead, TOMBSTONE_GRACE_MS } from "@dnd/store/replica";
 import type { HeartbeatResult, Heartbeats } from "../heartbeat/heartbeats.ts";
 import { displayName } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
-import type { HorizonHold } from "../placement/horizon_state.ts";
+import {
+  HORIZON_MARGIN_MS,
+  type HorizonHold,
+  requiredCleanAt,
+} from "../placement/horizon_state.ts";
 import { ALL_PARTITIONS, PartitionSet } from "../placement/partition_set.ts";
+import { mayHaveData } from "../replica/digests.ts";
 import { purgeHorizonOf } from "../replica/replica.ts";
 import { type Obstacle, Pass } from "./pass.ts";
 
@@ -46,12 +51,17 @@ export class PurgeHorizon {
     return this.#pass;
   }
 
-  /** The holds that have neither been released nor lapsed. */
+  /**
+   * The holds that are in force. That of a current member is only suspended: this node cannot tell
+   * whether the member has rejoined, or the news of its removal has yet to arrive.
+   */
   get holds(): HorizonHold[] {
     const { map, placement } = this.#context;
+    const isMember = (id: string) =>
+      id === placement.self.id || placement.findPeer(id) !== undefined;
     return placement.routingTable.horizon.holds.filter(
-      ({ isReleased, sinceMs }) =>
-        !isReleased && map.clock.confirmed() - sinceMs < TOMBSTONE_GRACE_MS,
+      ({ memberId, isReleased, sinceMs }) =>
+        !isReleased && !isMember(memberId) && map.clock.confirmed() - sinceMs < TOMBSTONE_GRACE_MS,
     );
   }
 
@@ -87,10 +97,24 @@ export class PurgeHorizon {
 
   /** Does nothing unless the member has a hold. */
   async release(memberId: string): Promise<void> {
-    const holds = this.holds
+    const { placement } = this.#context;
+    const holds = placement.routingTable.horizon.holds
       .filter((hold) => hold.memberId === memberId)
       .map((hold) => ({ ...hold, isReleased: true }));
-    await this.#context.placement.mergeHorizon({ holds });
+    await placement.mergeHorizon({ holds });
+  }
+
+  /** Call this before leaving, or the hold from a recent replacement would take effect again. */
+  async releaseOwnHold(): Promise<void> {
+    const { placement, rpc } = this.#context;
+    const { routingTable, self, livePeers } = placement;
+    if (routingTable.horizon.holds.some(({ memberId }) => memberId === self.id)) {
+      // A failure only keeps tombstones for longer, which `issues` reports with the remedy.
+      await Promise.allSettled([
+        this.release(self.id),
+        ...livePeers.map((peer) => rpc.to(peer).syncRoutingTable()),
+      ]);
+    }
   }
 
   /**
@@ -102,10 +126,11 @@ export class PurgeHorizon {
     const { map, placement } = this.#context;
     if (map.clock.isConfirmed) {
       await this.#continuePass(sweptUpTo);
-      await this.#releaseReturned();
+      await this.#releaseSucceeded();
       await this.#advance();
     }
-    map.purgeHorizon = placement.hasUnsavedChanges ? 0 : purgeHorizonOf(this.#context);
+    // A node that forgot a horizon in a crash would accept the values whose tombstones it purged.
+    map.purgeHorizon = Math.min(placement.savedHorizon, purgeHorizonOf(this.#context));
   }
 
   /**
@@ -113,16 +138,17 @@ export class PurgeHorizon {
    * outdated. Returns undefined while that depends on a replica that has not responded.
    */
   findRestorable(): PartitionSet | undefined {
-    const { routingTable, self } = this.#context.placement;
-    const horizon = purgeHorizonOf(this.#context);
+    const { map, placement } = this.#context;
+    const { routingTable, self } = placement;
+    const required = requiredCleanAt(purgeHorizonOf(this.#context));
     const restorable: number[] = [];
 
     for (const partition of ALL_PARTITIONS) {
       const otherIds = routingTable.replicasOf(partition).filter((id) => id !== self.id);
       const responses = otherIds.flatMap((id) => this.#heartbeats.get(id) ?? []);
-      if (responses.some(({ inSync, cleanAt }) => inSync.has(partition) && cleanAt >= horizon)) {
+      if (responses.some(({ inSync, cleanAt }) => inSync.has(partition) && cleanAt >= required)) {
         restorable.push(partition);
-      } else if (responses.length < otherIds.length) {
+      } else if (responses.length < otherIds.length && mayHaveData(map, partition)) {
         return undefined;
       }
     }
@@ -144,22 +170,29 @@ export class PurgeHorizon {
     const hour = Math.floor(map.clock.confirmed() / HOUR_MS) * HOUR_MS;
 
     // A pass from the future began while this node's time was wrong.
-    if (this.#pass === undefined || this.#pass.epoch !== map.epoch || this.#pass.hour > hour) {
-      this.#pass = hour > map.cleanAt ? new Pass(this.#context, hour) : undefined;
+    const pass = this.#pass;
+    if (pass?.epoch !== map.epoch || pass.hour > hour || !this.#needsPass(pass.hour)) {
+      this.#pass = this.#needsPass(hour) ? new Pass(this.#context, hour) : undefined;
     }
 
     this.#obstacle = this.#pass?.findObstacle(sweptUpTo);
     if (this.#pass !== undefined && this.#obstacle === undefined) {
-      await map.saveCleanAt(Math.max(this.#pass.hour, map.cleanAt));
+      await map.saveCleanAt(this.#pass.hour);
       this.#pass = undefined;
     }
   }
 
-  /** A replaced member needs no hold once it has rejoined, or a successor has taken its name. */
-  async #releaseReturned(): Promise<void> {
+  /** A `cleanAt` from the future is replaced too, once that would not make the store outdated. */
+  #needsPass(hour: number): boolean {
+    const { map, placement } = this.#context;
+    const mayFall = hour >= requiredCleanAt(placement.routingTable.horizon.time);
+    return hour > map.cleanAt || (isClearlyAhead(map.cleanAt, map.clock) && mayFall);
+  }
+
+  /** A replaced member needs no hold once a successor has taken its name. */
+  async #releaseSucceeded(): Promise<void> {
     for (const { memberId, name } of this.holds) {
-      const peers = [...this.#heartbeats.values()].map(({ peer }) => peer);
-      if (peers.some((peer) => peer.id === memberId || peer.name === name)) {
+      if ([...this.#heartbeats.values()].some(({ peer }) => peer.name === name)) {
         await this.release(memberId);
       }
     }
@@ -168,15 +201,26 @@ export class PurgeHorizon {
   async #advance(): Promise<void> {
     const { map, placement } = this.#context;
     const { peers, routingTable, self, isSoleMember } = placement;
-    if (this.holds.length > 0 || (peers.length === 0 && !isSoleMember)) {
+    const { generation, time } = routingTable.horizon;
+    if (!map.clock.isConfirmed || (peers.length === 0 && !isSoleMember)) {
       return;
     }
 
+    // Most clocks were ahead when this horizon was set. On its date, it would purge tombstones that
+    // no pass has covered. A node that is cut off may have confirmed a wrong time by itself.
+    const hasMajority = this.#heartbeats.size >= peers.length / 2;
+    if (time > 0 && purgeHorizonOf(this.#context) === 0 && hasMajority) {
+      return placement.mergeHorizon({ generation: generation + 1 });
+    }
+
     const memberIds = [self.id, ...peers.map(({ id }) => id), ...routingTable.memberIds];
-    const cleanTimes = memberIds.map((id) =>
-      id === self.id ? map.cleanAt : (this.#heartbeats.get(id)?.cleanAt ?? 0),
-    );
-    await placement.mergeHorizon({ timeMs: Math.min(...cleanTimes) - HOUR_MS });
+    const cleanTimes = memberIds
+      .map((id) => (id === self.id ? map.cleanAt : (this.#heartbeats.get(id)?.cleanAt ?? 0)))
+      .map((cleanAt) => (isClearlyAhead(cleanAt, map.clock) ? 0 : cleanAt));
+    if (this.holds.length === 0) {
+      const timeMs = Math.min(...cleanTimes) - HORIZON_MARGIN_MS;
+      await placement.mergeHorizon({ generation, timeMs });
+    }
   }
 
   #findHolders(): { member: string; reason: string }[] {
@@ -208,7 +252,7 @@ export class PurgeHorizon {
       case "peer": {
         const peer = this.#context.placement.findPeer(obstacle.peerId);
         const name = peer === undefined ? obstacle.peerId : displayName(peer);
-        return `this node cannot reconcile partition ${obstacle.partition} with ${name}. ${remedy}`;
+        return `this node cannot reconcile its data with ${name}. ${remedy}`;
       }
       case "transfer":
         return `this node has not finished transferring partition ${obstacle.partition}. ${remedy}`;

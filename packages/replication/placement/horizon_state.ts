@@ -2,6 +2,7 @@
 // the routing table, so it is saved, and a node that lacks it finds out from the next response of
 // any peer, before it uses that response.
 import type { Messages } from "@dnd/protocol";
+import { HOUR_MS } from "@dnd/store/replica";
 
 /** A member that was removed automatically, and may still return with its data. */
 export type HorizonHold = Messages["HorizonHold"];
@@ -9,14 +10,31 @@ export type HorizonHold = Messages["HorizonHold"];
 /** Beyond this, the oldest holds are dropped, and their members are quarantined if they return. */
 const MAX_HOLDS = 256;
 
-/** A state-based CRDT: the later horizon wins, and so does the later hold of each member. */
+/** The horizon trails each `cleanAt` by this, for writes in flight and clocks that disagree. */
+export const HORIZON_MARGIN_MS: number = HOUR_MS;
+
+/** The lowest `cleanAt` of a store that is not outdated. A horizon of 0 stands for none. */
+export function requiredCleanAt(horizon: number): number {
+  return horizon === 0 ? 0 : horizon + HORIZON_MARGIN_MS;
+}
+
+/**
+ * A state-based CRDT: the later horizon of the higher generation wins, and so does the later hold
+ * of each member.
+ */
 export class HorizonState {
+  #generation = 0;
   #time = 0;
   #holds: readonly HorizonHold[] = [];
 
   /** In milliseconds since the Unix epoch, or 0 before the first horizon. */
   get time(): number {
     return this.#time;
+  }
+
+  /** How often a horizon has been withdrawn, because most clocks were ahead when it was set. */
+  get generation(): number {
+    return this.#generation;
   }
 
   /** Latest first. A released hold stays until the horizon passes it, to overrule its copies. */
@@ -27,13 +45,17 @@ export class HorizonState {
   /** What this state adds to the text of the routing table's digest. */
   get digestLines(): string[] {
     const lines = this.#holds.map((hold) => `${hold.memberId} ${hold.sinceMs} ${hold.isReleased}`);
-    return this.#time === 0 ? lines : [String(this.#time), ...lines];
+    const isInitial = this.#generation === 0 && this.#time === 0;
+    return isInitial ? lines : [`${this.#generation} ${this.#time}`, ...lines];
   }
 
   /** Returns whether this state has changed. */
-  merge({ timeMs = 0, holds = [] }: Partial<Messages["PurgeHorizon"]>): boolean {
+  merge({ generation = 0, timeMs = 0, holds = [] }: Partial<Messages["PurgeHorizon"]>): boolean {
     const before = this.digestLines.join();
-    this.#time = Math.max(this.#time, timeMs);
+    if (generation > this.#generation || (generation === this.#generation && timeMs > this.#time)) {
+      this.#generation = generation;
+      this.#time = timeMs;
+    }
 
     const latest = new Map<string, HorizonHold>();
     for (const hold of [...this.#holds, ...holds].sort(latestFirst)) {
@@ -46,7 +68,7 @@ export class HorizonState {
   }
 
   toMessage(): Messages["PurgeHorizon"] {
-    return { timeMs: this.#time, holds: [...this.#holds] };
+    return { generation: this.#generation, timeMs: this.#time, holds: [...this.#holds] };
   }
 }
 

@@ -30,7 +30,7 @@ describe("HorizonState", () => {
         const state = new HorizonState();
         messages.forEach((message) => state.merge(message));
 
-        expect(state.toMessage()).to.deep.equal(expected);
+        expect(state.toMessage()).to.deep.equal({ generation: 0, ...expected });
         expect(messages.some((message) => state.merge(message))).to.equal(false);
       }
     });

@@ -53,6 +53,7 @@ export class Placement {
   readonly #latestLists: (readonly string[])[] = [];
   #isLeaving = false;
   #hasUnsavedChanges = false;
+  #savedHorizon = 0;
   #assignment: Assignment | undefined;
 
   constructor(options: PlacementOptions) {
@@ -109,6 +110,11 @@ export class Placement {
   /** Whether the last attempt to save a snapshot failed. */
   get hasUnsavedChanges(): boolean {
     return this.#hasUnsavedChanges;
+  }
+
+  /** The purge horizon that this node would know after a crash, or 0. */
+  get savedHorizon(): number {
+    return this.#savedHorizon;
   }
 
   findPeer(id: string): Peer | undefined {
@@ -319,6 +325,7 @@ export class Placement {
   }
 
   async save(): Promise<void> {
+    const horizon = this.#routingTable.horizon.time;
     const snapshot = encode("PlacementSnapshot", {
       table: this.#routingTable.toMessage(),
       inSyncPartitions: this.#states.inSync.toBytes(),
@@ -328,6 +335,7 @@ export class Placement {
     try {
       await this.#options.saveSnapshot(snapshot);
       this.#hasUnsavedChanges = false;
+      this.#savedHorizon = horizon;
     } catch (cause) {
       this.#hasUnsavedChanges = true;
       // Any RPC can cause a save, so clients see this error. Only its cause names the file.
@@ -340,6 +348,7 @@ export class Placement {
     this.#states.markDamaged(PartitionSet.fromBytes(damagedPartitions).toArray());
     if (table !== undefined) {
       this.#routingTable.restore(table);
+      this.#savedHorizon = this.#routingTable.horizon.time;
     }
 
     this.#states.restore({

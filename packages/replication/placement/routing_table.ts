@@ -68,7 +68,7 @@ export class RoutingTable {
     return this.#replicationFactor;
   }
 
-  get horizon(): Pick<HorizonState, "time" | "holds"> {
+  get horizon(): Pick<HorizonState, "generation" | "time" | "holds"> {
     return this.#horizon;
   }
 

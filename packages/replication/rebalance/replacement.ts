@@ -147,12 +147,9 @@ export class ReplacementMonitor {
   /** Keeps the tombstones that a member would need if it returned after its removal. */
   async holdHorizon(member: Peer): Promise<void> {
     const { map, placement } = this.#context;
-    const downMs = performance.now() - (this.#downSince.get(member.id) ?? performance.now());
-    // Other nodes may have reached the member for longer, and have advanced the horizon meanwhile.
-    const sinceMs = Math.max(
-      Math.floor(map.clock.now() - downMs),
-      placement.routingTable.horizon.time,
-    );
+    // Other nodes may have reached the member until now. A hold that dated from when this node lost
+    // contact could lie behind their horizon, and would be dropped.
+    const sinceMs = Math.max(Math.floor(map.clock.now()), placement.routingTable.horizon.time);
     const hold = { memberId: member.id, name: displayName(member), sinceMs, isReleased: false };
     await placement.mergeHorizon({ holds: [hold] });
   }

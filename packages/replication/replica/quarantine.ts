@@ -6,8 +6,8 @@
 // merged. Afterwards, a deleted value looks like a write that the others missed, so the old entries
 // are moved to a quarantine directory. Tombstones go in two ways, and so there are two checks:
 //
-// - A store is *outdated* if its `cleanAt` precedes the purge horizon. It may not know that horizon
-//   yet, so every push and every response states `cleanAt`, and the other side refuses it.
+// - A store is *outdated* once the purge horizon has reached its `cleanAt`. It may not know that
+//   horizon yet, so every push and every response states `cleanAt`, and the other side refuses it.
 // - A forgotten member may have been absent for the whole grace period. Until it has measured its
 //   absence, in confirmed time, the members refuse its RPCs, and it refuses theirs.
 import { DndError } from "@dnd/api";
@@ -20,9 +20,10 @@ import {
   type RpcName,
 } from "@dnd/protocol";
 import { type Level, VersionedMap } from "@dnd/store";
-import { hasValue, TOMBSTONE_GRACE_MS, tombstoneOf, versionTime } from "@dnd/store/replica";
+import { baseTime, hasValue, TOMBSTONE_GRACE_MS, tombstoneOf } from "@dnd/store/replica";
 import type { ReplicationEmitter } from "../events.ts";
 import type { Peer } from "../peer.ts";
+import { requiredCleanAt } from "../placement/horizon_state.ts";
 import type { PartitionSet } from "../placement/partition_set.ts";
 import { purgeHorizonOf, type ReplicaContext } from "./replica.ts";
 
@@ -194,14 +195,14 @@ export class Quarantine {
    * @param restorable the partitions to clear. In the others, old data is better than none.
    */
   async moveOutdated(restorable: PartitionSet, signal: AbortSignal): Promise<void> {
+    const horizon = purgeHorizonOf(this.#replica);
     while (this.#readersInFlight > 0) {
       signal.throwIfAborted();
       await sleepInBackground(POLL_INTERVAL_MS);
     }
 
-    const horizon = purgeHorizonOf(this.#replica);
     await this.#moveEntriesBefore(horizon, { partitions: restorable, signal });
-    await this.#map.saveCleanAt(horizon);
+    await this.#map.saveCleanAt(requiredCleanAt(horizon));
   }
 
   /** Makes the local data safe to merge. After a failure, RPCs are blocked until a retry. */
@@ -232,7 +233,7 @@ export class Quarantine {
   #precedesHorizon(cleanAt: number): boolean {
     // Every request comes here, and the first comparison spares it a reading of the clock.
     const { time } = this.#replica.placement.routingTable.horizon;
-    return cleanAt < time && cleanAt < purgeHorizonOf(this.#replica);
+    return cleanAt < requiredCleanAt(time) && purgeHorizonOf(this.#replica) > 0;
   }
 
   /**
@@ -263,8 +264,9 @@ export class Quarantine {
     { partitions, signal }: { partitions?: PartitionSet; signal?: AbortSignal } = {},
   ): Promise<void> {
     const task = this.#options.tasks.start("quarantine", this.#map.size);
+    // A recent update of an old value would undo the delete of that value just as well.
     const isOld = ({ key, version }: KeyVersion) =>
-      versionTime(version) < cutoff && partitions?.has(partitionOf(key)) !== false;
+      baseTime(version) < cutoff && partitions?.has(partitionOf(key)) !== false;
     const batches = scanOutdated(this.#map, isOld);
     const openStore = () =>
       VersionedMap.open(this.#options.quarantineLocation?.(cutoff), { sync: true });

@@ -85,6 +85,11 @@ export function versionTime(version: string): number {
   return ticksOf(lastStamp(version)) / TICKS_PER_MS;
 }
 
+/** Like `versionTime`, for the first stamp. A plain write from then on supersedes the version. */
+export function baseTime(version: string): number {
+  return versionTime(firstStamp(version));
+}
+
 /** Checks an untrusted version. Stamps from 2200 onwards are rejected, as they would always win. */
 export function isVersion(text: string): boolean {
   const stamps = [firstStamp(text), secondStamp(text), lastStamp(text)];

@@ -102,11 +102,12 @@ export class GarbageCollector {
     const { writer, clock } = this.#options;
     const { purgeHorizon } = writer;
     const now = clock.confirmed();
-    if (
-      purgeHorizon === 0 ||
-      purgeHorizon === this.#purgedHorizon ||
-      purgeHorizon + HOUR_MS > now
-    ) {
+    if (purgeHorizon === 0 || purgeHorizon + HOUR_MS > now) {
+      // While no horizon is in force, commits store tombstones from the hours that were finished.
+      this.#purgedHorizon = 0;
+      return;
+    }
+    if (purgeHorizon === this.#purgedHorizon) {
       return;
     }
 

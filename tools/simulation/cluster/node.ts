@@ -39,6 +39,8 @@ interface Process extends WorkContext {
 export class SimulatedNode {
   readonly id: string;
   readonly zone: string | undefined;
+  /** The name that its peers see. Default: its id. */
+  name: string | undefined;
   readonly members: MemberTable = new MemberTable((id) => this.#onRemoval(id));
   /** The member list that the replicator sees. `SimulatedMembership` keeps it up to date. */
   peers: readonly Peer[] = [];
@@ -46,6 +48,8 @@ export class SimulatedNode {
   seeds: readonly SimulatedNode[] | undefined;
   /** Whether the node has saved the cluster's id. Until then, it takes no part in gossip. */
   hasClusterId = false;
+  /** Whether it joins with the data of another cluster, as with `--move-to`. */
+  isMoving = false;
   /** Whether the peers are told that this node is being decommissioned. */
   isLeaving = false;
   /** How far the node's wall clock is ahead of the virtual time. A change is a step. */
@@ -53,10 +57,14 @@ export class SimulatedNode {
   /** The store and the placement snapshot. A fault may replace them while the node is down. */
   disk: SimulatedDisk = new SimulatedDisk();
   snapshot: Uint8Array | undefined;
+  /** Makes every save of the snapshot take this much longer. */
+  saveLatencyMs = 0;
   /** Whether the disk has no space for values. */
   isDiskFull = false;
   /** The store that the latest quarantine has filled. */
   quarantineDisk: SimulatedDisk | undefined;
+  /** How many quarantined entries the node has reported. */
+  quarantinedCount = 0;
 
   readonly #options: NodeOptions;
   #process: Process | undefined;
@@ -104,9 +112,11 @@ export class SimulatedNode {
 
     const purge = map.purge.bind(map);
     map.purge = (headers) => {
-      if (this.#process?.map === map && !this.#process.isRejoining) {
+      if (this.#process?.map === map) {
         // A handoff passes the headers that it has scanned.
-        (headers as EntryHeader[]).forEach(this.#options.onPurge);
+        (headers as EntryHeader[])
+          .filter(({ key, version }) => this.quarantineDisk?.has(key, version) !== true)
+          .forEach(this.#options.onPurge);
       }
       return purge(headers);
     };
@@ -121,7 +131,7 @@ export class SimulatedNode {
     let lastSave = Promise.resolve();
     const saveSnapshot = (snapshot: Uint8Array) => {
       lastSave = lastSave.then(async () => {
-        await sleep(1 + randomInt(5));
+        await sleep(1 + randomInt(5) + this.saveLatencyMs);
         assertRunning();
         this.snapshot = snapshot;
       });
@@ -151,6 +161,7 @@ export class SimulatedNode {
       transport: network.createTransport(this.id, assertRunning),
     });
     replicator.events.on("syncFailure", ({ error }) => assertNoProgrammingError(error));
+    replicator.events.on("quarantine", ({ count }) => (this.quarantinedCount += count));
     this.#process = { ...work, map, replicator, isJoining: false, isRejoining: false };
     replicator.membersChanged();
     await this.#options.onStart();
@@ -171,7 +182,7 @@ export class SimulatedNode {
 
     process.isJoining = true;
     try {
-      await process.replicator.join(seed.replicator.routingTable);
+      await process.replicator.join(seed.replicator.routingTable, { isMoving: this.isMoving });
       this.hasClusterId ||= this.#process === process;
     } catch (error) {
       // If the process has ended while saving, the next one tries again.
@@ -197,6 +208,23 @@ export class SimulatedNode {
 
     // This only stops the timers of the old process. It may fail, because the disk has crashed.
     void Promise.allSettled([replicator.close(), map.close()]);
+  }
+
+  /** Copies the store and the placement. Returns a function that restarts the node on the copy. */
+  backUp(): () => Promise<void> {
+    const { snapshot } = this;
+    const disk = this.disk.copy();
+    const lastInMajorityAt = this.#lastInMajorityAt;
+
+    return () => {
+      if (this.isUp) {
+        this.crash();
+      }
+      this.disk = disk.copy();
+      this.snapshot = snapshot;
+      this.#lastInMajorityAt = lastInMajorityAt;
+      return this.start();
+    };
   }
 
   /** Scans the index and the clients' values, which has the store repair the corrupted rows. */

@@ -13,12 +13,12 @@ export function assertSafeToPurge(
   members: readonly SimulatedNode[],
 ): void {
   const { key, version } = header;
-  const now = Math.max(
-    ...members.filter(({ isUp }) => isUp).map(({ map }) => map.clock.confirmed()),
-  );
+  const running = members.filter(({ isUp }) => isUp);
+  const now = Math.max(...running.map(({ map }) => map.clock.confirmed()));
+  const horizon = Math.max(...running.map(({ replicator }) => replicator.purgeHorizon ?? 0));
   const isObsolete = isInternalKey(key)
     ? versionTime(version) < now - MIN_OBSOLETE_AGE_MS
-    : !hasValue(header) && isDueForGc(header, now);
+    : !hasValue(header) && isDueForGc(header, now, horizon);
 
   const otherDisks = members.filter((member) => member !== node).map(({ disk }) => disk);
   const hasOtherCopy = otherDisks.some((disk) => (disk.versionOf(key) ?? "") >= version);

@@ -1,11 +1,5 @@
-import { BUCKETS_PER_PARTITION, type Entry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
-import {
-  hasValue,
-  isDueForGc,
-  TOMBSTONE_GRACE_MS,
-  versionTime,
-  withoutBallot,
-} from "@dnd/store/replica";
+import { type Entry, PARTITION_COUNT, partitionOf } from "@dnd/protocol";
+import { TOMBSTONE_GRACE_MS, versionTime, withoutBallot } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedDisk } from "../cluster/disk.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
@@ -115,30 +109,11 @@ export class Checker {
     const hasConverged = () => divergent().length === 0 && pending().every((count) => count === 0);
 
     await waitUntil(hasConverged, { timeoutMs: CONVERGENCE_TIMEOUT_MS, intervalMs: SECOND_MS });
-    for (const partition of divergent()) {
-      await this.#purgeOverdueTombstones(partition);
-    }
     invariant(
       hasConverged(),
       `The replicas did not converge: ${divergent().length} partitions differ, ` +
         `and the nodes have ${pending().join(", ")} pending partitions`,
     );
-  }
-
-  /**
-   * A replica keeps overdue tombstones for an hour or two after a start or a jump in time, and the
-   * others store them only where they remove something. This anticipates their garbage collection.
-   */
-  async #purgeOverdueTombstones(partition: number): Promise<void> {
-    const firstBucket = partition * BUCKETS_PER_PARTITION;
-    for (const { map } of this.#replicasOf(partition)) {
-      const headers = map.reader.scanHeaders(firstBucket, firstBucket + BUCKETS_PER_PARTITION);
-      for await (const header of headers) {
-        if (!hasValue(header) && isDueForGc(header, map.clock.confirmed())) {
-          await map.purge([header]);
-        }
-      }
-    }
   }
 
   /** Whether all replicas of a partition are identical, and no other node has any of its data. */

@@ -5,6 +5,7 @@ import type { SimulatedCluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { SECOND_MS, sleep } from "../virtual_time.ts";
+import { KEY } from "./fixtures.ts";
 
 /** Checks the local stores of some nodes. A value of undefined means that the key is absent. */
 export function assertStored(
@@ -17,6 +18,19 @@ export function assertStored(
       actual === value,
       `${id} stores ${JSON.stringify(actual)} for "${key}" instead of ${JSON.stringify(value)}`,
     );
+  }
+}
+
+/** Checks that these nodes have neither a value nor a tombstone of {@linkcode KEY}. */
+export function assertPurged(nodes: readonly SimulatedNode[]): void {
+  for (const { id, disk } of nodes) {
+    invariant(!disk.has(KEY), `${id} still has a record of "${KEY}"`);
+  }
+}
+
+export function assertNoQuarantine(nodes: readonly SimulatedNode[]): void {
+  for (const { id, quarantineDisk } of nodes) {
+    invariant(quarantineDisk === undefined, `${id} has quarantined its data`);
   }
 }
 

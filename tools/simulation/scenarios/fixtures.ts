@@ -43,6 +43,11 @@ export async function put(
   return entry;
 }
 
+/** Deletes {@linkcode KEY} at `quorum`. */
+export async function deleteKey({ replicator }: SimulatedNode): Promise<void> {
+  await replicator.execute({ op: "delete", key: KEY }, { w: "quorum" });
+}
+
 /** Adds 1 to {@linkcode KEY} through a coordinator, and checks the result. */
 export async function assertCounts(
   { id, replicator }: SimulatedNode,

@@ -10,6 +10,7 @@ import { FULL_DISK_SCENARIOS } from "./full_disks.ts";
 import { GROWTH_SCENARIOS } from "./growth.ts";
 import { HEARTBEAT_SCENARIOS } from "./heartbeats.ts";
 import { HINT_SCENARIOS } from "./hints.ts";
+import { HORIZON_SCENARIOS } from "./horizon.ts";
 import { NODE_REMOVAL_SCENARIOS } from "./node_removal.ts";
 import { PACING_SCENARIOS } from "./pacing.ts";
 import { PURGE_SCENARIOS } from "./purges.ts";
@@ -46,6 +47,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...GROWTH_SCENARIOS,
   ...NODE_REMOVAL_SCENARIOS,
   ...REPLACEMENT_SCENARIOS,
+  ...HORIZON_SCENARIOS,
   ...QUARANTINE_SCENARIOS,
   ...WITHDRAWAL_SCENARIOS,
   ...ANTI_ENTROPY_SCENARIOS,

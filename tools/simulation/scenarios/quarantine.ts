@@ -1,10 +1,25 @@
-// The return of a forgotten member. These scenarios test replica/quarantine.ts of
-// @dnd/replication.
+// The return of a forgotten member, or of a restored copy of a data directory. These scenarios test
+// replica/quarantine.ts of @dnd/replication.
+import { encode } from "@dnd/protocol";
 import { VersionedMap } from "@dnd/store";
+import { nextVersion } from "@dnd/store/replica";
+import type { SimulatedCluster } from "../cluster/cluster.ts";
+import { tolerateFault } from "../cluster/errors.ts";
+import { assertBecomesHealthy } from "../cluster/health.ts";
+import { passHours, skipHours } from "../cluster/hours.ts";
+import type { SimulatedNode } from "../cluster/node.ts";
 import { invariant } from "../invariant_violation.ts";
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS, sleep } from "../virtual_time.ts";
-import { assertStored } from "./assertions.ts";
-import { KEY, put, VALUE } from "./fixtures.ts";
+import { assertFails, assertNoStaleQuorumRead, assertPurged, assertStored } from "./assertions.ts";
+import {
+  deleteKey,
+  KEY,
+  keyRankedFirstOn,
+  put,
+  rankNodes,
+  rebalanceTo,
+  VALUE,
+} from "./fixtures.ts";
 import type { Scenario } from "./scenario.ts";
 
 export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
@@ -38,4 +53,146 @@ export const QUARANTINE_SCENARIOS: readonly Scenario[] = [
       invariant(quarantined.get(KEY) === VALUE, "The quarantine lacks the outdated value");
     },
   },
+  {
+    id: "forgotten-behind-horizon",
+    title: "quarantines a forgotten member's old values and their updates, but merges new writes",
+    size: 3,
+    async run(cluster, [absent, node]) {
+      await put(node, { key: KEY, w: "all" });
+      cluster.network.isolate([absent]);
+      node.members.remove(absent.id);
+      await deleteKey(node);
+      await skipHours(3);
+      assertPurged([node]);
+
+      await absent.replicator.execute({ op: "touch", key: KEY }, { w: "one" });
+      await put(absent, { key: "new", w: "one" });
+      await assertQuarantines(cluster, absent);
+      assertStored(cluster.nodes, { key: "new", value: VALUE });
+    },
+  },
+  {
+    id: "snapshot-at-horizon",
+    title: "quarantines a copy whose last pass has missed a delete from a clock that is behind",
+    size: 3,
+    async run(cluster, [restored, node]) {
+      const { version } = await put(node, { key: KEY, w: "all" });
+      await passHours(1);
+      const restore = restored.backUp();
+      await node.map.merge([{ key: KEY, version: nextVersion(node.map.cleanAt - 1, version) }]);
+      await sleep(5 * SECOND_MS);
+      await passHours(1);
+      assertPurged(cluster.nodes);
+
+      await restore();
+      await assertQuarantines(cluster, restored);
+    },
+  },
+  {
+    id: "outdated-store-unaware",
+    title: "takes no entry from a restored copy that has not learned the horizon",
+    size: 3,
+    async run(cluster, [restored, node, other]) {
+      const entry = await put(node, { key: KEY, w: "all" });
+      const restore = await backUpAndPurge(restored);
+      other.crash();
+      cluster.network.shouldDrop = ({ name, from, to }) =>
+        from === restored.id || (to === restored.id && name === "GetDigests");
+      await restore();
+
+      const push = { update: { entries: [entry] }, cleanAtMs: restored.map.cleanAt };
+      const body = encode("RepairRequest", push);
+      await assertFails(node.replicator.handleRpc("Repair", body), "unavailable");
+      await assertNotRead(node, "quorum");
+
+      // By now it knows, but cannot ask who would refill it.
+      await assertNotRead(restored, "one");
+      const read = encode("ReadRequest", { keys: [KEY] });
+      await assertFails(restored.replicator.handleRpc("Read", read), "unavailable");
+      await sleep(15 * SECOND_MS);
+      await assertQuarantines(cluster, restored);
+    },
+  },
+  {
+    id: "outdated-coordinator",
+    title: "does not let a restored copy complete a quorum read with its own deleted value",
+    size: 3,
+    async run(cluster, [restored]) {
+      await put(restored, { key: KEY, w: "all" });
+      const restore = await backUpAndPurge(restored);
+      cluster.network.serviceDelayMs = ({ name }) => (name === "Heartbeat" ? SECOND_MS / 2 : 0);
+      await restore();
+      await assertNotRead(restored, "quorum");
+      await assertQuarantines(cluster, restored);
+    },
+  },
+  {
+    id: "quarantined-replica-abstains",
+    title: "does not count a quarantined replica as in sync before it is refilled",
+    size: 3,
+    async run(cluster, [restored, node, stale]) {
+      await put(node, { key: KEY, w: "all" });
+      const restore = await backUpAndPurge(restored);
+      const blocked = ["Replicate", "Repair", "GetDigests"];
+      cluster.network.shouldDrop = ({ name, to }) =>
+        blocked.includes(name) && (name !== "Replicate" || to === stale.id);
+      const entry = await put(node, { key: "new", w: "quorum" });
+      await restore();
+      await sleep(20 * SECOND_MS);
+
+      node.crash();
+      await assertNoStaleQuorumRead(stale, entry);
+      await assertQuarantines(cluster, restored);
+    },
+  },
+  {
+    id: "outdated-sole-replica",
+    title: "keeps what only a restored copy has, and does not let it make a pass in isolation",
+    size: 2,
+    replicationFactor: 1,
+    async run(cluster) {
+      const [restored, node] = rankNodes(cluster, KEY);
+      const key = keyRankedFirstOn(cluster, restored, "only");
+      await put(node, { key });
+      await put(node, { key: KEY });
+      const restore = restored.backUp();
+      await skipHours(3);
+      await restore();
+      await sleep(20 * SECOND_MS);
+      assertStored([restored], { key, value: VALUE });
+
+      await rebalanceTo(node, 2);
+      await backUpAndPurge(node);
+      cluster.network.isolate([restored]);
+      await restore();
+      await passHours(3);
+      await assertQuarantines(cluster, restored);
+    },
+  },
 ];
+
+/** Copies a node's directory, and has `KEY` deleted and purged. The result restores the copy. */
+async function backUpAndPurge(node: SimulatedNode): Promise<() => Promise<void>> {
+  const restore = node.backUp();
+  await deleteKey(node);
+  await skipHours(3);
+  assertPurged([node]);
+  return restore;
+}
+
+async function assertNotRead({ id, replicator }: SimulatedNode, r: "one" | "quorum") {
+  const entry = await replicator.execute({ op: "get", key: KEY }, { r }).catch(tolerateFault);
+  invariant(entry === undefined, `${id} has read the deleted value`);
+}
+
+/** Ends all faults, and checks that `KEY` is then only in a quarantine, which was reported. */
+async function assertQuarantines(cluster: SimulatedCluster, node: SimulatedNode): Promise<void> {
+  cluster.network.heal();
+  await cluster.startAll();
+  await assertBecomesHealthy(cluster.nodes);
+  await sleep(5 * SECOND_MS);
+
+  assertStored(cluster.nodes, { key: KEY, value: undefined });
+  invariant(node.quarantineDisk?.has(KEY) === true, "The quarantine lacks the outdated value");
+  invariant(node.quarantinedCount > 0, `${node.id} has not reported its quarantine`);
+}

@@ -1,0 +1,269 @@
+// When tombstones go, and who makes them stay. These scenarios test horizon/ of @dnd/replication.
+import { DndError } from "@dnd/api";
+import { decode, encode, internalKey } from "@dnd/protocol";
+import { VersionedMap } from "@dnd/store";
+import { nextVersion } from "@dnd/store/replica";
+import type { SimulatedCluster } from "../cluster/cluster.ts";
+import { SimulatedDisk } from "../cluster/disk.ts";
+import { tolerateFault } from "../cluster/errors.ts";
+import { assertBecomesHealthy } from "../cluster/health.ts";
+import { passHours, skipHours } from "../cluster/hours.ts";
+import type { SimulatedNode } from "../cluster/node.ts";
+import { invariant } from "../invariant_violation.ts";
+import { HOUR_MS, SECOND_MS, sleep, YEAR_MS } from "../virtual_time.ts";
+import { assertNoQuarantine, assertPurged, assertStored } from "./assertions.ts";
+import { deleteKey, KEY, put, rankNodes, textEntry, VALUE } from "./fixtures.ts";
+import type { Scenario } from "./scenario.ts";
+
+const REPLACING = { size: 4, replicationFactor: 3, replaceAfterMs: 5 * SECOND_MS };
+
+export const HORIZON_SCENARIOS: readonly Scenario[] = [
+  {
+    id: "purge-under-writes",
+    title: "purges a tombstone in its third hour, although no heartbeat finds equal digests",
+    size: 3,
+    async run(cluster, [node]) {
+      await deleteKey(node);
+      let count = 0;
+      // A write that spans a skipped hour times out.
+      const write = () => void put(node, { key: `busy/${count++ % 50}` }).catch(tolerateFault);
+      const timer = setInterval(write, 100);
+      cluster.network.onResponse = ({ name }, response) => {
+        if (name === "Heartbeat") {
+          const { digest } = decode("HeartbeatResponse", response);
+          const start = Buffer.from(response).indexOf(digest);
+          response.fill(1, start, start + digest.length);
+        }
+      };
+
+      await passHours(1);
+      assertKept(node);
+      await passHours(1);
+      await sleep(10 * SECOND_MS);
+      assertPurged(cluster.nodes);
+      clearInterval(timer);
+    },
+  },
+  {
+    id: "join-after-horizon",
+    title: "lets an empty node and one from another cluster join without a quarantine",
+    size: 3,
+    replicationFactor: 3,
+    async run(cluster, [node]) {
+      const disk = new SimulatedDisk();
+      const imported = await VersionedMap.open(disk);
+      await imported.set("imported", VALUE);
+      await imported.close();
+      await skipHours(3);
+
+      const empty = cluster.addNode();
+      await empty.start();
+      invariant(Date.now() - empty.map.cleanAt < HOUR_MS, "The new node is outdated");
+
+      const moving = Object.assign(cluster.addNode(), { disk, isMoving: true });
+      await moving.start();
+      await assertBecomesHealthy(cluster.nodes);
+      await deleteKey(node);
+      await skipHours(2);
+      assertPurged(cluster.nodes);
+      assertStored(rankNodes(cluster, "imported").slice(0, 3), { key: "imported", value: VALUE });
+    },
+  },
+  {
+    id: "horizon-awaits-repair",
+    title: "keeps a tombstone while a replica answers heartbeats, but cannot be repaired",
+    size: 3,
+    async run(cluster, [node, stale]) {
+      await put(node, { key: KEY, w: "all" });
+      allowOnlyMetadata(cluster, stale);
+      await deleteKey(node);
+      await assertHeldUntilHealed(cluster, node);
+    },
+  },
+  {
+    id: "horizon-awaits-fallback",
+    title: "keeps a tombstone while a fallback cannot hand off an older value",
+    size: 4,
+    replicationFactor: 3,
+    async run(cluster) {
+      const [node, , , fallback] = rankNodes(cluster, KEY);
+      allowOnlyMetadata(cluster, fallback);
+      await fallback.map.set(KEY, VALUE);
+      await deleteKey(node);
+      await passHours(3);
+      assertKept(node);
+
+      // The others have made their passes, and now lack only the report of the fallback.
+      fallback.crash();
+      await sleep(10 * SECOND_MS);
+      await assertHeldUntilHealed(cluster, node);
+    },
+  },
+  {
+    id: "horizon-awaits-sweep",
+    title: "keeps a tombstone while a replica has not swept the proposal that it overrules",
+    size: 3,
+    async run(cluster, [node]) {
+      await node.replicator.execute({ op: "increment", key: KEY, by: 1 });
+      await deleteKey(node);
+      const endsAt = Date.now() + 4 * HOUR_MS;
+      for (const { disk } of cluster.nodes) {
+        disk.shouldFailRead = (kind, row) =>
+          kind === "scan" && row.startsWith("h/") && Date.now() < endsAt;
+      }
+      await assertHeldUntilHealed(cluster, node);
+    },
+  },
+  {
+    id: "horizon-awaits-proposal",
+    title: "keeps its tombstones while an expired proposal cannot be finished",
+    size: 3,
+    async run(cluster, [node]) {
+      await deleteKey(node);
+      const version = nextVersion(Date.now());
+      const entry = { ...textEntry("proposed"), version };
+      const value = encode("Proposal", { entry });
+      await node.map.merge([{ key: internalKey("a", entry.key), version, value }]);
+      cluster.network.shouldDrop = ({ name }) => name === "Paxos";
+      await assertHeldUntilHealed(cluster, node);
+    },
+  },
+  {
+    id: "horizon-saved-first",
+    title: "purges nothing by a horizon that a crash would make it forget",
+    size: 3,
+    async run(cluster, [node, peer]) {
+      await deleteKey(node);
+      await passHours(1);
+      // The node makes its pass, but learns the horizon from a peer while its own loop runs on.
+      peer.disk.extraLatencyMs = 10 * SECOND_MS;
+      await passHours(1);
+      cluster.network.shouldDrop = ({ from }) => from === node.id;
+      node.saveLatencyMs = 20 * SECOND_MS;
+      peer.disk.extraLatencyMs = 0;
+      await sleep(15 * SECOND_MS);
+
+      invariant(node.replicator.purgeHorizon === peer.map.purgeHorizon, "The horizons differ");
+      assertPurged([peer]);
+      assertKept(node);
+    },
+  },
+  {
+    id: "replaced-member-holds-horizon",
+    title: "keeps a tombstone for a replaced member, across restarts and a second replacement",
+    ...REPLACING,
+    async run(cluster) {
+      const [node, absent] = rankNodes(cluster, KEY);
+      await put(node, { key: KEY, w: "all" });
+      await replace(cluster, absent);
+      await absent.start();
+      await assertBecomesHealthy(cluster.nodes);
+      await replace(cluster, absent);
+      await deleteKey(node);
+
+      for (const other of cluster.nodes.filter(({ isUp }) => isUp)) {
+        other.crash();
+        await other.start();
+      }
+      await assertHeldUntilHealed(cluster, node);
+    },
+  },
+  {
+    id: "hold-before-removal",
+    title: "keeps the hold of a member that some nodes still reach when it is replaced",
+    size: 4,
+    replicationFactor: 3,
+    async run(cluster) {
+      const [node, absent] = rankNodes(cluster, KEY);
+      await node.replicator.holdHorizon({ id: absent.id, address: absent.id, isAlive: false });
+      await sleep(5 * SECOND_MS);
+      absent.crash();
+      node.members.remove(absent.id);
+      await deleteKey(node);
+      await assertHeldUntilHealed(cluster, node);
+    },
+  },
+  holdEnds("forgotten", "is forgotten", (_, node, { id }) => node.replicator.releaseHorizon(id)),
+  holdEnds("lapsed", "has been away for a week", () => skipHours(7 * 24)),
+  holdEnds("successor", "has a successor with its name", async (cluster, _, { id }) => {
+    await Object.assign(cluster.addNode(), { name: id }).start();
+  }),
+  holdEnds("left", "returns and leaves", async (cluster, _, replaced) => {
+    await replaced.start();
+    await assertBecomesHealthy(cluster.nodes);
+    await cluster.decommission(replaced);
+  }),
+  {
+    id: "horizon-in-future",
+    title: "purges neither early nor late after all clocks have been a year ahead",
+    size: 3,
+    async run(cluster, [node, stale]) {
+      await put(node, { key: KEY, w: "all" });
+      cluster.advanceClocks(YEAR_MS);
+      await sleep(10 * SECOND_MS);
+      invariant(Number(node.replicator.purgeHorizon) > Date.now(), "The horizon has not advanced");
+
+      stale.crash();
+      cluster.advanceClocks(-YEAR_MS);
+      await sleep(5 * SECOND_MS);
+      await deleteKey(node);
+      await assertHeldUntilHealed(cluster, node);
+    },
+  },
+];
+
+function holdEnds(
+  id: string,
+  event: string,
+  cause: (cluster: SimulatedCluster, node: SimulatedNode, replaced: SimulatedNode) => Promise<void>,
+): Scenario {
+  return {
+    id: `hold-${id}`,
+    title: `purges tombstones again once a replaced member ${event}`,
+    ...REPLACING,
+    async run(cluster, [node, replaced]) {
+      await replace(cluster, replaced);
+      await cause(cluster, node, replaced);
+
+      const members = cluster.nodes.filter(({ isUp }) => isUp);
+      await assertBecomesHealthy(members);
+      await deleteKey(node);
+      await passHours(2);
+      assertPurged(members);
+    },
+  };
+}
+
+async function replace(cluster: SimulatedCluster, node: SimulatedNode): Promise<void> {
+  node.crash();
+  await assertBecomesHealthy(cluster.nodes.filter(({ isUp }) => isUp));
+}
+
+function allowOnlyMetadata({ network }: SimulatedCluster, { id }: SimulatedNode): void {
+  const allowed = ["Heartbeat", "GetTime", "SyncRoutingTable", "GetDigests"];
+  // Unlike a lost request, a refused one does not open the circuit for the heartbeats.
+  network.shouldDrop = ({ name, from, to }) => {
+    if ([from, to].includes(id) && !allowed.includes(name)) {
+      throw new DndError("overloaded", "The peer is busy");
+    }
+    return false;
+  };
+}
+
+function assertKept({ id, disk }: SimulatedNode): void {
+  invariant(disk.has(KEY), `${id} has purged the tombstone too early`);
+}
+
+/** Checks that a node keeps the tombstone of `KEY` during a fault, and not for long afterwards. */
+async function assertHeldUntilHealed(cluster: SimulatedCluster, node: SimulatedNode) {
+  await passHours(3);
+  await sleep(10 * SECOND_MS);
+  assertKept(node);
+
+  cluster.network.heal();
+  await cluster.startAll();
+  await assertBecomesHealthy(cluster.nodes);
+  await passHours(3);
+  assertPurged(cluster.nodes);
+  assertNoQuarantine(cluster.nodes);
+}
