@@ -8,7 +8,6 @@ export const RPC_NAMES = [
   "Replicate",
   "Repair",
   "Read",
-  "FetchPartitions",
   "Copy",
   "List",
   "Scan",

@@ -137,16 +137,6 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
     },
     hex: "0a060a016b1201761201621a0c0a02018010ffffffffffff3f22080a016b1201761800",
   },
-  {
-    name: "FetchPartitionsRequest",
-    message: { partitions: [7, 8], after: "a" },
-    hex: "0a020708120161",
-  },
-  {
-    name: "FetchPartitionsResponse",
-    message: { entries: [tombstone], nextCursor: "k", status },
-    hex: "0a060a016b12017612016b1a0c0a02018010ffffffffffff3f",
-  },
   { name: "CopyRequest", message: { partitions: bitmap, after: "a" }, hex: "0a020180120161" },
   {
     name: "CopyResponse",
@@ -225,8 +215,9 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
       table,
       keyCount: 9,
       isSweeping: true,
+      tombstoneCount: 5,
     },
-    hex: "0a020102120c0a02018010ffffffffffff3f1a010722100a090a016110021a02018010031a017628093001",
+    hex: "0a020102120c0a02018010ffffffffffff3f1a010722100a090a016110021a02018010031a0176280930013805",
   },
   {
     name: "CountRequest",
@@ -255,8 +246,13 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
   },
   {
     name: "ListVersionsResponse",
-    message: { versions: [{ key: "k", version: "v" }], nextCursor: "k", status },
-    hex: "0a060a016b12017612016b1a0c0a02018010ffffffffffff3f",
+    message: {
+      versions: [{ key: "k", version: "v" }],
+      nextCursor: "k",
+      status,
+      tombstones: [tombstone],
+    },
+    hex: "0a060a016b12017612016b1a0c0a02018010ffffffffffff3f22060a016b120176",
   },
   {
     name: "AwaitHintsRequest",

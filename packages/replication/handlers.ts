@@ -17,7 +17,7 @@ import { countLocal } from "./replica/count_page.ts";
 import { handleGetDigests } from "./replica/digests.ts";
 import { listLocal } from "./replica/list_page.ts";
 import type { Quarantine } from "./replica/quarantine.ts";
-import { handleCopy, handleFetchPartitions, handleRead } from "./replica/read.ts";
+import { handleCopy, handleRead } from "./replica/read.ts";
 import { type ReplicaContext, replicaStatus } from "./replica/replica.ts";
 import { scanLocal } from "./replica/scan_page.ts";
 import { listVersions } from "./replica/version_pages.ts";
@@ -50,7 +50,6 @@ type Handlers = {
 const handlers: Handlers = {
   Replicate: handleReplicate,
   Read: handleRead,
-  FetchPartitions: handleFetchPartitions,
   Copy: handleCopy,
   Count: countLocal,
   GetDigests: handleGetDigests,

@@ -71,30 +71,4 @@ describe("RPC handlers", () => {
     await channel.read("k", "entry");
     expect(cluster.node(0).placement.replicationFactor).to.equal(1);
   });
-
-  it("page through partitions, with each page bounded in entries and in bytes", async () => {
-    const keys = await fill(server.map, 3_000);
-    for (const [index, size] of [MAX_MESSAGE_BYTES + 1, 3e6, 3e6, 3e6].entries()) {
-      await server.map.set(`user/${index}`, new Uint8Array(size));
-    }
-    await server.map.delete("user/7");
-
-    const received: string[] = [];
-    let after: string | undefined;
-    do {
-      const partitions = ALL_PARTITIONS.slice(after === undefined ? 0 : partitionOf(after));
-      const page: RpcResponse<"FetchPartitions"> = await channel.call("FetchPartitions", {
-        partitions,
-        after,
-      });
-      const bytes = page.entries.reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
-      expect(bytes).to.be.at.most(MAX_MESSAGE_BYTES + 1);
-      expect(page.entries.length).to.be.within(1, MAX_MESSAGE_ENTRIES);
-
-      received.push(...page.entries.map(({ key }) => key));
-      after = page.nextCursor;
-    } while (after !== undefined && received.length <= keys.length);
-
-    expect(received.sort()).to.deep.equal(keys.sort());
-  });
 });

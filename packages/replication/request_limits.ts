@@ -30,13 +30,6 @@ const UPDATE_LIMITS: RequestLimits<"Replicate" | "Repair"> = {
   check: ({ update }) => checkCount(update?.entries ?? [], "entries"),
 };
 
-const PARTITIONS_LIMITS: RequestLimits<"FetchPartitions" | "GetDigests"> = {
-  check({ partitions }) {
-    checkCount(partitions, "partitions", PARTITION_COUNT);
-    checkRange(partitions, PARTITION_COUNT);
-  },
-};
-
 const BUCKETS_LIMITS: RequestLimits<"ListVersions" | "Count"> = {
   check({ buckets }) {
     checkCount(buckets, "buckets", MAX_BUCKETS_PER_PAGE);
@@ -49,7 +42,6 @@ const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
   Replicate: UPDATE_LIMITS,
   Repair: UPDATE_LIMITS,
   Read: { check: ({ keys, headerKeys }) => checkCount([...keys, ...headerKeys], "keys") },
-  FetchPartitions: PARTITIONS_LIMITS,
   Copy: {},
   List: {},
   Scan: { check: ({ position }) => checkRange([position], END_POSITION) },
@@ -59,7 +51,13 @@ const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
     shape: { 1: { 3: { 1: {}, 2: {} } } },
     check: ({ messages }) => checkCount(messages, "messages"),
   },
-  GetDigests: { ...PARTITIONS_LIMITS, shape: { 2: TABLE_SHAPE } },
+  GetDigests: {
+    shape: { 2: TABLE_SHAPE },
+    check({ partitions }) {
+      checkCount(partitions, "partitions", PARTITION_COUNT);
+      checkRange(partitions, PARTITION_COUNT);
+    },
+  },
   ListVersions: BUCKETS_LIMITS,
   AwaitHints: { check: ({ memberIds }) => checkCount(memberIds, "members", 2) },
   GetStatus: {},

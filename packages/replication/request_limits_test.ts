@@ -15,7 +15,7 @@ describe("decodeRequest", () => {
     ["Replicate", { update: { entries: times(501, {}) } }, /501 entries/],
     ["Repair", { update: { entries: times(100_000, {}) } }, /more than 100000 fields/],
     ["GetDigests", { partitions: times(1_025, 0) }, /1025 partitions/],
-    ["FetchPartitions", { partitions: [1_024] }, /0 to 1023/],
+    ["GetDigests", { partitions: [1_024] }, /0 to 1023/],
     ["Scan", { position: 2 ** 48 }, /0 to 281474976710655/],
     ["ListVersions", { buckets: [65_536] }, /0 to 65535/],
   ];

@@ -24,7 +24,7 @@ const PARTITION_KINDS = ["bootstrap", "catch-up", "handoff"] as const;
 type PartitionKind = (typeof PARTITION_KINDS)[number];
 
 const TRANSFER_KINDS: readonly string[] = [...PARTITION_KINDS, "copy", "purge"];
-const REPAIR_RPCS: readonly RpcName[] = ["FetchPartitions", "ListVersions", "Repair"];
+const REPAIR_RPCS: readonly RpcName[] = ["ListVersions", "Repair"];
 
 /** Whether the work that the transfers wait for advances, and otherwise why not, if known. */
 interface Finding {

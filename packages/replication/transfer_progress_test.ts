@@ -18,7 +18,7 @@ describe("The progress of transfers", () => {
     founder = await cluster.add();
     await fill(founder.map, 500);
     cluster.network.intercept = async ({ from, name }) => {
-      if (from !== founder.id && (name === "FetchPartitions" || name === "ListVersions")) {
+      if (from !== founder.id && name === "ListVersions") {
         await sleep(2_000);
         throw new DndError("storage-failed", "The disk has failed");
       }

@@ -46,18 +46,6 @@ describe("VersionedMap as a replica", () => {
     header satisfies Entry | undefined;
   });
 
-  it("resumes a list of the keys in some partitions after the last key of a page", async () => {
-    const keys = numberedKeys(5);
-    await Promise.all(keys.map((key) => map.set(key, 1)));
-    const partitions = keys.map(partitionOf);
-
-    const firstPage = await map.reader.keysInPartitions(partitions, 2);
-    const secondPage = await map.reader.keysInPartitions(partitions.slice(1), 10, "key1");
-
-    expect(firstPage).to.deep.equal(["key0", "key1"]);
-    expect(secondPage).to.deep.equal(["key2", "key3", "key4"]);
-  });
-
   it("purges a key without leaving a tombstone", async () => {
     const entry = await map.set("user1", "Jack");
 

@@ -60,7 +60,6 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     | "scanHeaders"
     | "scanHeaderPages"
     | "scanValues"
-    | "keysInPartitions"
     | "scanInternalEntries"
   >;
   /** The state of the write queue. */

@@ -4893,331 +4893,6 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             return ReadResponse;
         })();
 
-        v1.FetchPartitionsRequest = (function() {
-
-            const FetchPartitionsRequest = function (properties) {
-                this.partitions = [];
-                if (properties)
-                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
-                            this[keys[i]] = properties[keys[i]];
-            };
-
-            FetchPartitionsRequest.prototype.partitions = $util.emptyArray;
-            FetchPartitionsRequest.prototype.after = null;
-
-            let $oneOfFields;
-
-            // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(FetchPartitionsRequest.prototype, "_after", {
-                get: $util.oneOfGetter($oneOfFields = ["after"]),
-                set: $util.oneOfSetter($oneOfFields)
-            });
-
-            FetchPartitionsRequest.encode = function (message, writer, _depth) {
-                if (!writer)
-                    writer = $Writer.create();
-                if (_depth === $undefined)
-                    _depth = 0;
-                if (_depth > $util.recursionLimit)
-                    throw $Error("max depth exceeded");
-                if (message.partitions != null && message.partitions.length)
-                    writer.uint32(10).uint32s(message.partitions);
-                if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
-                    writer.uint32(18).string(message.after);
-                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-                    for (let i = 0; i < message.$unknowns.length; ++i)
-                        writer.raw(message.$unknowns[i]);
-                return writer;
-            };
-
-            FetchPartitionsRequest.decode = function (reader, length, _end, _depth, _target) {
-                if (!(reader instanceof $Reader))
-                    reader = $Reader.create(reader);
-                if (_depth === $undefined)
-                    _depth = 0;
-                if (_depth > $Reader.recursionLimit)
-                    throw $Error("max depth exceeded");
-                let end, message;
-                if (length === $undefined)
-                    end = reader.len;
-                else {
-                    end = reader.pos + length;
-                    if (end > reader.len)
-                        throw $RangeError("index out of range");
-                    length = reader.len;
-                    reader.len = end;
-                }
-                message = _target || new $root.dnd.v1.FetchPartitionsRequest();
-                while (reader.pos < end) {
-                    let start = reader.pos;
-                    let tag = reader.tag();
-                    if (tag === _end) {
-                        _end = $undefined;
-                        break;
-                    }
-                    let wireType = tag & 7;
-                    switch (tag >>>= 3) {
-                    case 1: {
-                            if (wireType === 2) {
-                                if (!(message.partitions && message.partitions.length))
-                                    message.partitions = [];
-                                reader.uint32s(message.partitions);
-                                continue;
-                            }
-                            if (wireType !== 0)
-                                break;
-                            if (!(message.partitions && message.partitions.length))
-                                message.partitions = [];
-                            message.partitions.push(reader.uint32());
-                            continue;
-                        }
-                    case 2: {
-                            if (wireType !== 2)
-                                break;
-                            message.after = reader.stringVerify();
-                            message._after = "after";
-                            continue;
-                        }
-                    }
-                    reader.skipType(wireType, _depth, tag);
-                    if (!reader.discardUnknown) {
-                        $util.makeProp(message, "$unknowns", false);
-                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-                    }
-                }
-                if (length !== $undefined) {
-                    if (reader.pos !== end)
-                        throw $RangeError("index out of range");
-                    reader.len = length;
-                }
-                if (_end !== $undefined)
-                    throw $Error("missing end group");
-                return message;
-            };
-
-            FetchPartitionsRequest.fromObject = function (object, _depth) {
-                if (object instanceof $root.dnd.v1.FetchPartitionsRequest)
-                    return object;
-                if (!$util.isObject(object))
-                    throw $TypeError(".dnd.v1.FetchPartitionsRequest: object expected");
-                if (_depth === $undefined)
-                    _depth = 0;
-                if (_depth > $util.recursionLimit)
-                    throw $Error("max depth exceeded");
-                let message = new $root.dnd.v1.FetchPartitionsRequest();
-                if (object.partitions) {
-                    if (!$Array.isArray(object.partitions))
-                        throw $TypeError(".dnd.v1.FetchPartitionsRequest.partitions: array expected");
-                    message.partitions = $Array(object.partitions.length);
-                    for (let i = 0; i < object.partitions.length; ++i)
-                        message.partitions[i] = object.partitions[i] >>> 0;
-                }
-                if (object.after != null)
-                    message.after = $String(object.after);
-                return message;
-            };
-
-            FetchPartitionsRequest.toObject = function (message, options, _depth) {
-                if (!options)
-                    options = {};
-                if (_depth === $undefined)
-                    _depth = 0;
-                if (_depth > $util.recursionLimit)
-                    throw $Error("max depth exceeded");
-                let object = {};
-                if (options.arrays || options.defaults)
-                    object.partitions = [];
-                if (message.partitions && message.partitions.length) {
-                    object.partitions = $Array(message.partitions.length);
-                    for (let j = 0; j < message.partitions.length; ++j)
-                        object.partitions[j] = message.partitions[j];
-                }
-                if (message.after != null && $Object.hasOwnProperty.call(message, "after"))
-                    object.after = message.after;
-                return object;
-            };
-
-            FetchPartitionsRequest.prototype.toJSON = function() {
-                return FetchPartitionsRequest.toObject(this, $protobuf.util.toJSONOptions);
-            };
-
-            return FetchPartitionsRequest;
-        })();
-
-        v1.FetchPartitionsResponse = (function() {
-
-            const FetchPartitionsResponse = function (properties) {
-                this.entries = [];
-                if (properties)
-                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
-                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
-                            this[keys[i]] = properties[keys[i]];
-            };
-
-            FetchPartitionsResponse.prototype.entries = $util.emptyArray;
-            FetchPartitionsResponse.prototype.nextCursor = null;
-            FetchPartitionsResponse.prototype.status = null;
-
-            let $oneOfFields;
-
-            // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(FetchPartitionsResponse.prototype, "_nextCursor", {
-                get: $util.oneOfGetter($oneOfFields = ["nextCursor"]),
-                set: $util.oneOfSetter($oneOfFields)
-            });
-
-            // Virtual OneOf for proto3 optional field
-            $Object.defineProperty(FetchPartitionsResponse.prototype, "_status", {
-                get: $util.oneOfGetter($oneOfFields = ["status"]),
-                set: $util.oneOfSetter($oneOfFields)
-            });
-
-            FetchPartitionsResponse.encode = function (message, writer, _depth) {
-                if (!writer)
-                    writer = $Writer.create();
-                if (_depth === $undefined)
-                    _depth = 0;
-                if (_depth > $util.recursionLimit)
-                    throw $Error("max depth exceeded");
-                if (message.entries != null && message.entries.length)
-                    for (let i = 0; i < message.entries.length; ++i)
-                        $root.dnd.v1.Entry.encode(message.entries[i], writer.uint32(10).fork(), _depth + 1).ldelim();
-                if (message.nextCursor != null && $Object.hasOwnProperty.call(message, "nextCursor"))
-                    writer.uint32(18).string(message.nextCursor);
-                if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
-                    $root.dnd.v1.ReplicaStatus.encode(message.status, writer.uint32(26).fork(), _depth + 1).ldelim();
-                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
-                    for (let i = 0; i < message.$unknowns.length; ++i)
-                        writer.raw(message.$unknowns[i]);
-                return writer;
-            };
-
-            FetchPartitionsResponse.decode = function (reader, length, _end, _depth, _target) {
-                if (!(reader instanceof $Reader))
-                    reader = $Reader.create(reader);
-                if (_depth === $undefined)
-                    _depth = 0;
-                if (_depth > $Reader.recursionLimit)
-                    throw $Error("max depth exceeded");
-                let end, message;
-                if (length === $undefined)
-                    end = reader.len;
-                else {
-                    end = reader.pos + length;
-                    if (end > reader.len)
-                        throw $RangeError("index out of range");
-                    length = reader.len;
-                    reader.len = end;
-                }
-                message = _target || new $root.dnd.v1.FetchPartitionsResponse();
-                while (reader.pos < end) {
-                    let start = reader.pos;
-                    let tag = reader.tag();
-                    if (tag === _end) {
-                        _end = $undefined;
-                        break;
-                    }
-                    let wireType = tag & 7;
-                    switch (tag >>>= 3) {
-                    case 1: {
-                            if (wireType !== 2)
-                                break;
-                            if (!(message.entries && message.entries.length))
-                                message.entries = [];
-                            message.entries.push($root.dnd.v1.Entry.decode(reader, reader.size(), $undefined, _depth + 1));
-                            continue;
-                        }
-                    case 2: {
-                            if (wireType !== 2)
-                                break;
-                            message.nextCursor = reader.stringVerify();
-                            message._nextCursor = "nextCursor";
-                            continue;
-                        }
-                    case 3: {
-                            if (wireType !== 2)
-                                break;
-                            message.status = $root.dnd.v1.ReplicaStatus.decode(reader, reader.size(), $undefined, _depth + 1, message.status);
-                            message._status = "status";
-                            continue;
-                        }
-                    }
-                    reader.skipType(wireType, _depth, tag);
-                    if (!reader.discardUnknown) {
-                        $util.makeProp(message, "$unknowns", false);
-                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
-                    }
-                }
-                if (length !== $undefined) {
-                    if (reader.pos !== end)
-                        throw $RangeError("index out of range");
-                    reader.len = length;
-                }
-                if (_end !== $undefined)
-                    throw $Error("missing end group");
-                return message;
-            };
-
-            FetchPartitionsResponse.fromObject = function (object, _depth) {
-                if (object instanceof $root.dnd.v1.FetchPartitionsResponse)
-                    return object;
-                if (!$util.isObject(object))
-                    throw $TypeError(".dnd.v1.FetchPartitionsResponse: object expected");
-                if (_depth === $undefined)
-                    _depth = 0;
-                if (_depth > $util.recursionLimit)
-                    throw $Error("max depth exceeded");
-                let message = new $root.dnd.v1.FetchPartitionsResponse();
-                if (object.entries) {
-                    if (!$Array.isArray(object.entries))
-                        throw $TypeError(".dnd.v1.FetchPartitionsResponse.entries: array expected");
-                    message.entries = $Array(object.entries.length);
-                    for (let i = 0; i < object.entries.length; ++i) {
-                        if (!$util.isObject(object.entries[i]))
-                            throw $TypeError(".dnd.v1.FetchPartitionsResponse.entries: object expected");
-                        message.entries[i] = $root.dnd.v1.Entry.fromObject(object.entries[i], _depth + 1);
-                    }
-                }
-                if (object.nextCursor != null)
-                    message.nextCursor = $String(object.nextCursor);
-                if (object.status != null) {
-                    if (!$util.isObject(object.status))
-                        throw $TypeError(".dnd.v1.FetchPartitionsResponse.status: object expected");
-                    message.status = $root.dnd.v1.ReplicaStatus.fromObject(object.status, _depth + 1);
-                }
-                return message;
-            };
-
-            FetchPartitionsResponse.toObject = function (message, options, _depth) {
-                if (!options)
-                    options = {};
-                if (_depth === $undefined)
-                    _depth = 0;
-                if (_depth > $util.recursionLimit)
-                    throw $Error("max depth exceeded");
-                let object = {};
-                if (options.arrays || options.defaults)
-                    object.entries = [];
-                if (message.entries && message.entries.length) {
-                    object.entries = $Array(message.entries.length);
-                    for (let j = 0; j < message.entries.length; ++j)
-                        object.entries[j] = $root.dnd.v1.Entry.toObject(message.entries[j], options, _depth + 1);
-                }
-                if (message.nextCursor != null && $Object.hasOwnProperty.call(message, "nextCursor"))
-                    object.nextCursor = message.nextCursor;
-                if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
-                    object.status = $root.dnd.v1.ReplicaStatus.toObject(message.status, options, _depth + 1);
-                return object;
-            };
-
-            FetchPartitionsResponse.prototype.toJSON = function() {
-                return FetchPartitionsResponse.toObject(this, $protobuf.util.toJSONOptions);
-            };
-
-            return FetchPartitionsResponse;
-        })();
-
         v1.CopyRequest = (function() {
 
             const CopyRequest = function (properties) {
@@ -8861,6 +8536,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             GetDigestsResponse.prototype.table = null;
             GetDigestsResponse.prototype.keyCount = 0;
             GetDigestsResponse.prototype.isSweeping = false;
+            GetDigestsResponse.prototype.tombstoneCount = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
             let $oneOfFields;
 
@@ -8895,6 +8571,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(40).uint32(message.keyCount);
                 if (message.isSweeping != null && $Object.hasOwnProperty.call(message, "isSweeping") && message.isSweeping !== false)
                     writer.uint32(48).bool(message.isSweeping);
+                if (message.tombstoneCount != null && $Object.hasOwnProperty.call(message, "tombstoneCount") && (typeof message.tombstoneCount === "object" ? message.tombstoneCount.low || message.tombstoneCount.high : message.tombstoneCount !== 0))
+                    writer.uint32(56).uint64(message.tombstoneCount);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -8983,6 +8661,15 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                                 delete message.isSweeping;
                             continue;
                         }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.tombstoneCount = value;
+                            else
+                                delete message.tombstoneCount;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -9039,6 +8726,16 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (object.isSweeping != null)
                     if (object.isSweeping)
                         message.isSweeping = $Boolean(object.isSweeping);
+                if (object.tombstoneCount != null)
+                    if (typeof object.tombstoneCount === "object" ? object.tombstoneCount.low || object.tombstoneCount.high : $Number(object.tombstoneCount) !== 0)
+                        if ($util.Long)
+                            message.tombstoneCount = $util.Long.fromValue(object.tombstoneCount, true);
+                        else if (typeof object.tombstoneCount === "string")
+                            message.tombstoneCount = $parseInt(object.tombstoneCount, 10);
+                        else if (typeof object.tombstoneCount === "number")
+                            message.tombstoneCount = object.tombstoneCount;
+                        else if (typeof object.tombstoneCount === "object")
+                            message.tombstoneCount = new $util.LongBits(object.tombstoneCount.low >>> 0, object.tombstoneCount.high >>> 0).toNumber(true);
                 return message;
             };
 
@@ -9062,6 +8759,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     }
                     object.keyCount = 0;
                     object.isSweeping = false;
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.tombstoneCount = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.tombstoneCount = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
                 }
                 if (message.digests != null && $Object.hasOwnProperty.call(message, "digests"))
                     object.digests = options.bytes === $String ? $util.base64.encode(message.digests, 0, message.digests.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.digests) : message.digests;
@@ -9078,6 +8780,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.keyCount = message.keyCount;
                 if (message.isSweeping != null && $Object.hasOwnProperty.call(message, "isSweeping"))
                     object.isSweeping = message.isSweeping;
+                if (message.tombstoneCount != null && $Object.hasOwnProperty.call(message, "tombstoneCount"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.tombstoneCount = typeof message.tombstoneCount === "number" ? $BigInt(message.tombstoneCount) : $util.Long.fromBits(message.tombstoneCount.low >>> 0, message.tombstoneCount.high >>> 0, true).toBigInt();
+                    else if (typeof message.tombstoneCount === "number")
+                        object.tombstoneCount = options.longs === $String ? $String(message.tombstoneCount) : message.tombstoneCount;
+                    else
+                        object.tombstoneCount = options.longs === $String ? $util.Long.prototype.toString.call(message.tombstoneCount) : options.longs === $Number ? new $util.LongBits(message.tombstoneCount.low >>> 0, message.tombstoneCount.high >>> 0).toNumber(true) : message.tombstoneCount;
                 return object;
             };
 
@@ -9264,6 +8973,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
 
             const ListVersionsResponse = function (properties) {
                 this.versions = [];
+                this.tombstones = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -9273,6 +8983,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ListVersionsResponse.prototype.versions = $util.emptyArray;
             ListVersionsResponse.prototype.nextCursor = null;
             ListVersionsResponse.prototype.status = null;
+            ListVersionsResponse.prototype.tombstones = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -9302,6 +9013,9 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(18).string(message.nextCursor);
                 if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
                     $root.dnd.v1.ReplicaStatus.encode(message.status, writer.uint32(26).fork(), _depth + 1).ldelim();
+                if (message.tombstones != null && message.tombstones.length)
+                    for (let i = 0; i < message.tombstones.length; ++i)
+                        $root.dnd.v1.Entry.encode(message.tombstones[i], writer.uint32(34).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9357,6 +9071,14 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._status = "status";
                             continue;
                         }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.tombstones && message.tombstones.length))
+                                message.tombstones = [];
+                            message.tombstones.push($root.dnd.v1.Entry.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -9401,6 +9123,16 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                         throw $TypeError(".dnd.v1.ListVersionsResponse.status: object expected");
                     message.status = $root.dnd.v1.ReplicaStatus.fromObject(object.status, _depth + 1);
                 }
+                if (object.tombstones) {
+                    if (!$Array.isArray(object.tombstones))
+                        throw $TypeError(".dnd.v1.ListVersionsResponse.tombstones: array expected");
+                    message.tombstones = $Array(object.tombstones.length);
+                    for (let i = 0; i < object.tombstones.length; ++i) {
+                        if (!$util.isObject(object.tombstones[i]))
+                            throw $TypeError(".dnd.v1.ListVersionsResponse.tombstones: object expected");
+                        message.tombstones[i] = $root.dnd.v1.Entry.fromObject(object.tombstones[i], _depth + 1);
+                    }
+                }
                 return message;
             };
 
@@ -9412,8 +9144,10 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
-                if (options.arrays || options.defaults)
+                if (options.arrays || options.defaults) {
                     object.versions = [];
+                    object.tombstones = [];
+                }
                 if (message.versions && message.versions.length) {
                     object.versions = $Array(message.versions.length);
                     for (let j = 0; j < message.versions.length; ++j)
@@ -9423,6 +9157,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.nextCursor = message.nextCursor;
                 if (message.status != null && $Object.hasOwnProperty.call(message, "status"))
                     object.status = $root.dnd.v1.ReplicaStatus.toObject(message.status, options, _depth + 1);
+                if (message.tombstones && message.tombstones.length) {
+                    object.tombstones = $Array(message.tombstones.length);
+                    for (let j = 0; j < message.tombstones.length; ++j)
+                        object.tombstones[j] = $root.dnd.v1.Entry.toObject(message.tombstones[j], options, _depth + 1);
+                }
                 return object;
             };
 

@@ -1653,108 +1653,6 @@ export declare namespace dnd {
         }
 
         /**
-         * Properties of a FetchPartitionsRequest.
-         * @deprecated Use dnd.v1.FetchPartitionsRequest.$Properties instead.
-         */
-        interface IFetchPartitionsRequest extends dnd.v1.FetchPartitionsRequest.$Properties {
-        }
-
-        /** The request of PeerService.FetchPartitions. */
-        class FetchPartitionsRequest {
-
-            /**
-             * Constructs a new FetchPartitionsRequest.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: dnd.v1.FetchPartitionsRequest.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** The partitions to fetch, in the order in which they are to be returned. */
-            partitions: number[];
-
-            /**
-             * The `next_cursor` of the previous page. The cursor is a key, and its partition must be the
-             * first of `partitions`: the caller removes the partitions that are complete.
-             */
-            after: (string|null);
-        }
-
-        namespace FetchPartitionsRequest {
-
-            /** Properties of a FetchPartitionsRequest. */
-            interface $Properties {
-
-                /** The partitions to fetch, in the order in which they are to be returned. */
-                partitions?: number[];
-
-                /**
-                 * The `next_cursor` of the previous page. The cursor is a key, and its partition must be the
-                 * first of `partitions`: the caller removes the partitions that are complete.
-                 */
-                after?: (string|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a FetchPartitionsRequest. */
-            type $Shape = dnd.v1.FetchPartitionsRequest.$Properties;
-        }
-
-        /**
-         * Properties of a FetchPartitionsResponse.
-         * @deprecated Use dnd.v1.FetchPartitionsResponse.$Properties instead.
-         */
-        interface IFetchPartitionsResponse extends dnd.v1.FetchPartitionsResponse.$Properties {
-        }
-
-        /** The response of PeerService.FetchPartitions. */
-        class FetchPartitionsResponse {
-
-            /**
-             * Constructs a new FetchPartitionsResponse.
-             * @param [properties] Properties to set
-             */
-            constructor(properties?: dnd.v1.FetchPartitionsResponse.$Properties);
-
-            /** Unknown fields preserved while decoding when enabled */
-            $unknowns?: Uint8Array[];
-
-            /** The entries of this page, including tombstones. */
-            entries: dnd.v1.Entry[];
-
-            /** The last key that this page covers. Absent on the last page. */
-            nextCursor: (string|null);
-
-            /** The state of the receiver. */
-            status: (dnd.v1.ReplicaStatus|null);
-        }
-
-        namespace FetchPartitionsResponse {
-
-            /** Properties of a FetchPartitionsResponse. */
-            interface $Properties {
-
-                /** The entries of this page, including tombstones. */
-                entries?: dnd.v1.Entry.$Properties[];
-
-                /** The last key that this page covers. Absent on the last page. */
-                nextCursor?: (string|null);
-
-                /** The state of the receiver. */
-                status?: (dnd.v1.ReplicaStatus.$Properties|null);
-
-                /** Unknown fields preserved while decoding when enabled */
-                $unknowns?: Uint8Array[];
-            }
-
-            /** Shape of a FetchPartitionsResponse. */
-            type $Shape = dnd.v1.FetchPartitionsResponse.$Properties;
-        }
-
-        /**
          * Properties of a CopyRequest.
          * @deprecated Use dnd.v1.CopyRequest.$Properties instead.
          */
@@ -2933,6 +2831,9 @@ export declare namespace dnd {
 
             /** Whether the digests may differ only because the receiver is removing registers or tombstones. */
             isSweeping: boolean;
+
+            /** About how many tombstones the receiver's in-sync partitions have. */
+            tombstoneCount: number;
         }
 
         namespace GetDigestsResponse {
@@ -2957,6 +2858,9 @@ export declare namespace dnd {
 
                 /** Whether the digests may differ only because the receiver is removing registers or tombstones. */
                 isSweeping?: boolean;
+
+                /** About how many tombstones the receiver's in-sync partitions have. */
+                tombstoneCount?: number;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -3031,7 +2935,7 @@ export declare namespace dnd {
         }
 
         /**
-         * The response of PeerService.ListVersions. The caller fetches the entries that are newer on the
+         * The response of PeerService.ListVersions. The caller fetches the values that are newer on the
          * receiver with Read, and sends those that are older or missing there with Repair.
          */
         class ListVersionsResponse {
@@ -3045,14 +2949,17 @@ export declare namespace dnd {
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
 
-            /** The versions of entries and tombstones, ordered by bucket and then by the bytes of the key. */
+            /** The versions of the entries with a value, ordered by bucket and then by the bytes of the key. */
             versions: dnd.v1.KeyVersion[];
 
-            /** The last key of this page, if the buckets contain more. */
+            /** The last key of this page, if the buckets may contain more. */
             nextCursor: (string|null);
 
             /** The state of the receiver. */
             status: (dnd.v1.ReplicaStatus|null);
+
+            /** The tombstones of the same range, in the same order. They are complete, and need no Read. */
+            tombstones: dnd.v1.Entry[];
         }
 
         namespace ListVersionsResponse {
@@ -3060,14 +2967,17 @@ export declare namespace dnd {
             /** Properties of a ListVersionsResponse. */
             interface $Properties {
 
-                /** The versions of entries and tombstones, ordered by bucket and then by the bytes of the key. */
+                /** The versions of the entries with a value, ordered by bucket and then by the bytes of the key. */
                 versions?: dnd.v1.KeyVersion.$Properties[];
 
-                /** The last key of this page, if the buckets contain more. */
+                /** The last key of this page, if the buckets may contain more. */
                 nextCursor?: (string|null);
 
                 /** The state of the receiver. */
                 status?: (dnd.v1.ReplicaStatus.$Properties|null);
+
+                /** The tombstones of the same range, in the same order. They are complete, and need no Read. */
+                tombstones?: dnd.v1.Entry.$Properties[];
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -6,17 +6,25 @@
 // It therefore scans only the buckets that differ, and only after pending hints were delivered.
 // Each page is repaired before the next is requested, so a session that fails keeps its progress.
 // The same session serves bootstrap and handoff, which are only larger differences.
+// Only values are read by key. Tombstones come straight from the scans, in both directions.
 import { hasCode } from "@dnd/api";
 import { type Priority, sleep, SLICE_ENTRIES } from "@dnd/async";
 import {
   bucketOf,
   BUCKETS_PER_PARTITION,
   type Entry,
+  type EntryHeader,
   partitionOf,
   type RpcRequest,
   type RpcResponse,
 } from "@dnd/protocol";
-import { type CompleteDigests, diskFullError, isCounted } from "@dnd/store/replica";
+import {
+  type CompleteDigests,
+  diskFullError,
+  hasValue,
+  isCounted,
+  tombstoneOf,
+} from "@dnd/store/replica";
 import type { LimitFunction } from "p-limit";
 import { displayName, type Peer } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
@@ -29,11 +37,12 @@ import { isSweeping } from "../replica/registers.ts";
 import {
   isAfter,
   MAX_BUCKETS_PER_PAGE,
-  MAX_VERSIONS_PER_PAGE,
+  MIN_VERSIONS_PER_PAGE,
   scanBuckets,
-  take,
+  takePage,
 } from "../replica/version_pages.ts";
 import { mergeWhatFits } from "../replica/write.ts";
+import { MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
 import { estimateSize, type SizeEstimate } from "./size_estimate.ts";
 
 const CONCURRENCY = 2;
@@ -52,6 +61,9 @@ const MAX_PARTITIONS_PER_CYCLE = 128;
 
 /** Towards that limit, a partition counts once more for each such number of missing keys. */
 const MISSING_KEYS_PER_PARTITION = 40;
+
+/** A tombstone needs no point read and has no value row, so a slice takes a full message. */
+const SLICE_TOMBSTONES = MAX_MESSAGE_ENTRIES;
 
 /** What a session does if the two replicas of a partition differ. It is fixed for the session. */
 export interface PartitionPlan {
@@ -156,7 +168,7 @@ interface Session extends NodeContext, SessionPlan {
   outcomeOf: (partition: number) => PartitionOutcome;
 }
 
-type RepairRpc = "FetchPartitions" | "GetDigests" | "ListVersions" | "Read" | "Repair";
+type RepairRpc = "GetDigests" | "ListVersions" | "Read" | "Repair";
 
 /**
  * Reconciles this node's replicas with a peer's. Partitions for which the peer is not in sync are
@@ -272,11 +284,11 @@ async function repairPartitions(session: Session, partitions: number[]): Promise
   const { digests, peerDigests, peer, shared, signal } = session;
   const partitionDigests = digests.partitions;
 
-  // An empty partition has no versions to compare, so it is fetched whole.
+  // An empty partition lacks every bucket, so there are no digests to compare.
   const empty = partitions.filter(
     (partition) => partitionDigests[partition] === EMPTY_DIGEST && shouldPull(session, partition),
   );
-  const unfinished = await fetchPartitions(session, empty);
+  const unfinished = await fetchWhole(session, empty);
   const finished = partitions.filter((partition) => !unfinished.includes(partition));
 
   const differing = finished.filter(
@@ -291,8 +303,8 @@ async function repairPartitions(session: Session, partitions: number[]): Promise
     buckets = await stillDiffering(session, differing, buckets);
   }
 
-  for (let start = 0; start < buckets.length; start += MAX_BUCKETS_PER_PAGE) {
-    await repairBuckets(session, buckets.slice(start, start + MAX_BUCKETS_PER_PAGE));
+  for (const chunk of chunksOf(buckets, MAX_BUCKETS_PER_PAGE)) {
+    await repairBuckets(session, chunk);
   }
 
   for (const partition of finished) {
@@ -319,21 +331,24 @@ async function callPeer<Name extends RepairRpc>(
   return response;
 }
 
-/** Fetches whole partitions page by page. Returns those that are unfinished when time is up. */
-async function fetchPartitions(session: Session, partitions: number[]): Promise<number[]> {
+/** Fetches partitions, about a slice of values at a time. Returns those left when time is up. */
+async function fetchWhole(session: Session, partitions: number[]): Promise<number[]> {
   const deadline = performance.now() + FETCH_BUDGET_MS;
-  let remaining = partitions;
-  let after: string | undefined;
+  const step = Math.min(
+    Math.ceil(SLICE_ENTRIES / session.size.keysPerPartition),
+    MAX_BUCKETS_PER_PAGE / BUCKETS_PER_PARTITION,
+  );
+  const remaining = [...partitions];
 
   while (remaining.length > 0 && performance.now() < deadline) {
-    const request = { partitions: remaining, after };
-    const page = await callPeer(session, "FetchPartitions", request);
-    await storePulled(session, page.entries);
-
-    after = page.nextCursor;
-    remaining = after === undefined ? [] : remaining.slice(remaining.indexOf(partitionOf(after)));
+    await repairBuckets(session, remaining.splice(0, step).flatMap(bucketsIn));
   }
   return remaining;
+}
+
+function bucketsIn(partition: number): number[] {
+  const first = partition * BUCKETS_PER_PARTITION;
+  return Array.from({ length: BUCKETS_PER_PARTITION }, (_, offset) => first + offset);
 }
 
 /**
@@ -412,47 +427,51 @@ async function repairPage(
   response: RpcResponse<"ListVersions">,
 ): Promise<void> {
   const { map, outcomeOf } = session;
-  const newerOnPeer = new Map(response.versions.map(({ key, version }) => [key, version]));
-  const range = { after: request.after, upTo: response.nextCursor };
-  const keysToPush: string[] = [];
+  const { versions, tombstones } = response;
+  const newerOnPeer = new Map(
+    [...versions, ...tombstones].map(({ key, version }) => [key, version]),
+  );
+  const scan = scanBuckets(map, request.buckets, {
+    after: request.after,
+    upTo: response.nextCursor,
+  });
 
   // This node may have far more keys in the range than the peer, so they are pushed as they come.
-  for await (const header of inSlices(session, scanBuckets(map, request.buckets, range))) {
-    const { key, version } = header;
-    const peerVersion = newerOnPeer.get(key) ?? "";
-    if (version >= peerVersion) {
-      newerOnPeer.delete(key);
-    }
-    if (version > peerVersion && outcomeOf(partitionOf(key)).isPeerInSync) {
-      // Once the peer's full disk has refused a value, sending more values is pointless. Tombstones
-      // are still sent, because they free space there.
-      if (session.isPeerFull && isCounted(header)) {
-        outcomeOf(partitionOf(key)).status = "refused";
-      } else {
-        keysToPush.push(key);
+  let headers: EntryHeader[];
+  do {
+    headers = await paced(session, () => takePage(scan));
+    const newerHere: EntryHeader[] = [];
+    for (const header of headers) {
+      const { key, version } = header;
+      const peerVersion = newerOnPeer.get(key) ?? "";
+      if (version >= peerVersion) {
+        newerOnPeer.delete(key);
+      }
+      if (version > peerVersion && outcomeOf(partitionOf(key)).isPeerInSync) {
+        newerHere.push(header);
       }
     }
-    if (keysToPush.length === SLICE_ENTRIES) {
-      await pushEntries(session, keysToPush.splice(0));
-    }
-  }
-  await pushEntries(session, keysToPush);
+    await push(session, newerHere);
+  } while (headers.length >= MIN_VERSIONS_PER_PAGE);
 
-  const keysToPull = [...newerOnPeer.keys()].filter((key) => shouldPull(session, partitionOf(key)));
-  for (let start = 0; start < keysToPull.length; start += SLICE_ENTRIES) {
-    await pullEntries(session, keysToPull.slice(start, start + SLICE_ENTRIES));
+  const isWanted = ({ key }: { key: string }) =>
+    newerOnPeer.has(key) && shouldPull(session, partitionOf(key));
+  for (const slice of chunksOf(tombstones.filter(isWanted), SLICE_TOMBSTONES)) {
+    await storePulled(session, slice);
+  }
+  const keysToPull = versions.filter(isWanted).map(({ key }) => key);
+  for (const slice of chunksOf(keysToPull, SLICE_ENTRIES)) {
+    await pullValues(session, slice);
   }
 }
 
-async function* inSlices<T>(session: Session, scan: AsyncIterator<T>): AsyncGenerator<T> {
-  let slice: T[];
-  do {
-    slice = await paced(session, () => take(scan, MAX_VERSIONS_PER_PAGE));
-    yield* slice;
-  } while (slice.length === MAX_VERSIONS_PER_PAGE);
+function* chunksOf<T>(items: T[], size: number): Generator<T[]> {
+  for (let start = 0; start < items.length; start += size) {
+    yield items.slice(start, start + size);
+  }
 }
 
-async function pullEntries(session: Session, keys: string[]): Promise<void> {
+async function pullValues(session: Session, keys: string[]): Promise<void> {
   const { peer } = session;
   let remaining = keys;
 
@@ -482,8 +501,28 @@ async function storePulled(session: Session, entries: Entry[]): Promise<void> {
   recordRepair(session, "pulled", stored, stored.length);
 }
 
-async function pushEntries(session: Session, keys: string[]): Promise<void> {
-  const { map, priority } = session;
+async function push(session: Session, headers: EntryHeader[]): Promise<void> {
+  const tombstones = headers.filter((header) => !hasValue(header)).map(tombstoneOf);
+  for (const slice of chunksOf(tombstones, SLICE_TOMBSTONES)) {
+    await sendRepair(session, slice);
+  }
+
+  for (const slice of chunksOf(headers.filter(hasValue), SLICE_ENTRIES)) {
+    const keys: string[] = [];
+    for (const header of slice) {
+      // Once the peer's full disk has refused a value, sending more values is pointless.
+      if (session.isPeerFull && isCounted(header)) {
+        session.outcomeOf(partitionOf(header.key)).status = "refused";
+      } else {
+        keys.push(header.key);
+      }
+    }
+    await pushValues(session, keys);
+  }
+}
+
+async function pushValues(session: Session, keys: string[]): Promise<void> {
+  const { map } = session;
   let remaining = keys;
 
   while (remaining.length > 0) {
@@ -492,25 +531,29 @@ async function pushEntries(session: Session, keys: string[]): Promise<void> {
     );
     remaining = remainingKeys;
     unreadableKeys.forEach((key) => leaveUnsettled(session, key));
+    await sendRepair(session, entries);
+  }
+}
 
-    try {
-      const { storedCount } = await callPeer(session, "Repair", { update: { entries }, priority });
-      recordRepair(session, "pushed", entries, storedCount);
-    } catch (error) {
-      // The peer stores the keys that it can read. The next digests show which those were.
-      if (hasCode(error, "storage-failed")) {
-        entries.forEach(({ key }) => leaveUnsettled(session, key));
-        continue;
-      }
-
-      // A full disk on the peer does not fail the session. Otherwise a new node with a value that
-      // the peer lacks could never finish its bootstrap from that peer.
-      if (!hasCode(error, "storage-full")) {
-        throw error;
-      }
-      session.isPeerFull = true;
-      entries.forEach(({ key }) => (session.outcomeOf(partitionOf(key)).status = "refused"));
+async function sendRepair(session: Session, entries: Entry[]): Promise<void> {
+  const { priority } = session;
+  try {
+    const { storedCount } = await callPeer(session, "Repair", { update: { entries }, priority });
+    recordRepair(session, "pushed", entries, storedCount);
+  } catch (error) {
+    // The peer stores the keys that it can read. The next digests show which those were.
+    if (hasCode(error, "storage-failed")) {
+      entries.forEach(({ key }) => leaveUnsettled(session, key));
+      return;
     }
+
+    // A full disk on the peer does not fail the session. Otherwise a new node with a value that
+    // the peer lacks could never finish its bootstrap from that peer.
+    if (!hasCode(error, "storage-full")) {
+      throw error;
+    }
+    session.isPeerFull = true;
+    entries.forEach(({ key }) => (session.outcomeOf(partitionOf(key)).status = "refused"));
   }
 }
 

@@ -142,6 +142,19 @@ describe("syncWithPeer", () => {
     });
   });
 
+  it("transfers tombstones with the times that decide when they are purged", async () => {
+    const { version } = await local.map.set("k", 1);
+    const now = Date.now();
+    const times = { expiresAt: now - 2, receivedAt: now - 1, shortTombstone: true };
+    await local.map.merge([{ key: "pushed", version, ...times }]);
+    await remote.map.merge([{ key: "pulled", version, ...times }]);
+
+    await sync();
+    expect(await remote.map.reader.read("pushed", "entry")).to.include(times);
+    expect(await local.map.reader.read("pulled", "entry")).to.include(times);
+    expect(cluster.network.rpcs.map(({ name }) => name)).not.to.include("Read");
+  });
+
   it("needs a single RPC if the replicas are identical", async () => {
     await remote.map.merge([await local.map.set("k", "value")]);
     await sync();
@@ -168,7 +181,7 @@ describe("syncWithPeer", () => {
     await fill(remote.map, 6_000);
     const now = performance.now.bind(performance);
     const fetchCount = () =>
-      cluster.network.rpcs.filter(({ name }) => name === "FetchPartitions").length;
+      cluster.network.rpcs.filter(({ name }) => name === "ListVersions").length;
     // Each page appears to take as long as if it were full of large values.
     performance.now = () => now() + 2_000 * fetchCount();
 

@@ -22,7 +22,7 @@ describe("Rebalancing", () => {
     }
   });
 
-  it("resumes an interrupted bootstrap without fetching any partition twice", async () => {
+  it("resumes an interrupted bootstrap without fetching any key twice", async () => {
     await using cluster = new LiveCluster();
     const founder = await cluster.add();
     await fill(founder.map, 5_000);
@@ -43,9 +43,8 @@ describe("Rebalancing", () => {
     await cluster.untilBalanced();
 
     const fetched = cluster.network.rpcs
-      .filter(({ name }) => name === "FetchPartitions")
-      .map(({ body }) => decode("FetchPartitionsRequest", body))
-      .flatMap(({ partitions, after }) => (after === undefined ? partitions : []));
+      .filter(({ name }) => name === "Read")
+      .flatMap(({ body }) => decode("ReadRequest", body).keys);
     expect(new Set(fetched).size).to.equal(fetched.length);
     expect(newcomer.map.size).to.equal(5_000);
   });

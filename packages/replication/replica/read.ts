@@ -1,5 +1,4 @@
 import { DndError } from "@dnd/api";
-import { SLICE_ENTRIES } from "@dnd/async";
 import { type Entry, type Messages, partitionOf, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { PartitionSet } from "../placement/partition_set.ts";
@@ -93,23 +92,6 @@ export function unreadableError(): DndError {
     "storage-failed",
     "A replica cannot read the key. Check its log and its disk",
   );
-}
-
-export async function handleFetchPartitions(
-  { map, placement }: ReplicaContext,
-  { partitions, after }: Messages["FetchPartitionsRequest"],
-): Promise<RpcResponse<"FetchPartitions">> {
-  // The extra key reveals whether there is another page.
-  const limit = SLICE_ENTRIES + 1;
-  const keys = await map.reader.keysInPartitions(partitions, limit, after);
-  const page = keys.slice(0, SLICE_ENTRIES);
-  // The caller compares digests afterwards, which reveals the keys that are left out.
-  const { entries, remainingKeys } = await readBatch(map, page, { allowUnreadable: true });
-
-  const [nextKey] = remainingKeys;
-  const readCount = nextKey === undefined ? page.length : page.indexOf(nextKey);
-  const nextCursor = readCount < keys.length ? keys[readCount - 1] : undefined;
-  return { entries, nextCursor, status: replicaStatus(placement) };
 }
 
 /** Returns a page of a bulk copy. Its work is bounded by the rows that it scans, wanted or not. */

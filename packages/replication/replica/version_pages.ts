@@ -1,19 +1,24 @@
 // The lowest level of the hash tree: the versions in a set of buckets. They are read in pages, so
 // that neither a message nor the memory of a sync grows with the store, or even with one bucket.
+//
+// The index row of a tombstone is all there is of it, so a page carries its tombstones whole.
 import {
   BUCKET_COUNT,
   bucketOf,
-  type KeyVersion,
+  type EntryHeader,
   type ListVersionsRequest,
   type ListVersionsResponse,
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
-import { compareKeys } from "@dnd/store/replica";
+import { compareKeys, hasValue, tombstoneOf } from "@dnd/store/replica";
 
 export const MAX_BUCKETS_PER_PAGE = 1_024;
 
 /** Even with keys of the maximum size, this many versions fit into one message. */
-export const MAX_VERSIONS_PER_PAGE = 2_000;
+const MAX_VERSIONS_PER_PAGE = 2_000;
+
+/** A page is not filled up, because the rows that did not fit would have to be read again. */
+export const MIN_VERSIONS_PER_PAGE = 1_000;
 
 /** Starting a scan costs about as much as reading this many keys. */
 export const SCAN_COST_IN_KEYS = 32;
@@ -36,52 +41,48 @@ export async function listVersions(
   map: VersionedMap,
   { buckets, after }: ListVersionsRequest,
 ): Promise<ListVersionsResponse> {
-  const versions: KeyVersion[] = [];
-  for await (const { key, version } of scanBuckets(map, buckets, { after })) {
-    if (versions.length === MAX_VERSIONS_PER_PAGE) {
-      return { versions, nextCursor: versions.at(-1)?.key };
-    }
-    versions.push({ key, version });
-  }
-  return { versions };
+  const scanned = await takePage(scanBuckets(map, buckets, { after }));
+  const headers = scanned.slice(0, MAX_VERSIONS_PER_PAGE);
+  const nextCursor = headers.length < MIN_VERSIONS_PER_PAGE ? undefined : headers.at(-1)?.key;
+
+  const tombstones = headers.filter((header) => !hasValue(header)).map(tombstoneOf);
+  return { versions: headers.filter(hasValue), tombstones, nextCursor };
 }
 
-/** Advances a scan by up to `limit` items. */
-export async function take<T>(scan: AsyncIterator<T>, limit: number): Promise<T[]> {
-  const items: T[] = [];
-  while (items.length < limit) {
-    const next = await scan.next();
-    if (next.done === true) {
-      break;
-    }
-    items.push(next.value);
-  }
-  return items;
-}
-
-/** Yields the local versions in ascending buckets, ordered by bucket and then by key. */
+/** Yields pages of the local headers in ascending buckets, ordered by bucket and then by key. */
 export async function* scanBuckets(
   map: VersionedMap,
   buckets: readonly number[],
   { after, upTo }: ScanOptions,
-): AsyncGenerator<KeyVersion> {
+): AsyncGenerator<EntryHeader[]> {
   const lastBucket = upTo === undefined ? Infinity : bucketOf(upTo);
   const wanted = new Set(buckets.filter((bucket) => bucket <= lastBucket));
   const ranges = toRanges(wanted, maxGapIn(map));
 
   for (const [index, { from, to }] of ranges.entries()) {
-    const scan = map.reader.scanHeaders(from, to, index === 0 ? after : undefined);
+    const scan = map.reader.scanHeaderPages(from, to, index === 0 ? after : undefined);
 
-    for await (const keyVersion of scan) {
-      const bucket = bucketOf(keyVersion.key);
-      if (upTo !== undefined && bucket === lastBucket && isAfter(keyVersion.key, upTo)) {
+    for await (const page of scan) {
+      const inRange = upTo === undefined ? page : page.filter(({ key }) => !isAfter(key, upTo));
+      yield inRange.filter(({ key }) => wanted.has(bucketOf(key)));
+      if (inRange.length < page.length) {
         return;
-      }
-      if (wanted.has(bucket)) {
-        yield keyVersion;
       }
     }
   }
+}
+
+/** Advances a scan by about a page of versions. Only the last one is below the minimum. */
+export async function takePage(scan: AsyncIterator<EntryHeader[]>): Promise<EntryHeader[]> {
+  const headers: EntryHeader[] = [];
+  while (headers.length < MIN_VERSIONS_PER_PAGE) {
+    const next = await scan.next();
+    if (next.done === true) {
+      break;
+    }
+    headers.push(...next.value);
+  }
+  return headers;
 }
 
 /** Whether `key` follows `other` in the order of a scan. */

@@ -34,7 +34,6 @@ import { acceptWebSocket, UpgradableRequest } from "./websocket_server.ts";
 /** A small request for one of these can take megabytes to answer, so only a few of each run. */
 const EXPENSIVE_RPCS: readonly RpcName[] = [
   "Read",
-  "FetchPartitions",
   "Copy",
   "List",
   "Scan",

@@ -18,7 +18,6 @@ export const MAX_REQUEST_BYTES: Record<RpcName, number> = {
   Replicate: 24 * MIB,
   Repair: 24 * MIB,
   Read: MIB,
-  FetchPartitions: 64 * KIB,
   Copy: 64 * KIB,
   List: 64 * KIB,
   Scan: 64 * KIB,
@@ -36,7 +35,7 @@ export const MAX_REQUEST_BYTES: Record<RpcName, number> = {
 };
 
 const CLIENT_RPCS = new Set<RpcName>(["Read", "Replicate", "Paxos", "List", "Scan"]);
-const PACED_RPCS = new Set<RpcName>(["Copy", "FetchPartitions", "ListVersions", "Count", "Repair"]);
+const PACED_RPCS = new Set<RpcName>(["Copy", "ListVersions", "Count", "Repair"]);
 
 /** The priority that a request states, or else the default of its RPC. */
 export function priorityOf(name: RpcName, request: unknown): Priority {

@@ -2,11 +2,12 @@
 // and a point read for each key would take most of the time of a transfer. Two shortcuts avoid it:
 //
 // - A bulk copy writes keys that are new. A Bloom filter proves that without reading.
-// - A purge deletes many keys of one bucket. Their rows are adjacent, so one scan finds them.
+// - A purge or a transfer of tombstones goes bucket by bucket. The rows of its keys are adjacent,
+//   so one scan finds them, or shows that there are none.
 import { crc32 } from "node:zlib";
 import type { Pacer } from "@dnd/async";
 import { bucketOf, BUCKETS_PER_PARTITION, partitionOf } from "@dnd/protocol";
-import { type Database, sortsBefore, successorOf } from "../database.ts";
+import { type Database, type Row, sortsBefore, successorOf } from "../database.ts";
 import { indexRange, indexRow, keyOfRow } from "./row_layout.ts";
 
 /** With one hash function, the filter then fails to rule out at most 6% of the new keys. */
@@ -67,7 +68,7 @@ export class IndexLookup {
     const contents = new Map<string, Buffer | undefined>();
     const candidates = keys.filter((key) => this.#filter?.rulesOut(key) !== true);
     if (candidates.length >= MIN_KEYS_PER_SCAN) {
-      const groups = groupByBucket(candidates).filter(({ length }) => length >= MIN_KEYS_PER_SCAN);
+      const groups = groupAdjacent(candidates).filter(({ length }) => length >= MIN_KEYS_PER_SCAN);
       await Promise.all(groups.map((group) => this.#scanInto(contents, group)));
     }
 
@@ -125,27 +126,39 @@ export class IndexLookup {
   }
 
   async #scanInto(contents: Map<string, Buffer | undefined>, keys: string[]): Promise<void> {
-    const first = keys.reduce((a, b) => (sortsBefore(a, b) ? a : b));
-    const last = keys.reduce((a, b) => (sortsBefore(a, b) ? b : a));
-    const range = { gte: indexRow(first), lt: successorOf(indexRow(last)) };
+    const names = keys.map(indexRow);
+    const first = names.reduce((a, b) => (sortsBefore(a, b) ? a : b));
+    const last = names.reduce((a, b) => (sortsBefore(a, b) ? b : a));
+    const range = { gte: first, lt: successorOf(last) };
     const limit = MAX_SCANNED_ROWS_PER_KEY * keys.length;
 
-    const wanted = new Set(keys.map(indexRow));
+    const scanned: Row[] = [];
     for await (const rows of this.#database.scan({ ...range, limit, extent: "short" })) {
-      for (const [name, content] of rows.filter(([candidate]) => wanted.has(candidate))) {
-        contents.set(keyOfRow(name), content);
+      scanned.push(...rows);
+    }
+
+    const found = new Map(scanned);
+    const isComplete = scanned.length < limit;
+    for (const [position, key] of keys.entries()) {
+      const content = found.get(names[position] as string);
+      if (content !== undefined || isComplete) {
+        contents.set(key, content);
       }
     }
   }
 }
 
-function groupByBucket(keys: readonly string[]): string[][] {
-  const groups = new Map<number, string[]>();
+/** Splits keys wherever one is neither in the bucket of the previous key, nor in the next. */
+function groupAdjacent(keys: readonly string[]): string[][] {
+  const groups: string[][] = [];
+  let previous = -Infinity;
   for (const key of keys) {
     const bucket = bucketOf(key);
-    const group = groups.get(bucket) ?? [];
-    group.push(key);
-    groups.set(bucket, group);
+    if (bucket !== previous && bucket !== previous + 1) {
+      groups.push([]);
+    }
+    groups.at(-1)?.push(key);
+    previous = bucket;
   }
-  return [...groups.values()];
+  return groups;
 }

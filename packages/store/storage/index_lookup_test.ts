@@ -101,6 +101,18 @@ describe("IndexLookup", () => {
     }, [0]);
   });
 
+  it("stores the new keys of a bucket without point reads", async () => {
+    expect(await mergeOld(keysInOneBucket(10))).to.have.length(10);
+    expect(pointReadCount).to.equal(0);
+  });
+
+  it("keeps the tombstones that lie beyond the limit of a scan", async () => {
+    const keys = keysInOneBucket(48).sort();
+    await deleteAll(keys);
+
+    expect(await mergeOld(keys.filter((_, index) => index % 6 === 0))).to.deep.equal([]);
+  });
+
   it("purges the keys of a bucket without point reads", async () => {
     const entries = await mergeOld(keysInOneBucket(10));
     pointReadCount = 0;

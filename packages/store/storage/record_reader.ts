@@ -3,7 +3,7 @@
 // The read waits for the repair and fails with it, so a lost key is reported before it is absent.
 import { DndError, hasCode } from "@dnd/api";
 import { batched, DEFERRED, type ItemResult, type Pacer } from "@dnd/async";
-import { BUCKET_COUNT, BUCKETS_PER_PARTITION, type Entry, type EntryHeader } from "@dnd/protocol";
+import { BUCKET_COUNT, type Entry, type EntryHeader } from "@dnd/protocol";
 import type { Database, Row, RowRange } from "../database.ts";
 import { hasValue, type RecordForm, type Records, tombstoneOf } from "../model/header.ts";
 import { readIsolated } from "./isolated_read.ts";
@@ -188,36 +188,6 @@ export class RecordReader {
   ): AsyncGenerator<EntryHeader[]> {
     const range = indexRange(fromBucket, toBucket, after);
     return this.#decodePages(this.#database.scan({ ...range, extent: "short" }), "header");
-  }
-
-  /**
-   * Returns up to `limit` keys of the given partitions. For the next page, pass the last key as
-   * `after`, and start `partitions` with that key's partition.
-   */
-  async keysInPartitions(
-    partitions: readonly number[],
-    limit: number,
-    after?: string,
-  ): Promise<string[]> {
-    const keys: string[] = [];
-
-    for (const [position, partition] of partitions.entries()) {
-      const remaining = limit - keys.length;
-      if (remaining === 0) {
-        break;
-      }
-
-      const from = partition * BUCKETS_PER_PARTITION;
-      const range = indexRange(
-        from,
-        from + BUCKETS_PER_PARTITION,
-        position === 0 ? after : undefined,
-      );
-      for await (const rows of this.#database.scan({ ...range, limit: remaining, values: false })) {
-        keys.push(...rows.map(([rowName]) => keyOfRow(rowName)));
-      }
-    }
-    return keys;
   }
 
   /**

@@ -913,14 +913,15 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   // Version paging
   "a page of versions has no size limit": {
     file: "replication/replica/version_pages.ts",
-    original: "versions.length === MAX_VERSIONS_PER_PAGE",
-    replacement: "false",
+    original: "const headers = scanned.slice(0, MAX_VERSIONS_PER_PAGE);",
+    replacement:
+      "const headers = (await Array.fromAsync(scanBuckets(map, buckets, { after }))).flat();",
     caughtBy: "paged-repair",
   },
   "the cursor of a page skips a version": {
     file: "replication/replica/version_pages.ts",
-    original: "versions.at(-1)?.key",
-    replacement: "key",
+    original: "headers.at(-1)?.key",
+    replacement: "headers.pop()?.key",
     caughtBy: "paged-repair",
   },
   "a session ends after the first page of versions": {

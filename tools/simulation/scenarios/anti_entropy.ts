@@ -49,7 +49,10 @@ export const ANTI_ENTROPY_SCENARIOS: readonly Scenario[] = [
       for (const key of keys) {
         assertStored([restarted], { key, value: "changed" });
       }
-      invariant(largestPage === MAX_VERSIONS_PER_PAGE, `A page had ${largestPage} versions`);
+      invariant(
+        largestPage >= MAX_VERSIONS_PER_PAGE / 2 && largestPage <= MAX_VERSIONS_PER_PAGE,
+        `A page had ${largestPage} versions`,
+      );
       invariant(pushes === 0, `${restarted.id} pushed entries although it had no newer ones`);
     },
   },

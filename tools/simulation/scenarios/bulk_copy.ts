@@ -40,10 +40,7 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
       const { receiver, source, pages } = await beginCopy(cluster);
       invariant(receiver.map.size < KEY_COUNT / 2, "The sessions have overtaken the copy");
       const { byName } = await countRpcs(cluster, () => sleep(4 * SECOND_MS));
-      invariant(
-        !byName.has("ListVersions") && !byName.has("FetchPartitions"),
-        "A session did not wait for the copy",
-      );
+      invariant(!byName.has("ListVersions"), "A session did not wait for the copy");
 
       await assertSettles(cluster, KEY_COUNT);
       assertCopiedOnce(pages, receiver);

@@ -46,8 +46,7 @@ export const GROWTH_SCENARIOS: readonly Scenario[] = [
     replicationFactor: 3,
     async run(cluster) {
       await seedKeys(cluster, KEY_COUNT);
-      cluster.network.serviceDelayMs = ({ name }) =>
-        name === "FetchPartitions" || name === "ListVersions" ? 8 * SECOND_MS : 0;
+      cluster.network.serviceDelayMs = ({ name }) => (name === "ListVersions" ? 8 * SECOND_MS : 0);
       await growTo(cluster, 4, { timeoutMs: 5 * MINUTE_MS });
     },
   },

@@ -11,7 +11,7 @@ import type { Nodes, Scenario } from "./scenario.ts";
 const KEYS = Array.from({ length: 90 }, (_, index) => `k${index}`).sort();
 
 const FIRST_PAGE = { prefix: "", after: "", limit: 1000, includeValues: false };
-const ANTI_ENTROPY = ["Repair", "GetDigests", "ListVersions", "FetchPartitions"];
+const ANTI_ENTROPY = ["Repair", "GetDigests", "ListVersions"];
 
 /** The value of each key in `KEYS`, or undefined if it is deleted. */
 type Values = (index: number) => string | undefined;
@@ -189,7 +189,7 @@ async function listThroughOutdatedReplica(
 
   // The node is reachable again, but neither hints nor anti-entropy bring it up to date.
   network.heal();
-  const repairs = ["Replicate", "Repair", "GetDigests", "ListVersions", "FetchPartitions"];
+  const repairs = ["Replicate", "Repair", "GetDigests", "ListVersions"];
   const release = network.hold(({ name }) => repairs.includes(name));
   await sleep(3 * SECOND_MS);
   for (const node of nodes) {

@@ -54,8 +54,8 @@ export const REPLACEMENT_SCENARIOS: readonly Scenario[] = [
       returning.crash();
       await dataset.assertUpdates(coordinator);
 
-      // Without whole partitions from their peers, the new replicas cannot finish bootstrapping.
-      cluster.network.shouldDrop = ({ name }) => name === "FetchPartitions";
+      // Without the versions of their peers, the new replicas cannot finish bootstrapping.
+      cluster.network.shouldDrop = ({ name }) => name === "ListVersions";
       await sleep(OVERDUE_MS);
       assertReplaced(cluster, [returning]);
       await assertHealth(coordinator, "degraded");
