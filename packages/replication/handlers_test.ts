@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
-import { partitionOf, type RpcResponse } from "@dnd/protocol";
+import { partitionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
-import { fill, patiently, StaticCluster, type TestNode, textEntry } from "./_test_utils.ts";
+import { patiently, StaticCluster, type TestNode, textEntry } from "./_test_utils.ts";
 import type { Peer } from "./peer.ts";
 import type { PeerChannel } from "./peers/peer_channel.ts";
 import { ALL_PARTITIONS } from "./placement/partition_set.ts";
-import { MAX_MESSAGE_BYTES, MAX_MESSAGE_ENTRIES } from "./rpc/transport.ts";
 
 describe("RPC handlers", () => {
   let cluster: StaticCluster;

@@ -1,6 +1,6 @@
-import { type Entry, partitionOf } from "@dnd/protocol";
+import { type Entry } from "@dnd/protocol";
 import { expect } from "chai";
-import { indexedKeys, numberedKeys } from "./_test_utils.ts";
+import { indexedKeys } from "./_test_utils.ts";
 import { createEntry } from "./model/entry.ts";
 import { VersionedMap } from "./versioned_map.ts";
 

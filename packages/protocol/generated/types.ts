@@ -2826,7 +2826,7 @@ export declare namespace dnd {
             /** The receiver's table after the merge, if the request had one. It replaces SyncRoutingTable. */
             table: (dnd.v1.RoutingTable|null);
 
-            /** About how many keys have a value in the receiver's in-sync partitions. */
+            /** About how many values and registers the receiver's in-sync partitions have. */
             keyCount: number;
 
             /** Whether the digests may differ only because the receiver is removing registers or tombstones. */
@@ -2853,7 +2853,7 @@ export declare namespace dnd {
                 /** The receiver's table after the merge, if the request had one. It replaces SyncRoutingTable. */
                 table?: (dnd.v1.RoutingTable.$Properties|null);
 
-                /** About how many keys have a value in the receiver's in-sync partitions. */
+                /** About how many values and registers the receiver's in-sync partitions have. */
                 keyCount?: number;
 
                 /** Whether the digests may differ only because the receiver is removing registers or tombstones. */

@@ -3,12 +3,14 @@
 import { BUCKETS_PER_PARTITION, type RpcResponse } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { inSyncPartitionsOf } from "../peers/peer_channel.ts";
-import { EMPTY_DIGEST, mayHaveData } from "../replica/digests.ts";
+import { EMPTY_DIGEST, mayHaveData, valueRowCount } from "../replica/digests.ts";
 import type { ReplicaContext } from "../replica/replica.ts";
 
+/** Keys are values and registers. Tombstones count separately, as no bulk copy carries them. */
 export interface SizeEstimate {
   peerKeys: number;
   keysPerPartition: number;
+  tombstonesPerPartition: number;
   /** The keys that this node lacks. */
   missingKeys: number;
   /** The same, for each partition that it is bootstrapping. */
@@ -25,14 +27,23 @@ export function estimateSize(
     .toArray()
     .filter((partition) => !states.isInSync(partition));
   const bootstrapCount = bootstrapping.length;
-  const keysPerPartition = peerKeys / Math.max(inSyncPartitionsOf(response).size, 1);
-  const shortfall = keysPerPartition * (registeredCount + states.purging.length) - map.size;
+  const peerPartitions = Math.max(inSyncPartitionsOf(response).size, 1);
+  const keysPerPartition = peerKeys / peerPartitions;
+  const tombstonesPerPartition = response.tombstoneCount / peerPartitions;
+  const shortfall =
+    keysPerPartition * (registeredCount + states.purging.length) - valueRowCount(map);
   const bySize = Math.min(shortfall, keysPerPartition * bootstrapCount);
   // In a takeover, the peer lacks as much as this node, so their sizes show no shortfall.
   const byBuckets = estimateFromEmptyBuckets(map, bootstrapping, keysPerPartition);
   const missingKeys = Math.max(bySize, byBuckets, 0);
   const missingKeysPerPartition = missingKeys / Math.max(bootstrapCount, 1);
-  return { peerKeys, keysPerPartition, missingKeys, missingKeysPerPartition };
+  return {
+    peerKeys,
+    keysPerPartition,
+    tombstonesPerPartition,
+    missingKeys,
+    missingKeysPerPartition,
+  };
 }
 
 /** Errs on the low side, because it takes a bucket with any entry for complete. */

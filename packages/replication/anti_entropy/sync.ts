@@ -62,6 +62,9 @@ const MAX_PARTITIONS_PER_CYCLE = 128;
 /** Towards that limit, a partition counts once more for each such number of missing keys. */
 const MISSING_KEYS_PER_PARTITION = 40;
 
+/** About how many tombstones are transferred in the time of one value. */
+const TOMBSTONES_PER_KEY = 10;
+
 /** A tombstone needs no point read and has no value row, so a slice takes a full message. */
 const SLICE_TOMBSTONES = MAX_MESSAGE_ENTRIES;
 
@@ -265,10 +268,15 @@ function admit({ shared, size, placement }: Session, partition: number): boolean
   }
 
   const isBootstrapping = placement.states.stateOf(partition) === "bootstrapping";
-  const missingKeys = isBootstrapping ? size.missingKeysPerPartition : 0;
+  const missingKeys = isBootstrapping ? size.missingKeysPerPartition + tombstonesAsKeys(size) : 0;
   shared.cost += 1 + Math.floor(missingKeys / MISSING_KEYS_PER_PARTITION);
   shared.admitted.add(partition);
   return true;
+}
+
+/** The work for the tombstones of one partition, as a number of keys. */
+function tombstonesAsKeys({ tombstonesPerPartition }: SizeEstimate): number {
+  return tombstonesPerPartition / TOMBSTONES_PER_KEY;
 }
 
 /** Runs a slice of this node's work. The peer paces its own. */
@@ -331,11 +339,12 @@ async function callPeer<Name extends RepairRpc>(
   return response;
 }
 
-/** Fetches partitions, about a slice of values at a time. Returns those left when time is up. */
+/** Fetches partitions, about a slice at a time. Returns those left when time is up. */
 async function fetchWhole(session: Session, partitions: number[]): Promise<number[]> {
+  const { size } = session;
   const deadline = performance.now() + FETCH_BUDGET_MS;
   const step = Math.min(
-    Math.ceil(SLICE_ENTRIES / session.size.keysPerPartition),
+    Math.ceil(SLICE_ENTRIES / (size.keysPerPartition + tombstonesAsKeys(size))),
     MAX_BUCKETS_PER_PAGE / BUCKETS_PER_PARTITION,
   );
   const remaining = [...partitions];

@@ -23,6 +23,11 @@ export function mayHaveData({ digests }: VersionedMap, partition: number): boole
   return digests === undefined || digests.partitions[partition] !== EMPTY_DIGEST;
 }
 
+/** The values and registers of a store, which are the rows that a bulk copy meets. */
+export function valueRowCount(map: VersionedMap): number {
+  return map.recordCount - map.tombstoneCount;
+}
+
 /** Gives a rebuild of the digests a moment to finish. They may still be unavailable afterwards. */
 export async function waitForDigests(map: VersionedMap): Promise<void> {
   if (map.digests === undefined) {
@@ -54,12 +59,14 @@ export async function handleGetDigests(
       ? [local.partitions]
       : partitions.map((partition) => local.bucketsOf(partition));
   const { inSync, registered, purging } = placement.states;
+  // Errs on the low side while this node has partitions that are only partly copied or purged.
+  const inSyncShare = inSync.size / Math.max(registered.size + purging.length, 1);
   return {
     digests: encodeDigests(digests),
     status: replicaStatus(placement),
     drainingPartitions: placement.states.draining,
-    // Errs on the low side while this node has partitions that are only partly copied or purged.
-    keyCount: Math.round((map.size * inSync.size) / Math.max(registered.size + purging.length, 1)),
+    keyCount: Math.round(valueRowCount(map) * inSyncShare),
+    tombstoneCount: Math.round(map.tombstoneCount * inSyncShare),
     isSweeping: isSweeping(tasks),
     table: table && placement.routingTable.toMessage(),
   };

@@ -24,8 +24,8 @@ export const MIN_VERSIONS_PER_PAGE = 1_000;
 export const SCAN_COST_IN_KEYS = 32;
 
 /**
- * The most unwanted buckets that one scan reads through. `map.size` does not count tombstones, so a
- * gap may have far more rows than `maxGapIn` estimates.
+ * The most unwanted buckets that one scan reads through. In a large cluster, a node's rows lie in
+ * few partitions, so a gap may have far more rows than `maxGapIn` estimates.
  */
 const MAX_GAP_BUCKETS = 16;
 
@@ -93,7 +93,7 @@ export function isAfter(key: string, other: string): boolean {
 
 /** How many unwanted buckets are cheaper to read than to skip by starting another scan. */
 function maxGapIn(map: VersionedMap): number {
-  const keysPerBucket = map.size / BUCKET_COUNT;
+  const keysPerBucket = map.recordCount / BUCKET_COUNT;
   return Math.min(SCAN_COST_IN_KEYS / keysPerBucket, MAX_GAP_BUCKETS);
 }
 
