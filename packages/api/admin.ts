@@ -72,9 +72,11 @@ export interface AdminApi {
   leave(options?: CallOptions): Promise<RemovalResult>;
 
   /**
-   * Removes a dead or stopped member, given its id, and reassigns its partitions. If the member
-   * returns within the tombstone grace period of a week, it rejoins and merges its data. A member
-   * with a key mismatch counts as dead.
+   * Removes a dead or stopped member, given its id, and reassigns its partitions. A member with a
+   * key mismatch counts as dead. Also takes one of the `replacedMembers`.
+   *
+   * The cluster stops keeping tombstones for the member. If it returns after the purge horizon has
+   * passed it, which may happen at once, it quarantines its old data instead of merging it.
    *
    * @throws {DndError} `last-replica` if one of its partitions has no live replica and `force` is
    * not set; `not-found` for an unknown id; `invalid-argument` if the member is running

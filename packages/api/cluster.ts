@@ -20,6 +20,8 @@ export interface ClusterInfo {
   /** The caller's role. `write` includes `read`, and `admin` includes both. */
   role: "read" | "write" | "admin";
   members: Member[];
+  /** Former members that were removed automatically, and for which tombstones are still kept. */
+  replacedMembers: Pick<Member, "id" | "name">[];
 }
 
 /** A cluster member, as seen by the responding node. */

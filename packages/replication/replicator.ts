@@ -152,7 +152,7 @@ export class Replicator {
   /** Executes a peer's encoded request, and resolves to the encoded response. */
   readonly handleRpc: RpcHandler;
   /** Measures this node's absence from its cluster, for {@linkcode rejoin}. */
-  readonly quarantine: Pick<Quarantine, "lastInMajorityAt" | "observePeers">;
+  readonly quarantine: Pick<Quarantine, "isOutdated" | "lastInMajorityAt" | "observePeers">;
   readonly #context: NodeComponents;
   readonly #seal: SnapshotSeal;
   readonly #options: ReplicatorOptions;

@@ -176,6 +176,20 @@ groups:
             node.
           runbook_url: http://dnd:6080/docs/monitoring.md#dnddiskspacelow
 
+      - alert: DndPurgeHorizonHeld
+        # The second condition covers a horizon that is old although no node can name a holder.
+        expr: |
+          max by (member) (dnd_purge_horizon_held{job="dnd"}) == 1
+            or on () min(dnd_purge_horizon_age_seconds{job="dnd"}) > 7 * 3600
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ or $labels.member "A member" }} keeps the cluster from purging tombstones'
+          description: >-
+            If it is down, restart it, or run `dnd forget {{ or $labels.member "NAME" }}` if it is
+            lost for good. Otherwise, `dnd status` shows the cause.
+          runbook_url: http://dnd:6080/docs/monitoring.md#dndpurgehorizonheld
+
       - alert: DndDataCorruption
         # Damage found at startup is counted before the first scrape, so it may show no increase.
         expr: |

@@ -10,6 +10,8 @@ tests:
     input_series:
       - series: up{job="dnd", instance="a"}
         values: 1x45
+      - series: dnd_purge_horizon_age_seconds{job="dnd", instance="a"}
+        values: 7200+60x45
       - series: dnd_ready{job="dnd", instance="a"}
         values: 1x45
       - series: dnd_partitions_unavailable{job="dnd", instance="a"}
@@ -225,6 +227,25 @@ tests:
         exp_samples:
           - { labels: '{alertname="DndCertificateExpiring"}', value: 1 }
           - { labels: '{alertname="DndReloadFailed"}', value: 1 }
+
+  - name: A purge horizon that db3 holds, and that stays old after db3 is forgotten
+    interval: 1m
+    input_series:
+      - series: dnd_purge_horizon_held{job="dnd", instance="a", member="db3"}
+        values: 1x20 stale
+      - series: dnd_purge_horizon_held{job="dnd", instance="b", member="db3"}
+        values: 1x20 stale
+      - series: dnd_purge_horizon_age_seconds{job="dnd", instance="a"}
+        values: 28800+60x45
+    promql_expr_test:
+      - expr: count by (alertname, member) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="DndPurgeHorizonHeld", member="db3"}', value: 1 }
+      - expr: count by (alertname, member) (ALERTS{alertstate="firing"})
+        eval_time: 45m
+        exp_samples:
+          - { labels: '{alertname="DndPurgeHorizonHeld"}', value: 1 }
 
   - name: A wrong clock
     interval: 1m

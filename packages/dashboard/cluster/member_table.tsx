@@ -68,6 +68,7 @@ interface MemberCellsProps {
 function MemberCells(props: MemberCellsProps): JSX.Element {
   const { member, stats } = props;
   const hasReported = stats !== undefined && isResponding(stats);
+  const tombstones = stats?.tombstones ?? 0;
   const requestRate = (stats?.readsPerSecond ?? 0) + (stats?.writesPerSecond ?? 0);
 
   return (
@@ -82,7 +83,14 @@ function MemberCells(props: MemberCellsProps): JSX.Element {
       <Cell column={COLUMNS.state}>
         <MemberState {...props} />
       </Cell>
-      <Cell column={COLUMNS.keys}>{hasReported ? formatCount(stats.keys ?? 0) : NO_DATA}</Cell>
+      <Cell column={COLUMNS.keys}>
+        {hasReported ? formatCount(stats.keys ?? 0) : NO_DATA}
+        {tombstones > 0 && (
+          <div class="detail" title="Tombstones that are not purged yet">
+            {formatCount(tombstones)} deleted
+          </div>
+        )}
+      </Cell>
       <Cell column={COLUMNS.disk}>
         <DiskUse stats={stats} />
       </Cell>

@@ -70,6 +70,7 @@ export function summarize(state: ClusterState): Summary {
     checkClockSkew(state) ??
     checkReloads(state) ??
     checkMemberCount(state) ??
+    checkPurgeHorizon(state) ??
     checkRebalancing(state);
   const isImpaired = ring.health !== "healthy" || ring.partitionsWithoutQuorum > 0;
   if (condition === undefined && !isImpaired) {
@@ -296,6 +297,30 @@ function checkMemberCount({ ring }: ClusterState): Condition | undefined {
     headline: `it has too few members for ${ring.replicas} replicas`,
     effect: `Each key has only ${ring.members.length} replicas.`,
     remedy: "Add a node with `dnd join`.",
+  };
+}
+
+function checkPurgeHorizon({ cluster, ring }: ClusterState): Condition | undefined {
+  const issues = ring.members.flatMap((member) => member.issues);
+  const holderIds = new Set(
+    issues.filter(({ code }) => code === "purge-horizon-held").map(({ member }) => member),
+  );
+  if (holderIds.size === 0) {
+    return undefined;
+  }
+
+  const replaced = cluster.replacedMembers.find(({ id }) => holderIds.has(id));
+  const holders = [...cluster.members, ...cluster.replacedMembers].filter(({ id }) =>
+    holderIds.has(id),
+  );
+  return {
+    severity: "warning",
+    headline: `tombstones are accumulating because of ${formatNames(holders) || "a former member"}`,
+    effect: "They take disk space, and slow down scans and transfers.",
+    remedy:
+      replaced === undefined
+        ? "Remove the cause that the issues below name."
+        : `Restart ${replaced.name}. If it is lost for good, run \`dnd forget ${replaced.name}\`.`,
   };
 }
 

@@ -86,6 +86,7 @@ function clusterState(overrides: Overrides = {}): ClusterState {
       keys: 1,
       ready: true,
       role: "admin",
+      replacedMembers: [],
       members,
     },
     ring: {
@@ -115,6 +116,20 @@ describe("summarize()", () => {
     expect(title).to.include("healthy");
     expect(facts).to.have.all.keys("Failure tolerance");
     expect(facts["Failure tolerance"]).to.match(/^1 member/);
+  });
+
+  it("suggests forgetting a holder of the purge horizon only if it was replaced", () => {
+    const heldBy = (member: string) => {
+      const issues = [{ code: "purge-horizon-held", message: "Held", member } as const];
+      const state = clusterState({ ringMembers: { a: { issues } } });
+      state.cluster.replacedMembers = [{ id: "f", name: "db6" }];
+      return summarize(state);
+    };
+
+    expect(heldBy("f").severity).to.equal("warning");
+    expect(heldBy("f").facts["What to do"]).to.include("dnd forget db6");
+    expect(heldBy("b").title).to.match(/\bb\b/);
+    expect(heldBy("b").facts["What to do"]).not.to.include("forget");
   });
 
   it("does not suggest the restart of a last replica that has returned with an empty disk", () => {

@@ -164,3 +164,8 @@ async function containsOnlyLockFile(directory: string): Promise<boolean> {
     return false;
   }
 }
+
+/** Where a node sets aside its entries from before a time, in milliseconds since the Unix epoch. */
+export function quarantinePath(dataDir: string, cutoff: number): string {
+  return join(dataDir, `quarantine-${cutoff}`);
+}

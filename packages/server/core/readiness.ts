@@ -43,7 +43,9 @@ export async function checkReadiness(
 
   const issues: Issue[] = await replicator.issues();
   const isWaiting = issues.some(({ code }) => code === "awaiting-cluster");
-  if (!replicator.hasCaughtUp && !isWaiting) {
+  // A store can turn out to be outdated long after the start, and the node then refuses requests.
+  const isBehind = !replicator.hasCaughtUp || replicator.quarantine.isOutdated;
+  if (isBehind && !isWaiting) {
     issues.unshift(catchingUpIssue(replicator.partitionsBehind, map.size));
   }
   if (quorum) {

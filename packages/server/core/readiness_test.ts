@@ -3,6 +3,20 @@ import { once } from "node:events";
 import { expect } from "chai";
 import { createNode } from "../node/create_node.ts";
 import type { DndNode } from "../node/dnd_node.ts";
+import { checkReadiness } from "./readiness.ts";
+
+describe("readiness of a node that has caught up", () => {
+  it("ends while its store is older than the purge horizon", async () => {
+    const quarantine = { isOutdated: false };
+    const replicator = { hasCaughtUp: true, partitionsBehind: 0, quarantine, issues: () => [] };
+    const sources = { map: { size: 1 }, membership: { peers: [] }, replicator } as never;
+    expect(await checkReadiness(sources)).to.include({ ready: true });
+
+    quarantine.isOutdated = true;
+
+    expect(await checkReadiness(sources)).to.include({ ready: false });
+  });
+});
 
 describe("readiness of a new node whose seeds do not respond", () => {
   let silentSeed: Socket;

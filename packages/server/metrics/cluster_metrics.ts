@@ -39,6 +39,23 @@ export function registerMemberMetrics(
     },
   });
 
+  new Gauge({
+    name: "dnd_purge_horizon_held",
+    help: "1 for the name of each member that holds a purge horizon older than six hours",
+    labelNames: ["member"],
+    registers: [registry],
+    async collect() {
+      const issues = (await sampleIssues()) ?? [];
+      const members = [...gossip.members(), ...replicator.replacedMembers];
+      this.reset();
+      for (const { code, member } of issues) {
+        if (code === "purge-horizon-held") {
+          this.set({ member: members.find(({ id }) => id === member)?.name ?? member }, 1);
+        }
+      }
+    },
+  });
+
   registerGauge(registry, {
     name: "dnd_clock_skew_seconds",
     help: "Largest absolute offset between the clocks of this node and a live peer, in seconds",

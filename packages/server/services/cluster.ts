@@ -50,6 +50,7 @@ export async function describeCluster(
     issues,
     role,
     members: gossip.members().map((member) => describeMember(core, member)),
+    replacedMembers: core.replicator.replacedMembers,
   };
 }
 
@@ -116,17 +117,28 @@ export async function joinCluster(
 }
 
 /**
- * Removes a dead or stopped member from the cluster.
+ * Removes a dead or stopped member from the cluster, and releases its hold on the purge horizon.
+ * A member that was replaced automatically has only that hold left.
  *
  * @throws {DndError} `not-found` for an unknown id; `invalid-argument` if the member is running;
  *   `last-replica` if the member may be the last replica of a partition and `force` is not set
  */
-export function forgetMember(
+export async function forgetMember(
   core: Core,
   id: string,
   { force }: Pick<ForgetOptions, "force"> = {},
 ): Promise<RemovalResult> {
-  return removeMember(core, id, () => forgetIfSafe(core, id, { force }));
+  const { gossip, replicator, logger, events } = core;
+  const replaced = replicator.replacedMembers.find((member) => member.id === id);
+  if (replaced === undefined || gossip.members().some((member) => member.id === id)) {
+    return removeMember(core, id, () => forgetIfSafe(core, id, { force }));
+  }
+
+  await replicator.releaseHorizon(id);
+  const message = `${replaced.name} was forgotten, and no longer holds the purge horizon`;
+  logger.info({ member: id }, message);
+  events.record("info", message);
+  return {};
 }
 
 /** Hands off this node's partitions, and removes it from the cluster. */
@@ -165,6 +177,8 @@ async function forgetIfSafe(
   }
 
   await gossip.forget(id).catch(rethrowAsInvalidArgument);
+  // The member may have a hold from an earlier replacement, or from one that is under way.
+  await replicator.releaseHorizon(id);
 }
 
 function rethrowAsInvalidArgument(error: Error): never {

@@ -1,6 +1,4 @@
 import { rejects } from "node:assert/strict";
-import { readdirSync } from "node:fs";
-import { join } from "node:path";
 import {
   DEADLINE_MS,
   eventually,
@@ -14,7 +12,13 @@ import {
 import { VersionedMap } from "@dnd/store";
 import { expect } from "chai";
 import { useNodeProcesses } from "../support/fixtures.ts";
-import { expectKeys, generateKeys, listKeys, populate } from "../support/steps.ts";
+import {
+  expectKeys,
+  generateKeys,
+  listKeys,
+  populate,
+  quarantineDirectories,
+} from "../support/steps.ts";
 
 const DAY_MS = 24 * 3_600_000;
 
@@ -86,7 +90,7 @@ describe("Forgetting three of six members, which are the last replicas of some k
       expect(lostKeys).to.have.length.within(6, keys.length / 2);
     });
 
-    describe("when the members return within the tombstone grace period", () => {
+    describe("when the members return before the purge horizon has passed them", () => {
       let deletedKeys: string[];
 
       before(async () => {
@@ -186,9 +190,4 @@ async function purgeKeys({ dataDir }: NodeProcess, keys: readonly string[]): Pro
   const map = await VersionedMap.open(storePath(dataDir));
   await map.purge(keys.flatMap((key) => map.entry(key) ?? []));
   await map.close();
-}
-
-function quarantineDirectories({ dataDir }: NodeProcess): string[] {
-  const names = readdirSync(dataDir).filter((name) => name.startsWith("quarantine-"));
-  return names.map((name) => join(dataDir, name));
 }

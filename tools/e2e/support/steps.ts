@@ -1,4 +1,6 @@
 // Steps and observations that many scenarios share.
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import type { AdminApi, BatchOperation, IssueCode, RingMember } from "@dnd/client";
 import { eventually, GENEROUS_TIMEOUT, type NodeProcess } from "@dnd/harness";
@@ -88,6 +90,11 @@ export async function putWithShortTimeout(
 export async function scrapeMetrics(api: AdminApi): Promise<Record<string, number>> {
   const samples = (await api.metrics()).matchAll(/^(\w.*) (\S+)$/gm);
   return Object.fromEntries([...samples].map(([, series = "", value]) => [series, Number(value)]));
+}
+
+export function quarantineDirectories({ dataDir }: NodeProcess): string[] {
+  const names = readdirSync(dataDir).filter((name) => name.startsWith("quarantine-"));
+  return names.map((name) => join(dataDir, name));
 }
 
 /** A crashed node need not notice the loss of its last 100 ms. This outlasts them generously. */

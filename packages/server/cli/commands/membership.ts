@@ -8,6 +8,8 @@ import { type Cell, escapeControls, printJson, printTable } from "../output.ts";
 /** Tables abbreviate ids, as Git does. `dnd forget` accepts a prefix, and `--json` has full ids. */
 const SHORT_ID_LENGTH = 8;
 
+type Candidate = Pick<Member, "id" | "name" | "state">;
+
 /** Registers `dnd members`, `leave` and `forget`. */
 export function register(program: Command): void {
   addClientCommand(program, "members")
@@ -23,8 +25,11 @@ export function register(program: Command): void {
     .action(leave);
 
   addClientCommand(program, "forget <node>")
-    .summary("remove a dead or stopped member")
-    .description("remove a dead or stopped member, given its name, its id or a prefix of either")
+    .summary("remove a dead, stopped or replaced member")
+    .description(
+      "remove a dead, stopped or replaced member, given its name, its id or a prefix of either, " +
+        "and stop keeping tombstones for it",
+    )
     .option("--force", "remove it even if it may be the last replica of some keys")
     .addHelpText("after", "\nExample: dnd forget db3")
     .action(forget);
@@ -67,8 +72,11 @@ async function leave(flags: ClientFlags): Promise<void> {
 
 async function forget(nameOrId: string, flags: ClientFlags & { force?: boolean }): Promise<void> {
   const client = createClientFromFlags(flags);
-  const { members } = await client.cluster();
-  const member = findMember(members, nameOrId);
+  const { members, replacedMembers } = await client.cluster();
+  const replaced = replacedMembers
+    .filter(({ id }) => !members.some((member) => member.id === id))
+    .map((member): Candidate => ({ ...member, state: "dead" }));
+  const member = findMember([...members, ...replaced], nameOrId);
   printWarning(await client.forget(member.id, { force: flags.force }));
 }
 
@@ -86,7 +94,7 @@ function printWarning({ warning }: RemovalResult): void {
  *
  * @throws {DndError} `not-found` unless exactly one member matches
  */
-function findMember(members: readonly Member[], query: string): Member {
+function findMember(members: readonly Candidate[], query: string): Candidate {
   const exactMatches = members.filter(({ id, name }) => id === query || name === query);
   const prefixMatches = members.filter(
     ({ id, name }) => id.startsWith(query) || name.startsWith(query),
@@ -107,6 +115,6 @@ function findMember(members: readonly Member[], query: string): Member {
   return member;
 }
 
-function formatMembers(members: readonly Member[]): string {
+function formatMembers(members: readonly Candidate[]): string {
   return members.map(({ id, name }) => `${name} (${id})`).join(", ");
 }

@@ -10,12 +10,18 @@ const MEMBERS = [
   { id: "ae5", name: "web2", state: "alive" },
 ];
 
+/** The replacement of db2 is still under way, so it is in both lists. */
+const REPLACED = [
+  { id: "af6", name: "db3" },
+  { id: "ac3", name: "db2" },
+];
+
 /** Runs `dnd forget` against a stub node, and records the ids that the node is told to remove. */
 async function forget(query: string) {
   const forgottenIds: string[] = [];
   await using server = await startStubServer((request, response) => {
     if (request.url !== "/cluster/forget") {
-      response.end(JSON.stringify({ members: MEMBERS }));
+      response.end(JSON.stringify({ members: MEMBERS, replacedMembers: REPLACED }));
       return;
     }
 
@@ -36,6 +42,11 @@ describe("dnd forget", () => {
 
   it("finds a member by a prefix of its id", async () => {
     expect(await forget("ab")).to.deep.include({ exitCode: 0, forgottenIds: ["ab2"] });
+  });
+
+  it("finds a replaced member by name or id", async () => {
+    expect(await forget("db3")).to.deep.include({ exitCode: 0, forgottenIds: ["af6"] });
+    expect(await forget("af6")).to.deep.include({ exitCode: 0, forgottenIds: ["af6"] });
   });
 
   it("prefers the dead one of two members with the same name", async () => {

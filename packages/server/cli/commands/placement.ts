@@ -44,10 +44,21 @@ async function showRing(flags: ClientFlags): Promise<void> {
     formatShare(member.assigned),
     member.inSync === null ? null : formatShare(member.inSync),
     member.keys,
+    member.tombstones,
     member.readsPerSecond,
     member.writesPerSecond,
   ]);
-  const header = ["NAME", "ZONE", "WEIGHT", "ASSIGNED", "IN SYNC", "KEYS", "READS/S", "WRITES/S"];
+  const header = [
+    "NAME",
+    "ZONE",
+    "WEIGHT",
+    "ASSIGNED",
+    "IN SYNC",
+    "KEYS",
+    "TOMBSTONES",
+    "READS/S",
+    "WRITES/S",
+  ];
   await printTable(header, rows);
 
   await print("\n");

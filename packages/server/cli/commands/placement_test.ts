@@ -16,7 +16,7 @@ const MEMBER: RingMember = {
   tasks: [],
   readsPerSecond: 2.5,
   writesPerSecond: 0,
-  tombstones: 0,
+  tombstones: 9,
   credentials: null,
   issues: [],
 };
@@ -54,9 +54,9 @@ describe("dnd ring", () => {
     const { stdout } = await runDnd("ring", "--url", node.address);
 
     expect(stdout.split("\n").slice(0, 3)).to.deep.equal([
-      "NAME  ZONE  WEIGHT  ASSIGNED  IN SYNC  KEYS  READS/S  WRITES/S",
-      "db1   -     1       100.0%    100.0%   80    2.5      0",
-      "db2   -     1       100.0%    25.0%    20    2.5      0",
+      "NAME  ZONE  WEIGHT  ASSIGNED  IN SYNC  KEYS  TOMBSTONES  READS/S  WRITES/S",
+      "db1   -     1       100.0%    100.0%   80    9           2.5      0",
+      "db2   -     1       100.0%    25.0%    20    9           2.5      0",
     ]);
     expect(stdout).to.match(/^Health +healthy/m);
     expect(stdout).to.match(/^Tolerance +1\b/m);

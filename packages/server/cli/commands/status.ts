@@ -1,4 +1,4 @@
-import { DndError, type Readiness, type Ring, type RingMember } from "@dnd/api";
+import { type ClusterInfo, DndError, type Readiness, type Ring, type RingMember } from "@dnd/api";
 import type { Client } from "@dnd/client";
 import { describeTask, summarize } from "@dnd/dashboard";
 import type { Command } from "commander";
@@ -72,6 +72,7 @@ async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
   const { members, ...info } = cluster;
   const ring = await client.ring();
   const reporters = withReadinessIssues(ring, { nodeId: info.node, readiness });
+  const tombstones = ring.members.find(({ id }) => id === info.node)?.tombstones ?? 0;
 
   if (flags.json) {
     const { health, underReplicatedPartitions, unavailablePartitions } = ring;
@@ -83,6 +84,8 @@ async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
       unavailablePartitions,
       partitionsWithoutQuorum: ring.partitionsWithoutQuorum,
       failureTolerance: ring.failureTolerance,
+      tombstones,
+      purgeHorizon: ring.purgeHorizon,
       credentials: ring.members.map(({ id, name, credentials }) => ({ id, name, ...credentials })),
       tasks: ring.members.flatMap(({ id, tasks }) =>
         tasks.map((task) => ({ ...task, reportedBy: id })),
@@ -97,7 +100,9 @@ async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
   const { title, facts } = summarize({ cluster, ring, isDisconnected: false, now: Date.now() });
   const { "What to do": remedy, ...otherFacts } = facts;
   const aliveCount = members.filter((each) => each.state === "alive" && !each.keyMismatch).length;
-  const nodeState = `${describeReadiness(readiness)}, ${formatCount(info.keys, "local key")}`;
+  const nodeState =
+    `${describeReadiness(readiness)}, ${formatCount(info.keys, "local key")}, ` +
+    formatCount(tombstones, "tombstone");
 
   // A field without lines is not printed.
   await printParagraph(title);
@@ -106,6 +111,7 @@ async function showStatus(client: Client, flags: ClientFlags): Promise<void> {
     ...Object.entries(otherFacts).map(([label, text]) => [label, ...toLines(text)] as const),
     ["Issues", ...describeIssues(reporters)],
     ["Tasks", ...ring.members.flatMap(describeTasks)],
+    ["Purge horizon", ...describeHorizon(ring, cluster)],
     ["Node", `${info.name}, version ${info.version}: ${nodeState}`],
     ["Node id", info.node],
     ["Cluster", `${info.cluster} (${aliveCount} of ${members.length} members alive)`],
@@ -125,6 +131,15 @@ function withReadinessIssues(
   return ring.members.map((member) =>
     member.id === nodeId ? { ...member, issues: readiness.issues ?? member.issues } : member,
   );
+}
+
+function describeHorizon({ purgeHorizon }: Ring, { replacedMembers }: ClusterInfo): string[] {
+  return [
+    purgeHorizon === null
+      ? "none yet"
+      : `${new Date(purgeHorizon).toISOString()} (older tombstones are purged)`,
+    ...replacedMembers.map(({ name }) => `held for ${name}, which was replaced and may return`),
+  ];
 }
 
 function describeTasks({ name, tasks }: RingMember): string[] {

@@ -27,6 +27,7 @@ const RESPONSES = {
     name: "db1",
     version: "1.2.3",
     keys: 7,
+    replacedMembers: [{ id: "c", name: "db3" }],
     members: [
       { id: "a", name: "db1", state: "alive", clockOffsetMs: null },
       { id: "b", name: "db2", state: "dead", stateSince: null, clockOffsetMs: null },
@@ -39,8 +40,16 @@ const RESPONSES = {
     unavailablePartitions: 61,
     partitionsWithoutQuorum: 500,
     failureTolerance: 0,
+    purgeHorizon: Date.UTC(2030, 0, 2, 9),
     members: [
-      { id: "a", name: "db1", issues: [DISK_STALLED], credentials: CREDENTIALS, tasks: [COPY] },
+      {
+        id: "a",
+        name: "db1",
+        tombstones: 42,
+        issues: [DISK_STALLED],
+        credentials: CREDENTIALS,
+        tasks: [COPY],
+      },
       { id: "b", name: "db2", issues: [DISK_FULL], credentials: null, tasks: [] },
     ],
   },
@@ -75,6 +84,13 @@ describe("dnd status", () => {
     for (const { message } of [CATCHING_UP, DISK_STALLED, DISK_FULL]) {
       expect(stdout.split(message), message).to.have.length(2);
     }
+  });
+
+  it("shows the tombstones, the purge horizon and the replaced members that hold it", async () => {
+    const { stdout } = await runDnd("status", "--url", node.address);
+
+    expect(stdout).to.match(/42\s+tombstones/);
+    expect(stdout).to.match(/^Purge horizon +2030-01-02T09:00.*\n.*db3/m);
   });
 
   it("shows the progress of tasks, and the time that remains", async () => {

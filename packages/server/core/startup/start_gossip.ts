@@ -1,7 +1,6 @@
 import { batched } from "@dnd/async";
 import type { GossipNode, MembershipSnapshot } from "@dnd/gossip";
 import type { VersionedMap } from "@dnd/store";
-import { EventLog } from "../event_log.ts";
 import { foreignClusterIssue } from "../membership/cluster_id.ts";
 import { Founding } from "../membership/founding.ts";
 import { MemberLog } from "../membership/member_log.ts";
@@ -18,7 +17,6 @@ export interface GossipComponents {
   gossip: GossipNode;
   founding: Founding;
   metadata: MetadataPublisher;
-  events: EventLog;
   memberLog: MemberLog;
   /** Records in node.json that this node must not join again when it is restarted. */
   markDecommissioned: () => Promise<void>;
@@ -30,7 +28,7 @@ export async function startGossip(
   replication: ReplicationComponents,
 ): Promise<GossipComponents> {
   const { settings, logger, failures, lifecycle, directory, credentials, state } = context;
-  const { map, membership, replicator, peerClient, peerServer, keyCheck } = replication;
+  const { map, membership, replicator, peerClient, peerServer, keyCheck, events } = replication;
   const initialMetadata = { zone: settings.zone, weight: settings.weight };
 
   const gossip = await bindPeerPort(peerServer, {
@@ -97,8 +95,6 @@ export async function startGossip(
     intervalMs: RECORD_PRESENCE_INTERVAL_MS,
   });
 
-  const events = new EventLog(map.clock);
-  events.record("info", "This node started");
   const memberLog = new MemberLog(gossip, {
     logger,
     events,
@@ -118,7 +114,7 @@ export async function startGossip(
 
   const metadata = new MetadataPublisher(gossip, initialMetadata);
   reportStoreToGossip(context, { map, gossip, metadata });
-  return { gossip, founding, metadata, events, memberLog, markDecommissioned };
+  return { gossip, founding, metadata, memberLog, markDecommissioned };
 }
 
 /** Keeps gossip informed about the state of the store. */

@@ -1,4 +1,3 @@
-import { join } from "node:path";
 import { parseDuration } from "@dnd/api";
 import {
   PeerClient,
@@ -11,8 +10,9 @@ import { VersionedMap } from "@dnd/store";
 import { Clock } from "@dnd/store/replica";
 import type { Logger, NodeSettings } from "../../options.ts";
 import type { FailureLog } from "../failure_log.ts";
-import { storePath } from "../data_directory.ts";
+import { quarantinePath, storePath } from "../data_directory.ts";
 import { DataLossReport } from "../data_loss_report.ts";
+import { EventLog } from "../event_log.ts";
 import { KeyCheck } from "../membership/key_check.ts";
 import { NodeMembership } from "../membership/membership.ts";
 import type { StartupContext } from "./startup_context.ts";
@@ -41,6 +41,7 @@ export interface ReplicationComponents {
   peerClient: PeerClient;
   peerServer: PeerServer;
   keyCheck: KeyCheck;
+  events: EventLog;
   corruptionCount: () => number;
 }
 
@@ -83,7 +84,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
     saveSnapshot: async (snapshot) => directory?.writePlacement(snapshot),
     transport: peerClient.send,
     lastInMajorityAt,
-    quarantineLocation: (cutoff) => quarantinePath(dataDir, cutoff),
+    quarantineLocation: (cutoff) => dataDir && quarantinePath(dataDir, cutoff),
     hasDeparted: (memberId) => membership.hasDeparted(memberId),
     replacement: replacementOptions(settings, membership),
     otherIssues: () => [...keyCheck.issues, ...membership.issues, ...dataLossReport.issues()],
@@ -110,8 +111,10 @@ export async function startReplication(context: StartupContext): Promise<Replica
   });
   lifecycle.onClose(() => peerServer.close());
 
+  const events = new EventLog(map.clock);
+  events.record("info", "This node started");
   reportFailures({ map, replicator }, context.failures);
-  logRejoins(replicator, dataDir, logger);
+  reportOldData({ replicator, events }, context);
   return {
     map,
     membership,
@@ -119,6 +122,7 @@ export async function startReplication(context: StartupContext): Promise<Replica
     peerClient,
     peerServer,
     keyCheck,
+    events,
     corruptionCount: () => corruptionCount,
   };
 }
@@ -151,19 +155,31 @@ function reportFailures(
   });
 }
 
-function quarantinePath(dataDir: string | undefined, cutoff: number): string | undefined {
-  return dataDir && join(dataDir, `quarantine-${cutoff}`);
-}
-
-function logRejoins(replicator: Replicator, dataDir: string | undefined, logger: Logger): void {
+function reportOldData(
+  { replicator, events }: Pick<ReplicationComponents, "replicator" | "events">,
+  { settings: { dataDir }, logger }: StartupContext,
+): void {
   replicator.events.on("rejoin", ({ absentMs }) => {
-    logger.warn({ absentMs }, "this node was removed while it was absent: merging its data");
+    logger.warn({ absentMs }, "this node was removed while it was absent: rejoining");
   });
+
+  let lastCutoff: number | undefined;
   replicator.events.on("quarantine", ({ count, cutoff }) => {
-    logger.warn(
-      { count, directory: quarantinePath(dataDir, cutoff) },
-      "the cluster has purged tombstones that this node has missed: its data is quarantined",
-    );
+    const fate =
+      dataDir === undefined
+        ? "discarded, as this node has no data directory"
+        : `moved to ${quarantinePath(".", cutoff)} in the data directory`;
+    const message =
+      `Entries from before ${new Date(cutoff).toISOString()} were ${fate}. They may ` +
+      "include deleted keys whose tombstones are purged. The other replicas refill this node: " +
+      "see /docs/operations.md#quarantine";
+    logger.warn({ count, directory: dataDir && quarantinePath(dataDir, cutoff) }, message);
+
+    // One quarantine can take many steps, which would displace all other events.
+    if (cutoff !== lastCutoff) {
+      lastCutoff = cutoff;
+      events.record("warn", message);
+    }
   });
 }
 

@@ -68,6 +68,9 @@ const clusterInfoSchema = z.toZod<ClusterInfo>()(
     issues: z.array(issueSchema).describe("Problems that this node reports"),
     role: z.enum(ROLES).describe("Role of the client that made this request"),
     members: z.array(memberSchema),
+    replacedMembers: z
+      .array(z.strictObject({ id: memberIdSchema, name: z.string() }))
+      .describe("Members that were removed automatically, and still hold the purge horizon"),
   }),
 );
 
@@ -210,7 +213,9 @@ export function clusterRoutes({ core, metrics, leave }: ApiContext): Route[] {
       summary: "Remove a dead or stopped member",
       description:
         "Removes the member and reassigns its partitions. Unless `force` is set, the request " +
-        "fails with 409 `last-replica` if the member may be the last replica of a partition.",
+        "fails with 409 `last-replica` if the member may be the last replica of a partition. " +
+        "The cluster stops keeping tombstones for the member, which may also be one of the " +
+        "`replacedMembers` in `GET /cluster`.",
       ...CHANGES_CLUSTER,
       body: forgetSchema,
       responses: { 200: jsonResponse("The member was removed", removalSchema) },
