@@ -123,7 +123,7 @@ const GOLDEN_MESSAGES: GoldenMessage[] = [
   },
   {
     name: "ReadRequest",
-    message: { keys: ["a", "b"], requireCaughtUp: true, headerKeys: ["c"] },
+    message: { keys: ["a", "b"], requireCaughtUp: true, headerKeys: ["c"], salvagedPartitions: [] },
     hex: "0a01610a016218012a0163",
   },
   {

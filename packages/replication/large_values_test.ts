@@ -55,7 +55,7 @@ describe("Reads of large values", function () {
     await put(node, { key: "large", value }, patiently());
     const trips = watchTrips();
 
-    const { entries } = await readBatch(node.map, Array<string>(100).fill("large"));
+    const { entries } = await readBatch(node, Array<string>(100).fill("large"));
 
     expect(sum(await trips())).to.equal(entries.length);
   });

@@ -24,7 +24,8 @@ import { Discovery } from "./rebalance/discovery.ts";
 import { Rebalancer, type RebalancerOptions } from "./rebalance/rebalancer.ts";
 import { ReplacementMonitor, type ReplacementOptions } from "./rebalance/replacement.ts";
 import { waitForDigests } from "./replica/digests.ts";
-import { OUTDATED_MESSAGE, type Quarantine } from "./replica/quarantine.ts";
+import { OUTDATED_MESSAGE } from "./replica/quarantine.ts";
+import { clearHandedOffDamage } from "./replica/suspect_values.ts";
 import { publicReason } from "./rpc/transport.ts";
 import { TransferProgress } from "./transfer_progress.ts";
 
@@ -44,7 +45,6 @@ interface MaintenanceContext extends NodeContext {
   hintDelivery: HintDelivery;
   heartbeats: Heartbeats;
   reports: ReportTable;
-  quarantine: Quarantine;
 }
 
 export class MaintenanceLoop {
@@ -215,6 +215,7 @@ export class MaintenanceLoop {
     await placement.computeAssignment();
     this.#progress.startCycle();
     await this.#rebalancer.startBootstraps();
+    await clearHandedOffDamage(this.#context);
     this.#sweeper.runIfDue(signal);
 
     const canPull = !(await map.disk.isFull());

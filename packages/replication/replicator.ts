@@ -78,6 +78,7 @@ import type { ListRequest, ListResult } from "./replica/list_page.ts";
 import { LocalReplica } from "./replica/local_replica.ts";
 import { Quarantine, type QuarantineOptions } from "./replica/quarantine.ts";
 import type { ScanRequest } from "./replica/scan_page.ts";
+import { watchForDamage } from "./replica/suspect_values.ts";
 import type { RpcHandler, PeerTransport } from "./rpc/transport.ts";
 
 const DEFAULT_TIMEOUT_MS = 10_000;
@@ -104,7 +105,6 @@ export interface ReplicatorOptions extends SealOptions, MaintenanceOptions, Quar
 }
 
 export interface NodeComponents extends NodeContext {
-  readonly quarantine: Quarantine;
   readonly changeFeed: ChangeFeed;
   readonly updates: UpdateQueue;
   readonly reports: ReportTable;
@@ -126,13 +126,20 @@ export function createComponents(
   const publish = (entries: readonly Entry[]) => changeFeed.publish(entries);
   const forward = (entry: Entry) => rpc.replicateAsync(entry);
   const replica = { map, pacer, tasks, placement, publish, forward };
-  const context = { ...replica, localReplica: new LocalReplica(replica), rpc, hints, events };
+  const context = {
+    ...replica,
+    localReplica: new LocalReplica(replica),
+    rpc,
+    hints,
+    events,
+    quarantine,
+  };
 
   const updates = new UpdateQueue(context);
   const reports = new ReportTable(placement.self.id);
   const hintDelivery = new HintDelivery(context, reports);
   const heartbeats = new Heartbeats(context, reports, hintDelivery);
-  return { ...context, quarantine, changeFeed, updates, reports, hintDelivery, heartbeats };
+  return { ...context, changeFeed, updates, reports, hintDelivery, heartbeats };
 }
 
 /**
@@ -178,6 +185,7 @@ export class Replicator {
     this.#options = options;
     const placement = new Placement(this.#seal.placementOptions);
     const context = createComponents(placement, this.events, { ...options, pacer, tasks });
+    watchForDamage(context);
     this.#context = context;
     this.changeFeed = context.changeFeed;
     this.quarantine = context.quarantine;
@@ -197,11 +205,6 @@ export class Replicator {
       isClockSettled: () => this.#clockSync.isSettled,
     });
 
-    map.on("corruption", (partition) => {
-      const partitions = partition === undefined ? ALL_PARTITIONS : [partition];
-      placement.states.markDamaged(partitions);
-      void placement.markOutOfSync(partitions);
-    });
     map.on("earlyExpiry", (partition) => {
       if (placement.peers.length > 0) {
         void placement.markOutOfSync([partition]);

@@ -41,7 +41,12 @@ const LIMITS: { [Name in RpcName]: RequestLimits<Name> } = {
   SyncRoutingTable: { shape: { 1: TABLE_SHAPE } },
   Replicate: UPDATE_LIMITS,
   Repair: UPDATE_LIMITS,
-  Read: { check: ({ keys, headerKeys }) => checkCount([...keys, ...headerKeys], "keys") },
+  Read: {
+    check({ keys, headerKeys, salvagedPartitions }) {
+      checkCount([...keys, ...headerKeys], "keys");
+      checkCount(salvagedPartitions, "partitions", PARTITION_COUNT);
+    },
+  },
   Copy: {},
   List: {},
   Scan: { check: ({ position }) => checkRange([position], END_POSITION) },

@@ -63,7 +63,10 @@ export class VersionedMap extends EventEmitter<MapEvents> {
     | "scanInternalEntries"
   >;
   /** The state of the write queue. */
-  readonly writer: Pick<GroupCommit, "isStalled" | "hasRoomFor" | "flush" | "withBulkLoad">;
+  readonly writer: Pick<
+    GroupCommit,
+    "isStalled" | "hasRoomFor" | "flush" | "withBulkLoad" | "beforeRepair"
+  >;
   readonly disk: Pick<Database, "availableBytes" | "isFull" | "diskUsage">;
   /** Lets the caller tie a snapshot of its own state to the contents of this map. */
   readonly witness: Database["witness"];
@@ -306,6 +309,14 @@ export class VersionedMap extends EventEmitter<MapEvents> {
    */
   saveCleanAt(time: number): Promise<void> {
     return this.#engine.writer.saveCleanAt(time);
+  }
+
+  /**
+   * Checks and repairs every key in the background, as after a loss of data. Until then the digests
+   * are unavailable, and no `corruption` event is emitted for single keys.
+   */
+  recheckKeys(): void {
+    this.#engine.digestTracker.clear({ mayHaveLostRows: true });
   }
 
   /**

@@ -4450,6 +4450,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             const ReadRequest = function (properties) {
                 this.keys = [];
                 this.headerKeys = [];
+                this.salvagedPartitions = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -4461,6 +4462,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
             ReadRequest.prototype.headerKeys = $util.emptyArray;
             ReadRequest.prototype.allowUnreadable = null;
             ReadRequest.prototype.priority = null;
+            ReadRequest.prototype.salvagedPartitions = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -4495,6 +4497,8 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     writer.uint32(64).bool(message.allowUnreadable);
                 if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
                     writer.uint32(74).string(message.priority);
+                if (message.salvagedPartitions != null && message.salvagedPartitions.length)
+                    writer.uint32(82).uint32s(message.salvagedPartitions);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4567,6 +4571,20 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                             message._priority = "priority";
                             continue;
                         }
+                    case 10: {
+                            if (wireType === 2) {
+                                if (!(message.salvagedPartitions && message.salvagedPartitions.length))
+                                    message.salvagedPartitions = [];
+                                reader.uint32s(message.salvagedPartitions);
+                                continue;
+                            }
+                            if (wireType !== 0)
+                                break;
+                            if (!(message.salvagedPartitions && message.salvagedPartitions.length))
+                                message.salvagedPartitions = [];
+                            message.salvagedPartitions.push(reader.uint32());
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -4615,6 +4633,13 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     message.allowUnreadable = $Boolean(object.allowUnreadable);
                 if (object.priority != null)
                     message.priority = $String(object.priority);
+                if (object.salvagedPartitions) {
+                    if (!$Array.isArray(object.salvagedPartitions))
+                        throw $TypeError(".dnd.v1.ReadRequest.salvagedPartitions: array expected");
+                    message.salvagedPartitions = $Array(object.salvagedPartitions.length);
+                    for (let i = 0; i < object.salvagedPartitions.length; ++i)
+                        message.salvagedPartitions[i] = object.salvagedPartitions[i] >>> 0;
+                }
                 return message;
             };
 
@@ -4629,6 +4654,7 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                 if (options.arrays || options.defaults) {
                     object.keys = [];
                     object.headerKeys = [];
+                    object.salvagedPartitions = [];
                 }
                 if (options.defaults)
                     object.requireCaughtUp = false;
@@ -4648,6 +4674,11 @@ export const dnd: { v1: Record<string, unknown> } = $root.dnd = (() => {
                     object.allowUnreadable = message.allowUnreadable;
                 if (message.priority != null && $Object.hasOwnProperty.call(message, "priority"))
                     object.priority = message.priority;
+                if (message.salvagedPartitions && message.salvagedPartitions.length) {
+                    object.salvagedPartitions = $Array(message.salvagedPartitions.length);
+                    for (let j = 0; j < message.salvagedPartitions.length; ++j)
+                        object.salvagedPartitions[j] = message.salvagedPartitions[j];
+                }
                 return object;
             };
 

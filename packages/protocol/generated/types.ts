@@ -1548,6 +1548,12 @@ export declare namespace dnd {
 
             /** See "Priorities" in SPEC.md. Default: `client`. */
             priority: (string|null);
+
+            /**
+             * The partitions that have no in-sync replica, and whose survivors the caller is merging. Only for
+             * these does a damaged receiver return entries with a value from before the purge horizon.
+             */
+            salvagedPartitions: number[];
         }
 
         namespace ReadRequest {
@@ -1572,6 +1578,12 @@ export declare namespace dnd {
 
                 /** See "Priorities" in SPEC.md. Default: `client`. */
                 priority?: (string|null);
+
+                /**
+                 * The partitions that have no in-sync replica, and whose survivors the caller is merging. Only for
+                 * these does a damaged receiver return entries with a value from before the purge horizon.
+                 */
+                salvagedPartitions?: number[];
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

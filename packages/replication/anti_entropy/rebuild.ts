@@ -8,6 +8,7 @@ import type { NodeContext } from "../peers/context.ts";
 import { fetchReliablePartitions } from "../peers/peer_status.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { readBatch } from "../replica/read.ts";
+import { mayHaveOutlivedTombstone } from "../replica/suspect_values.ts";
 import { isDiskError } from "../replica/write.ts";
 import { MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
 
@@ -108,13 +109,15 @@ async function pushNewer(
   let keys: string[] = [];
   for (const { key, version } of shared) {
     const isNewer = version > (peerVersions.get(key) ?? "");
-    if (isNewer && (await map.reader.read(key, "entry").catch(ignoreUnreadable)) !== undefined) {
+    const entry = isNewer ? await map.reader.read(key, "entry").catch(ignoreUnreadable) : undefined;
+    // The corruption may have revealed deleted values in any partition, marked as damaged or not.
+    if (entry !== undefined && !mayHaveOutlivedTombstone({ map, placement }, entry)) {
       keys.push(key);
     }
   }
 
   while (keys.length > 0) {
-    const { entries, remainingKeys } = await readBatch(map, keys);
+    const { entries, remainingKeys } = await readBatch({ map, placement }, keys);
     await rpc.to(peer).call("Repair", { update: { entries } }, signal);
     keys = remainingKeys;
   }

@@ -34,6 +34,7 @@ import { ALL_PARTITIONS, type PartitionSet } from "../placement/partition_set.ts
 import { decodeDigests, EMPTY_DIGEST, requireDigests, waitForDigests } from "../replica/digests.ts";
 import { readBatch } from "../replica/read.ts";
 import { isSweeping } from "../replica/registers.ts";
+import { trackSuspects } from "../replica/suspect_values.ts";
 import {
   isAfter,
   MAX_BUCKETS_PER_PAGE,
@@ -165,6 +166,8 @@ interface Session extends NodeContext, SessionPlan {
   stillInSync: PartitionSet;
   /** The partitions with a key that was left out, because either side cannot read it. */
   unreadable: Set<number>;
+  /** The partitions with a suspect value that the peer lacks. */
+  suspected: Set<number>;
   isPeerFull: boolean;
   isEitherSweeping: boolean;
   size: SizeEstimate;
@@ -209,6 +212,7 @@ export async function syncWithPeer(
     peerDigests: decodeDigests(response.digests),
     stillInSync: peerInSync,
     unreadable: new Set(),
+    suspected: new Set(),
     isPeerFull: false,
     isEitherSweeping: response.isSweeping || isSweeping(context.tasks),
     size: estimateSize(context, response),
@@ -319,6 +323,10 @@ async function repairPartitions(session: Session, partitions: number[]): Promise
     const outcome = session.outcomeOf(partition);
     if (outcome.isPeerInSync && !session.stillInSync.has(partition)) {
       // The peer has released the partition meanwhile, and may have deleted what was to be copied.
+      outcome.status = "deferred";
+    } else if (session.suspected.has(partition)) {
+      // Another replica may have a quarantined value after all, as an import keeps old versions. If
+      // its session has already matched, a bootstrap that finished now would lack that value.
       outcome.status = "deferred";
     } else if (session.unreadable.has(partition)) {
       outcome.status = "unreadable";
@@ -481,7 +489,8 @@ function* chunksOf<T>(items: T[], size: number): Generator<T[]> {
 }
 
 async function pullValues(session: Session, keys: string[]): Promise<void> {
-  const { peer } = session;
+  const { peer, partitions } = session;
+  const isMerged = (key: string) => partitions.get(partitionOf(key))?.mode === "merge";
   let remaining = keys;
 
   while (remaining.length > 0) {
@@ -489,6 +498,7 @@ async function pullValues(session: Session, keys: string[]): Promise<void> {
       keys: remaining,
       priority: session.priority,
       allowUnreadable: true,
+      salvagedPartitions: [...new Set(remaining.filter(isMerged).map(partitionOf))],
     });
     unreadableKeys.forEach((key) => leaveUnsettled(session, key));
     await storePulled(session, entries);
@@ -516,11 +526,12 @@ async function push(session: Session, headers: EntryHeader[]): Promise<void> {
     await sendRepair(session, slice);
   }
 
+  const isSuspect = trackSuspects(session);
   for (const slice of chunksOf(headers.filter(hasValue), SLICE_ENTRIES)) {
     const keys: string[] = [];
     for (const header of slice) {
       // Once the peer's full disk has refused a value, sending more values is pointless.
-      if (session.isPeerFull && isCounted(header)) {
+      if (session.isPeerFull && isCounted(header) && !isSuspect(header)) {
         session.outcomeOf(partitionOf(header.key)).status = "refused";
       } else {
         keys.push(header.key);
@@ -531,15 +542,15 @@ async function push(session: Session, headers: EntryHeader[]): Promise<void> {
 }
 
 async function pushValues(session: Session, keys: string[]): Promise<void> {
-  const { map } = session;
   let remaining = keys;
 
   while (remaining.length > 0) {
-    const { entries, remainingKeys, unreadableKeys } = await paced(session, () =>
-      readBatch(map, remaining, { allowUnreadable: true }),
+    const { entries, suspects, remainingKeys, unreadableKeys } = await paced(session, () =>
+      readBatch(session, remaining, { allowUnreadable: true }),
     );
     remaining = remainingKeys;
     unreadableKeys.forEach((key) => leaveUnsettled(session, key));
+    await quarantineSuspects(session, suspects);
     await sendRepair(session, entries);
   }
 }
@@ -563,6 +574,17 @@ async function sendRepair(session: Session, entries: Entry[]): Promise<void> {
     }
     session.isPeerFull = true;
     entries.forEach(({ key }) => (session.outcomeOf(partitionOf(key)).status = "refused"));
+  }
+}
+
+/** Sets aside suspect values that the peer lacks, which shows that they were deleted. */
+async function quarantineSuspects(session: Session, suspects: Entry[]): Promise<void> {
+  suspects.forEach(({ key }) => session.suspected.add(partitionOf(key)));
+
+  // A peer that has released the partition or lost data during the session may lack live values.
+  const deleted = suspects.filter(({ key }) => session.stillInSync.has(partitionOf(key)));
+  if (deleted.length > 0) {
+    await paced(session, () => session.quarantine.moveSuspects(deleted));
   }
 }
 

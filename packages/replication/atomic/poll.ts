@@ -10,6 +10,7 @@ import { EMPTY_VOTE } from "../replica/acceptor.ts";
 import { mayHaveData } from "../replica/digests.ts";
 import { registerKey } from "../replica/registers.ts";
 import type { VoteResponse } from "../replica/replica.ts";
+import { trackSuspects } from "../replica/suspect_values.ts";
 
 export interface PollOptions extends Pick<QuorumHooks, "onNoMajority"> {
   /** Whether a Prepare also looks for plain writes that no majority has. Default: false. */
@@ -71,6 +72,7 @@ async function readAsFallback({ map, placement }: NodeContext, key: string): Pro
     return [];
   }
 
+  const isSuspect = trackSuspects({ map, placement });
   const entry = await resultWithin(map.reader.read(key, "entry"), SILENCE_THRESHOLD_MS);
-  return entry === undefined ? [] : [{ ...EMPTY_VOTE, entry }];
+  return entry === undefined || isSuspect(entry) ? [] : [{ ...EMPTY_VOTE, entry }];
 }

@@ -1,5 +1,6 @@
 import type { ReplicationEmitter } from "../events.ts";
 import type { LocalReplica } from "../replica/local_replica.ts";
+import type { Quarantine } from "../replica/quarantine.ts";
 import type { ReplicaContext } from "../replica/replica.ts";
 import type { RpcClient } from "./client.ts";
 import type { HintStore } from "./hint_store.ts";
@@ -8,6 +9,7 @@ import type { PeerChannel } from "./peer_channel.ts";
 /** This node's replica, and its means of reaching the others. The layers above build on both. */
 export interface NodeContext extends ReplicaContext {
   readonly localReplica: LocalReplica;
+  readonly quarantine: Quarantine;
   readonly rpc: RpcClient;
   readonly hints: HintStore;
   readonly events: ReplicationEmitter;

@@ -236,7 +236,7 @@ export class HintDelivery {
 
   /** Returns the keys that the source cannot read. */
   async #sendEntries(target: Peer, source: Peer | "local", keys: string[]): Promise<string[]> {
-    const { map, pacer, rpc, events } = this.#context;
+    const { pacer, rpc, events } = this.#context;
     const { signal } = this.#shutdown;
     const unreadable: string[] = [];
     let remaining = keys;
@@ -247,7 +247,10 @@ export class HintDelivery {
       const request = { keys: remaining, priority, allowUnreadable: true };
       const { entries, remainingKeys, unreadableKeys } =
         source === "local"
-          ? await pacer.run(() => readBatch(map, remaining, request), { priority, signal })
+          ? await pacer.run(() => readBatch(this.#context, remaining, request), {
+              priority,
+              signal,
+            })
           : await rpc.to(source).call("Read", request, signal);
       if (remainingKeys.length >= remaining.length) {
         throw new Error(`Cannot deliver hints: none of ${remaining.length} keys was read`);

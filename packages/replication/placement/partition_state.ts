@@ -26,7 +26,8 @@
 // A released partition is *purging* while its data is being deleted. A purge deletes whatever it
 // scans, so the partition stays draining, and cannot start a bootstrap, until `stopPurging`.
 //
-// A partition is *damaged* from a loss of its local data until its next bootstrap has finished.
+// A partition is *damaged* from a loss of its local data until its next bootstrap or handoff has
+// finished. See replica/suspect_values.ts.
 import { ALL_PARTITIONS, PartitionSet } from "./partition_set.ts";
 
 export type PartitionState = "absent" | "bootstrapping" | "lagging" | "caught-up";
@@ -60,7 +61,7 @@ export class PartitionStates {
   readonly #states: PartitionState[] = ALL_PARTITIONS.map(() => "absent");
   readonly #draining = new Set<number>();
   readonly #purging = new Set<number>();
-  readonly #damaged = new Set<number>();
+  #damaged = PartitionSet.of([]);
   // Most RPC responses carry one of these sets, so they are cached until the next change.
   #inSync: PartitionSet | undefined;
   #caughtUp: PartitionSet | undefined;
@@ -90,7 +91,7 @@ export class PartitionStates {
   }
 
   get damaged(): PartitionSet {
-    return PartitionSet.of(this.#damaged);
+    return this.#damaged;
   }
 
   stateOf(partition: number): PartitionState {
@@ -136,18 +137,22 @@ export class PartitionStates {
     );
     for (const partition of affected) {
       this.#states[partition] = to;
-      if (transition === "finishBootstrap") {
-        this.#damaged.delete(partition);
-      }
       this.#clearCache();
+    }
+    if (transition === "finishBootstrap") {
+      this.clearDamaged(affected);
     }
     return affected.length > 0;
   }
 
   markDamaged(partitions: readonly number[]): void {
-    for (const partition of partitions) {
-      this.#damaged.add(partition);
-    }
+    this.#damaged = PartitionSet.of([...this.#damaged.toArray(), ...partitions]);
+  }
+
+  clearDamaged(partitions: readonly number[]): void {
+    this.#damaged = this.#select(
+      (partition) => this.#damaged.has(partition) && !partitions.includes(partition),
+    );
   }
 
   startDraining(partitions: readonly number[]): void {

@@ -244,6 +244,17 @@ export class Placement {
     }
   }
 
+  /**
+   * Records that corruption has affected these partitions. The caller saves the result.
+   *
+   * @returns whether any of them was intact until now
+   */
+  markDamaged(partitions: readonly number[]): boolean {
+    const wasIntact = partitions.some((partition) => !this.#states.damaged.has(partition));
+    this.#states.markDamaged(partitions);
+    return this.transition("markOutOfSync", partitions) || wasIntact;
+  }
+
   /** Merges a peer's routing table. Resolves once the result is saved. */
   async mergeRoutingTable(table: RoutingTableMessage | undefined): Promise<void> {
     if (table === undefined) {

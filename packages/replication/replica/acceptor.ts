@@ -18,6 +18,7 @@ import {
   toRegister,
 } from "./registers.ts";
 import { isWritable, type ReplicaContext, trackCoverage } from "./replica.ts";
+import { trackSuspects } from "./suspect_values.ts";
 
 export const EMPTY_VOTE: Vote = { highestBallot: "", acceptedBallot: "", isDeferred: false };
 const DEFERRED_VOTE: Vote = { ...EMPTY_VOTE, isDeferred: true };
@@ -85,7 +86,9 @@ export async function voteOnAll(
   });
 
   const answers =
-    promised.length === 0 ? [] : await answerPrepares(map, promised, isDiskFull, onUnreadable);
+    promised.length === 0
+      ? []
+      : await answerPrepares({ map, placement }, promised, isDiskFull, onUnreadable);
   promised.forEach((message, position) => votes.set(message, answers[position] ?? DEFERRED_VOTE));
 
   // The votes above take an unreadable record for absent, which could hide a promise or a decision.
@@ -96,11 +99,15 @@ export async function voteOnAll(
 
 /** Returns the votes for as many promised Prepares as fit into a response, and at least one. */
 async function answerPrepares(
-  { reader }: ReplicaContext["map"],
+  context: Pick<ReplicaContext, "map" | "placement">,
   prepares: readonly PaxosMessage[],
   isDiskFull: boolean,
   onUnreadable: (key: string) => void,
 ): Promise<Vote[]> {
+  const { reader } = context.map;
+  const isSuspect = trackSuspects(context);
+  const unlessSuspect = (entry: Entry | undefined) => (isSuspect(entry) ? undefined : entry);
+
   // The headers cost no extra reads, because the Accept and the commit then find them in the cache.
   // They also save looking for the values that do not exist.
   const keys = prepares.map(({ key }) => key);
@@ -117,11 +124,11 @@ async function answerPrepares(
   const proposals = await reader.readAll(proposalKeys.slice(0, count), "entry", onUnreadable);
   const entries = await reader.readAll(keys.slice(0, count), "entry", onUnreadable);
 
-  return proposals.map((accepted, position) => ({
+  return proposals.map(unlessSuspect).map((accepted, position) => ({
     highestBallot: later(prepares[position]?.ballot, accepted?.version),
     acceptedBallot: accepted?.version ?? "",
     accepted: accepted && proposalIn(accepted),
-    entry: entries[position],
+    entry: unlessSuspect(entries[position]),
     isDeferred: false,
     isDiskFull,
   }));

@@ -11,6 +11,7 @@ import {
   trackCoverage,
   type VoteResponse,
 } from "./replica.ts";
+import { trackSuspects } from "./suspect_values.ts";
 import { drainingError, mergeReplicated } from "./write.ts";
 
 export class LocalReplica {
@@ -38,9 +39,13 @@ export class LocalReplica {
   ): Promise<ReadResponse<Records[F]>> {
     const { map, placement } = this.#context;
     const covered = trackCoverage(placement);
+    const isSuspect = trackSuspects(this.#context);
     const cached = map.reader.peek(key, form);
     const record = cached === undefined ? await map.reader.read(key, form, signal) : cached.record;
-    return { record, isInSync: covered().has(partitionOf(key)) };
+    return {
+      record: isSuspect(record) ? undefined : record,
+      isInSync: covered().has(partitionOf(key)),
+    };
   }
 
   async replicate(entry: Entry): Promise<ReplicaResponse> {

@@ -21,6 +21,7 @@ import {
 } from "@dnd/protocol";
 import { type Level, VersionedMap } from "@dnd/store";
 import { baseTime, hasValue, TOMBSTONE_GRACE_MS, tombstoneOf } from "@dnd/store/replica";
+import pLimit from "p-limit";
 import type { ReplicationEmitter } from "../events.ts";
 import type { Peer } from "../peer.ts";
 import { requiredCleanAt } from "../placement/horizon_state.ts";
@@ -68,6 +69,8 @@ export class Quarantine {
   readonly #options: QuarantineOptions & WorkContext;
   /** When this process started, by the monotonic clock. */
   readonly #startedAt = performance.now();
+  /** Sessions run concurrently, but a directory can be opened only once at a time. */
+  readonly #storeLock = pLimit(1);
   #lastInMajorityAt: number | undefined;
   #lastObservedAt: number;
   #isInProgress = false;
@@ -205,6 +208,17 @@ export class Quarantine {
     await this.#map.saveCleanAt(requiredCleanAt(horizon));
   }
 
+  /** Quarantines values that damage has revealed. See suspect_values.ts. */
+  async moveSuspects(suspects: readonly Entry[]): Promise<void> {
+    const cutoff = purgeHorizonOf(this.#replica);
+    await this.#storeLock(async () => {
+      const store = await this.#openStore(cutoff);
+      await store.merge(suspects).finally(() => store.close());
+    });
+    await this.#map.purge(suspects);
+    this.#events.emit("quarantine", { count: suspects.length, cutoff });
+  }
+
   /** Makes the local data safe to merge. After a failure, RPCs are blocked until a retry. */
   async prepareToRejoin(): Promise<void> {
     const { clock } = this.#map;
@@ -228,6 +242,10 @@ export class Quarantine {
     this.#lastInMajorityAt = clock.now();
     this.#isInProgress = false;
     this.#events.emit("rejoin", { absentMs });
+  }
+
+  #openStore(cutoff: number): Promise<VersionedMap> {
+    return VersionedMap.open(this.#options.quarantineLocation?.(cutoff), { sync: true });
   }
 
   #precedesHorizon(cleanAt: number): boolean {
@@ -268,8 +286,6 @@ export class Quarantine {
     const isOld = ({ key, version }: KeyVersion) =>
       baseTime(version) < cutoff && partitions?.has(partitionOf(key)) !== false;
     const batches = scanOutdated(this.#map, isOld);
-    const openStore = () =>
-      VersionedMap.open(this.#options.quarantineLocation?.(cutoff), { sync: true });
     let quarantineStore: VersionedMap | undefined;
 
     const moveBatch = async () => {
@@ -278,7 +294,7 @@ export class Quarantine {
         return false;
       }
       if (batch.value.length > 0) {
-        quarantineStore ??= await openStore();
+        quarantineStore ??= await this.#openStore(cutoff);
         await quarantineStore.merge(batch.value);
       }
       // This keeps a key that a client has overwritten since it was scanned.

@@ -1,9 +1,9 @@
 import { DndError } from "@dnd/api";
 import { type Entry, type Messages, partitionOf, type RpcResponse } from "@dnd/protocol";
-import type { VersionedMap } from "@dnd/store";
 import { PartitionSet } from "../placement/partition_set.ts";
 import { MAX_MESSAGE_BYTES, MAX_MESSAGE_ENTRIES } from "../rpc/transport.ts";
 import { type ReplicaContext, replicaStatus, trackCoverage } from "./replica.ts";
+import { trackSuspects } from "./suspect_values.ts";
 
 /** Value sizes are unknown before the first read, so it covers only a few keys. */
 const INITIAL_CONCURRENCY = 4;
@@ -11,6 +11,8 @@ const MAX_CONCURRENCY = 64;
 
 interface Batch {
   entries: Entry[];
+  /** The values that are withheld from `entries`, because damage may have revealed them. */
+  suspects: Entry[];
   /** The keys that did not fit. */
   remainingKeys: string[];
   /** The keys that could not be read. None of them is in `remainingKeys`. */
@@ -24,10 +26,12 @@ interface Batch {
  * @throws {DndError} `storage-failed` if a key cannot be read, unless `allowUnreadable` is set
  */
 export async function readBatch(
-  map: VersionedMap,
+  context: Pick<ReplicaContext, "map" | "placement">,
   keys: readonly string[],
   { allowUnreadable }: { allowUnreadable?: boolean | undefined } = {},
 ): Promise<Batch> {
+  const { map } = context;
+  const isSuspect = trackSuspects(context);
   const limit = Math.min(keys.length, MAX_MESSAGE_ENTRIES);
   const entries: Entry[] = [];
   const unreadable = new Set<string>();
@@ -38,7 +42,8 @@ export async function readBatch(
   let expectedBytes = 1;
 
   const toBatch = (): Batch => ({
-    entries,
+    entries: entries.filter((entry) => !isSuspect(entry)),
+    suspects: entries.filter(isSuspect),
     remainingKeys: keys.slice(keysRead).filter((key) => !unreadable.has(key)),
     unreadableKeys: [...unreadable],
   });
@@ -69,19 +74,31 @@ export async function readBatch(
 
 export async function handleRead(
   { map, placement }: ReplicaContext,
-  { keys, headerKeys, requireCaughtUp, allowUnreadable }: Messages["ReadRequest"],
+  {
+    keys,
+    headerKeys,
+    requireCaughtUp,
+    allowUnreadable,
+    salvagedPartitions,
+  }: Messages["ReadRequest"],
 ): Promise<RpcResponse<"Read">> {
   const covered = trackCoverage(placement, { requireCaughtUp });
+  const isSuspect = trackSuspects({ map, placement });
   const unreadableKeys: string[] = [];
   const onUnreadable =
     allowUnreadable === true ? (key: string) => unreadableKeys.push(key) : undefined;
 
   // Headers are small, so all of them fit into the response.
-  const [batch, found] = await Promise.all([
-    readBatch(map, keys, { allowUnreadable }),
+  const [{ suspects, ...batch }, found] = await Promise.all([
+    readBatch({ map, placement }, keys, { allowUnreadable }),
     map.reader.readAll(headerKeys, "header", onUnreadable),
   ]);
-  const headers = found.filter((header) => header !== undefined);
+  const headers = found
+    .filter((header) => header !== undefined)
+    .filter((header) => !isSuspect(header));
+  batch.entries.push(
+    ...suspects.filter(({ key }) => salvagedPartitions.includes(partitionOf(key))),
+  );
   unreadableKeys.push(...batch.unreadableKeys);
   return { status: replicaStatus(placement, covered()), headers, ...batch, unreadableKeys };
 }
@@ -100,11 +117,11 @@ export async function handleCopy(
   { partitions, after }: Messages["CopyRequest"],
 ): Promise<RpcResponse<"Copy">> {
   const covered = trackCoverage(placement);
-  const wanted = PartitionSet.fromBytes(partitions).intersection(covered());
 
   for await (const page of map.reader.scanValues(after)) {
     // A page is empty if all its rows were corrupted.
     if (page.length > 0) {
+      const wanted = PartitionSet.fromBytes(partitions).intersection(covered());
       const entries = page.filter(({ key }) => wanted.has(partitionOf(key)));
       return { entries, nextCursor: page.at(-1)?.key, status: replicaStatus(placement, covered()) };
     }

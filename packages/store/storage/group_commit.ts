@@ -64,6 +64,8 @@ export interface GroupCommitOptions {
 export class GroupCommit {
   /** See `VersionedMap.purgeHorizon`. */
   purgeHorizon = 0;
+  /** Awaited between a key's `corruption` event and the write of its repair. Must not write. */
+  beforeRepair: () => Promise<void> = async () => {};
   readonly #database: Database;
   readonly #index: IndexLookup;
   readonly #options: GroupCommitOptions;
@@ -238,6 +240,10 @@ export class GroupCommit {
         return error as Error;
       }
     });
+
+    if (this.#corruptedKeys.size > 0) {
+      await this.beforeRepair();
+    }
 
     const { changes, accepted } = group;
     const cleanAt = this.#cleanAt.wanted;

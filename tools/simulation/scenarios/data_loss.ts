@@ -83,12 +83,14 @@ export const DATA_LOSS_SCENARIOS: readonly Scenario[] = [
     size: 3,
     async run(cluster, nodes) {
       const [first, second, survivor] = rankNodes(cluster, KEY);
-      const start = first.disk.batchCount;
+      // The nodes have saved `cleanAt` a different number of times, so their logs differ in length.
+      const starts = nodes.map(({ disk }) => disk.batchCount);
       const entry = await put(first, { key: KEY, w: "all" });
       await put(first, { key: "lost everywhere", w: "all" });
       await sleep(WITNESS_LAG_MS);
 
-      for (const node of nodes) {
+      for (const [index, node] of nodes.entries()) {
+        const start = starts[index] as number;
         node.crash();
         node.disk = node.disk.copy({ start: node === survivor ? start + 1 : start, count: 2 });
       }

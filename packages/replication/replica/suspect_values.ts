@@ -1,0 +1,84 @@
+// Damage can reveal a deleted value: when LevelDB loses a row, the row that it had replaced becomes
+// visible again. If the tombstone has been purged, no replica can overrule that value any more.
+//
+// In a damaged partition, a value from before the purge horizon is therefore *suspect*, and is
+// withheld from every response and push. That hides nothing, because every in-sync replica has all
+// live values of that age. For the same reason, a suspect value that such a replica lacks must have
+// been deleted, and the partition's bootstrap or handoff quarantines it (anti_entropy/sync.ts). The
+// others stay, so one bad block does not cost a copy of the whole store.
+//
+// Without an in-sync replica, old data is better than none. A sole replica suspects nothing, and
+// the replica that merges the survivors asks for their suspect values too.
+import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
+import { hasValue, HOUR_MS, versionTime } from "@dnd/store/replica";
+import { ALL_PARTITIONS } from "../placement/partition_set.ts";
+import { mayHaveData } from "./digests.ts";
+import { purgeHorizonOf, type ReplicaContext } from "./replica.ts";
+
+type Context = Pick<ReplicaContext, "map" | "placement">;
+
+type SuspectTest = (record: Entry | EntryHeader | undefined) => boolean;
+
+/**
+ * Call this before a read, and the returned function on each record. The read may itself detect the
+ * damage, or may return a value that a bootstrap has quarantined meanwhile.
+ */
+export function trackSuspects(context: Context): SuspectTest {
+  const { placement } = context;
+  const before = placement.states.damaged;
+
+  return function isSuspect(record) {
+    if (record === undefined) {
+      return false;
+    }
+
+    const partition = partitionOf(record.key);
+    if (!before.has(partition) && !placement.states.damaged.has(partition)) {
+      return false;
+    }
+
+    const replicaIds = placement.routingTable.replicasOf(partition);
+    const isSoleReplica = replicaIds.length === 1 && replicaIds[0] === placement.self.id;
+    return !isSoleReplica && mayHaveOutlivedTombstone(context, record);
+  };
+}
+
+/** Whether a record is a value so old that a later tombstone of its key may have been purged. */
+export function mayHaveOutlivedTombstone(context: Context, record: Entry | EntryHeader): boolean {
+  // While this node was down, the horizon may have advanced to an hour before its last pass.
+  const { cleanAt, clock } = context.map;
+  const horizon = Math.max(purgeHorizonOf(context), Math.min(cleanAt, clock.now()) - HOUR_MS);
+  return hasValue(record) && versionTime(record.version) <= horizon;
+}
+
+/** Marks partitions as damaged whenever the store reports corruption. */
+export function watchForDamage({ map, placement }: Context): void {
+  let saved = Promise.resolve();
+  map.on("corruption", (partition) => {
+    if (placement.markDamaged(partition === undefined ? ALL_PARTITIONS : [partition])) {
+      // The disk may be too full even for the snapshot. The maintenance loop then saves it later.
+      saved = placement.save().catch(() => undefined);
+    }
+  });
+  // A repaired key looks intact, so after a crash only the snapshot can tell of the damage.
+  map.writer.beforeRepair = () => saved;
+
+  // The process that found the damage may have ended before it had checked every key. A bootstrap
+  // compares only the index, and would miss a revealed value that has no index row.
+  const isAllDamaged = placement.states.damaged.size === ALL_PARTITIONS.length;
+  if (isAllDamaged && map.dataLoss?.cause !== "corruption") {
+    map.recheckKeys();
+  }
+}
+
+/** Clears the damage of other members' partitions, once this node has nothing left of them. */
+export async function clearHandedOffDamage({ map, placement }: Context): Promise<void> {
+  const { states } = placement;
+  const handedOff = states.damaged
+    .toArray()
+    .filter((partition) => states.stateOf(partition) === "absent" && !mayHaveData(map, partition));
+  if (handedOff.length > 0) {
+    states.clearDamaged(handedOff);
+    await placement.save();
+  }
+}
