@@ -101,6 +101,25 @@ export class SimulatedDisk implements Level {
     }
   }
 
+  /**
+   * Brings back the rows of the last value that a key had, as when LevelDB loses the rows that have
+   * replaced them. The store notices only with `loseCommitRecord` or `corrupt`, or if they disagree.
+   */
+  revealValue(key: string, kinds: readonly RowKind[] = ["value", "index"]): void {
+    const names = kinds.map((kind) => rowNameOf(key, kind));
+    const hasBothRows = (changes: Changes) =>
+      changes.get(rowNameOf(key, "value")) !== undefined && changes.has(rowNameOf(key, "index"));
+    const batch = this.#log.findLast(hasBothRows);
+    if (batch !== undefined) {
+      this.#apply(new Map(names.map((name) => [name, batch.get(name)])));
+    }
+  }
+
+  /** Leaves the trace of a lost table, from which the next start learns that data is missing. */
+  loseCommitRecord(): void {
+    this.#apply(new Map([["c/commit/0", Buffer.alloc(0)]]));
+  }
+
   async open(): Promise<void> {
     if (this.#state === "closed") {
       this.#state = "open";

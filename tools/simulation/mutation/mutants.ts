@@ -5,6 +5,7 @@
  * @module
  */
 import { CONSENSUS_MUTANTS } from "./consensus_mutants.ts";
+import { DAMAGE_MUTANTS } from "./damage_mutants.ts";
 import { FOUNDING_MUTANTS } from "./founding_mutants.ts";
 import { LONG_WORK_MUTANTS } from "./long_work_mutants.ts";
 import type { Mutant } from "./mutant.ts";
@@ -502,6 +503,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   ...CONSENSUS_MUTANTS,
   ...FOUNDING_MUTANTS,
   ...STORAGE_MUTANTS,
+  ...DAMAGE_MUTANTS,
   ...LONG_WORK_MUTANTS,
 
   // Startup

@@ -19,6 +19,7 @@ import { QUORUM_LIST_SCENARIOS } from "./quorum_lists.ts";
 import { REBALANCING_SCENARIOS } from "./rebalancing.ts";
 import { REGISTER_SCENARIOS } from "./registers.ts";
 import { REPLACEMENT_SCENARIOS } from "./replacement.ts";
+import { REVEALED_VALUE_SCENARIOS } from "./revealed_values.ts";
 import type { Scenario } from "./scenario.ts";
 import { RUN_SCENARIOS } from "./runs.ts";
 import { SLOPPY_UPDATE_SCENARIOS } from "./sloppy_updates.ts";
@@ -60,4 +61,5 @@ export const SCENARIOS: readonly Scenario[] = [
   ...FULL_DISK_SCENARIOS,
   ...CLOCK_SCENARIOS,
   ...DATA_LOSS_SCENARIOS,
+  ...REVEALED_VALUE_SCENARIOS,
 ];
