@@ -10,7 +10,8 @@
 // Without an in-sync replica, old data is better than none. A sole replica suspects nothing, and
 // the replica that merges the survivors asks for their suspect values too.
 import { type Entry, type EntryHeader, partitionOf } from "@dnd/protocol";
-import { hasValue, HOUR_MS, versionTime } from "@dnd/store/replica";
+import { baseTime, hasValue, versionTime } from "@dnd/store/replica";
+import { HORIZON_MARGIN_MS } from "../placement/horizon_state.ts";
 import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { mayHaveData } from "./digests.ts";
 import { purgeHorizonOf, type ReplicaContext } from "./replica.ts";
@@ -47,8 +48,15 @@ export function trackSuspects(context: Context): SuspectTest {
 export function mayHaveOutlivedTombstone(context: Context, record: Entry | EntryHeader): boolean {
   // While this node was down, the horizon may have advanced to an hour before its last pass.
   const { cleanAt, clock } = context.map;
-  const horizon = Math.max(purgeHorizonOf(context), Math.min(cleanAt, clock.now()) - HOUR_MS);
-  return hasValue(record) && versionTime(record.version) <= horizon;
+  const horizon = Math.max(
+    purgeHorizonOf(context),
+    Math.min(cleanAt, clock.now()) - HORIZON_MARGIN_MS,
+  );
+
+  // A delete also overrules later updates by replicas that had missed it, until their next pass.
+  const { version } = record;
+  const isOld = baseTime(version) <= horizon && versionTime(version) <= horizon + HORIZON_MARGIN_MS;
+  return hasValue(record) && isOld;
 }
 
 /** Marks partitions as damaged whenever the store reports corruption. */

@@ -34,8 +34,8 @@ export const DAMAGE_MUTANTS: Record<string, Mutant> = {
   },
   "a damaged node suspects recent writes": {
     file: "replication/replica/suspect_values.ts",
-    original: "versionTime(record.version) <= horizon",
-    replacement: "true",
+    original: "&& isOld",
+    replacement: "",
     caughtBy: "revealed-in-responses",
   },
   "a damaged node updates a suspect value as a fallback": {
@@ -55,6 +55,12 @@ export const DAMAGE_MUTANTS: Record<string, Mutant> = {
     original: "!mayHaveData(map, partition)",
     replacement: "true",
     caughtBy: "revealed-on-former-replica",
+  },
+  "a damaged node trusts an update that an earlier delete has overruled": {
+    file: "replication/replica/suspect_values.ts",
+    original: "horizon + HORIZON_MARGIN_MS",
+    replacement: "horizon",
+    caughtBy: "revealed-overruled-update",
   },
   "a damaged node serves a bulk copy": {
     file: "replication/replica/read.ts",
@@ -76,7 +82,7 @@ export const DAMAGE_MUTANTS: Record<string, Mutant> = {
   },
   "a damaged node relies on the horizon that it knows": {
     file: "replication/replica/suspect_values.ts",
-    original: "Math.min(cleanAt, clock.now()) - HOUR_MS",
+    original: "Math.min(cleanAt, clock.now()) - HORIZON_MARGIN_MS",
     replacement: "0",
     caughtBy: "revealed-before-horizon-is-known",
   },

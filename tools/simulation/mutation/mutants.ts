@@ -83,7 +83,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     caughtBy: "forgotten-replicas-return",
   },
   "a replica stays in sync after it detects corruption": {
-    file: "replication/replicator.ts",
+    file: "replication/replica/suspect_values.ts",
     original: 'map.on("corruption"',
     replacement: 'map.on("never"',
     caughtBy: "corrupted-read",

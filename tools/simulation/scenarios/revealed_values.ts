@@ -1,7 +1,7 @@
 // Damage that reveals a value after its tombstone was purged. These scenarios test
 // replica/suspect_values.ts of @dnd/replication.
 import { decode, encode, internalKey, partitionOf } from "@dnd/protocol";
-import { nextVersion } from "@dnd/store/replica";
+import { derivedVersion, nextVersion } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
@@ -30,6 +30,12 @@ const [LIVE_KEY = "", OTHER_KEY = ""] = Array.from(
 const DAMAGE: Record<string, (node: SimulatedNode) => Promise<void>> = {
   "lost-table": loseTable,
   "rotted-index": rotIndex,
+  async "overruled-update"(node) {
+    const entry = oldEntry(KEY);
+    const updatedAt = (node.replicator.purgeHorizon ?? 0) + 30 * MINUTE_MS;
+    await node.map.merge([{ ...entry, version: derivedVersion(updatedAt, entry.version) }]);
+    await loseTable(node);
+  },
   async "missing-index"(node) {
     await node.stop();
     node.disk.revealValue(KEY, ["value"]);
@@ -183,8 +189,10 @@ export const REVEALED_VALUE_SCENARIOS: readonly Scenario[] = [
     async run(cluster, [damaged, full]) {
       await deleteAndPurge(cluster, damaged);
       full.isDiskFull = true;
-      // These fill several pages, so the session meets the full disk before it reaches the key.
-      const keys = Array.from({ length: 3_000 }, (_, index) => `recent/${index}`);
+      // These fill several pushes, so the session meets the full disk before it reaches the key.
+      const keys = Array.from({ length: 40_000 }, (_, index) => `recent/${index}`).filter(
+        (key) => partitionOf(key) < partitionOf(KEY),
+      );
       await Promise.all(keys.map((key) => damaged.map.set(key, VALUE)));
       await loseTable(damaged);
 
