@@ -103,7 +103,7 @@ export class SimulatedDisk implements Level {
 
   /**
    * Brings back the rows of the last value that a key had, as when LevelDB loses the rows that have
-   * replaced them. The store notices only with `loseCommitRecord` or `corrupt`, or if they disagree.
+   * replaced them. The store notices only with `loseCommitRecord` or `corrupt`, or if they differ.
    */
   revealValue(key: string, kinds: readonly RowKind[] = ["value", "index"]): void {
     const names = kinds.map((kind) => rowNameOf(key, kind));
