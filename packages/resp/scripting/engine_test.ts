@@ -1,11 +1,11 @@
 // What a script cannot do. Its conversions are compared with redis-server in tools/e2e/redis.
+import { mock } from "node:test";
+import { type Context, Script } from "node:vm";
 import { expect } from "chai";
 import { connect, MemoryHost, type Send } from "../_test_host.ts";
 
 const TIME = /^-ERR the script has exceeded its time limit/;
 const MEMORY = /^-ERR the script has exceeded its memory limit/;
-/** A slow machine runs out of time before it runs out of memory. */
-const EITHER = /^-ERR the script has exceeded/;
 
 const HOSTILE_SCRIPTS: Record<string, [source: string, error: RegExp]> = {
   "a loop": ["while true do end", TIME],
@@ -16,12 +16,12 @@ const HOSTILE_SCRIPTS: Record<string, [source: string, error: RegExp]> = {
     TIME,
   ],
   "a backtracking pattern": ["string.find(('a'):rep(5000), ('a*'):rep(20) .. 'b')", TIME],
-  "a recursing pattern": ["string.find(('a'):rep(3e5), ('a?'):rep(3e5))", EITHER],
+  "a recursing pattern": ["string.find(('a'):rep(3e5), ('a?'):rep(3e5))", MEMORY],
   "a growing string": ["local s = 'x' while true do s = s .. s end", MEMORY],
   "a memory error that is caught": ["pcall(string.rep, ('x'):rep(1e6), 1e3) return 1", MEMORY],
-  "many small tables": ["local t while true do t = { t } end", EITHER],
+  "many small tables": ["local t while true do t = { t } end", MEMORY],
   "a cyclic reply": ["local t = {} t[1] = t return t", MEMORY],
-  "an exponential reply": ["local t = {} for _ = 1, 50 do t = { t, t } end return t", EITHER],
+  "an exponential reply": ["local t = {} for _ = 1, 50 do t = { t, t } end return t", MEMORY],
   "a reply that repeats a string": [
     "local s, t = ('x'):rep(1e6), {} for i = 1, 1e3 do t[i] = s end return t",
     MEMORY,
@@ -32,8 +32,15 @@ const HOSTILE_SCRIPTS: Record<string, [source: string, error: RegExp]> = {
   ],
 };
 
-describe("The Lua engine", function () {
-  this.timeout(20_000);
+/** On a busy machine, a script would otherwise run out of time before it has filled its memory. */
+function extendTimeLimit(): void {
+  const run = Reflect.get(Script.prototype, "runInContext");
+  mock.method(Script.prototype, "runInContext", function (this: Script, context: Context) {
+    run.call(this, context, { timeout: 60_000 });
+  });
+}
+
+describe("The Lua engine", () => {
   let host: MemoryHost;
   let send: Send;
 
@@ -42,6 +49,8 @@ describe("The Lua engine", function () {
     send = connect(host);
   });
 
+  afterEach(() => mock.reset());
+
   async function evaluate(source: string, ...args: string[]): Promise<string | undefined> {
     const [reply] = await send(["eval", source, "1", "key", ...args]);
     return reply;
@@ -49,6 +58,10 @@ describe("The Lua engine", function () {
 
   for (const [name, [source, error]] of Object.entries(HOSTILE_SCRIPTS)) {
     it(`stops ${name}, undoes its write, and runs the next script`, async () => {
+      if (error === MEMORY) {
+        extendTimeLimit();
+      }
+
       expect(await evaluate(`redis.call('set', KEYS[1], 1) ${source}`)).to.match(error);
       expect(await evaluate("return redis.call('exists', KEYS[1])")).to.equal(":0");
     });
@@ -96,6 +109,7 @@ describe("The Lua engine", function () {
   });
 
   it("collects garbage, so that only the live memory counts", async () => {
+    extendTimeLimit();
     const source = "local s = ('x'):rep(1e5) for i = 1, 200 do local _ = s .. i end return 1";
 
     expect(await evaluate(source)).to.equal(":1");
