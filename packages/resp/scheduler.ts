@@ -13,7 +13,7 @@ import { DndError } from "@dnd/api";
 import { InFlightMap } from "@dnd/async";
 import pLimit from "p-limit";
 import { type Step, tryChange } from "./commands/command.ts";
-import { contentOf, Draft } from "./commands/types.ts";
+import { contentOf, Draft, typeOf } from "./commands/types.ts";
 import { awaitTurn, needsTurn } from "./hash_turns.ts";
 import type { Changed, Keyspace, Reserve, StoredValue } from "./host.ts";
 import { INTERRUPTED, LimitError, type Reply, sizeOf } from "./reply.ts";
@@ -126,12 +126,12 @@ export class Scheduler {
     return result;
   }
 
-  /** Reads keys on behalf of an exclusive task, and returns those whose values pass. */
-  async filter(keys: string[], passes: (value: StoredValue) => boolean): Promise<string[]> {
+  /** Reads keys on behalf of an exclusive task, and returns those of a type. */
+  async filter(keys: string[], type: string): Promise<string[]> {
     const check = async (key: string) => {
       this.#signal.throwIfAborted();
       const value = await this.#keyspace.get(key);
-      return value !== undefined && passes(value);
+      return value !== undefined && typeOf(value) === type;
     };
     const results = await Promise.all(keys.map((key) => this.#limit(check, key)));
     return keys.filter((_, index) => results[index]);

@@ -48,6 +48,7 @@ describe("Session", () => {
     const command = fc.oneof(
       fc.constantFrom("dbsize", "flushdb", "flushall", "select 0", "select 1", "mget a b a"),
       fc.constantFrom("mset a 1 b 2 a 3", "del a b a", "keys b", "scan 0 match a*"),
+      fc.constantFrom("info keyspace", "hset c f 1", "scan 0 type hash", "getrange a 1 -2"),
       fc.tuple(fc.constantFrom("get", "incr", "del", "ttl"), key).map((words) => words.join(" ")),
       fc
         .tuple(fc.constantFrom("set", "setnx", "append", "expire"), key, fc.constantFrom("7", "x"))

@@ -63,8 +63,8 @@ export interface DatabasePlan {
   /** The key prefixes that the command lists or deletes. */
   prefixes: string[];
   deletesKeys: boolean;
-  /** Hides the keys whose values do not pass. It costs a read of each key. */
-  filter?: ((value: StoredValue) => boolean) | undefined;
+  /** Hides the keys of other types. It costs a read of each key. */
+  keyType?: string | undefined;
   run(databases: Databases): Promise<Reply>;
 }
 

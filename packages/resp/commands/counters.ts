@@ -9,11 +9,15 @@ import { stringOf } from "./types.ts";
 function increment(key: string, by: bigint): Plan {
   return onKey(
     modify(key, (current) => {
-      const value = stringOf(current);
-      const sum = addIntegers(value ? toInteger(value) : 0n, by);
+      const sum = addIntegers(current ? toInteger(digitsOf(current)) : 0n, by);
       return { next: withNumber(current, String(sum)), result: sum };
     }),
   );
+}
+
+/** Returns enough of a value to tell that it is too long for a number, without copying the rest. */
+function digitsOf(current: StoredValue): Uint8Array {
+  return stringOf(current).subarray(0, FLOAT_BUFFER_BYTES);
 }
 
 /** Keeps the media type, so that a JSON counter of an HTTP client remains one. */
@@ -95,8 +99,7 @@ export const COUNTER_COMMANDS: Command[] = [
     plan: ([key, by], client) =>
       onKey(
         modify(toKey(key, client), (current) => {
-          const value = stringOf(current);
-          const sum = addFloats(value ? toFloat(value) : 0n, toFloat(by));
+          const sum = addFloats(current ? toFloat(digitsOf(current)) : 0n, toFloat(by));
           return { next: withNumber(current, sum), result: sum };
         }),
       ),

@@ -210,7 +210,7 @@ export const GENERIC_COMMANDS: Command[] = [
         const { keys, next } = await databases.scan(prefix, position, count);
         return [String(next ?? 0), await select(keys)];
       });
-      return type === undefined ? plan : { ...plan, filter: (value) => typeOf(value) === type };
+      return { ...plan, keyType: type };
     },
   },
   {

@@ -1,6 +1,7 @@
 // Reading and writing values.
 import type { StoredValue } from "../host.ts";
-import { OK, toText, UnsupportedError } from "../reply.ts";
+import { OK, UnsupportedError } from "../reply.ts";
+import { AppendedString } from "./appended_string.ts";
 import {
   arityError,
   checkStringLength,
@@ -22,7 +23,7 @@ import {
   type Step,
 } from "./command.ts";
 import { type Expiry, TIME_FORMATS, toExpiry, withExpiry } from "./expiry.ts";
-import { Draft, stringContentOf, stringOf, typeOf } from "./types.ts";
+import { Draft, stringOf, typeOf } from "./types.ts";
 
 /** The options of SET and GETEX. Two different ones for the same field are a syntax error. */
 interface Options {
@@ -104,7 +105,7 @@ function set(
 }
 
 function valueOf(current: StoredValue | undefined): Uint8Array | null {
-  return stringOf(current) ?? null;
+  return current ? stringOf(current).subarray() : null;
 }
 
 /** The plan of SETNX, and of MSETNX with one key. */
@@ -117,7 +118,7 @@ function setIfAbsent(args: readonly [Buffer, Buffer], client: ClientState): Plan
 }
 
 /** Negative offsets count from the end. Redis moves those before the start to the first byte. */
-function rangeOf(value: Uint8Array, start: bigint, end: bigint): Uint8Array {
+function rangeOf(value: AppendedString | Uint8Array, start: bigint, end: bigint): Uint8Array {
   const toIndex = (offset: bigint) =>
     Math.max(0, Number(offset) + (offset < 0n ? value.length : 0));
   const isReversed = start < 0n && end < 0n && start > end;
@@ -143,7 +144,7 @@ export const STRING_COMMANDS: Command[] = [
     summary: "Returns the length of a value.",
     arity: 2,
     plan: ([key], client) =>
-      onKey(readStep(toKey(key, client), (current) => stringContentOf(current).length)),
+      onKey(readStep(toKey(key, client), (current) => stringOf(current).length)),
   },
   {
     ...READS_KEY,
@@ -153,10 +154,7 @@ export const STRING_COMMANDS: Command[] = [
     plan([key, from, to], client) {
       const [start, end] = [toInteger(from), toInteger(to)];
       return onKey(
-        readStep(toKey(key, client), (current) => {
-          const value = stringOf(current);
-          return value ? rangeOf(value, start, end) : "";
-        }),
+        readStep(toKey(key, client), (current) => rangeOf(stringOf(current), start, end)),
       );
     },
   },
@@ -290,10 +288,10 @@ export const STRING_COMMANDS: Command[] = [
     plan: ([key, suffix], client) =>
       onKey(
         modify(toKey(key, client), (current) => {
-          const content = stringContentOf(current);
+          const content = stringOf(current);
           checkStringLength(content.length + suffix.length, client);
-          const text = (typeof content === "string" ? content : toText(content)) + toText(suffix);
-          return { next: new Draft(text, current?.expiresAt), result: text.length };
+          const appended = new AppendedString(content, suffix);
+          return { next: new Draft(appended, current?.expiresAt), result: appended.length };
         }),
       ),
   },

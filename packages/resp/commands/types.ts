@@ -5,9 +5,12 @@ import { BINARY_TYPE, TEXT_TYPE } from "@dnd/api";
 import type { StoredValue } from "../host.ts";
 import { escapeBytes, unescapeBytes } from "../keys.ts";
 import { ReplyError } from "../reply.ts";
+import { AppendedString } from "./appended_string.ts";
 import { EditedHash, type Fields } from "./edited_hash.ts";
 
 export const HASH_TYPE = "application/vnd.dnd.redis-hash+json";
+
+const NO_BYTES = new Uint8Array();
 
 const JSON_STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/g;
 
@@ -24,12 +27,11 @@ let latestHash: { value: Uint8Array; fields: Fields } | undefined;
  * HSET or APPEND of a transaction or a script encoded it, their cost would be quadratic.
  */
 export class Draft implements StoredValue {
-  /** A string has one character per byte. V8 appends to a string without copying it. */
-  readonly content: string | EditedHash;
+  readonly content: AppendedString | EditedHash;
   readonly expiresAt: number | undefined;
   #value: Uint8Array | undefined;
 
-  constructor(content: string | EditedHash, expiresAt: number | undefined) {
+  constructor(content: AppendedString | EditedHash, expiresAt: number | undefined) {
     this.content = content;
     this.expiresAt = expiresAt;
   }
@@ -37,14 +39,12 @@ export class Draft implements StoredValue {
   get value(): Uint8Array {
     const { content } = this;
     this.#value ??=
-      typeof content === "string"
-        ? Buffer.from(content, "latin1")
-        : encodeHash(content.takeFields());
+      content instanceof AppendedString ? content.subarray() : encodeHash(content.takeFields());
     return this.#value;
   }
 
   get contentType(): string {
-    return typeof this.content === "string" ? stringTypeOf(this.value) : HASH_TYPE;
+    return this.content instanceof AppendedString ? stringTypeOf(this.value) : HASH_TYPE;
   }
 }
 
@@ -55,7 +55,7 @@ export function stringTypeOf(value: Uint8Array): string {
 
 /** Returns what a value consists of, without encoding a draft. Its `length` is in bytes. */
 export function contentOf(stored: StoredValue | null | undefined): Draft["content"] | Uint8Array {
-  return stored instanceof Draft ? stored.content : (stored?.value ?? "");
+  return stored instanceof Draft ? stored.content : (stored?.value ?? NO_BYTES);
 }
 
 export function toField(bytes: Buffer): string {
@@ -68,21 +68,15 @@ export function fromField(field: string): Buffer {
 
 export function typeOf(stored: StoredValue): "string" | "hash" {
   if (stored instanceof Draft) {
-    return typeof stored.content === "string" ? "string" : "hash";
+    return stored.content instanceof AppendedString ? "string" : "hash";
   }
   return stored.contentType?.split(";")[0] === HASH_TYPE ? "hash" : "string";
 }
 
-/** @throws {ReplyError} WRONGTYPE */
-export function stringOf(current: StoredValue | undefined): Uint8Array | undefined {
+/** Takes an absent key for an empty string, and throws WRONGTYPE for a hash. */
+export function stringOf(current: StoredValue | undefined): AppendedString | Uint8Array {
   checkType(current, "string");
-  return current?.value;
-}
-
-/** Like `stringOf`, but does not encode a draft, and takes an absent key for an empty string. */
-export function stringContentOf(current: StoredValue | undefined): string | Uint8Array {
-  checkType(current, "string");
-  return contentOf(current) as string | Uint8Array;
+  return contentOf(current) as AppendedString | Uint8Array;
 }
 
 /** @throws {ReplyError} WRONGTYPE, or an error if an HTTP client has stored a malformed hash */

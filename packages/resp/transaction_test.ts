@@ -1,0 +1,79 @@
+import { mock } from "node:test";
+import { expect } from "chai";
+import { connect, MemoryHost } from "./_test_host.ts";
+
+type Commands = (string | string[])[];
+
+const VALUE_BYTES = 500_000;
+const DISCARDED_APPEND = [
+  "EVAL",
+  "redis.call('append', 'k', '??') redis.call('nothing')",
+  "1",
+  "k",
+];
+
+function repeat(count: number, commandsOf: (index: number) => Commands): Commands {
+  return Array.from({ length: count }, (_, index) => commandsOf(index)).flat();
+}
+
+describe("A transaction", () => {
+  afterEach(() => mock.reset());
+
+  for (const [title, commands] of Object.entries({
+    "APPEND and GETRANGE": ["APPEND k x", "GETRANGE k -50 -1"],
+    "APPEND and a failing INCR": ["APPEND k x", "INCR k", "INCRBYFLOAT k 1"],
+    "a discarded APPEND": [DISCARDED_APPEND],
+    "a discarded APPEND and another": [DISCARDED_APPEND, "APPEND k x", "GETRANGE k 0 0"],
+  })) {
+    it(`does not copy a value each time that it repeats ${title}`, async () => {
+      const host = new MemoryHost();
+      Object.assign(host.keyspace, { maxValueBytes: 2 * VALUE_BYTES });
+      host.keyspace.values.set("redis/0/k", { value: Buffer.alloc(VALUE_BYTES) });
+      const copiers = [mock.method(Buffer, "from"), mock.method(Buffer, "concat")];
+
+      const replies = await connect(host)("MULTI", ...repeat(10, () => commands), "EXEC");
+
+      const sizes = copiers.flatMap(({ mock }) => mock.calls.map(({ result }) => result?.length));
+      expect(replies.at(-1)).to.match(/^\*/).and.not.include("exceeded");
+      expect(sizes.filter((bytes = 0) => bytes >= VALUE_BYTES)).to.have.length.at.most(1);
+    });
+  }
+
+  it("keeps the appended bytes around a script whose own are discarded", async () => {
+    const send = connect(new MemoryHost());
+    await send("SET k ab");
+
+    const commands = repeat(3, (index) => [`APPEND k ${index}`, DISCARDED_APPEND]);
+    const replies = await send("MULTI", ...commands, "GETRANGE k 1 99", "EXEC", "GET k");
+
+    expect(replies.slice(-2).join()).to.match(/\$4 b012,\$5 ab012$/);
+  });
+
+  for (const commands of [["DBSIZE"], ["INFO keyspace"], ["FLUSHDB", "DBSIZE", "FLUSHALL"]]) {
+    it(`does not visit all keys each time that it repeats ${commands.join(", ")}`, async () => {
+      const costOf = async (count: number) => {
+        const host = new MemoryHost();
+        let bytes = 0;
+        const send = connect(host, (reserved) => (bytes += reserved) >= 0);
+        const queued = repeat(count, (index) => [`SET key${index} 1`, ...commands]);
+
+        expect((await send("MULTI", ...queued, "EXEC")).at(-1)).to.match(/^\*/);
+        return { bytes, scans: host.keyspace.operations.filter((each) => each.startsWith("scan")) };
+      };
+
+      const [small, large] = [await costOf(10), await costOf(40)];
+
+      expect(large.bytes).to.be.below(5 * small.bytes);
+      expect(large.scans).to.deep.equal(small.scans);
+    });
+  }
+
+  it("counts the keys that it does not name until it flushes them", async () => {
+    const send = connect(new MemoryHost());
+    await send("MSET a 1 b 2");
+
+    const replies = await send("MULTI", "DBSIZE", "FLUSHDB", "DBSIZE", "INCR a", "DBSIZE", "EXEC");
+
+    expect(replies.at(-1)).to.equal("*5 :2 +OK :0 :1 :1");
+  });
+});
