@@ -117,7 +117,6 @@ export {
   JSON_TYPE,
   TEXT_TYPE,
 } from "./value/media_type.ts";
-export { applyMergePatch } from "./value/merge_patch.ts";
 
 // The formats of the HTTP API.
 export { type BytesAsText, bytesToText, textToBytes } from "./wire/bytes_as_text.ts";

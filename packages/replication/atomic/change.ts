@@ -1,22 +1,19 @@
 // Every update is a change function, from the current value of a key to the next, as in CASPaxos.
 // A function cannot be sent to another node, so it always runs on the coordinator.
-import { type ChangeFunction, DndError, type StoredValue } from "@dnd/api";
+import { type Changed, DndError, type StoredValue } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { checkContent, checkTtl, withoutBallot } from "@dnd/store/replica";
+import type { Draft } from "./merge_patch.ts";
 
 /** A key and the function to apply to it. */
 export interface UpdateRequest {
   key: string;
-  change: ChangeFunction<unknown>;
+  /** A `ChangeFunction` whose current value may be a patched object that only the draft has. */
+  change: (current: StoredValue | undefined, now: number, draft: Draft) => Changed<unknown>;
   /**
    * The size of the function's value or patch, which counts against the queue's limit. Default: 0.
    */
   inputBytes?: number | undefined;
-  /**
-   * Whether the function parses the whole value. Its size then counts against the bytes that one
-   * round may process. Default: false.
-   */
-  parsesValue?: boolean;
   /** Whether the result may be purged an hour after it expires. Default: false. */
   mayLeaveShortTombstone?: boolean;
 }
@@ -39,11 +36,12 @@ export function runChange(
   { key, change }: UpdateRequest,
   state: Entry | undefined,
   now: number,
+  draft: Draft,
 ): ChangeEffect {
   const current = currentValueOf(state);
 
   try {
-    const { next, result } = change(current && { ...current }, now);
+    const { next, result } = change(current && { ...current }, now, draft);
     const outcome = { status: "fulfilled", value: result } as const;
     if (next === undefined) {
       return { outcome };

@@ -16,6 +16,7 @@ import {
 import { absentVersion } from "../coordinator/absent_key.ts";
 import { MAX_MESSAGE_BYTES } from "../rpc/transport.ts";
 import { type ChangeOutcome, runChange, type UpdateRequest } from "./change.ts";
+import { Draft } from "./merge_patch.ts";
 
 /** A round does not yield between its changes, so it takes on no more after this long. */
 const TIME_SLICE_MS = 50;
@@ -33,6 +34,7 @@ export interface PendingUpdate {
 export interface CommandResult {
   status: "applied" | "unchanged";
   outcome: ChangeOutcome;
+  /** Its value is valid only if the command returns one. */
   entry: Entry;
 }
 
@@ -63,7 +65,8 @@ export function evaluateAll(
   let processedBytes = 0;
   let elapsedMs = 0;
   let now = 0;
-  const startedAt = performance.now();
+  let startedAt = performance.now();
+  const draft = new Draft();
 
   const results = commands.map(({ request, signal }): Evaluated["results"][number] => {
     // Skip a command whose client has given up: the state may include that client's later writes,
@@ -77,12 +80,15 @@ export function evaluateAll(
     now = Math.max(now, Math.floor(clock.latest()));
     const state = stateForUpdate(replaced, clock);
     now = notBeforeExpiry(now, state, clock);
-    const { outcome, next } = runChange(request, state, now);
+    const wasEmpty = draft.isEmpty;
+    const { outcome, next } = runChange(request, state, now, draft);
+    if (wasEmpty && !draft.isEmpty) {
+      // If parsing a large document used up the time slice, each patch would need its own round.
+      startedAt = performance.now();
+    }
     elapsedMs = performance.now() - startedAt;
 
-    const parsed = request.parsesValue === true ? state?.value : undefined;
-    const produced = next?.value === state?.value ? undefined : next?.value;
-    processedBytes += Math.max(parsed?.length ?? 0, produced?.length ?? 0);
+    processedBytes += next?.value === state?.value ? 0 : (next?.value.length ?? 0);
     if (next === undefined) {
       return { status: "unchanged", outcome, entry };
     }
@@ -94,7 +100,7 @@ export function evaluateAll(
     replaced = entry;
     return { status: "applied", outcome, entry };
   });
-  return { entry, results };
+  return { entry: entry.value ? { ...entry, value: draft.encode(entry.value) } : entry, results };
 }
 
 /**

@@ -1,8 +1,11 @@
+import { mock } from "node:test";
 import type { ChangeFunction } from "@dnd/api";
 import type { Entry } from "@dnd/protocol";
 import { applyExpiry, Clock, createEntry, nextVersion } from "@dnd/store/replica";
 import { expect } from "chai";
+import type { WriteOperation } from "../coordinator/operation.ts";
 import { evaluateAll } from "./evaluate.ts";
+import { toUpdateRequest } from "./operations.ts";
 
 const TTL_MS = 80;
 const EXPIRES_AT = Date.UTC(2030, 0);
@@ -26,6 +29,45 @@ function observe(stored: Entry, wallClock: () => number): { now: number; isHeld:
 }
 
 describe("evaluateAll", () => {
+  const key = "document";
+  const patch = (json: string): WriteOperation => ({
+    op: "patch",
+    key,
+    value: Buffer.from(json),
+    omitsDocument: true,
+  });
+  const wrap: ChangeFunction<null> = (current) => ({
+    next: { value: Buffer.from(`{"old":${String(current?.value)}}`) },
+    result: null,
+  });
+
+  afterEach(() => mock.reset());
+
+  for (const [operations, expected] of [
+    [[{ op: "touch", key }], '{"a":1}'],
+    [[{ op: "increment", key }, patch('{"b":2}')], '{"a":1,"b":2}'],
+    [[patch("4"), { op: "increment", key }], "5"],
+    [[{ op: "delete", key }, patch('{"b":2}')], '{"b":2}'],
+    [[{ op: "modify", key, change: wrap }, patch('{"b":2}')], '{"old":{"a":1},"b":2}'],
+  ] satisfies [WriteOperation[], string][]) {
+    it(`applies ${operations.map(({ op }) => op).join(" and ")} after a slow, unencoded patch`, () => {
+      const { signal } = new AbortController();
+      const commands = [patch('{"a":1}'), ...operations].map((operation) => ({
+        request: toUpdateRequest(operation, 100),
+        signal,
+        wasProposed: false,
+      }));
+      const clock = new Clock({ wallClock: () => EXPIRES_AT, isTrusted: true });
+      const parses = mock.method(JSON, "parse").mock;
+      const startedAt = performance.now();
+      mock.method(performance, "now", () => startedAt + (parses.callCount() > 0 ? 100 : 0));
+
+      const { entry } = evaluateAll(key, undefined, commands, nextVersion(EXPIRES_AT), clock);
+
+      expect(String(entry.value)).to.equal(expected);
+    });
+  }
+
   for (const tickMs of [1, 5_000]) {
     it(`ends a lease exactly at its expiry time if reading the clock takes ${tickMs} ms`, () => {
       for (let ticksLeft = 0; ticksLeft < 20; ticksLeft++) {

@@ -1,19 +1,17 @@
 // The updates of the key-value API, as change functions.
 import {
-  applyMergePatch,
-  type ChangeFunction,
   contentTypeOf,
   decodeUtf8,
   DndError,
   type DndErrorCode,
   hasInexactNumber,
   isJsonType,
-  OPERATIONS,
   type Preconditions,
   type StoredValue,
 } from "@dnd/api";
 import { valueBytesOf, type WriteOperation } from "../coordinator/operation.ts";
 import type { UpdateRequest } from "./change.ts";
+import type { Draft } from "./merge_patch.ts";
 
 /** A JSON number (RFC 8259, section 6), with optional whitespace around it. */
 const JSON_NUMBER = /^[ \t\r\n]*(-?)((?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)[ \t\r\n]*$/;
@@ -23,14 +21,12 @@ const MAX_COUNTER_BYTES = 1024;
 
 /** Returns the update for an operation. Except for `modify`, it reports whether the key existed. */
 export function toUpdateRequest(operation: WriteOperation, maxValueBytes: number): UpdateRequest {
-  if (operation.op === "modify") {
-    return { key: operation.key, change: operation.change };
-  }
+  const { op, key } = operation;
 
-  const { op, key, ttlMs } = operation;
-  const buildsDocument = OPERATIONS[op].returns === "document";
-
-  const change: ChangeFunction<boolean> = (current, now) => {
+  const change: UpdateRequest["change"] = (current, now, draft) => {
+    if (op === "modify") {
+      return operation.change(current && { ...current, value: draft.encode(current.value) }, now);
+    }
     if (op === "touch" && current === undefined) {
       throw refusal("not-found", key, "the key does not exist");
     }
@@ -38,19 +34,13 @@ export function toUpdateRequest(operation: WriteOperation, maxValueBytes: number
       throw refusal("precondition-failed", key, "the precondition failed");
     }
 
+    const { ttlMs } = operation;
     const expiresAt = ttlMs === undefined ? undefined : now + Math.ceil(ttlMs);
-    const next = nextValue(operation, current, expiresAt);
-    if (buildsDocument && (next?.value.length ?? 0) > maxValueBytes) {
-      throw refusal(
-        "value-too-large",
-        key,
-        `the result exceeds the limit of ${maxValueBytes} bytes`,
-      );
-    }
+    const next = nextValue(operation, current, expiresAt, draft, maxValueBytes);
     return { next, result: current !== undefined };
   };
 
-  return { key, change, inputBytes: valueBytesOf(operation), parsesValue: buildsDocument };
+  return { key, change, inputBytes: valueBytesOf(operation) };
 }
 
 /** Evaluates `If-Match` and `If-None-Match` (RFC 9110, section 13.1). */
@@ -72,6 +62,8 @@ function nextValue(
   operation: Exclude<WriteOperation, { op: "modify" }>,
   current: StoredValue | undefined,
   expiresAt: number | undefined,
+  draft: Draft,
+  maxValueBytes: number,
 ): StoredValue | null | undefined {
   if (operation.op === "delete") {
     return null;
@@ -84,7 +76,7 @@ function nextValue(
     return current === undefined ? { value, expiresAt } : { ...current, value };
   }
   if (operation.op === "patch") {
-    const value = patched(operation, current);
+    const value = patched(operation, current, draft, maxValueBytes);
     return { ...current, value, expiresAt: expiresAt ?? current?.expiresAt };
   }
 
@@ -110,7 +102,9 @@ function incremented(
 
 /** Reads a JSON integer in any notation, such as `1e3` or `1.0`. It may not be a safe integer. */
 function integerOf(current: StoredValue): number | undefined {
-  const text = current.value.length <= MAX_COUNTER_BYTES ? jsonTextOf(current) : undefined;
+  const isShortJson =
+    current.value.length <= MAX_COUNTER_BYTES && isJsonType(contentTypeOf(current));
+  const text = isShortJson ? decodeUtf8(current.value) : undefined;
   const [, sign, digits] = JSON_NUMBER.exec(text ?? "") ?? [];
   if (digits === undefined) {
     return undefined;
@@ -126,24 +120,26 @@ function integerOf(current: StoredValue): number | undefined {
 }
 
 function patched(
-  { key, value: patch }: WriteOperation & { op: "patch" },
+  { key, value: patch, omitsDocument }: WriteOperation & { op: "patch" },
   current: StoredValue | undefined,
+  draft: Draft,
+  maxBytes: number,
 ): Uint8Array {
-  const target = current && jsonTextOf(current);
-  if (current !== undefined && target === undefined) {
+  if (current !== undefined && !isJsonType(contentTypeOf(current))) {
     throw refusal("wrong-type", key, "its value is not JSON");
   }
 
+  let value: Uint8Array | undefined;
   try {
-    return Buffer.from(applyMergePatch(target, decodeUtf8(patch) ?? ""));
+    value = draft.patch(current?.value, patch, maxBytes);
   } catch {
     // The front end has validated the patch, so it is the stored value that is malformed.
     throw refusal("wrong-type", key, "its value is not JSON");
   }
-}
-
-function jsonTextOf(current: StoredValue): string | undefined {
-  return isJsonType(contentTypeOf(current)) ? decodeUtf8(current.value) : undefined;
+  if (value === undefined) {
+    throw refusal("value-too-large", key, `the result exceeds the limit of ${maxBytes} bytes`);
+  }
+  return omitsDocument === true ? value : draft.encode(value);
 }
 
 function refusal(code: DndErrorCode, key: string, reason: string): DndError {

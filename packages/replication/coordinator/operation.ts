@@ -41,7 +41,7 @@ interface Put extends WriteFields, Pick<StoredValue, "value" | "contentType"> {
  * - `increment` adds `by` (default: 1) to a JSON integer, or to 0 if the key is absent. It can fail
  *   with `wrong-type` or `overflow`.
  * - `patch` applies `value`, which must be valid JSON, as a merge patch (RFC 7396). It can fail
- *   with `wrong-type` or `value-too-large`.
+ *   with `wrong-type` or `value-too-large`. `omitsDocument` saves encoding the result.
  * - `modify` applies a change function, and fails with whatever that throws.
  */
 export type WriteOperation =
@@ -49,7 +49,7 @@ export type WriteOperation =
   | (WriteFields & { op: "delete" })
   | (WriteFields & { op: "touch" })
   | (WriteFields & { op: "increment"; by?: number })
-  | (WriteFields & { op: "patch"; value: Uint8Array })
+  | (WriteFields & { op: "patch"; value: Uint8Array; omitsDocument?: boolean })
   | { op: "modify"; key: string; change: ChangeFunction<unknown> };
 
 /** A read or a write of one key. */
@@ -71,7 +71,7 @@ export interface ExecuteOptions {
 
 /** An acknowledged write. */
 export interface WriteAck {
-  /** The stored entry or tombstone, with its new version. */
+  /** The stored entry or tombstone, with its new version. `touch` may omit the value. */
   entry: Entry;
   /** Whether the key had a value before. */
   existed: boolean;

@@ -9,6 +9,7 @@ import {
   checkLevel,
   DEFAULT_TIMEOUT_MS,
   DndError,
+  hasCode,
   invalidArgument,
   kindOf,
   OPERATIONS,
@@ -189,7 +190,13 @@ class Batch {
   }
 
   async #runKey(steps: Step[]): Promise<void> {
+    let isFull = false;
     while (steps.length > 0) {
+      if (!isFull && hasCode(this.#readDeadline.signal.reason, "body-too-large")) {
+        isFull = true;
+        steps = withoutValues(steps);
+      }
+
       const run = takeRun(steps, MAX_RESPONSE_BYTES / this.#core.settings.maxValueBytes);
       const operations = run.map(({ operation }) => operation);
       let results: OperationResult[];
@@ -349,8 +356,20 @@ function takeRun(steps: Step[], maxDocuments: number): Step[] {
   return steps.splice(0, length);
 }
 
-function returnsDocument({ op }: Operation): boolean {
-  return OPERATIONS[op].returns === "document";
+/**
+ * Lets the remaining updates of a key share a run once the response is full, instead of rewriting
+ * the value again and again. Reads then fail wherever they are, so they need not separate updates.
+ */
+function withoutValues(steps: Step[]): Step[] {
+  const isRead = ({ operation }: Step) => kindOf(operation) === "read";
+  const writes = steps
+    .filter((step) => !isRead(step))
+    .map(({ operation, index }) => ({ operation: { ...operation, omitsDocument: true }, index }));
+  return [...steps.filter(isRead), ...writes];
+}
+
+function returnsDocument(operation: Operation): boolean {
+  return operation.op === "patch" && operation.omitsDocument !== true;
 }
 
 function responseFullError(): DndError {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { type BatchOperation, DndError } from "@dnd/api";
 import type { Operation } from "@dnd/replication";
@@ -150,6 +151,28 @@ describe("runBatch", () => {
 });
 
 describe("DndNode.batch", () => {
+  afterEach(() => mock.reset());
+
+  for (const op of ["touch", "get"] as const) {
+    it(`does not process a document for each patch and ${op} once its response is full`, async () => {
+      await using node = await createNode();
+      const text = "x".repeat(900_000);
+      await node.put("a", { text });
+      const operations = Array.from({ length: 300 }, (_, index): BatchOperation[] => [
+        { op: "patch", key: "a", value: { [index]: index } },
+        { op, key: "a" },
+      ]);
+      const parses = mock.method(JSON, "parse").mock;
+
+      const results = await node.batch(operations.flat(), { timeoutMs: 60_000 });
+
+      const count = parses.calls.filter((call) => call.arguments[0].length > text.length).length;
+      assert.ok(count < 60, `parsed ${count} times`);
+      assert.equal(results.filter(({ error }, index) => index % 2 === 0 && !error).length, 300);
+      assert.equal(Object.keys((await node.get<object>("a")) ?? {}).length, 301);
+    });
+  }
+
   it("reports malformed operations as not applied, and runs the rest", async () => {
     await using node = await createNode();
     const operations = [

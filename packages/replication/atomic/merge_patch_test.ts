@@ -1,5 +1,6 @@
 import { expect } from "chai";
-import { applyMergePatch } from "./merge_patch.ts";
+import fc from "fast-check";
+import { Draft } from "./merge_patch.ts";
 
 /** RFC 7396, appendix A: the original, the patch and the result. */
 const RFC_EXAMPLES = [
@@ -20,7 +21,37 @@ const RFC_EXAMPLES = [
   ["{}", '{"a":{"bb":{"ccc":null}}}', '{"a":{"bb":{}}}'],
 ] as const;
 
-describe("applyMergePatch", () => {
+function applyMergePatch(target: string, patch: string): string {
+  const draft = new Draft();
+  const value = draft.patch(Buffer.from(target), Buffer.from(patch), Infinity) as Uint8Array;
+  return draft.encode(value).toString();
+}
+
+describe("Draft", () => {
+  it("applies a series of patches like separate ones, up to the exact size limit", () => {
+    const { json } = fc.letrec((tie) => ({
+      json: fc.oneof({ maxDepth: 3 }, fc.constantFrom(null, 1, "ä", [null]), {
+        weight: 3,
+        arbitrary: fc.dictionary(fc.constantFrom("a", "é", '"'), tie("json"), { maxKeys: 3 }),
+      }),
+    }));
+    const text = json.map((value) => JSON.stringify(value, null, 1));
+
+    const property = fc.property(text, fc.array(fc.tuple(text, fc.boolean())), (model, patches) => {
+      const draft = new Draft();
+      let value: Uint8Array = Buffer.from(model);
+      for (const [patch, fits] of patches) {
+        const expected = applyMergePatch(model, patch);
+        const maxBytes = Buffer.byteLength(expected) - (fits ? 0 : 1);
+        value = draft.patch(value, Buffer.from(patch), maxBytes) ?? value;
+        model = fits ? expected : model;
+
+        expect(draft.encode(value).toString()).to.equal(model);
+      }
+    });
+    fc.assert(property, { numRuns: 500 });
+  });
+
   it("passes the examples of RFC 7396", () => {
     for (const [original, patch, result] of RFC_EXAMPLES) {
       expect(applyMergePatch(original, patch), `${original} + ${patch}`).to.equal(result);
