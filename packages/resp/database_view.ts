@@ -7,15 +7,17 @@
 // named since the previous one, and the other keys are counted or deleted only once.
 import {
   type DatabasePlan,
+  type Databases,
   keysOf,
-  modify,
+  deleteStep,
   type Plan,
   readStep,
   type Step,
 } from "./commands/command.ts";
 import { typeOf } from "./commands/types.ts";
-import type { KeyCount, Keyspace, Reserve, StoredValue } from "./host.ts";
-import type { Reply } from "./reply.ts";
+import type { KeyCount, Keyspace, Reserve } from "./host.ts";
+import { intersect } from "./permissions.ts";
+import { OK, type Reply } from "./reply.ts";
 import type { Scheduler } from "./scheduler.ts";
 
 export interface Context {
@@ -55,22 +57,17 @@ export class DatabaseView {
       return plan.type === "keys" ? plan.steps : [];
     }
 
-    const { prefixes, deletesKeys } = plan;
-    const kind = deletesKeys ? "delete" : "read";
-    return prefixes.flatMap((prefix) => {
+    const kind = plan.action === "flush" ? "delete" : "read";
+    return plan.prefixes.flatMap((prefix) => {
       const { planned } = this.#rangeOf(prefix);
       const named = new Set(this.#named.slice(planned[kind]));
       const keys = [...named].filter((key) => key.startsWith(prefix));
-      if (deletesKeys) {
+      if (kind === "delete") {
         keys.forEach((key) => this.#named.push(key));
       }
       planned[kind] = this.#named.length;
 
-      return keys.map((key) =>
-        deletesKeys
-          ? modify(key, () => ({ next: null, result: null }))
-          : readStep(key, (current) => observe(prefix, key, current)),
-      );
+      return keys.map((key) => (kind === "delete" ? deleteStep(key) : observeStep(prefix, key)));
     });
   }
 
@@ -90,58 +87,81 @@ export class DatabaseView {
     }
   }
 
-  /** Runs a plan. The own keys that exist are added to the first page of a listing. */
-  async run(plan: DatabasePlan, context: Context, onWrite: () => void): Promise<Reply> {
-    const { keyspace, scheduler, reserve, signal } = context;
-    const { deletesKeys, keyType } = plan;
-    const ranges = plan.prefixes.map((prefix) => this.#rangeOf(prefix));
-    const readSignal = deletesKeys ? undefined : signal;
-    readSignal?.throwIfAborted();
-
-    const unlisted = deletesKeys ? [] : [...ranges];
-    const takeOwn = () =>
-      unlisted
-        .splice(0)
-        .flatMap(({ types }) => [...types])
-        .flatMap(([key, type]) => (type === (keyType ?? type) ? [key] : []));
-    const withoutOwn = (keys: string[]) => keys.filter((key) => !this.#ownKeys.has(key));
-    const isFlushed = (prefix: string) => this.#ranges.get(prefix)?.isFlushed === true;
-
-    const reply = await plan.run({
-      reserve,
-      async scan(prefix, position, count) {
-        const { keys, next } = await keyspace.scan({ prefix, position, count }, signal);
-        const others = withoutOwn(keys);
-        const passing = keyType === undefined ? others : await scheduler.filter(others, keyType);
-        return { keys: [...takeOwn(), ...passing], next };
-      },
-      async *scanAll(prefix, substring = "") {
-        if (deletesKeys && isFlushed(prefix)) {
-          return;
-        }
-        const purpose = deletesKeys ? "flush" : "scan";
-        for await (const keys of keyspace.scanAll({ prefix, substring, purpose }, readSignal)) {
-          yield [...takeOwn(), ...withoutOwn(keys)];
-        }
-      },
-      count: async (prefix) => {
-        const range = this.#rangeOf(prefix);
-        range.otherCount ??= await keyspace.count(prefix, this.#ownKeys, signal);
-        return {
-          keyCount: range.otherCount.keyCount + range.types.size,
-          expiringCount: range.otherCount.expiringCount + range.expiring.size,
-        };
-      },
-      delete: async (keys) => {
-        if (keys.length > 0) {
+  /** Deletes the other keys under the prefixes of a plan. */
+  async flush(plan: DatabasePlan, { keyspace }: Context, onWrite: () => void): Promise<Reply> {
+    for (const prefix of plan.prefixes.filter((each) => !this.#rangeOf(each).isFlushed)) {
+      this.#ranges.forEach((range) => (range.otherCount = undefined));
+      for await (const keys of keyspace.scanAll({ prefix, substring: "", purpose: "flush" })) {
+        plan.checkPermissions?.();
+        const others = this.#withoutOwn(keys);
+        if (others.length > 0) {
           onWrite();
-          this.#ranges.forEach((range) => (range.otherCount = undefined));
-          await keyspace.deleteAll(keys);
+          await keyspace.deleteAll(others);
+        }
+      }
+      this.#rangeOf(prefix).isFlushed = true;
+    }
+    return OK;
+  }
+
+  /** Returns what a plan may read. The own keys that exist are added to its first page. */
+  open({ prefixes, checkPermissions }: DatabasePlan, context: Context): Databases {
+    const { keyspace, scheduler, reserve, signal } = context;
+    const unlisted = prefixes.map((prefix) => this.#rangeOf(prefix));
+    signal.throwIfAborted();
+
+    const toPage = async (keys: string[], type?: string) => {
+      checkPermissions?.();
+      const own = unlisted.splice(0).flatMap(({ types }) => [...types]);
+      const others = this.#withoutOwn(keys);
+      return [
+        ...own.filter(([, actual]) => actual === (type ?? actual)).map(([key]) => key),
+        ...(type === undefined ? others : await scheduler.filter(others, type)),
+      ];
+    };
+
+    return {
+      reserve,
+      // The cursor holds both the index of a permitted prefix and the position in it. Filtering a
+      // wider scan instead would reveal other keys through its cursors.
+      async scan({ prefix: wanted, position: cursor, count }, type) {
+        const parts = intersect([wanted], prefixes);
+        const index = cursor % parts.length;
+        const prefix = parts[index];
+        if (prefix === undefined) {
+          return { keys: [] };
+        }
+
+        const position = Math.floor(cursor / parts.length);
+        const { keys, next } = await keyspace.scan({ prefix, position, count }, signal);
+        const nextPart = index + 1 < parts.length ? index + 1 : undefined;
+        const nextCursor = next === undefined ? nextPart : next * parts.length + index;
+        return { keys: await toPage(keys, type), next: nextCursor };
+      },
+      async *scanAll(wanted, substring) {
+        for (const prefix of intersect([wanted], prefixes)) {
+          const pages = keyspace.scanAll({ prefix, substring, purpose: "scan" }, signal);
+          for await (const keys of pages) {
+            yield toPage(keys);
+          }
         }
       },
-    });
-    ranges.forEach((range) => (range.isFlushed ||= deletesKeys));
-    return reply;
+      count: async (database) => {
+        const total = { keyCount: 0, expiringCount: 0 };
+        for (const prefix of intersect([database], prefixes)) {
+          const range = this.#rangeOf(prefix);
+          range.otherCount ??= await keyspace.count(prefix, this.#ownKeys, signal);
+          checkPermissions?.();
+          total.keyCount += range.otherCount.keyCount + range.types.size;
+          total.expiringCount += range.otherCount.expiringCount + range.expiring.size;
+        }
+        return total;
+      },
+    };
+  }
+
+  #withoutOwn(keys: string[]): string[] {
+    return keys.filter((key) => !this.#ownKeys.has(key));
   }
 
   #rangeOf(prefix: string): KeyRange {
@@ -154,6 +174,8 @@ export class DatabaseView {
 /** The state of an own key, as the reply of a step. The type of an absent key is null. */
 type Observation = [prefix: string, key: string, type: string | null, expiresAt: number | null];
 
-function observe(prefix: string, key: string, current: StoredValue | undefined): Observation {
-  return [prefix, key, current ? typeOf(current) : null, current?.expiresAt ?? null];
+function observeStep(prefix: string, key: string): Step {
+  return readStep(key, (current): Observation => {
+    return [prefix, key, current ? typeOf(current) : null, current?.expiresAt ?? null];
+  });
 }

@@ -5,6 +5,7 @@
 import { isUtf8 } from "node:buffer";
 
 export const DATABASE_COUNT = 16;
+export const DATABASE_PREFIXES: string[] = [...Array(DATABASE_COUNT).keys()].map(databasePrefix);
 
 /** The replacement character, which real keys rarely contain, unlike `%` or `\`. */
 const ESCAPE = "\ufffd";

@@ -1,7 +1,6 @@
 // Confines a command to the keys of its password. This works on plans rather than on arguments, so
 // it applies to every command, and no command has to know about it.
-import { type DatabasePlan, type Databases, keysOf, type Plan } from "./commands/command.ts";
-import type { ScanPage } from "./host.ts";
+import { type DatabasePlan, keysOf, type Plan } from "./commands/command.ts";
 import { ReplyError } from "./reply.ts";
 
 /** Whether the prefixes cover a key, and so every key that starts with it. */
@@ -40,63 +39,11 @@ function confineToPrefixes(plan: DatabasePlan, permitted: () => readonly string[
     }
   };
 
-  return {
-    ...plan,
-    prefixes,
-    run: (databases) =>
-      plan.run({
-        ...databases,
-        async scan(prefix, position, count) {
-          checkPermissions();
-          return scanInTurn(databases, intersect([prefix], prefixes), { cursor: position, count });
-        },
-        async *scanAll(prefix, substring) {
-          checkPermissions();
-          for (const part of intersect([prefix], prefixes)) {
-            for await (const keys of databases.scanAll(part, substring)) {
-              checkPermissions();
-              yield keys;
-            }
-          }
-        },
-        async count(prefix) {
-          const total = { keyCount: 0, expiringCount: 0 };
-          for (const part of intersect([prefix], prefixes)) {
-            const { keyCount, expiringCount } = await databases.count(part);
-            checkPermissions();
-            total.keyCount += keyCount;
-            total.expiringCount += expiringCount;
-          }
-          return total;
-        },
-      }),
-  };
-}
-
-/**
- * Scans one prefix after another, with a cursor that holds both the index of the prefix and the
- * position in it. Filtering a wider scan instead would reveal other keys through its cursors.
- */
-async function scanInTurn(
-  databases: Databases,
-  prefixes: readonly string[],
-  { cursor, count }: { cursor: number; count: number },
-): Promise<ScanPage> {
-  const index = cursor % prefixes.length;
-  const prefix = prefixes[index];
-  if (prefix === undefined) {
-    return { keys: [] };
-  }
-
-  const { keys, next } = await databases.scan(prefix, Math.floor(cursor / prefixes.length), count);
-  if (next !== undefined) {
-    return { keys, next: next * prefixes.length + index };
-  }
-  return index + 1 < prefixes.length ? { keys, next: index + 1 } : { keys };
+  return { ...plan, prefixes, checkPermissions };
 }
 
 /** Returns the prefixes of the keys that both lists cover. */
-function intersect(first: readonly string[], second: readonly string[]): string[] {
+export function intersect(first: readonly string[], second: readonly string[]): string[] {
   const inSecond = first.filter((prefix) => isUnderAny(second, prefix));
   const inFirst = second.filter((prefix) => isUnderAny(first, prefix));
   return [...new Set([...inSecond, ...inFirst])];

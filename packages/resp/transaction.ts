@@ -84,11 +84,15 @@ export async function runTransaction(plans: readonly Plan[], context: Context): 
         return plan.combine(await parts);
       }
 
+      const { action } = plan;
       const run = async () => {
         view.update(await parts);
-        return view.run(plan, context, onWrite);
+        plan.checkPermissions?.();
+        return action === "flush"
+          ? view.flush(plan, context, onWrite)
+          : action(view.open(plan, context));
       };
-      return track(scheduler.exclusively(run), plan.deletesKeys);
+      return track(scheduler.exclusively(run), action === "flush");
     }),
   );
 

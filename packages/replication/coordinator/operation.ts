@@ -41,7 +41,8 @@ interface Put extends WriteFields, Pick<StoredValue, "value" | "contentType"> {
  * - `increment` adds `by` (default: 1) to a JSON integer, or to 0 if the key is absent. It can fail
  *   with `wrong-type` or `overflow`.
  * - `patch` applies `value`, which must be valid JSON, as a merge patch (RFC 7396). It can fail
- *   with `wrong-type` or `value-too-large`. `omitsDocument` saves encoding the result.
+ *   with `wrong-type` or `value-too-large`. `omitsDocument` saves encoding the result, and is
+ *   safe only if all patches pass a `maxValueBytes` that the store accepts.
  * - `modify` applies a change function, and fails with whatever that throws.
  */
 export type WriteOperation =

@@ -1,9 +1,7 @@
 // Reading the arguments of a command, with the error texts of Redis 7.
-import type { StoredValue } from "../host.ts";
 import { databasePrefix, escapeKey } from "../keys.ts";
 import { ReplyError, toText } from "../reply.ts";
 import type { ClientState } from "./command.ts";
-import { stringTypeOf } from "./types.ts";
 
 const INTEGER = /^(0|-?[1-9]\d*)$/;
 const MAX_INTEGER_LENGTH = "-9223372036854775808".length;
@@ -66,8 +64,4 @@ export function checkStringLength(bytes: number, { host }: ClientState): void {
         `${maxValueBytes} (--max-value-bytes)`,
     );
   }
-}
-
-export function toStoredValue(value: Uint8Array, expiresAt: number | undefined): StoredValue {
-  return { value, contentType: stringTypeOf(value), expiresAt };
 }

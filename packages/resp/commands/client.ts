@@ -1,6 +1,6 @@
 // The commands that set up a connection, and those with which a client learns about the server.
 import { compileGlob } from "../glob.ts";
-import { DATABASE_COUNT, databasePrefix } from "../keys.ts";
+import { DATABASE_COUNT, DATABASE_PREFIXES } from "../keys.ts";
 import { OK, type ProtocolVersion, type Reply, ReplyError, toText } from "../reply.ts";
 import { arityError, quote, syntaxError, toInteger, toKeyword } from "./arguments.ts";
 import { type ClientState, type Command, type Plan, replyWith } from "./command.ts";
@@ -125,15 +125,13 @@ function info(requested: string[], { host, protocol }: ClientState): Plan {
     return replyWith({ verbatim: texts.join("\r\n") });
   }
 
-  const prefixes = Array.from({ length: DATABASE_COUNT }, (_, index) => databasePrefix(index));
   return {
     type: "databases",
-    prefixes,
-    deletesKeys: false,
+    prefixes: DATABASE_PREFIXES,
     replyType: protocol === 3 ? "=" : "$",
-    async run(databases) {
+    async action(databases) {
       const counts: Record<string, string> = {};
-      for (const [index, prefix] of prefixes.entries()) {
+      for (const [index, prefix] of DATABASE_PREFIXES.entries()) {
         const { keyCount, expiringCount } = await databases.count(prefix);
         if (keyCount > 0) {
           counts[`db${index}`] = `keys=${keyCount},expires=${expiringCount}`;

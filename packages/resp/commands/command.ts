@@ -6,6 +6,7 @@ import type {
   ChangeFunction,
   Host,
   KeyCount,
+  KeyScan,
   Reserve,
   ScanPage,
   StoredValue,
@@ -46,15 +47,15 @@ export interface KeyPlan {
 }
 
 /**
- * The operations available to a command on whole databases, such as SCAN or FLUSHDB. No other
+ * The operations available to a command on whole databases, such as SCAN or DBSIZE. No other
  * command of its connection runs meanwhile.
  */
 export interface Databases {
-  scan(prefix: string, position: number, count: number): Promise<ScanPage>;
+  /** A `type` hides the keys of other types, and costs a read of each key. */
+  scan(request: KeyScan, type: string | undefined): Promise<ScanPage>;
   /** May leave out the keys that do not contain the substring. */
-  scanAll(prefix: string, substring?: string): AsyncIterable<string[]>;
+  scanAll(prefix: string, substring: string): AsyncIterable<string[]>;
   count(prefix: string): Promise<KeyCount>;
-  delete(keys: string[]): Promise<void>;
   reserve: Reserve;
 }
 
@@ -62,10 +63,9 @@ export interface DatabasePlan {
   type: "databases";
   /** The key prefixes that the command lists or deletes. */
   prefixes: string[];
-  deletesKeys: boolean;
-  /** Hides the keys of other types. It costs a read of each key. */
-  keyType?: string | undefined;
-  run(databases: Databases): Promise<Reply>;
+  action: "flush" | ((databases: Databases) => Promise<Reply>);
+  /** Throws if the client may no longer reach the prefixes. */
+  checkPermissions?: () => void;
 }
 
 /** A command that takes several operations of the store, or none on a key of a database. */
@@ -149,15 +149,23 @@ export function task(run: (signal: AbortSignal) => Promise<Reply>): Plan {
   return { type: "task", keys: [], run: (_onWrite, signal) => run(signal) };
 }
 
-export function readStep(
-  key: string,
-  replyOf: (current: StoredValue | undefined, now: number) => Reply,
-): Step {
+type ReplyOf = (current: StoredValue | undefined, now: number) => Reply;
+
+export function readStep(key: string, replyOf: ReplyOf): Step {
   return { key, kind: "read", change: (current, now) => ({ result: replyOf(current, now) }) };
 }
 
-export function modify(key: string, change: ChangeFunction<Reply>): Step {
-  return { key, kind: "modify", change };
+/** Replies with the number of keys that it has deleted. */
+export function deleteStep(key: string): Step {
+  return { key, kind: "modify", change: (current) => ({ next: null, result: current ? 1 : 0 }) };
+}
+
+export function readKey(key: string, replyOf: ReplyOf): Plan {
+  return onKey(readStep(key, replyOf));
+}
+
+export function modifyKey(key: string, change: ChangeFunction<Reply>): Plan {
+  return onKey({ key, kind: "modify", change });
 }
 
 /**

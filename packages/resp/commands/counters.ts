@@ -2,17 +2,15 @@
 import type { StoredValue } from "../host.ts";
 import { FLOAT_BUFFER_BYTES, formatSum, type LongDouble, parseLongDouble } from "../long_double.ts";
 import { ReplyError, toText } from "../reply.ts";
-import { isInt64, toInteger, toKey, toStoredValue } from "./arguments.ts";
-import { type Command, FIRST_KEY, modify, onKey, type Plan } from "./command.ts";
-import { stringOf } from "./types.ts";
+import { isInt64, toInteger, toKey } from "./arguments.ts";
+import { type Command, FIRST_KEY, modifyKey, type Plan } from "./command.ts";
+import { stringOf, stringTypeOf } from "./types.ts";
 
 function increment(key: string, by: bigint): Plan {
-  return onKey(
-    modify(key, (current) => {
-      const sum = addIntegers(current ? toInteger(digitsOf(current)) : 0n, by);
-      return { next: withNumber(current, String(sum)), result: sum };
-    }),
-  );
+  return modifyKey(key, (current) => {
+    const sum = addIntegers(current ? toInteger(digitsOf(current)) : 0n, by);
+    return { next: withNumber(current, String(sum)), result: sum };
+  });
 }
 
 /** Returns enough of a value to tell that it is too long for a number, without copying the rest. */
@@ -23,9 +21,8 @@ function digitsOf(current: StoredValue): Uint8Array {
 /** Keeps the media type, so that a JSON counter of an HTTP client remains one. */
 function withNumber(current: StoredValue | undefined, text: string): StoredValue {
   const value = Buffer.from(text);
-  return current === undefined
-    ? toStoredValue(value, undefined)
-    : { value, contentType: current.contentType, expiresAt: current.expiresAt };
+  const contentType = current ? current.contentType : stringTypeOf(value);
+  return { value, contentType, expiresAt: current?.expiresAt };
 }
 
 export function toFloat(
@@ -97,11 +94,9 @@ export const COUNTER_COMMANDS: Command[] = [
     summary: "Adds a number to a floating-point number. Hexadecimal notation is an error.",
     arity: 3,
     plan: ([key, by], client) =>
-      onKey(
-        modify(toKey(key, client), (current) => {
-          const sum = addFloats(current ? toFloat(digitsOf(current)) : 0n, toFloat(by));
-          return { next: withNumber(current, sum), result: sum };
-        }),
-      ),
+      modifyKey(toKey(key, client), (current) => {
+        const sum = addFloats(current ? toFloat(digitsOf(current)) : 0n, toFloat(by));
+        return { next: withNumber(current, sum), result: sum };
+      }),
   },
 ];

@@ -2,7 +2,7 @@
 import type { StoredValue } from "../host.ts";
 import { ReplyError } from "../reply.ts";
 import { isInt64, quote, toInteger, toKey, toKeyword } from "./arguments.ts";
-import { type Command, FIRST_KEY, modify, onKey, readStep } from "./command.ts";
+import { type Command, FIRST_KEY, modifyKey, readKey } from "./command.ts";
 import { Draft } from "./types.ts";
 
 /** The longest time to live that the store accepts. */
@@ -96,16 +96,14 @@ function expireCommand(name: string, format: TimeFormat): Command {
       const now = client.host.keyspace.now();
       const expiry = toExpiry(time, format, { commandName: name, now, mustBePositive: false });
 
-      return onKey(
-        modify(toKey(key, client), (current, runAt) => {
-          const expiresAt = expiry(runAt);
-          const holds = (condition: Condition) =>
-            CONDITIONS[condition](current?.expiresAt ?? Infinity, expiresAt);
-          return current !== undefined && conditions.every(holds)
-            ? { next: withExpiry(current, expiresAt, runAt), result: 1 }
-            : { result: 0 };
-        }),
-      );
+      return modifyKey(toKey(key, client), (current, runAt) => {
+        const expiresAt = expiry(runAt);
+        const holds = (condition: Condition) =>
+          CONDITIONS[condition](current?.expiresAt ?? Infinity, expiresAt);
+        return current !== undefined && conditions.every(holds)
+          ? { next: withExpiry(current, expiresAt, runAt), result: 1 }
+          : { result: 0 };
+      });
     },
   };
 }
@@ -125,7 +123,7 @@ function ttlCommand(name: string, { unitMs, isRelative, description }: TimeForma
     arity: 2,
     access: "read",
     keys: FIRST_KEY,
-    plan: ([key], client) => onKey(readStep(toKey(key, client), replyOf)),
+    plan: ([key], client) => readKey(toKey(key, client), replyOf),
   };
 }
 
@@ -146,12 +144,10 @@ export const EXPIRY_COMMANDS: Command[] = [
     access: "write",
     keys: FIRST_KEY,
     plan: ([key], client) =>
-      onKey(
-        modify(toKey(key, client), (current, now) =>
-          current?.expiresAt === undefined
-            ? { result: 0 }
-            : { next: withExpiry(current, undefined, now), result: 1 },
-        ),
+      modifyKey(toKey(key, client), (current, now) =>
+        current?.expiresAt === undefined
+          ? { result: 0 }
+          : { next: withExpiry(current, undefined, now), result: 1 },
       ),
   },
 ];

@@ -1,19 +1,18 @@
 // Finding, counting and deleting keys.
 import { setImmediate } from "node:timers/promises";
 import { compileGlob, type Glob } from "../glob.ts";
-import { DATABASE_COUNT, databasePrefix, escapePrefix, unescapeKey } from "../keys.ts";
-import { OK, type Reply, ReplyError, toText } from "../reply.ts";
+import { DATABASE_PREFIXES, databasePrefix, escapePrefix, unescapeKey } from "../keys.ts";
+import { type Reply, ReplyError, toText } from "../reply.ts";
 import { syntaxError, toInteger, toKey, toKeyword } from "./arguments.ts";
 import {
-  EVERY_ARGUMENT,
   type ClientState,
   type Command,
-  type DatabasePlan,
   type Databases,
+  deleteStep,
+  EVERY_ARGUMENT,
   FIRST_KEY,
-  modify,
-  onKey,
   type Plan,
+  readKey,
   readStep,
 } from "./command.ts";
 import { typeOf } from "./types.ts";
@@ -40,15 +39,14 @@ function listing(
   client: ClientState,
   pattern: string,
   run: (selection: Selection, databases: Databases) => Promise<Reply>,
-): Plan & DatabasePlan {
+): Plan {
   const database = databasePrefix(client.database);
 
   return {
     type: "databases",
     prefixes: [database],
-    deletesKeys: false,
     replyType: "*",
-    run(databases) {
+    action(databases) {
       // A compiled glob takes far more memory than its pattern. It is compiled only when the
       // command runs, so that the commands that wait in a pipeline do not each hold one.
       const glob = compileGlob(pattern, client.host.keyspace.maxKeyBytes);
@@ -129,19 +127,7 @@ function flush(args: readonly Buffer[], prefixes: string[]): Plan {
     throw syntaxError();
   }
 
-  return {
-    type: "databases",
-    prefixes,
-    deletesKeys: true,
-    async run(databases) {
-      for (const prefix of prefixes) {
-        for await (const keys of databases.scanAll(prefix)) {
-          await databases.delete(keys);
-        }
-      }
-      return OK;
-    },
-  };
+  return { type: "databases", prefixes, action: "flush" };
 }
 
 function countOnes(replies: Reply[]): Reply {
@@ -157,12 +143,7 @@ const DELETE: Command = {
   keys: EVERY_ARGUMENT,
   plan: (keys, client) => ({
     type: "keys",
-    steps: keys.map((key) =>
-      modify(toKey(key, client), (current) => ({
-        next: null,
-        result: current === undefined ? 0 : 1,
-      })),
-    ),
+    steps: keys.map((key) => deleteStep(toKey(key, client))),
     combine: countOnes,
   }),
 };
@@ -192,9 +173,7 @@ export const GENERIC_COMMANDS: Command[] = [
     access: "read",
     keys: FIRST_KEY,
     plan: ([key], client) =>
-      onKey(
-        readStep(toKey(key, client), (current) => ({ simple: current ? typeOf(current) : "none" })),
-      ),
+      readKey(toKey(key, client), (current) => ({ simple: current ? typeOf(current) : "none" })),
   },
   {
     name: "scan",
@@ -206,11 +185,10 @@ export const GENERIC_COMMANDS: Command[] = [
       const position = toPosition(cursor);
       const { pattern, count, type } = parseScanOptions(options);
 
-      const plan = listing(client, pattern, async ({ prefix, select }, databases) => {
-        const { keys, next } = await databases.scan(prefix, position, count);
+      return listing(client, pattern, async ({ prefix, select }, databases) => {
+        const { keys, next } = await databases.scan({ prefix, position, count }, type);
         return [String(next ?? 0), await select(keys)];
       });
-      return { ...plan, keyType: type };
     },
   },
   {
@@ -234,13 +212,11 @@ export const GENERIC_COMMANDS: Command[] = [
     summary: "Counts the keys of the database, by scanning the index.",
     arity: 1,
     access: "read",
-    plan: (_args, client) => ({
-      ...listing(
-        client,
-        "*",
-        async ({ prefix }, databases) => (await databases.count(prefix)).keyCount,
-      ),
+    plan: (_args, { database }) => ({
+      type: "databases",
+      prefixes: [databasePrefix(database)],
       replyType: ":",
+      action: async (databases) => (await databases.count(databasePrefix(database))).keyCount,
     }),
   },
   {
@@ -257,10 +233,6 @@ export const GENERIC_COMMANDS: Command[] = [
     summary: "Deletes the keys of all databases, each on its own. Other keys of the store remain.",
     arity: -1,
     access: "write",
-    plan: (args) =>
-      flush(
-        args,
-        Array.from({ length: DATABASE_COUNT }, (_, database) => databasePrefix(database)),
-      ),
+    plan: (args) => flush(args, DATABASE_PREFIXES),
   },
 ];

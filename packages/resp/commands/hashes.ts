@@ -5,37 +5,34 @@ import {
   type ClientState,
   type Command,
   FIRST_KEY,
-  modify,
-  onKey,
+  modifyKey,
   type Plan,
-  readStep,
+  readKey,
 } from "./command.ts";
 import { addFloats, addIntegers, toFloat } from "./counters.ts";
 import { type Changes, EditedHash, type Fields } from "./edited_hash.ts";
 import { contentOf, Draft, fieldsOf, fromField, toField } from "./types.ts";
 
 function readHash(key: Buffer, client: ClientState, replyOf: (fields: Fields) => Reply): Plan {
-  return onKey(readStep(toKey(key, client), (current) => replyOf(fieldsOf(current))));
+  return readKey(toKey(key, client), (current) => replyOf(fieldsOf(current)));
 }
 
 type Edit = (fields: Fields) => { changes: Changes; result: Reply };
 
 function editHash(key: Buffer, client: ClientState, edit: Edit): Plan {
-  return onKey(
-    modify(toKey(key, client), (current) => {
-      const fields = fieldsOf(current);
-      const { changes, result } = edit(fields);
-      if (changes.size === 0) {
-        return { result };
-      }
+  return modifyKey(toKey(key, client), (current) => {
+    const fields = fieldsOf(current);
+    const { changes, result } = edit(fields);
+    if (changes.size === 0) {
+      return { result };
+    }
 
-      const content = contentOf(current);
-      const previous = content instanceof EditedHash ? content : { fields, length: content.length };
-      const hash = new EditedHash(previous, changes);
-      checkHashLength(hash.length, client);
-      return { next: hash.fields.size === 0 ? null : new Draft(hash, current?.expiresAt), result };
-    }),
-  );
+    const content = contentOf(current);
+    const previous = content instanceof EditedHash ? content : { fields, length: content.length };
+    const hash = new EditedHash(previous, changes);
+    checkHashLength(hash.length, client);
+    return { next: hash.fields.size === 0 ? null : new Draft(hash, current?.expiresAt), result };
+  });
 }
 
 function checkHashLength(bytes: number, { host }: ClientState): void {

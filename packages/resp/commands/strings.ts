@@ -9,21 +9,21 @@ import {
   toInteger,
   toKey,
   toKeyword,
-  toStoredValue,
 } from "./arguments.ts";
 import {
-  EVERY_ARGUMENT,
   type ClientState,
   type Command,
+  EVERY_ARGUMENT,
   FIRST_KEY,
-  modify,
+  modifyKey,
   onKey,
   type Plan,
+  readKey,
   readStep,
   type Step,
 } from "./command.ts";
 import { type Expiry, TIME_FORMATS, toExpiry, withExpiry } from "./expiry.ts";
-import { Draft, stringOf, typeOf } from "./types.ts";
+import { Draft, stringOf, stringTypeOf, typeOf } from "./types.ts";
 
 /** The options of SET and GETEX. Two different ones for the same field are a syntax error. */
 interface Options {
@@ -94,7 +94,7 @@ function set(
       }
 
       // `now` may come from a fast clock. Comparing a kept expiry with it would end a lease early.
-      const stored = toStoredValue(value, undefined);
+      const stored = { value, contentType: stringTypeOf(value) };
       const next =
         options.expiry === "keepttl"
           ? { ...stored, expiresAt: current?.expiresAt }
@@ -136,15 +136,14 @@ export const STRING_COMMANDS: Command[] = [
     name: "get",
     summary: "Returns the value of a key.",
     arity: 2,
-    plan: ([key], client) => onKey(readStep(toKey(key, client), valueOf)),
+    plan: ([key], client) => readKey(toKey(key, client), valueOf),
   },
   {
     ...READS_KEY,
     name: "strlen",
     summary: "Returns the length of a value.",
     arity: 2,
-    plan: ([key], client) =>
-      onKey(readStep(toKey(key, client), (current) => stringOf(current).length)),
+    plan: ([key], client) => readKey(toKey(key, client), (current) => stringOf(current).length),
   },
   {
     ...READS_KEY,
@@ -153,9 +152,7 @@ export const STRING_COMMANDS: Command[] = [
     arity: 4,
     plan([key, from, to], client) {
       const [start, end] = [toInteger(from), toInteger(to)];
-      return onKey(
-        readStep(toKey(key, client), (current) => rangeOf(stringOf(current), start, end)),
-      );
+      return readKey(toKey(key, client), (current) => rangeOf(stringOf(current), start, end));
     },
   },
   {
@@ -253,7 +250,7 @@ export const STRING_COMMANDS: Command[] = [
     summary: "Deletes a key, and returns its value.",
     arity: 2,
     plan: ([key], client) =>
-      onKey(modify(toKey(key, client), (current) => ({ next: null, result: valueOf(current) }))),
+      modifyKey(toKey(key, client), (current) => ({ next: null, result: valueOf(current) })),
   },
   {
     ...WRITES_KEY,
@@ -263,21 +260,19 @@ export const STRING_COMMANDS: Command[] = [
     plan([key, ...rest], client) {
       const options = parseOptions(rest, GETEX_OPTIONS);
       if (options.expiry === undefined) {
-        return onKey(readStep(toKey(key, client), valueOf));
+        return readKey(toKey(key, client), valueOf);
       }
 
-      return onKey(
-        modify(toKey(key, client), (current, now) => {
-          if (current === undefined) {
-            return { result: null };
-          }
-          // Redis reports a missing key or WRONGTYPE before an invalid expiry time, so the time is
-          // parsed only here.
-          const value = valueOf(current);
-          const expiresAt = expiryOf(options, "getex", now)?.(now);
-          return { next: withExpiry(current, expiresAt, now), result: value };
-        }),
-      );
+      return modifyKey(toKey(key, client), (current, now) => {
+        if (current === undefined) {
+          return { result: null };
+        }
+        // Redis reports a missing key or WRONGTYPE before an invalid expiry time, so the time is
+        // parsed only here.
+        const value = valueOf(current);
+        const expiresAt = expiryOf(options, "getex", now)?.(now);
+        return { next: withExpiry(current, expiresAt, now), result: value };
+      });
     },
   },
   {
@@ -286,13 +281,11 @@ export const STRING_COMMANDS: Command[] = [
     summary: "Appends bytes to a value.",
     arity: 3,
     plan: ([key, suffix], client) =>
-      onKey(
-        modify(toKey(key, client), (current) => {
-          const content = stringOf(current);
-          checkStringLength(content.length + suffix.length, client);
-          const appended = new AppendedString(content, suffix);
-          return { next: new Draft(appended, current?.expiresAt), result: appended.length };
-        }),
-      ),
+      modifyKey(toKey(key, client), (current) => {
+        const content = stringOf(current);
+        checkStringLength(content.length + suffix.length, client);
+        const appended = new AppendedString(content, suffix);
+        return { next: new Draft(appended, current?.expiresAt), result: appended.length };
+      }),
   },
 ];
