@@ -100,7 +100,9 @@ describe("Session", () => {
         const replies = await connect(slowHost)("multi", ...list, "exec");
 
         const expected = await runInTurn(list);
-        expect(replies.at(-1)).to.equal([`*${list.length}`, ...expected.replies].join(" "));
+        // The text of INFO ends with a line break, which a separate reply loses.
+        const reply = replies.at(-1)?.replaceAll("  ", " ");
+        expect(reply).to.equal([`*${list.length}`, ...expected.replies].join(" "));
         expect(values).to.deep.equal(expected.values);
         const keys = operations.filter((each) => !each.startsWith("scan"));
         expect(new Set(keys.map((each) => each.split(" ")[1])).size).to.equal(keys.length);
