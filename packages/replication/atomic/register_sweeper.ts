@@ -20,8 +20,6 @@ export class RegisterSweeper {
   sweptUpTo = 0;
   readonly #context: NodeContext;
   #sweptHorizon = 0;
-  /** How many registers the last sweep has seen, as an estimate for the next. */
-  #lastCount = 0;
   #running: Promise<void> | undefined;
 
   constructor(context: NodeContext) {
@@ -45,7 +43,7 @@ export class RegisterSweeper {
   async #sweep(signal: AbortSignal): Promise<void> {
     const { map, pacer, tasks, events } = this.#context;
     const limit = pLimit(CONCURRENCY);
-    const task = tasks.start("sweep", this.#lastCount);
+    const task = tasks.start("sweep", map.recordCount - map.size - map.tombstoneCount);
     const paced = <T>(slice: () => Promise<T>) =>
       pacer.run(slice, { signal, overdueMs: performance.now() - task.startedAt });
 
@@ -69,7 +67,6 @@ export class RegisterSweeper {
         }
         task.advance(page.value.length);
       }
-      this.#lastCount = task.done;
       this.sweptUpTo = oldestLeft;
     } catch (error) {
       if (!signal.aborted) {

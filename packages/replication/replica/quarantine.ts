@@ -11,7 +11,7 @@
 // - A forgotten member may have been absent for the whole grace period. Until it has measured its
 //   absence, in confirmed time, the members refuse its RPCs, and it refuses theirs.
 import { DndError } from "@dnd/api";
-import { sleepInBackground, SLICE_ENTRIES, type WorkContext } from "@dnd/async";
+import { sleepInBackground, SLICE_ENTRIES, type Task, type WorkContext } from "@dnd/async";
 import {
   BUCKET_COUNT,
   type Entry,
@@ -281,12 +281,13 @@ export class Quarantine {
     cutoff: number,
     { partitions, signal }: { partitions?: PartitionSet; signal?: AbortSignal } = {},
   ): Promise<void> {
-    const task = this.#options.tasks.start("quarantine", this.#map.size);
+    const task = this.#options.tasks.start("quarantine", this.#map.recordCount);
     // A recent update of an old value would undo the delete of that value just as well.
     const isOld = ({ key, version }: KeyVersion) =>
       baseTime(version) < cutoff && partitions?.has(partitionOf(key)) !== false;
-    const batches = scanOutdated(this.#map, isOld);
+    const batches = scanOutdated(this.#map, isOld, task);
     let quarantineStore: VersionedMap | undefined;
+    let movedCount = 0;
 
     const moveBatch = async () => {
       const batch = await batches.next();
@@ -299,19 +300,19 @@ export class Quarantine {
       }
       // This keeps a key that a client has overwritten since it was scanned.
       await this.#map.purge(batch.value);
-      task.advance(batch.value.length);
+      movedCount += batch.value.length;
       return true;
     };
 
     try {
       while (await this.#options.pacer.run(moveBatch, { signal })) {
-        // The size of the map leaves out tombstones and internal keys.
+        // Clients may add keys meanwhile.
         task.total = Math.max(task.total, task.done);
       }
     } finally {
       task.end();
-      if (task.done > 0) {
-        this.#events.emit("quarantine", { count: task.done, cutoff });
+      if (movedCount > 0) {
+        this.#events.emit("quarantine", { count: movedCount, cutoff });
       }
       await quarantineStore?.close();
     }
@@ -320,15 +321,19 @@ export class Quarantine {
 
 /**
  * Yields the outdated entries in batches, each of which the caller must purge. Tombstones
- * come last, so that a value which expires in the meantime is not missed.
+ * come last, so that a value which expires in the meantime is not missed. Each record advances
+ * the task once: when its value is moved, or else in the scan of the index.
  */
 async function* scanOutdated(
   { reader }: VersionedMap,
   isOutdated: (entry: KeyVersion) => boolean,
+  task: Task,
 ): AsyncGenerator<Entry[]> {
   for await (const page of reader.scanValues()) {
     while (page.length > 0) {
-      yield page.splice(0, SLICE_ENTRIES).filter(isOutdated);
+      const outdated = page.splice(0, SLICE_ENTRIES).filter(isOutdated);
+      yield outdated;
+      task.advance(outdated.length);
     }
   }
 
@@ -342,6 +347,7 @@ async function* scanOutdated(
         batch.push(entry);
       }
     }
+    task.advance(1);
     if (++scannedCount % SLICE_ENTRIES === 0) {
       yield batch.splice(0);
     }

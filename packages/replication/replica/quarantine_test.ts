@@ -96,9 +96,13 @@ describe("Quarantine", () => {
     await map.set("new", "value");
     const read = mock.method(map.reader, "read").mock;
     const run = mock.method(work.pacer, "run").mock;
+    const start = mock.method(work.tasks, "start").mock;
+    const { recordCount } = map;
 
     await quarantine.prepareToRejoin();
 
+    expect(start.calls[0]?.arguments).to.deep.equal(["quarantine", recordCount]);
+    expect(start.calls[0]?.result?.done).to.equal(recordCount);
     expect([read.callCount(), map.size, map.get("new")]).to.deep.equal([0, 1, "value"]);
     expect(run.callCount()).to.be.above(3);
     const headers = await map.reader.readAll(

@@ -23,6 +23,8 @@ const MAX_WRITTEN_ROWS = 100_000;
 
 export interface SavedComparison {
   cursor: string;
+  /** Absent in older files. */
+  rowCount?: number;
   /** In base64. */
   balances: string;
 }
@@ -31,6 +33,8 @@ export interface SavedComparison {
 export type DecodedRow = [name: string, record: Entry | EntryHeader];
 
 export class RowComparison {
+  /** How many rows the scan has read, including those before a restart. */
+  rowCount = 0;
   readonly #balances = new Int32Array(BUCKET_COUNT);
   /** The recently written rows ahead of the cursor. The next page may have been read earlier. */
   readonly #writtenRows = new Map<string, { key: string; hash: number }>();
@@ -39,6 +43,7 @@ export class RowComparison {
   constructor(saved?: SavedComparison) {
     if (saved !== undefined) {
       this.#cursor = saved.cursor;
+      this.rowCount = saved.rowCount ?? 0;
       Buffer.from(this.#balances.buffer).write(saved.balances, "base64");
     }
   }
@@ -56,6 +61,7 @@ export class RowComparison {
   save(): SavedComparison {
     return {
       cursor: this.#cursor,
+      rowCount: this.rowCount,
       balances: Buffer.from(this.#balances.buffer).toString("base64"),
     };
   }
@@ -74,6 +80,7 @@ export class RowComparison {
     }
     this.#writtenRows.clear();
     this.#cursor = end;
+    this.rowCount += rows.length;
   }
 
   recordChange({ key, before, after }: KeyChange): void {

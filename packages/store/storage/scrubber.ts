@@ -213,8 +213,10 @@ export class Scrubber {
     const addPage = (rows: DecodedRow[], end: string) =>
       this.#options.writer.betweenCommits(async () => comparison.addPage(rows, end));
 
-    // A value has two rows. The number of tombstones is unknown.
-    const task = this.#options.tasks.start("scrub", 2 * this.#options.keyCounter.counts.values);
+    // A value has two rows, and a tombstone has one.
+    const { values, internal, tombstones } = this.#options.keyCounter.counts;
+    const remainingRows = 2 * (values + internal) + tombstones - comparison.rowCount;
+    const task = this.#options.tasks.start("scrub", Math.max(remainingRows, 0));
     try {
       for await (const rows of this.#database.scan({ gte: comparison.cursor, lt })) {
         const [lastName] = rows.at(-1) as Row;

@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import process from "node:process";
 import { mock } from "node:test";
 import { Pacer, TaskList } from "@dnd/async";
+import { internalKey } from "@dnd/protocol";
 import { expect } from "chai";
 import { ClassicLevel } from "classic-level";
 import { copyStore, expectRestoredByMerge } from "../_test_damage.ts";
@@ -114,6 +115,22 @@ describe("The scrub of a large store", () => {
     const lookups = getEach.calls.flatMap((call) => call.arguments[0]);
     expect(countRows()).to.be.above(keys.length);
     expect(lookups.filter((name) => name.startsWith(valueRow("")))).to.deep.equal([]);
+  });
+
+  it("announces the rows that remain, including tombstones and internal keys", async () => {
+    await Promise.all(keys.slice(3_000).map((key) => map.delete(key)));
+    await map.merge([{ ...(await map.set("owner", 1)), key: internalKey("p", "owner") }]);
+    const start = mock.method(tasks, "start").mock;
+    now += DAY_MS;
+    await waitUntil(() => countPages() > 0);
+    await map.close();
+    map = await open(directory);
+
+    await map.collectGarbage();
+
+    const scrubs = start.calls.filter((call) => call.arguments[0] === "scrub");
+    expect(scrubs[0]?.arguments[1]).to.equal(countRows());
+    expect(scrubs.at(-1)?.arguments[1]).to.equal(scrubs.at(-1)?.result?.done);
   });
 
   it("does not delay expiry while it waits for its turn", async () => {
