@@ -73,7 +73,8 @@ import { type SealOptions, type SnapshotProblem, SnapshotSeal } from "./placemen
 import { decommission, handoffShares } from "./rebalance/decommission.ts";
 import { partitionsAtRisk } from "./rebalance/last_replica.ts";
 import { withdraw } from "./rebalance/withdrawal.ts";
-import { estimateCount, type KeyCount } from "./replica/count_page.ts";
+import type { KeyCount } from "./replica/count_page.ts";
+import { estimateCount } from "./replica/index_walk.ts";
 import type { ListRequest, ListResult } from "./replica/list_page.ts";
 import { LocalReplica } from "./replica/local_replica.ts";
 import { Quarantine, type QuarantineOptions } from "./replica/quarantine.ts";

@@ -29,7 +29,7 @@ describe("count", () => {
     const { map } = cluster.node(0);
     const keys = await fill(map, 1_000);
     // With this size, each bucket takes a scan of its own, so a page has few of them.
-    Object.defineProperty(map, "size", { value: 10_000_000 });
+    Object.defineProperty(map, "recordCount", { value: 10_000_000 });
 
     const except = new Set(keys.slice(0, 100));
     expect(await countKeys({ prefix: "", except })).to.include({ keyCount: 900 });

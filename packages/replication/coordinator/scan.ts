@@ -14,6 +14,7 @@ import type { Peer } from "../peer.ts";
 import type { NodeContext } from "../peers/context.ts";
 import { gatherResponses } from "../peers/gather_responses.ts";
 import { inSyncPartitionsOf } from "../peers/peer_channel.ts";
+import { MAX_PAGE_ENTRIES } from "../replica/list_page.ts";
 import {
   END_POSITION,
   PageBuilder,
@@ -33,6 +34,9 @@ import { LIST_HEDGE_DELAY_MS } from "./quorum_list.ts";
 import { type CoordinatorReadOptions, queryQuorum, readDisputed } from "./read.ts";
 
 const POSITIONS_PER_PARTITION = BUCKETS_PER_PARTITION * POSITIONS_PER_BUCKET;
+
+/** A store is *sparse* if it has this many index rows for each value, and is not small. */
+const SPARSE_ROWS_PER_VALUE = 10;
 
 /** One page of `Replicator.scan`. It may be short or empty even if more keys follow. */
 export interface ScanResult {
@@ -72,7 +76,11 @@ export async function scan(
   }
 
   const start = Math.max(0, position);
-  const limit = pageLimit(count);
+  // A replica avoids the tombstones by reading all values of the prefix for each page. That pays
+  // only if there are few pages.
+  const { recordCount, size } = context.map;
+  const isSparse = recordCount > SPARSE_ROWS_PER_VALUE * Math.max(size, MAX_PAGE_ENTRIES);
+  const limit = isSparse ? MAX_PAGE_ENTRIES : pageLimit(count);
   const request = {
     prefix,
     substring,

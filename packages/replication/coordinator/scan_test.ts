@@ -229,11 +229,11 @@ describe("scan", () => {
     await writeAll(keys);
 
     let rows = 0;
-    const scanHeaders = map.reader.scanHeaders.bind(map.reader);
-    map.reader.scanHeaders = async function* (...range) {
-      for await (const header of scanHeaders(...range)) {
-        rows++;
-        yield header;
+    const scanHeaderPages = map.reader.scanHeaderPages.bind(map.reader);
+    map.reader.scanHeaderPages = async function* (...range) {
+      for await (const headers of scanHeaderPages(...range)) {
+        rows += headers.length;
+        yield headers;
       }
     };
     expect(await keysOf("a/", "quorum")).to.deep.equal(keys);

@@ -2,31 +2,28 @@
 // both prefix and position, so there are two ways to find the keys, which give the same result:
 //
 // - Walk the index, which is in bucket order, and skip the keys with other prefixes. This reads no
-//   values, and suits a prefix that has a large share of the keys.
+//   values, and suits a prefix that has a large share of the rows, or large values.
 // - Read the whole prefix in key order, and keep the keys with the lowest positions. This suits a
-//   small prefix, however many other keys there are.
+//   small prefix, however many other keys, tombstones and registers there are.
 //
-// A page starts with the walk, whose first rows tell how large the prefix is.
+// A page starts with the walk, whose rows tell how large the prefix is.
 import type { Priority } from "@dnd/async";
-import {
-  BUCKET_COUNT,
-  bucketOf,
-  isInternalKey,
-  POSITIONS_PER_BUCKET,
-  positionOf,
-} from "@dnd/protocol";
+import { BUCKET_COUNT, bucketOf, POSITIONS_PER_BUCKET, positionOf } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { isLive } from "@dnd/store/replica";
 import type { PartitionSet } from "../placement/partition_set.ts";
-import { INDEX_ROWS_PER_SLICE } from "./count_page.ts";
+import { INDEX_ROWS_PER_SLICE, PrefixSample, walkIndex } from "./index_walk.ts";
 import { MAX_PAGE_ENTRIES, MAX_SCANNED_BYTES, MAX_SCANNED_ENTRIES } from "./list_page.ts";
 import { inTurn, type ReplicaContext, trackCoverage } from "./replica.ts";
 
 /** The position after that of every key. */
 export const END_POSITION: number = BUCKET_COUNT * POSITIONS_PER_BUCKET;
 
-/** How many index rows the size of a prefix is estimated from. */
-const SAMPLE_ROWS = 500;
+/** The size of a prefix is estimated from at least this many index rows. */
+const MIN_SAMPLE_ROWS = 300;
+
+/** Reading this many bytes of values costs about as much as reading one more row. */
+const BYTES_PER_ROW = MAX_SCANNED_BYTES / MAX_SCANNED_ENTRIES;
 
 /** The start and size of one page of `Replicator.scan`. */
 export interface ScanRequest {
@@ -34,7 +31,7 @@ export interface ScanRequest {
   prefix: string;
   /** 0 for the first page, and otherwise the `next` of the previous one. */
   position: number;
-  /** About how many keys the page should have. At most 1,000 are returned. */
+  /** About how many keys the page should have, up to 1,000. Among many tombstones it has more. */
   count: number;
   /** Only keys that contain this text. Default: all. */
   substring?: string | undefined;
@@ -125,57 +122,64 @@ export async function scanLocal(
   request: ScanRequest & { requireCaughtUp: boolean },
 ): Promise<ReplicaPage> {
   const covered = trackCoverage(context.placement, request);
-  const range = await inTurn(context, () => walkIndex(context.map, request));
+  const range = await inTurn(context, () => readPage(context, request));
   return { ...range, covered: covered() };
 }
 
-async function walkIndex(map: VersionedMap, request: ScanRequest): Promise<KeyRange> {
+async function readPage(context: ReplicaContext, request: ScanRequest): Promise<KeyRange> {
+  const { map } = context;
   const page = new PageBuilder(request);
+  const sample = new PrefixSample(map, request.prefix);
   const now = map.clock.now();
-  let bucket = Math.floor(request.position / POSITIONS_PER_BUCKET);
+  const firstBucket = Math.floor(request.position / POSITIONS_PER_BUCKET);
+  let bucket = firstBucket;
   let maxRows = request.priority === "paced" ? INDEX_ROWS_PER_SLICE : MAX_SCANNED_ENTRIES;
-  let rows = 0;
-  let matches = 0;
+  let mayReadPrefix = true;
 
-  for await (const header of map.reader.scanHeaders(bucket, BUCKET_COUNT)) {
-    // The rows of a bucket are in key order, so the walk can stop only between buckets.
-    const { key } = header;
-    const previousBucket = bucket;
-    bucket = bucketOf(key);
-    if (bucket > previousBucket && (page.isFull || rows >= maxRows)) {
-      return page.finish(bucket * POSITIONS_PER_BUCKET);
+  // The rows of a bucket are in key order, so a page can end only at the start of a bucket.
+  for await (const headers of walkIndex(context, firstBucket)) {
+    for (const header of headers) {
+      const previousBucket = bucket;
+      bucket = bucketOf(header.key);
+      if (bucket > previousBucket && page.isFull) {
+        return page.finish(bucket * POSITIONS_PER_BUCKET);
+      }
+      if (sample.add(header) && isLive(header, now)) {
+        page.add(header.key);
+      }
     }
 
-    if (key.startsWith(request.prefix) && !isInternalKey(key) && isLive(header, now)) {
-      matches++;
-      page.add(key);
-    }
-
-    if (++rows === SAMPLE_ROWS) {
-      const share = matches / rows;
-      const rowsToWalk = Math.min(pageLimit(request.count) / share, MAX_SCANNED_ENTRIES);
-      const isPrefixCheaper = share * map.size < rowsToWalk;
-      const range = isPrefixCheaper ? await readPrefix(map, request, rowsToWalk) : undefined;
+    const { rowCount, estimatedKeys, estimatedBytes } = sample;
+    const rowsPerPage = map.recordCount * Math.min(pageLimit(request.count) / estimatedKeys, 1);
+    const rowsToWalk = Math.min(rowsPerPage - rowCount, MAX_SCANNED_ENTRIES);
+    const isPrefixCheaper = costInRows(estimatedKeys, estimatedBytes) < rowsToWalk;
+    if (mayReadPrefix && rowCount >= MIN_SAMPLE_ROWS && isPrefixCheaper) {
+      const range = await readPrefix(map, request, rowsToWalk);
       if (range !== undefined) {
         return range;
       }
-      if (isPrefixCheaper) {
-        // Every page will read the prefix in vain, so there should be few pages.
-        maxRows = MAX_SCANNED_ENTRIES;
-      }
+      // Every page will read the prefix in vain, so there should be few pages.
+      maxRows = MAX_SCANNED_ENTRIES;
+      mayReadPrefix = false;
+    }
+
+    if (rowCount >= maxRows && bucket > firstBucket) {
+      return page.finish(bucket * POSITIONS_PER_BUCKET);
     }
   }
   return page.finish();
 }
 
-/** Returns undefined if the prefix turns out to be too large to read for one page. */
+function costInRows(valueCount: number, bytes: number): number {
+  return valueCount + bytes / BYTES_PER_ROW;
+}
+
+/** Every page reads the prefix again, so this gives up once it has cost as much as the walk. */
 async function readPrefix(
   map: VersionedMap,
   request: ScanRequest,
   rowsToWalk: number,
 ): Promise<KeyRange | undefined> {
-  // Every page reads the values again, so they must not cost much more than the walk would.
-  const maxBytes = (MAX_SCANNED_BYTES * rowsToWalk) / MAX_SCANNED_ENTRIES;
   const page = new PageBuilder(request);
   let entries = 0;
   let bytes = 0;
@@ -183,7 +187,7 @@ async function readPrefix(
   for await (const { key, value } of map.entries({ prefix: request.prefix, snapshot: false })) {
     entries++;
     bytes += value.length;
-    if (entries > MAX_SCANNED_ENTRIES || bytes > maxBytes) {
+    if (costInRows(entries, bytes) > rowsToWalk) {
       return undefined;
     }
     page.add(key);

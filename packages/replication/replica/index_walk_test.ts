@@ -1,0 +1,103 @@
+import { mock } from "node:test";
+import { internalKey } from "@dnd/protocol";
+import { createEntry } from "@dnd/store/replica";
+import { expect } from "chai";
+import { MemoryLevel } from "memory-level";
+import { patiently, StaticCluster } from "../_test_utils.ts";
+import { count } from "../coordinator/count.ts";
+import { list } from "../coordinator/list.ts";
+import { listQuorum } from "../coordinator/quorum_list.ts";
+import { scan, type ScanResult } from "../coordinator/scan.ts";
+import { estimateCount } from "./index_walk.ts";
+
+const numbered = (prefix: string, length: number) =>
+  Array.from({ length }, (_, index) => `${prefix}${index}`).sort();
+
+const SMALL = numbered("small/", 1_200);
+const LARGE = numbered("large/", 200);
+const DELETED = numbered("small/deleted/", 15_000);
+const INDEX_ROWS = SMALL.length + LARGE.length + 2 * DELETED.length;
+
+describe("Reads among many tombstones and registers", () => {
+  let cluster: StaticCluster;
+  let read: { rows: number; bytes: number };
+
+  before(async () => {
+    cluster = await StaticCluster.create(1);
+    const { map } = cluster.node(0);
+    const store = (keys: string[], value?: Uint8Array) =>
+      map.merge(keys.map((key) => ({ ...createEntry({ key: "any" }, Date.now()), key, value })));
+    const registers = DELETED.map((key) => internalKey("p", key));
+    await store([...SMALL, ...registers], new Uint8Array(1));
+    await store(LARGE, new Uint8Array(400_000));
+    await store(DELETED);
+    await map.collectGarbage();
+
+    const prototype = MemoryLevel.prototype;
+    const open = Reflect.get(prototype, "iterator");
+    mock.method(prototype, "iterator", function (this: MemoryLevel, options: object) {
+      const iterator = open.call(this, options);
+      const nextv = iterator.nextv.bind(iterator);
+      iterator.nextv = async (size: number) => {
+        const rows = (await nextv(size)) as [string, Buffer | undefined][];
+        read.rows += rows.length;
+        rows.forEach(([, content]) => (read.bytes += content?.length ?? 0));
+        return rows;
+      };
+      return iterator;
+    });
+  });
+
+  beforeEach(() => (read = { rows: 0, bytes: 0 }));
+
+  after(async () => {
+    mock.reset();
+    await cluster[Symbol.asyncDispose]();
+  });
+
+  for (const priority of ["client", "paced"] as const) {
+    const scanAll = async (prefix: string) => {
+      const keys: string[] = [];
+      for (let position: number | undefined = 0; position !== undefined;) {
+        const request = { prefix, position, count: 10, priority };
+        const options = { r: "quorum", ...patiently() } as const;
+        const page: ScanResult = await scan(cluster.node(0), request, options);
+        keys.push(...page.keys);
+        position = page.next;
+      }
+      return keys.sort();
+    };
+
+    it(`a ${priority} scan reads small values instead of the index`, async () => {
+      expect(await scanAll("small/")).to.deep.equal(SMALL);
+      expect(read.rows).to.be.within(SMALL.length, INDEX_ROWS / 4);
+    });
+
+    it(`a ${priority} scan reads the index once instead of large values`, async () => {
+      expect(await scanAll("large/")).to.deep.equal(LARGE);
+      expect(read.rows).to.be.below(1.1 * INDEX_ROWS);
+      // A sample without any of these keys costs one attempt to read them.
+      expect(read.bytes).to.be.below(2 * LARGE.length * 400_000);
+    });
+  }
+
+  it("a count reads the index once", async () => {
+    const { keyCount } = await count(cluster.node(0), { prefix: "small/", r: "quorum" });
+
+    expect(keyCount).to.equal(SMALL.length);
+    expect(read.rows).to.be.below(1.1 * INDEX_ROWS);
+  });
+
+  it("a list meets none of them, at any level", async () => {
+    const request = { prefix: "small/d", after: "", limit: 10, includeValues: true };
+    for (const listPage of [list, listQuorum]) {
+      const { entries, nextCursor } = await listPage(cluster.node(0), request, patiently().signal);
+      expect([entries, nextCursor]).to.deep.equal([[], undefined]);
+    }
+    expect(read.rows).to.be.below(10);
+  });
+
+  it("the estimate of a prefix samples enough values", async () => {
+    expect(await estimateCount(cluster.node(0), "large/")).to.be.closeTo(LARGE.length, 20);
+  });
+});
