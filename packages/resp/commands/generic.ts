@@ -209,7 +209,7 @@ export const GENERIC_COMMANDS: Command[] = [
   {
     name: "dbsize",
     group: "server",
-    summary: "Counts the keys of the database, by scanning the index.",
+    summary: "Counts the keys of the database, by scanning it.",
     arity: 1,
     access: "read",
     plan: (_args, { database }) => ({

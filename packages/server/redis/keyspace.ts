@@ -18,18 +18,29 @@ import {
 } from "@dnd/api";
 import { Semaphore, withTimeout } from "@dnd/async";
 import { PARTITION_COUNT } from "@dnd/protocol";
-import { type Operation, partitionAt, type ResultOf, valueBytesOf } from "@dnd/replication";
+import {
+  type ListedEntry,
+  type Operation,
+  partitionAt,
+  type ResultOf,
+  valueBytesOf,
+} from "@dnd/replication";
 import type { FullScan, KeyCount, Keyspace, KeyScan, ScanPage } from "@dnd/resp";
 import { queueFor, type QueueName, REJECTIONS } from "../limits/admission.ts";
 import { runBulkBatch } from "../services/bulk_batch.ts";
 import { toDndError } from "../services/errors.ts";
 import { execute, withDeadline } from "../services/execute.ts";
+import { scanEntries } from "../services/list.ts";
 import type { RedisContext } from "./context.ts";
 
 const PAGE_KEYS = 1000;
 
 /** Bounds the memory of long work, which an idle node's pacer does not. */
 const MAX_CONCURRENT_PAGES = 4;
+
+/** Listing a key costs about as much as counting this many index rows, and more with its size. */
+const ROWS_PER_LISTED_KEY = 10;
+const LISTED_BYTES_PER_ROW = 256;
 
 interface SharedCount {
   result: Promise<KeyCount>;
@@ -157,10 +168,43 @@ export class ReplicatedKeyspace implements Keyspace {
     if (nextCursor !== undefined) {
       return this.#countInTurn(prefix, except, clientSignal).catch(this.#report);
     }
+    return countEntries(entries, except);
+  }
 
-    const counted = entries.filter(({ key }) => !except.has(key));
-    const expiring = counted.filter(({ expiresAt }) => expiresAt !== undefined);
-    return { keyCount: counted.length, expiringCount: expiring.length };
+  /**
+   * A count reads every tombstone and register, and a list reads every value instead. This lists
+   * for as long as the values seem few and small enough for that to be cheaper.
+   */
+  async #countAll(
+    prefix: string,
+    except: ReadonlySet<string>,
+    signal: AbortSignal,
+  ): Promise<KeyCount> {
+    const { core } = this.#context;
+    const r = this.#level;
+    const pages = scanEntries(core, prefix, {
+      r,
+      signal,
+      priority: "paced",
+      timeoutMs: PACED_TIMEOUT_MS,
+    });
+    const total = { keyCount: 0, expiringCount: 0 };
+    let bytes = 0;
+    const listCostInRows = () =>
+      Math.max(core.map.size, total.keyCount, PAGE_KEYS) *
+      (ROWS_PER_LISTED_KEY + bytes / (total.keyCount + 1) / LISTED_BYTES_PER_ROW);
+
+    while (listCostInRows() < core.map.recordCount) {
+      const page = await pages.next();
+      if (page.done === true) {
+        return total;
+      }
+      const { keyCount, expiringCount } = countEntries(page.value, except);
+      total.keyCount += keyCount;
+      total.expiringCount += expiringCount;
+      bytes += page.value.reduce((sum, { size }) => sum + size, 0);
+    }
+    return core.replicator.count({ prefix, except, r, signal });
   }
 
   /**
@@ -181,7 +225,7 @@ export class ReplicatedKeyspace implements Keyspace {
       const start = () => {
         signal.throwIfAborted();
         this.#waitingCounts.delete(id);
-        return this.#context.core.replicator.count({ prefix, except, r: this.#level, signal });
+        return this.#countAll(prefix, except, signal);
       };
       const result = Promise.resolve().then(() => this.#counts.run(1, start, signal));
       count = { result, controller, clientCount: 0 };
@@ -244,4 +288,10 @@ export class ReplicatedKeyspace implements Keyspace {
     }
     throw error;
   };
+}
+
+function countEntries(entries: readonly ListedEntry[], except: ReadonlySet<string>): KeyCount {
+  const counted = entries.filter(({ key }) => !except.has(key));
+  const expiring = counted.filter(({ expiresAt }) => expiresAt !== undefined);
+  return { keyCount: counted.length, expiringCount: expiring.length };
 }

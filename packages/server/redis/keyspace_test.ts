@@ -1,10 +1,36 @@
+import { mock } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { invalidArgument } from "@dnd/api";
+import { Replicator } from "@dnd/replication";
 import { expect } from "chai";
+import { useRedisNodes } from "./_test_utils.ts";
 import type { RedisContext } from "./context.ts";
 import { ReplicatedKeyspace } from "./keyspace.ts";
 
+describe("DBSIZE among many tombstones", () => {
+  const startNode = useRedisNodes();
+  afterEach(() => mock.reset());
+
+  it("reads the index only if the values are large", async () => {
+    const { node, connect } = await startNode();
+    const client = connect();
+    const keys = Array.from({ length: 1_200 }, (_, index) => `key${index}`);
+    for (let round = 0; round < 15; round++) {
+      await Promise.all(keys.map((key) => node.delete(`${round}/${key}`)));
+    }
+    const count = mock.method(Replicator.prototype, "count").mock;
+
+    await client.call("MSET", ...keys.flatMap((key) => [key, "x"]));
+    expect([await client.call("DBSIZE"), count.callCount()]).to.deep.equal([":1200", 0]);
+
+    await client.call("MSET", ...keys.flatMap((key) => [key, "x".repeat(3_000)]));
+    expect([await client.call("DBSIZE"), count.callCount()]).to.deep.equal([":1200", 1]);
+  });
+});
+
 describe("ReplicatedKeyspace", () => {
+  const map = { size: 2_000, recordCount: 2_000 };
+
   it("shares a waiting count of the same keys, but not one that has started", async () => {
     let finish = (): void => {};
     const finished = new Promise<void>((resolve) => (finish = resolve));
@@ -18,7 +44,7 @@ describe("ReplicatedKeyspace", () => {
         return { keyCount };
       },
     };
-    const context = { core: { replicator, settings: {} } } as unknown as RedisContext;
+    const context = { core: { replicator, map, settings: {} } } as unknown as RedisContext;
     const keyspace = new ReplicatedKeyspace(context);
     const count = (prefix: string, ...except: string[]) => keyspace.count(prefix, new Set(except));
 
@@ -38,7 +64,7 @@ describe("ReplicatedKeyspace", () => {
       list: async () => ({ entries: [], nextCursor: "more" }),
       count: ({ signal }: { signal: AbortSignal }) => new Promise(() => void signals.push(signal)),
     };
-    const context = { core: { replicator, settings: {} } } as unknown as RedisContext;
+    const context = { core: { replicator, map, settings: {} } } as unknown as RedisContext;
     const keyspace = new ReplicatedKeyspace(context);
     const clients = [new AbortController(), new AbortController()];
     const counts = Promise.allSettled(
