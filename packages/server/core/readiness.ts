@@ -46,7 +46,7 @@ export async function checkReadiness(
   // A store can turn out to be outdated long after the start, and the node then refuses requests.
   const isBehind = !replicator.hasCaughtUp || replicator.quarantine.isOutdated;
   if (isBehind && !isWaiting) {
-    issues.unshift(catchingUpIssue(replicator.partitionsBehind, map.size));
+    issues.unshift(catchingUpIssue(replicator.partitionsBehind, map.recordCount));
   }
   if (quorum) {
     const { partitionsWithoutQuorum } = replicator.reportedHealth();
@@ -102,13 +102,13 @@ export function logReadiness(core: Core, lifecycle: Lifecycle): void {
   lifecycle.repeat(logStatus, { name: "log-readiness", intervalMs: LOG_INTERVAL_MS });
 }
 
-function catchingUpIssue(pendingPartitions: number, keyCount: number): Issue {
+function catchingUpIssue(pendingPartitions: number, recordCount: number): Issue {
   const format = (count: number) => count.toLocaleString("en-US");
   const progress = `${format(pendingPartitions)} of ${format(PARTITION_COUNT)} partitions pending`;
 
   return {
     code: "catching-up",
-    message: `Catching up: ${progress} (keys stored: ${format(keyCount)})`,
+    message: `Catching up: ${progress} (keys and tombstones stored: ${format(recordCount)})`,
   };
 }
 
