@@ -66,7 +66,7 @@ export class PrefixSample {
     this.#prefix = prefix;
   }
 
-  /** Assumes that the next value matches, or a sample of tombstones would suggest no keys at all. */
+  /** Assumes that the next value matches, or a sample of tombstones would suggest no keys. */
   get estimatedKeys(): number {
     return (this.#map.size * (this.#matchCount + 1)) / (this.valueCount + 1);
   }
