@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
-import { partitionOf } from "@dnd/protocol";
+import { internalKey, partitionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import { patiently, StaticCluster, type TestNode, textEntry } from "./_test_utils.ts";
@@ -63,6 +63,14 @@ describe("RPC handlers", () => {
     expect(await channel.read("k", "entry", { requireCaughtUp: true })).to.include({
       isInSync: false,
     });
+  });
+
+  it("count registers with the values, and tombstones apart, for the size of a transfer", async () => {
+    const entry = await server.map.set("k", 1);
+    await server.map.merge([{ ...entry, key: internalKey("p", "k") }]);
+    await server.map.delete("deleted");
+
+    expect(await channel.call("GetDigests", {})).to.include({ keyCount: 2, tombstoneCount: 1 });
   });
 
   it("spread a routing table change with any response", async () => {

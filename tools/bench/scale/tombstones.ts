@@ -11,7 +11,7 @@ import { keyAt, VALUE } from "./data_set.ts";
 const LIVE_KEYS = 10_000;
 const BATCH_SIZE = 1000;
 const TIMEOUT_MS = 900_000;
-const POLL_INTERVAL_MS = 250;
+const POLL_INTERVAL_MS = 500;
 
 /** Measures SCAN, DBSIZE, a restart after a crash and a join, on three nodes. */
 export async function measureTombstones(cluster: Cluster, tombstoneCount: number): Promise<void> {
@@ -36,6 +36,7 @@ export async function measureTombstones(cluster: Cluster, tombstoneCount: number
   await seed(members, tombstoneCount);
   await Promise.all(members.map((node) => node.start()));
   await pollUntil(() => hasSettled(first));
+  console.log("The cluster has settled");
 
   const redis = new Redis(first.redisUrl);
   try {

@@ -26,6 +26,42 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
     replacement: "name",
     caughtBy: "copy-receiver-crashes",
   },
+  "a transfer of tombstones pulls by key": {
+    file: "replication/replica/version_pages.ts",
+    original: "versions: headers.filter(hasValue), tombstones,",
+    replacement: "versions: headers, tombstones: [],",
+    caughtBy: "tombstones-on-join",
+  },
+  "a transfer of tombstones drops what it has pulled": {
+    file: "replication/anti_entropy/sync.ts",
+    original: "tombstones.filter(isWanted)",
+    replacement: "[]",
+    caughtBy: "tombstones-to-replaced-disk",
+  },
+  "a transfer of tombstones pushes by key": {
+    file: "replication/anti_entropy/sync.ts",
+    original: "await sendRepair(session, slice);",
+    replacement: "await pushValues(session, slice.map(({ key }) => key));",
+    caughtBy: "tombstones-from-fallback",
+  },
+  "a transfer of tombstones pushes in small messages": {
+    file: "replication/anti_entropy/sync.ts",
+    original: "SLICE_TOMBSTONES = MAX_MESSAGE_ENTRIES",
+    replacement: "SLICE_TOMBSTONES = SLICE_ENTRIES",
+    caughtBy: "tombstones-from-fallback",
+  },
+  "a transfer of tombstones looks up each new key": {
+    file: "store/storage/index_lookup.ts",
+    original: "scanned.length < limit",
+    replacement: "false",
+    caughtBy: "tombstones-on-leave",
+  },
+  "a transfer of tombstones does not count towards a cycle": {
+    file: "replication/anti_entropy/sync.ts",
+    original: "size.missingKeysPerPartition + tombstonesAsKeys(size)",
+    replacement: "size.missingKeysPerPartition",
+    caughtBy: "tombstones-shorten-cycles",
+  },
   "a few keys are worth a bulk copy": {
     file: "replication/rebalance/bulk_copy.ts",
     original: "MIN_MISSING_KEYS = 1_000",

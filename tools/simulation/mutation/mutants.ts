@@ -917,7 +917,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     file: "replication/replica/version_pages.ts",
     original: "const headers = scanned.slice(0, MAX_VERSIONS_PER_PAGE);",
     replacement:
-      "const headers = (await Array.fromAsync(scanBuckets(map, buckets, { after }))).flat();",
+      "const headers = []; for await (const page of scanBuckets(map, buckets, { after })) headers.push(...page);",
     caughtBy: "paged-repair",
   },
   "the cursor of a page skips a version": {

@@ -1,6 +1,6 @@
 // These scenarios test rebalance/bulk_copy.ts of @dnd/replication.
 import { SLICE_ENTRIES } from "@dnd/async";
-import { decode, encode, partitionOf } from "@dnd/protocol";
+import { decode, partitionOf } from "@dnd/protocol";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { SimulatedDisk } from "../cluster/disk.ts";
 import { countRpcs, seedKeys } from "../cluster/growth.ts";
@@ -15,6 +15,7 @@ import {
   assertSettles,
   awaitThat,
   isRunning,
+  reportSize,
   storeOnlyOn,
 } from "./long_work.ts";
 import type { Scenario } from "./scenario.ts";
@@ -99,7 +100,7 @@ export const BULK_COPY_SCENARIOS: readonly Scenario[] = [
     ...THREE_NODES,
     run: (cluster, [node, ...sources]) =>
       assertNoCopy(cluster, async () => {
-        sources.forEach((source) => reportKeyCount(source, 2_000_000));
+        sources.forEach((source) => reportSize(source, { keyCount: 2_000_000 }));
         // More partitions than the first cycle can repair.
         await loseKeys(node, 10);
       }),
@@ -347,18 +348,6 @@ async function assertNoCopy(
   await causeBootstrap();
   await assertSettles(cluster, KEY_COUNT);
   invariant(pages.length === 0, `${pages.length} pages were copied`);
-}
-
-/** Makes a node appear larger than a simulation can afford. */
-function reportKeyCount({ replicator }: SimulatedNode, keyCount: number): void {
-  const original = replicator.handleRpc;
-  const handleRpc: typeof original = async (name, ...rest) => {
-    const response = await original(name, ...rest);
-    return name === "GetDigests"
-      ? encode("GetDigestsResponse", { ...decode("GetDigestsResponse", response), keyCount })
-      : response;
-  };
-  Object.assign(replicator, { handleRpc });
 }
 
 async function deleteKeys({ replicator }: SimulatedNode, keys: string[]): Promise<void> {

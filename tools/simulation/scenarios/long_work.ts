@@ -1,5 +1,5 @@
 // Observing and delaying the long work of a node, for the scenarios that interrupt it.
-import { partitionOf } from "@dnd/protocol";
+import { decode, encode, partitionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import type { SimulatedCluster } from "../cluster/cluster.ts";
 import { assertBecomesHealthy } from "../cluster/health.ts";
@@ -69,4 +69,19 @@ export async function assertSettles(
       invariant(isStored === isExpected, `${id} ${isStored ? "still has" : "lacks"} "${key}"`);
     }
   }
+}
+
+/** Makes a node appear larger than a simulation can afford. */
+export function reportSize(
+  { replicator }: SimulatedNode,
+  size: { keyCount: number } | { tombstoneCount: number },
+): void {
+  const original = replicator.handleRpc;
+  const handleRpc: typeof original = async (name, ...rest) => {
+    const response = await original(name, ...rest);
+    return name === "GetDigests"
+      ? encode("GetDigestsResponse", { ...decode("GetDigestsResponse", response), ...size })
+      : response;
+  };
+  Object.assign(replicator, { handleRpc });
 }

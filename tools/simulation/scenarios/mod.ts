@@ -26,6 +26,7 @@ import { SLOPPY_UPDATE_SCENARIOS } from "./sloppy_updates.ts";
 import { SLOW_REPLICA_SCENARIOS } from "./slow_replicas.ts";
 import { STARTUP_SCENARIOS } from "./startup.ts";
 import { STORAGE_SCENARIOS } from "./storage.ts";
+import { TOMBSTONE_TRANSFER_SCENARIOS } from "./tombstone_transfers.ts";
 import { UNREADABLE_KEY_SCENARIOS } from "./unreadable_keys.ts";
 import { UPDATE_SCENARIOS } from "./updates.ts";
 import { WITHDRAWAL_SCENARIOS } from "./withdrawal.ts";
@@ -43,6 +44,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...STARTUP_SCENARIOS,
   ...REBALANCING_SCENARIOS,
   ...BULK_COPY_SCENARIOS,
+  ...TOMBSTONE_TRANSFER_SCENARIOS,
   ...PURGE_SCENARIOS,
   ...PACING_SCENARIOS,
   ...GROWTH_SCENARIOS,
