@@ -17,7 +17,7 @@ import {
 import { typeOf } from "./commands/types.ts";
 import type { KeyCount, Keyspace, Reserve } from "./host.ts";
 import { intersect } from "./permissions.ts";
-import { OK, type Reply } from "./reply.ts";
+import type { Reply } from "./reply.ts";
 import type { Scheduler } from "./scheduler.ts";
 
 export interface Context {
@@ -88,7 +88,7 @@ export class DatabaseView {
   }
 
   /** Deletes the other keys under the prefixes of a plan. */
-  async flush(plan: DatabasePlan, { keyspace }: Context, onWrite: () => void): Promise<Reply> {
+  async flush(plan: DatabasePlan, { keyspace }: Context, onWrite: () => void): Promise<void> {
     for (const prefix of plan.prefixes.filter((each) => !this.#rangeOf(each).isFlushed)) {
       this.#ranges.forEach((range) => (range.otherCount = undefined));
       for await (const keys of keyspace.scanAll({ prefix, substring: "", purpose: "flush" })) {
@@ -101,7 +101,6 @@ export class DatabaseView {
       }
       this.#rangeOf(prefix).isFlushed = true;
     }
-    return OK;
   }
 
   /** Returns what a plan may read. The own keys that exist are added to its first page. */

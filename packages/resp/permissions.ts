@@ -1,6 +1,6 @@
 // Confines a command to the keys of its password. This works on plans rather than on arguments, so
 // it applies to every command, and no command has to know about it.
-import { type DatabasePlan, keysOf, type Plan } from "./commands/command.ts";
+import { keysOf, type Plan } from "./commands/command.ts";
 import { ReplyError } from "./reply.ts";
 
 /** Whether the prefixes cover a key, and so every key that starts with it. */
@@ -16,19 +16,15 @@ export function isUnderAny(prefixes: readonly string[], keyOrPrefix: string): bo
  * @throws {ReplyError} NOPERM
  */
 export function confine(plan: Plan, permitted: () => readonly string[]): Plan {
-  if (plan.type === "databases") {
-    return confineToPrefixes(plan, permitted);
-  }
-
-  const prefixes = permitted();
-  if (!keysOf(plan).every((key) => isUnderAny(prefixes, key))) {
+  const granted = permitted();
+  if (!keysOf(plan).every((key) => isUnderAny(granted, key))) {
     throw new ReplyError("NOPERM No permissions to access a key");
   }
-  return plan;
-}
+  if (plan.type !== "databases") {
+    return plan;
+  }
 
-function confineToPrefixes(plan: DatabasePlan, permitted: () => readonly string[]): DatabasePlan {
-  const prefixes = intersect(plan.prefixes, permitted());
+  const prefixes = intersect(plan.prefixes, granted);
 
   // Listing a large database takes long, and the token file may be reloaded meanwhile, so the
   // permissions are checked again for each page.

@@ -2,7 +2,7 @@
 import { DndError } from "@dnd/api";
 import { keysOf, type Plan } from "./commands/command.ts";
 import { type Context, DatabaseView } from "./database_view.ts";
-import { type Reply, ReplyError, sizeOf } from "./reply.ts";
+import { LimitError, OK, type Reply, ReplyError, sizeOf } from "./reply.ts";
 import { OUT_OF_MEMORY } from "./scheduler.ts";
 
 /** The memory that a step takes while it waits. */
@@ -75,22 +75,26 @@ export async function runTransaction(plans: readonly Plan[], context: Context): 
     return { plan, parts: Promise.all(replies) };
   });
 
+  const isLimitError = (reply: Reply) => reply instanceof LimitError;
+  // A key that has exceeded a limit is missing from the view for the rest of the transaction.
+  let viewError: Reply | undefined;
   const replies = await Promise.all(
     submitted.map(async ({ plan, parts }) => {
       if (plan.type === "task") {
         return (await parts)[0] ?? null;
       }
       if (plan.type === "keys") {
-        return plan.combine(await parts);
+        return (await parts).find(isLimitError) ?? plan.combine(await parts);
       }
 
       const { action } = plan;
       const run = async () => {
         view.update(await parts);
+        viewError ??= (await parts).find(isLimitError);
         plan.checkPermissions?.();
         return action === "flush"
-          ? view.flush(plan, context, onWrite)
-          : action(view.open(plan, context));
+          ? view.flush(plan, context, onWrite).then(() => viewError ?? OK)
+          : (viewError ?? action(view.open(plan, context)));
       };
       return track(scheduler.exclusively(run), action === "flush");
     }),

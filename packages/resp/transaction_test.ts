@@ -22,6 +22,7 @@ describe("A transaction", () => {
   for (const [title, commands] of Object.entries({
     "APPEND and GETRANGE": ["APPEND k x", "GETRANGE k -50 -1"],
     "APPEND and a failing INCR": ["APPEND k x", "INCR k", "INCRBYFLOAT k 1"],
+    "APPEND and a failing GETEX": ["APPEND k x", "GETEX k EX 0"],
     "a discarded APPEND": [DISCARDED_APPEND],
     "a discarded APPEND and another": [DISCARDED_APPEND, "APPEND k x", "GETRANGE k 0 0"],
   })) {
@@ -67,6 +68,19 @@ describe("A transaction", () => {
       expect(large.scans).to.deep.equal(small.scans);
     });
   }
+
+  it("fails every command that involves a key on which it has exceeded a limit", async () => {
+    const send = connect(new MemoryHost());
+    await send("MSET k old other 1");
+    const onKey = ["SETNX k 1", "MSET k 2", "EXISTS k", "DEL k"];
+    const onDatabase = ["DBSIZE", "KEYS *", "FLUSHDB", "FLUSHDB"];
+    const endless = ["EVAL", "while true do end", "1", "k"];
+
+    const replies = await send("MULTI", ...onKey, ...onDatabase, endless, "INCR n", "EXEC");
+
+    expect(replies.at(-1)).to.match(/^\*10 (-ERR [\w ,]+ changed nothing ){9}:1$/);
+    expect(await send("GET k", "EXISTS other")).to.deep.equal(["$3 old", ":0"]);
+  });
 
   it("counts the keys that it does not name until it flushes them", async () => {
     const send = connect(new MemoryHost());

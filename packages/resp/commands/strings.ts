@@ -269,9 +269,9 @@ export const STRING_COMMANDS: Command[] = [
         }
         // Redis reports a missing key or WRONGTYPE before an invalid expiry time, so the time is
         // parsed only here.
-        const value = valueOf(current);
+        const content = stringOf(current);
         const expiresAt = expiryOf(options, "getex", now)?.(now);
-        return { next: withExpiry(current, expiresAt, now), result: value };
+        return { next: withExpiry(current, expiresAt, now), result: content.subarray() };
       });
     },
   },
