@@ -34,7 +34,7 @@ describe("evaluateAll", () => {
     op: "patch",
     key,
     value: Buffer.from(json),
-    omitsDocument: true,
+    selectDocument: () => undefined,
   });
   const wrap: ChangeFunction<null> = (current) => ({
     next: { value: Buffer.from(`{"old":${String(current?.value)}}`) },

@@ -120,7 +120,7 @@ function integerOf(current: StoredValue): number | undefined {
 }
 
 function patched(
-  { key, value: patch, omitsDocument }: WriteOperation & { op: "patch" },
+  { key, value: patch, selectDocument }: WriteOperation & { op: "patch" },
   current: StoredValue | undefined,
   draft: Draft,
   maxBytes: number,
@@ -139,7 +139,8 @@ function patched(
   if (value === undefined) {
     throw refusal("value-too-large", key, `the result exceeds the limit of ${maxBytes} bytes`);
   }
-  return omitsDocument === true ? value : draft.encode(value);
+  const encode = () => draft.encode(value);
+  return selectDocument === undefined ? encode() : (selectDocument(encode) ?? value);
 }
 
 function refusal(code: DndErrorCode, key: string, reason: string): DndError {

@@ -41,8 +41,7 @@ interface Put extends WriteFields, Pick<StoredValue, "value" | "contentType"> {
  * - `increment` adds `by` (default: 1) to a JSON integer, or to 0 if the key is absent. It can fail
  *   with `wrong-type` or `overflow`.
  * - `patch` applies `value`, which must be valid JSON, as a merge patch (RFC 7396). It can fail
- *   with `wrong-type` or `value-too-large`. `omitsDocument` saves encoding the result, and is
- *   safe only if all patches pass a `maxValueBytes` that the store accepts.
+ *   with `wrong-type` or `value-too-large`.
  * - `modify` applies a change function, and fails with whatever that throws.
  */
 export type WriteOperation =
@@ -50,8 +49,14 @@ export type WriteOperation =
   | (WriteFields & { op: "delete" })
   | (WriteFields & { op: "touch" })
   | (WriteFields & { op: "increment"; by?: number })
-  | (WriteFields & { op: "patch"; value: Uint8Array; omitsDocument?: boolean })
+  | (WriteFields & { op: "patch"; value: Uint8Array; selectDocument?: SelectDocument })
   | { op: "modify"; key: string; change: ChangeFunction<unknown> };
+
+/**
+ * Returns the result of `encode`, or undefined to save that work, and is called again if the round
+ * is retried. That is safe only if all patches pass a `maxValueBytes` that the store accepts.
+ */
+type SelectDocument = (encode: () => Uint8Array) => Uint8Array | undefined;
 
 /** A read or a write of one key. */
 export type Operation = { op: "get"; key: string } | WriteOperation;

@@ -194,10 +194,12 @@ class Batch {
     while (steps.length > 0) {
       if (!isFull && hasCode(this.#readDeadline.signal.reason, "body-too-large")) {
         isFull = true;
-        steps = withoutValues(steps);
+        // Reads now fail wherever they are, so they need not split the updates into many runs.
+        const isRead = ({ operation }: Step) => kindOf(operation) === "read";
+        steps = [...steps.filter(isRead), ...steps.filter((step) => !isRead(step))];
       }
 
-      const run = takeRun(steps, MAX_RESPONSE_BYTES / this.#core.settings.maxValueBytes);
+      const run = takeRun(steps);
       const operations = run.map(({ operation }) => operation);
       let results: OperationResult[];
       try {
@@ -256,7 +258,7 @@ class Batch {
 
     const kind = kindOf(run[0] as Operation);
     const bytes = run.reduce((sum, each) => sum + valueBytesOf(each), 0);
-    const documents = run.filter(returnsDocument).length;
+    const documents = run.filter(({ op }) => op === "patch").length;
     const slots = Math.max(run.length * SLOTS_PER_OPERATION, kind === "write" ? 0 : 1, documents);
 
     return limits.admission.run(() => this.#execute(run), {
@@ -285,8 +287,9 @@ class Batch {
       throw new DndError("timeout", message, { outcome: "not-applied" });
     }
 
+    const operations = limitDocuments(run, MAX_RESPONSE_BYTES - this.#responseBytes);
     const outcomes = await deadline.wait(
-      replicator.executeRun(run, { r, w, maxValueBytes, signal, priority }),
+      replicator.executeRun(operations, { r, w, maxValueBytes, signal, priority }),
     );
     return outcomes.map((outcome, position) => {
       const operation = run[position] as Operation;
@@ -312,6 +315,7 @@ class Batch {
       returns === "number" ||
       (returns === "document" &&
         entry.value !== undefined &&
+        entry.value.length > 0 &&
         this.#keep(entry.value) === undefined);
     return {
       status: returns === "existed" ? 204 : 200,
@@ -341,35 +345,28 @@ class Batch {
   }
 }
 
-/** Removes the next run. Each patch yields a whole document, so a run has only a few of them. */
-function takeRun(steps: Step[], maxDocuments: number): Step[] {
+/** Removes the next run. */
+function takeRun(steps: Step[]): Step[] {
   const kind = kindOf((steps[0] as Step).operation);
-  let length = 0;
-  let documents = 0;
-  for (const { operation } of steps) {
-    if (kindOf(operation) !== kind || documents >= maxDocuments) {
-      break;
-    }
-    length++;
-    documents += Number(returnsDocument(operation));
-  }
-  return steps.splice(0, length);
+  const end = steps.findIndex(({ operation }) => kindOf(operation) !== kind);
+  return steps.splice(0, end === -1 ? steps.length : end);
 }
 
-/**
- * Lets the remaining updates of a key share a run once the response is full, instead of rewriting
- * the value again and again. Reads then fail wherever they are, so they need not separate updates.
- */
-function withoutValues(steps: Step[]): Step[] {
-  const isRead = ({ operation }: Step) => kindOf(operation) === "read";
-  const writes = steps
-    .filter((step) => !isRead(step))
-    .map(({ operation, index }) => ({ operation: { ...operation, omitsDocument: true }, index }));
-  return [...steps.filter(isRead), ...writes];
-}
-
-function returnsDocument(operation: Operation): boolean {
-  return operation.op === "patch" && operation.omitsDocument !== true;
+/** Each patch yields a whole document. Those after the response has filled up are left empty. */
+function limitDocuments(run: Operation[], remainingBytes: number): Operation[] {
+  return run.map((operation) => {
+    let document: Uint8Array | undefined;
+    const selectDocument = (encode: () => Uint8Array) => {
+      // A retried round replaces the document of its earlier attempt.
+      if (remainingBytes >= 0 || document !== undefined) {
+        remainingBytes += document?.length ?? 0;
+        document = encode();
+        remainingBytes -= document.length;
+      }
+      return document;
+    };
+    return operation.op === "patch" ? { ...operation, selectDocument } : operation;
+  });
 }
 
 function responseFullError(): DndError {

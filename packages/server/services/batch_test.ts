@@ -173,6 +173,25 @@ describe("DndNode.batch", () => {
     });
   }
 
+  it("parses a document once for any number of refused patches", async () => {
+    await using node = await createNode();
+    const text = "x".repeat(2 ** 20 - 20);
+    await node.put("a", { text });
+    const tooLarge = { op: "patch", key: "a", value: { more: "x".repeat(100) } } as const;
+    const parses = mock.method(JSON, "parse").mock;
+
+    const results = await node.batch(
+      [...Array.from({ length: 500 }, () => tooLarge), { ...tooLarge, value: { text: 1 } }],
+      { timeoutMs: 60_000 },
+    );
+
+    // A busy machine may split the patches over a few rounds.
+    const count = parses.calls.filter((call) => call.arguments[0].length > text.length).length;
+    assert.ok(count < 20, `parsed ${count} times`);
+    assert.equal(results.filter(({ error }) => error?.code === "value-too-large").length, 500);
+    assert.deepEqual(results.at(-1)?.value, { text: 1 });
+  });
+
   it("reports malformed operations as not applied, and runs the rest", async () => {
     await using node = await createNode();
     const operations = [
