@@ -9,6 +9,7 @@ import {
 } from "@dnd/protocol";
 import type { VersionedMap } from "@dnd/store";
 import { isCounted } from "@dnd/store/replica";
+import { mayHaveData } from "./digests.ts";
 import { MAX_SCANNED_ENTRIES } from "./list_page.ts";
 import type { ReplicaContext } from "./replica.ts";
 
@@ -39,6 +40,13 @@ export async function* walkIndex(
   let plannedRows = FIRST_RANGE_ROWS;
 
   for (let from = fromBucket; from < BUCKET_COUNT;) {
+    // A range that had grown across other nodes' partitions would take in far too many rows.
+    const partition = Math.floor(from / BUCKETS_PER_PARTITION);
+    if (!mayHaveData(context.map, partition)) {
+      from = (partition + 1) * BUCKETS_PER_PARTITION;
+      continue;
+    }
+
     const to = from + Math.ceil(plannedRows * bucketsPerRow(context));
     let isEmpty = true;
     for await (const headers of context.map.reader.scanHeaderPages(from, to)) {
@@ -46,7 +54,7 @@ export async function* walkIndex(
       yield headers;
     }
 
-    // Ranges keep growing across the partitions that this node does not have.
+    // While the digests are being rebuilt, empty partitions have to be crossed after all.
     plannedRows = isEmpty ? 2 * plannedRows : Math.min(2 * plannedRows, MAX_RANGE_ROWS);
     from = to;
   }

@@ -1,5 +1,5 @@
 import { mock } from "node:test";
-import { internalKey } from "@dnd/protocol";
+import { internalKey, partitionOf } from "@dnd/protocol";
 import { createEntry } from "@dnd/store/replica";
 import { expect } from "chai";
 import { MemoryLevel } from "memory-level";
@@ -8,7 +8,9 @@ import { count } from "../coordinator/count.ts";
 import { list } from "../coordinator/list.ts";
 import { listQuorum } from "../coordinator/quorum_list.ts";
 import { scan, type ScanResult } from "../coordinator/scan.ts";
+import { ALL_PARTITIONS } from "../placement/partition_set.ts";
 import { estimateCount } from "./index_walk.ts";
+import { END_POSITION, scanLocal } from "./scan_page.ts";
 
 const numbered = (prefix: string, length: number) =>
   Array.from({ length }, (_, index) => `${prefix}${index}`).sort();
@@ -17,6 +19,64 @@ const SMALL = numbered("small/", 1_200);
 const LARGE = numbered("large/", 200);
 const DELETED = numbered("small/deleted/", 15_000);
 const INDEX_ROWS = SMALL.length + LARGE.length + 2 * DELETED.length;
+
+/** Counts what all scans read, until the mocks are reset. */
+function countReads(): { rows: number; bytes: number } {
+  const read = { rows: 0, bytes: 0 };
+  const prototype = MemoryLevel.prototype;
+  const open = Reflect.get(prototype, "iterator");
+  mock.method(prototype, "iterator", function (this: MemoryLevel, options: object) {
+    const iterator = open.call(this, options);
+    const nextv = iterator.nextv.bind(iterator);
+    iterator.nextv = async (size: number) => {
+      const rows = (await nextv(size)) as [string, Buffer | undefined][];
+      read.rows += rows.length;
+      rows.forEach(([, content]) => (read.bytes += content?.length ?? 0));
+      return rows;
+    };
+    return iterator;
+  });
+  return read;
+}
+
+describe("A small page of a scan", () => {
+  const KEY_COUNT = 8_000;
+  const PARTITIONS = [200, 400, 600, 800];
+  let cluster: StaticCluster;
+
+  // As in a large cluster, the node has few partitions, with many keys in each.
+  before(async () => {
+    cluster = await StaticCluster.create(1);
+    const { map, placement } = cluster.node(0);
+    const others = ALL_PARTITIONS.filter((partition) => !PARTITIONS.includes(partition));
+    placement.transition("release", others);
+
+    const keys: string[] = [];
+    for (let index = 0; keys.length < KEY_COUNT; index++) {
+      if (PARTITIONS.includes(partitionOf(`k${index}`))) {
+        keys.push(`k${index}`);
+      }
+    }
+    await map.merge(keys.map((key) => createEntry({ key, value: new Uint8Array(1) }, Date.now())));
+  });
+  afterEach(() => mock.reset());
+  after(() => cluster[Symbol.asyncDispose]());
+
+  const firstPage = (prefix: string, count: number) =>
+    scanLocal(cluster.node(0), { prefix, count, position: 0, requireCaughtUp: false });
+
+  it("reads few rows if it starts in a partition of other nodes", async () => {
+    const read = countReads();
+    expect((await firstPage("k", 10)).keys).to.have.length(10);
+    expect(read.rows).to.be.below(300);
+  });
+
+  it("does not walk the index for a single key of an unused prefix", async () => {
+    const read = countReads();
+    expect(await firstPage("unused", 1)).to.deep.include({ keys: [], end: END_POSITION });
+    expect(read.rows).to.be.below(KEY_COUNT / 4);
+  });
+});
 
 describe("Reads among many tombstones and registers", () => {
   let cluster: StaticCluster;
@@ -32,28 +92,11 @@ describe("Reads among many tombstones and registers", () => {
     await store(LARGE, new Uint8Array(400_000));
     await store(DELETED);
     await map.collectGarbage();
-
-    const prototype = MemoryLevel.prototype;
-    const open = Reflect.get(prototype, "iterator");
-    mock.method(prototype, "iterator", function (this: MemoryLevel, options: object) {
-      const iterator = open.call(this, options);
-      const nextv = iterator.nextv.bind(iterator);
-      iterator.nextv = async (size: number) => {
-        const rows = (await nextv(size)) as [string, Buffer | undefined][];
-        read.rows += rows.length;
-        rows.forEach(([, content]) => (read.bytes += content?.length ?? 0));
-        return rows;
-      };
-      return iterator;
-    });
   });
 
-  beforeEach(() => (read = { rows: 0, bytes: 0 }));
-
-  after(async () => {
-    mock.reset();
-    await cluster[Symbol.asyncDispose]();
-  });
+  beforeEach(() => (read = countReads()));
+  afterEach(() => mock.reset());
+  after(() => cluster[Symbol.asyncDispose]());
 
   for (const priority of ["client", "paced"] as const) {
     const scanAll = async (prefix: string) => {

@@ -72,8 +72,9 @@ export class PageBuilder {
     this.#end = end;
   }
 
-  get isFull(): boolean {
-    return this.#found.length >= this.#limit;
+  /** How many more keys would fill the page. */
+  get missingKeys(): number {
+    return Math.max(this.#limit - this.#found.length, 0);
   }
 
   add(key: string): void {
@@ -141,7 +142,7 @@ async function readPage(context: ReplicaContext, request: ScanRequest): Promise<
     for (const header of headers) {
       const previousBucket = bucket;
       bucket = bucketOf(header.key);
-      if (bucket > previousBucket && page.isFull) {
+      if (bucket > previousBucket && page.missingKeys === 0) {
         return page.finish(bucket * POSITIONS_PER_BUCKET);
       }
       if (sample.add(header) && isLive(header, now)) {
@@ -150,8 +151,8 @@ async function readPage(context: ReplicaContext, request: ScanRequest): Promise<
     }
 
     const { rowCount, estimatedKeys, estimatedBytes } = sample;
-    const rowsPerPage = map.recordCount * Math.min(pageLimit(request.count) / estimatedKeys, 1);
-    const rowsToWalk = Math.min(rowsPerPage - rowCount, MAX_SCANNED_ENTRIES);
+    const rowsToFill = (page.missingKeys * map.recordCount) / Math.max(estimatedKeys, 1);
+    const rowsToWalk = Math.min(rowsToFill, map.recordCount - rowCount, MAX_SCANNED_ENTRIES);
     const isPrefixCheaper = costInRows(estimatedKeys, estimatedBytes) < rowsToWalk;
     if (mayReadPrefix && rowCount >= MIN_SAMPLE_ROWS && isPrefixCheaper) {
       const range = await readPrefix(map, request, rowsToWalk);
