@@ -36,6 +36,7 @@ import { readBatch } from "../replica/read.ts";
 import { isSweeping } from "../replica/registers.ts";
 import { trackSuspects } from "../replica/suspect_values.ts";
 import {
+  bucketsIn,
   isAfter,
   MAX_BUCKETS_PER_PAGE,
   MIN_VERSIONS_PER_PAGE,
@@ -65,9 +66,6 @@ const MISSING_KEYS_PER_PARTITION = 40;
 
 /** About how many tombstones are transferred in the time of one value. */
 const TOMBSTONES_PER_KEY = 10;
-
-/** A tombstone needs no point read and has no value row, so a slice takes a full message. */
-const SLICE_TOMBSTONES = MAX_MESSAGE_ENTRIES;
 
 /** What a session does if the two replicas of a partition differ. It is fixed for the session. */
 export interface PartitionPlan {
@@ -363,11 +361,6 @@ async function fetchWhole(session: Session, partitions: number[]): Promise<numbe
   return remaining;
 }
 
-function bucketsIn(partition: number): number[] {
-  const first = partition * BUCKETS_PER_PARTITION;
-  return Array.from({ length: BUCKETS_PER_PARTITION }, (_, offset) => first + offset);
-}
-
 /**
  * Returns the buckets that differ in two comparisons, a moment apart. A write in flight makes its
  * bucket differ only briefly, so busy partitions are not scanned for that. It is safe to skip a
@@ -473,7 +466,7 @@ async function repairPage(
 
   const isWanted = ({ key }: { key: string }) =>
     newerOnPeer.has(key) && shouldPull(session, partitionOf(key));
-  for (const slice of chunksOf(tombstones.filter(isWanted), SLICE_TOMBSTONES)) {
+  for (const slice of chunksOf(tombstones.filter(isWanted), MAX_MESSAGE_ENTRIES)) {
     await storePulled(session, slice);
   }
   const keysToPull = versions.filter(isWanted).map(({ key }) => key);
@@ -522,7 +515,7 @@ async function storePulled(session: Session, entries: Entry[]): Promise<void> {
 
 async function push(session: Session, headers: EntryHeader[]): Promise<void> {
   const tombstones = headers.filter((header) => !hasValue(header)).map(tombstoneOf);
-  for (const slice of chunksOf(tombstones, SLICE_TOMBSTONES)) {
+  for (const slice of chunksOf(tombstones, MAX_MESSAGE_ENTRIES)) {
     await sendRepair(session, slice);
   }
 

@@ -20,7 +20,7 @@ import { gatherResponses } from "../peers/gather_responses.ts";
 import { inSyncPartitionsOf, RPC_TIMEOUT_MS } from "../peers/peer_channel.ts";
 import { ALL_PARTITIONS, type PartitionSet } from "../placement/partition_set.ts";
 import { countLocal, type KeyCount } from "../replica/count_page.ts";
-import { MAX_BUCKETS_PER_PAGE } from "../replica/version_pages.ts";
+import { bucketsIn, MAX_BUCKETS_PER_PAGE } from "../replica/version_pages.ts";
 import { isCoveredByQuorum, MIN_LAGGING_REPLICAS, requiredResponses } from "./quorum.ts";
 
 const PARTITIONS_PER_CHUNK = MAX_BUCKETS_PER_PAGE / BUCKETS_PER_PARTITION;
@@ -218,7 +218,7 @@ async function countChunk(
 ): Promise<KeyCount> {
   const sum = { keyCount: 0, expiringCount: 0 };
   const excludedKeys = [...except].filter((key) => partitions.includes(partitionOf(key)));
-  let buckets = partitions.flatMap(bucketsOf);
+  let buckets = partitions.flatMap(bucketsIn);
   let after: string | undefined;
 
   while (buckets.length > 0) {
@@ -238,11 +238,6 @@ async function countChunk(
     after = buckets[0] === cursorBucket ? page.nextCursor : undefined;
   }
   return sum;
-}
-
-function bucketsOf(partition: number): number[] {
-  const first = partition * BUCKETS_PER_PARTITION;
-  return Array.from({ length: BUCKETS_PER_PARTITION }, (_, offset) => first + offset);
 }
 
 function add(sum: KeyCount, { keyCount, expiringCount }: KeyCount): void {

@@ -5,6 +5,7 @@
 import {
   BUCKET_COUNT,
   bucketOf,
+  BUCKETS_PER_PARTITION,
   type EntryHeader,
   type ListVersionsRequest,
   type ListVersionsResponse,
@@ -83,6 +84,11 @@ export async function takePage(scan: AsyncIterator<EntryHeader[]>): Promise<Entr
     headers.push(...next.value);
   }
   return headers;
+}
+
+export function bucketsIn(partition: number): number[] {
+  const first = partition * BUCKETS_PER_PARTITION;
+  return Array.from({ length: BUCKETS_PER_PARTITION }, (_, offset) => first + offset);
 }
 
 /** Whether `key` follows `other` in the order of a scan. */

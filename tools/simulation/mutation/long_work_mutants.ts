@@ -46,8 +46,8 @@ export const LONG_WORK_MUTANTS: Record<string, Mutant> = {
   },
   "a transfer of tombstones pushes in small messages": {
     file: "replication/anti_entropy/sync.ts",
-    original: "SLICE_TOMBSTONES = MAX_MESSAGE_ENTRIES",
-    replacement: "SLICE_TOMBSTONES = SLICE_ENTRIES",
+    original: "chunksOf(tombstones, MAX_MESSAGE_ENTRIES)",
+    replacement: "chunksOf(tombstones, SLICE_ENTRIES)",
     caughtBy: "tombstones-from-fallback",
   },
   "a transfer of tombstones looks up each new key": {
