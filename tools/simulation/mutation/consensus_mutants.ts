@@ -352,8 +352,8 @@ export const CONSENSUS_MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   "consensus: registers count as keys": {
     file: "store/model/header.ts",
-    original: " && !isInternalKey(record.key)",
-    replacement: "",
+    original: "isInternalKey(record.key)",
+    replacement: "false",
     caughtBy: "invisible-registers",
   },
 };
